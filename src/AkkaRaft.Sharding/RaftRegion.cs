@@ -135,8 +135,9 @@ public sealed class RaftRegion
     }
 
     /// <summary>
-    /// Waits until this node is part of the region, and each of its replicas has a leader. A node that has lost its data also waits until
-    /// its former replicas have been replaced. After a restore, all nodes wait until each group has its three voters.
+    /// Waits until this node is part of the region, and each of its replicas has caught up with a leader. A rolling restart may then go on
+    /// with the next node, unless a third one is down. A node that has lost its data also waits until its former replicas have been
+    /// replaced. After a restore, all nodes wait until each group has its three voters.
     /// </summary>
     public async Task WhenReadyAsync(CancellationToken cancellationToken = default)
     {
@@ -152,12 +153,13 @@ public sealed class RaftRegion
 
     /// <summary>
     /// Moves all replicas off a node, whether it is running or gone for good. The task ends when that decision is committed. Keep a running
-    /// node up until the status shows no moves. It gets replicas again only with an empty data directory.
+    /// node up until <see cref="RegionStatus.GroupsUsing"/> is 0. It gets replicas again only with an empty data directory.
     /// </summary>
     /// <param name="node">The node's id or address, as in <see cref="RegionStatus.Nodes"/>.</param>
     /// <param name="cancellationToken">Cancels the wait. The node may still be removed.</param>
     /// <exception cref="InvalidOperationException">The node is unknown, or fewer than three nodes would remain.</exception>
     /// <exception cref="RaftRequestException">The group that stores the placement has no leader.</exception>
+    /// <exception cref="TimeoutException">The removal is committed, but this node cannot save the new placement.</exception>
     public async Task RemoveNodeAsync(string node, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(node);
@@ -165,7 +167,7 @@ public sealed class RaftRegion
         var known = view.Map ?? throw new InvalidOperationException($"No node can be removed, because {view.WhyWaiting}.");
         var map = await new PlacementClient(CreateClient(RegionGroup.Placement)).RemoveAsync(known, node, cancellationToken)
             .ConfigureAwait(false);
-        _hosted.Running.Node.Tell(new MapCommitted(map));
+        await AdoptAsync(map, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>

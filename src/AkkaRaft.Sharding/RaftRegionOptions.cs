@@ -30,7 +30,8 @@ public sealed class RaftRegionOptions : IJournalOptions
     public bool Join { get; set; }
 
     /// <summary>
-    /// How long a node may be unreachable before its replicas are rebuilt on other nodes. The default of ten minutes outlasts a reboot.
+    /// How long a node may be unreachable before its replicas are rebuilt on other nodes. The default of ten minutes outlasts a reboot. A
+    /// replica that cannot work, for example on a full disk, is replaced after the same time, but not before <see cref="MoveTimeout"/>.
     /// </summary>
     public TimeSpan ReplaceAfter { get; set; } = TimeSpan.FromMinutes(10);
 
@@ -39,7 +40,12 @@ public sealed class RaftRegionOptions : IJournalOptions
     /// </summary>
     public TimeSpan BalanceLeadersAfter { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How many groups of the region may move a replica at the same time.</summary>
+    /// <summary>
+    /// How long a new replica may make no progress before its move is given up. It must be longer than loading one group's snapshot takes.
+    /// </summary>
+    public TimeSpan MoveTimeout { get; set; } = TimeSpan.FromMinutes(2);
+
+    /// <summary>How many groups may move a replica at the same time. Repairs do not wait for moves that only even out the load.</summary>
     public int MaxMoves { get; set; } = 4;
 
     /// <summary>How many snapshots a node sends at the same time.</summary>
@@ -76,6 +82,7 @@ public sealed class RaftRegionOptions : IJournalOptions
     /// <summary>
     /// Whether a node that finds its journal or its placement damaged at startup moves its data aside, and gets its replicas again from
     /// the other nodes; true by default. The host's start waits until each group has a leader without it. If false, damage stops the host.
+    /// It also lets the region rebuild a single damaged replica on this node.
     /// </summary>
     public bool Repair { get; set; } = true;
 
@@ -102,6 +109,7 @@ public sealed class RaftRegionOptions : IJournalOptions
         Require(Groups is > 0 and <= MaxGroups, nameof(Groups), Groups, $"a number from 1 to {MaxGroups} is expected");
         Require(InitialNodes >= PlacementMap.ReplicasPerGroup, nameof(InitialNodes), InitialNodes, "each group needs 3 nodes");
         Require(ReplaceAfter > TimeSpan.Zero, nameof(ReplaceAfter), ReplaceAfter, "a positive time is expected");
+        Require(MoveTimeout > TimeSpan.Zero, nameof(MoveTimeout), MoveTimeout, "a positive time is expected");
         Require(BalanceLeadersAfter >= TimeSpan.Zero, nameof(BalanceLeadersAfter), BalanceLeadersAfter, "it cannot be negative");
         Require(MaxMoves > 0, nameof(MaxMoves), MaxMoves, positive);
         Require(MaxSnapshotTransfers > 0, nameof(MaxSnapshotTransfers), MaxSnapshotTransfers, positive);

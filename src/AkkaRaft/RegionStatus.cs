@@ -15,11 +15,22 @@ public sealed record RegionStatus(string Name, string Node, IReadOnlyList<Region
     /// <summary>Identifies the region's data: it is chosen when the region is formed or restored. It is 0 until then.</summary>
     public long History { get; init; }
 
+    /// <summary>Why replicas that should move do not move, with repairs first. Empty if nothing is held up.</summary>
+    public IReadOnlyList<string> Waits { get; init; } = [];
+
+    /// <summary>The groups that have a problem, with the gravest first.</summary>
+    public IEnumerable<RegionGroup> Troubled => Groups.Where(group => group.Condition != GroupCondition.Healthy)
+        .OrderByDescending(group => group.Condition)
+        .ThenBy(group => group.WorkingVoters);
+
     /// <summary>The groups that hold entities.</summary>
     public IEnumerable<RegionGroup> EntityGroups => Groups.Where(group => group.Number != RegionGroup.Placement);
 
     /// <summary>How many groups of entities have a replica on a node, or are moving one there.</summary>
     public int ReplicasOn(string node) => EntityGroups.Count(group => group.Nodes.Contains(node));
+
+    /// <summary>How many groups still use a node, including the placement group. A removed node may be stopped once this is 0.</summary>
+    public int GroupsUsing(string node) => Groups.Count(group => group.Nodes.Contains(node) || group.Leaving.Contains(node));
 
     /// <summary>How many groups of entities a node leads.</summary>
     public int LeadersOn(string node) => EntityGroups.Count(group => group.Leader == node);
@@ -34,6 +45,9 @@ public sealed record RegionNode(string Id, string Address, RegionNodeState State
 {
     /// <summary>See <see cref="RaftStatus.Build"/>. Empty if the node is unreachable.</summary>
     public string Build { get; init; } = "";
+
+    /// <summary>Why it cannot store replicas, such as a full disk; otherwise null.</summary>
+    public string? Problem { get; init; }
 }
 
 /// <summary>Whether a node of a region should hold replicas.</summary>
@@ -48,7 +62,7 @@ public enum RegionNodeState
     /// </summary>
     Lost,
 
-    /// <summary>An operator has removed it. Its replicas move to other nodes, and it gets no new ones.</summary>
+    /// <summary>An operator has removed it. Its replicas move to other nodes, and it gets no new ones, even if it returns later.</summary>
     Removed,
 }
 
@@ -65,6 +79,34 @@ public sealed record RegionGroup(int Number, IReadOnlyList<string> Nodes, string
     /// <summary>Whether one of its replicas is being replaced, or is being filled after a restore or a recovery.</summary>
     public bool IsMoving { get; init; }
 
-    /// <summary>What is wrong with it, or null. An unreachable node is not listed here while the group has a leader.</summary>
+    /// <summary>The ids of the nodes whose replicas are being replaced. They may still vote.</summary>
+    public IReadOnlyList<string> Leaving { get; init; } = [];
+
+    /// <summary>How many of its voters are reachable, caught up with the leader, and fit. It needs three to be healthy.</summary>
+    public int WorkingVoters { get; init; }
+
+    /// <summary>How grave its <see cref="Problem"/> is.</summary>
+    public GroupCondition Condition { get; init; }
+
+    /// <summary>Its gravest problem; null if it is healthy.</summary>
     public string? Problem { get; init; }
+}
+
+/// <summary>How well a group of a region works, from the best to the worst.</summary>
+public enum GroupCondition
+{
+    /// <summary>It has a leader and three working voters, so any one of its nodes may stop.</summary>
+    Healthy,
+
+    /// <summary>It has those too, but a replica reports a problem, such as snapshots that fail.</summary>
+    Warning,
+
+    /// <summary>It has fewer than three working voters, because a node is unreachable or a replica is catching up.</summary>
+    Degraded,
+
+    /// <summary>A replica is down or unfit, or the group rejects commands.</summary>
+    Faulty,
+
+    /// <summary>No reachable node leads it.</summary>
+    Leaderless,
 }

@@ -62,6 +62,34 @@ public sealed class DamageTests
 
     [Fact]
     [Trait("Lane", "nightly-regions")]
+    public async Task A_replica_with_damaged_snapshots_is_rebuilt_on_its_own_node()
+    {
+        await using var cluster = new RegionCluster(groups: 2) { Hocon = "akka-raft.snapshot-entries = 5" };
+        cluster.Configure = (region, _) =>
+        {
+            region.ReplaceAfter = TimeSpan.FromSeconds(3);
+            region.MoveTimeout = TimeSpan.FromSeconds(3);
+        };
+        await cluster.StartAsync(1, 2, 3);
+        for (var round = 0; round < 30; round++)
+        {
+            await cluster.DepositEverywhereAsync(3);
+        }
+
+        await cluster.StopAsync(3);
+        var replica = Directory.GetDirectories(Path.Combine(cluster.DirectoryOf(3), "groups"), "1.*").Single();
+        Damage(replica, $"*{SnapshotFolder.Ending}");
+
+        await cluster.StartAsync(3);
+
+        await cluster.AwaitAsync(1, "three voters", status => status.Groups.All(group => group is { Problem: null, IsMoving: false }));
+        await cluster.KillAsync(1);
+        Assert.All(await cluster.DepositEverywhereAsync(3), balance => Assert.Equal(31m, balance));
+        await Eventually.IsTrueAsync("the deletion", () => !Directory.Exists(replica));
+    }
+
+    [Fact]
+    [Trait("Lane", "nightly-regions")]
     public async Task A_damaged_node_that_cannot_name_its_region_waits_for_the_operator()
     {
         await using var cluster = new RegionCluster(groups: 1);

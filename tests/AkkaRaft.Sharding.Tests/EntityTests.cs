@@ -104,9 +104,9 @@ public sealed class EntityTests(EntityTests.Shared shared) : IClassFixture<Entit
         try
         {
             await Task.WhenAll(entities.Skip(1).Select(entity => Cluster[2].ProposeAsync(entity, new Deposit(1m))));
-            var status = await Cluster.AwaitAsync(3, "a problem", status => status.Groups.Any(group => group.Problem is not null));
+            var status = await Cluster.AwaitAsync(3, "a problem", status => status.Troubled.Any(IsFaulty));
 
-            var troubled = Assert.Single(status.Groups, group => group.Problem is not null);
+            var troubled = Assert.Single(status.Groups, IsFaulty);
             Assert.Equal(Cluster[1].GroupOf(entities[0]), troubled.Number);
             Assert.Contains("ApplyLagging", troubled.Problem);
         }
@@ -116,6 +116,8 @@ public sealed class EntityTests(EntityTests.Shared shared) : IClassFixture<Entit
         }
 
         await blocked;
+
+        static bool IsFaulty(RegionGroup group) => group.Condition == GroupCondition.Faulty;
     }
 
     [Fact]

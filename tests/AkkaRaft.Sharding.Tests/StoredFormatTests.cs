@@ -39,6 +39,7 @@ public sealed class StoredFormatTests
             {
                 IsRestored = version % 2 == 0,
                 Abandoned = [.. nodes.Skip(2).Select(node => node.Id)],
+                Retired = [.. nodes.Skip(1).Select(node => node.Id)],
             };
         using var folder = new TemporaryFolder();
 
@@ -53,7 +54,8 @@ public sealed class StoredFormatTests
             Assert.Equal(map.Groups.Select(group => group.Leaving.ToArray()), read.Groups.Select(group => group.Leaving.ToArray()));
             Assert.Equal(map.Groups.Select(group => (group.Seed, group.History)), read.Groups.Select(group => (group.Seed, group.History)));
             Assert.Equal(map.Abandoned.ToArray(), read.Abandoned.ToArray());
-            Assert.Equal(map, read with { Nodes = map.Nodes, Groups = map.Groups, Abandoned = map.Abandoned });
+            Assert.Equal(map.Retired.ToArray(), read.Retired.ToArray());
+            Assert.Equal(map, read with { Nodes = map.Nodes, Groups = map.Groups, Abandoned = map.Abandoned, Retired = map.Retired });
         });
     }
 

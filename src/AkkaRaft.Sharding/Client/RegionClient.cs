@@ -1,8 +1,8 @@
 using AkkaRaft.Client;
 using AkkaRaft.Messages;
+using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
-using AkkaRaft.Sharding.Replicas;
 
 namespace AkkaRaft.Sharding.Client;
 
@@ -85,7 +85,7 @@ internal sealed class RegionClient(NodeSetup setup, PeerNodes peers, Outbox outb
         _due.Add(group);
     }
 
-    public void OnReplicaChanged(Replica replica)
+    public void OnReplicaChanged(LocalReplica replica)
     {
         if (replica.State is { Leader: { } leader } state && _groups.TryGetValue(replica.Group, out var group))
         {

@@ -32,8 +32,7 @@ internal sealed class RecoveryPlanner(IReadOnlySet<NodeId> lost, IReadOnlyList<P
         }
 
         // Such a node could have the newest placement, or the most complete replica.
-        var holders = map.Groups.SelectMany(group => group.All).Select(replica => replica.Node).Distinct();
-        if (holders.Except(lost).Except(reachable.Select(node => node.Id)).ToList() is [_, ..] silent)
+        if (map.Holders().Except(lost).Except(reachable.Select(node => node.Id)).ToList() is [_, ..] silent)
         {
             return $"there is no answer from {NamesOf(silent)} either. Start what still has its data, and name the rest as lost too";
         }
@@ -57,7 +56,7 @@ internal sealed class RecoveryPlanner(IReadOnlySet<NodeId> lost, IReadOnlyList<P
         List<int> stillDown = [];
         foreach (var number in map.Numbers.Where(number => HasLostMajority(number, map[number])))
         {
-            var highest = survivors[number].Select(survivor => survivor.HighestNumber).Append(map[number].Newest.Number).Max();
+            var highest = survivors[number].Select(survivor => survivor.HighestNumber).Append(map[number].Generation).Max();
             if (number == RegionGroup.Placement)
             {
                 // Every node has a copy of this group's whole state, so it needs no survivor.
@@ -99,7 +98,7 @@ internal sealed class RecoveryPlanner(IReadOnlySet<NodeId> lost, IReadOnlyList<P
     }
 
     private List<PlacedNode> Receivers(PlacementMap map) =>
-        [.. reachable.Where(node => map.Find(node.Id)?.State != RegionNodeState.Removed)];
+        [.. reachable.Where(node => !map.IsRemoved(node.Id))];
 
     private bool HasLostMajority(int number, GroupPlacement group)
     {
@@ -136,7 +135,7 @@ internal sealed class RecoveryPlanner(IReadOnlySet<NodeId> lost, IReadOnlyList<P
 /// <param name="LastLogIndex">The index of its last entry. A leader's log may have grown since.</param>
 /// <param name="Leads">Whether it is a leader.</param>
 /// <param name="KeepsMajority">Whether the voters in its log have a majority without the lost nodes.</param>
-/// <param name="HighestNumber">The highest number among the members in its log, or 0 if it has none.</param>
+/// <param name="HighestNumber">The generation of the configuration in its log, or 0 if it has none.</param>
 internal sealed record Survivor(NodeId Node, Term LastLogTerm, LogIndex LastLogIndex, bool Leads, bool KeepsMajority, int HighestNumber);
 
 /// <summary>The next placement, the groups of entities that it recovers, and those that have no usable survivor.</summary>

@@ -6,6 +6,7 @@ using AkkaRaft.Diagnostics;
 using AkkaRaft.Hosting;
 using AkkaRaft.Messages;
 using AkkaRaft.Server.Health;
+using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Journal;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Node;
@@ -105,7 +106,7 @@ internal static class RegionData
         setup.Data.WriteIdentity();
         if (map is not null)
         {
-            MapKeeper.RequireGroups(map, setup);
+            setup.RequireGroups(map);
             setup.Data.WriteHistory(map.History);
         }
 

@@ -40,7 +40,7 @@ internal sealed record NodeSetup
     /// <summary>The node's copy of the placement; null if it is not in a region yet.</summary>
     public PlacementMap? Map { get; init; }
 
-    /// <summary>The replicas that have records or a folder here, by <see cref="StreamOf"/>. The placement may have dropped some.</summary>
+    /// <summary>The replicas that have records or a folder here, by their streams. The placement may have dropped some.</summary>
     public IReadOnlyList<string> Stored { get; init; } = [];
 
     /// <summary>Whether this node holds a restored backup that no region uses yet.</summary>
@@ -55,12 +55,26 @@ internal sealed record NodeSetup
 
     public string GroupsDirectory => GroupsIn(Directory);
 
+    /// <exception cref="RaftConfigurationException">The region has another number of groups than this node's extractor.</exception>
+    public void RequireGroups(PlacementMap map)
+    {
+        if (map.GroupCount != Groups)
+        {
+            throw new RaftConfigurationException(
+                $"The number of groups of '{Name}'",
+                $"{Groups}",
+                $"the region was formed with {map.GroupCount}. It can never change, because entities would look for their state in other"
+                + $" groups. Use an extractor with {map.GroupCount} shards, or copy the entities into a new region");
+        }
+    }
+
     public static string GroupsIn(string directory) => Path.Combine(directory, "groups");
 
-    public static string StreamOf(int group, ReplicaId replica) =>
-        group == RegionGroup.Placement ? $"placement.{replica.Number}" : $"{group}.{replica.Number}";
+    public static string StreamOf(int group, ReplicaId replica) => StreamOf(group, replica.Number);
 
-    /// <summary>Reads a name from <see cref="StreamOf"/>. Returns null for any other.</summary>
+    public static string StreamOf(int group, int number) => group == RegionGroup.Placement ? $"placement.{number}" : $"{group}.{number}";
+
+    /// <summary>Reads the name of a replica's stream. Returns null for any other.</summary>
     public static (int Group, int Number)? ReplicaOf(string stream) => stream.Split('.') switch
     {
         ["placement", var text] when int.TryParse(text, out var number) => (RegionGroup.Placement, number),

@@ -19,6 +19,7 @@ namespace AkkaRaft.Sharding.Links;
 /// <param name="setup">The node's id and settings.</param>
 /// <param name="addNews">Adds what this node has to say, apart from its claims, to a beat.</param>
 internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<Proto.Beat> addNews)
+    : KnownNodes(setup.Self, setup.Settings.Protocol)
 {
     /// <summary>Limits the nodes that are not in the placement, because a sender can claim any id.</summary>
     private const int MaxStrangers = 256;
@@ -35,13 +36,13 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
     private TimeSpan _nextComplaint;
     private long _sent;
 
-    public NodeLinks Links { get; } = new(setup.Settings.Protocol);
-
     public NodeStartCheck StartCheck { get; } = new((ulong)Random.Shared.NextInt64(1, long.MaxValue), setup.Data.Journal.LastConfirmed);
 
     public ClusterMembers Cluster { get; } = new(context.System, setup.Options.Role);
 
-    public IEnumerable<Peer> All => _peers.Values;
+    public override string OwnLocation => $"{Cluster.Self}";
+
+    public override IEnumerable<Peer> All => _peers.Values;
 
     /// <summary>
     /// Whether to send no beats. A node whose journal has stalled must look dead, or its sleeping groups would keep their leaders.
@@ -51,19 +52,20 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
     /// <summary>How many envelopes this node has sent. Any thread may read it.</summary>
     public long Sent => Volatile.Read(ref _sent);
 
-    public TimeSpan Now => context.System.Scheduler.HighResMonotonicClock;
+    public override TimeSpan Now => context.System.Scheduler.HighResMonotonicClock;
 
     private long History => _map?.History ?? 0;
 
-    public Peer? Find(NodeId node) => _peers.GetValueOrDefault(node);
+    public override Peer? Find(NodeId node) => _peers.GetValueOrDefault(node);
+
+    public override IReadOnlySet<NodeId> InCluster()
+    {
+        var members = Cluster.Others();
+        return All.Where(peer => members.Contains(peer.Address)).Select(peer => peer.Id).ToHashSet();
+    }
 
     /// <summary>Where a node was last seen. Without a majority, the placement cannot follow a move. Any thread may call this.</summary>
     public Address? AddressOf(NodeId node) => _addresses.GetValueOrDefault(node);
-
-    public bool IsUp(NodeId node) => node == setup.Self || Find(node) is { IsUp: true };
-
-    /// <summary>Whether another node has replicas that it has not started yet.</summary>
-    public bool IsStarting(NodeId node) => Find(node) is { Beat.IsStarting: true };
 
     /// <summary>Whether a node of the placement has this address.</summary>
     public bool IsPlacedAt(Address address) => All.Any(peer => peer.Address == address && _map?.Find(peer.Id) is not null);

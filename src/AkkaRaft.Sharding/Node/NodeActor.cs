@@ -3,7 +3,6 @@ using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Links;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
@@ -11,6 +10,7 @@ using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
 using AkkaRaft.Server.Backups;
 using AkkaRaft.Server.Health;
+using AkkaRaft.Server.Host;
 using AkkaRaft.Server.Persistence;
 using AkkaRaft.Sharding.Client;
 using AkkaRaft.Sharding.Decisions;
@@ -36,15 +36,13 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     /// <summary>The same as the shortest backoff of a call.</summary>
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(20);
 
+    private readonly NodeCore _core;                // Decides about the placement and the replicas.
     private readonly PeerNodes _peers;              // Exchanges beats with the other nodes.
     private readonly Outbox _outbox;                // Batches the messages of all groups.
-    private readonly ReplicaTable _replicas;        // Starts and deletes replicas.
-    private readonly ElectionTurns _turns;          // Limits the elections.
-    private readonly LeaderDuties _duties;          // Moves replicas and leaderships.
+    private readonly ReplicaActors _replicas;       // Runs the replicas' servers.
     private readonly RegionClient _client;          // Sends this node's calls.
-    private readonly NodeAdmission _admission;      // Forms a new region, and says when this node may take part.
-    private readonly MapKeeper _maps;               // Saves the placement, and passes it on.
-    private readonly PlacementLeader _planning;     // Changes the placement.
+    private readonly PlacementClient _placement;    // Reads and changes the placement.
+    private readonly NodeAdmission _admission;      // Forms a new region, and notices an older one.
     private readonly NodeCondition _condition;      // Answers the health checks.
     private readonly MarkFile _marks;               // Remembers how far each replica has applied.
     private readonly ReplicaPaths _paths;           // Names the replicas for clients outside the region.
@@ -53,10 +51,10 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
     private readonly NodeSetup _setup;
     private readonly CallQueue _calls;
+    private readonly ReplicaServices _services;
     private readonly RaftMessageSerializer _serializer = new((ExtendedActorSystem)Context.System);
     private readonly BoundedLog _log = BoundedLog.For(Context);
     private IActorRef? _awaitsHandOver;
-    private bool _isDiskFull;
     private bool _isRetrySet;
     private bool _isClosed;
 
@@ -75,16 +73,15 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         var series = new MetricSeries(setup.Name, setup.Self.Name);
         _marks = new MarkFile(setup.Directory, MarkFile.CurrentBoot());
         _paths = new ReplicaPaths(self, _peers);
-        var services = new ReplicaServices(setup, self, _outbox, permits, series, system.Scheduler, _marks, _paths, ClientOf);
-        _replicas = new ReplicaTable(Context, setup, _peers, services);
-        _turns = new ElectionTurns(_peers.IsUp, protocol.ElectionTimeoutMin);
-        _duties = new LeaderDuties(self, setup, _peers);
-        _client = new RegionClient(setup, _peers, _outbox, _replicas, WhyWaiting);
+        _services = new ReplicaServices(setup, self, _outbox, permits, series, system.Scheduler, _marks, _paths, ClientOf);
+        var stored = setup.Stored.Select(NodeSetup.ReplicaOf).OfType<(int, int)>();
+        _core = new NodeCore(new NodeContext(setup.Options, protocol, setup.RulesVersion, _peers), setup.Map, [.. stored]);
+        _replicas = new ReplicaActors(Context, setup, _core.Replicas, _services);
+        _client = new RegionClient(setup, _peers, _outbox, _core.Replicas, WhyWaiting);
+        _placement = new PlacementClient(ClientOf(RegionGroup.Placement));
         _admission = new NodeAdmission(setup, _peers);
-        _maps = new MapKeeper(self, setup, _peers, _log);
-        _planning = new PlacementLeader(self, setup, _peers, _duties, new PlacementClient(ClientOf(RegionGroup.Placement)), _log);
-        _condition = new NodeCondition(setup, _replicas, _peers, [.. CertificateInUse.OfRemoting(system)], _log);
-        _metrics = new RegionMetrics(_replicas, _peers, series);
+        _condition = new NodeCondition(setup, _core, _peers, [.. CertificateInUse.OfRemoting(system)], _log);
+        _metrics = new RegionMetrics(_core.Replicas, _peers, series);
 
         // From the other nodes, and from this node's callers.
         Receive<LinkMessage>(message => OnEnvelope(message.Envelope));
@@ -94,21 +91,21 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
         // From the replicas. LeaderDuties needs no answers.
         Receive<ReplicaChanged>(OnReplicaChanged);
-        Receive<TurnWanted>(wanted => _turns.OnWanted(wanted.Replica, wanted.Timeout, _peers.Now));
-        Receive<Terminated>(stopped => _replicas.OnStopped(stopped.ActorRef));
+        Receive<TurnWanted>(OnTurnWanted);
+        Receive<ReplicaRefused>(OnReplicaRefused);
+        Receive<ReplicaReleased>(released => _core.OnReleased(released.Replica));
         Receive<CopyIsOutdated>(outdated => StopIfOutdated(outdated.Proof));
         Receive<Answers>(_ => { });
 
         // From timers and background work.
         Receive<Tick>(_ => OnTick());
         Receive<RetryCalls>(_ => OnRetry());
-        Receive<StartReplicas>(_ => _replicas.StartSome());
-        Receive<ReplicaSeeded>(seeded => _replicas.OnSeeded(seeded.Replica));
+        Receive<StartReplicas>(_ => _core.StartSome());
         Receive<JournalChecked>(OnJournalChecked);
-        Receive<MeasureDisk>(_ => DiskMonitor.MeasureAsync(Context.System, setup.Settings, setup.Data, _isDiskFull)?.PipeTo(self));
+        Receive<MeasureDisk>(_ => DiskMonitor.MeasureAsync(system, setup.Settings, setup.Data, _services.IsDiskFull)?.PipeTo(self));
         Receive<DiskMeasured>(OnDiskMeasured);
         Receive<MapSaved>(OnMapSaved);
-        Receive<MapCommitted>(committed => _maps.Offer(committed.Map, isNews: true));
+        Receive<MapCommitted>(committed => Offer(committed.Map, isNews: true));
         Receive<PlanEnded>(OnPlanEnded);
 
         // From the host.
@@ -125,7 +122,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <summary>The placement that this node acts on; null if it has none, or if its region has stopped.</summary>
-    private PlacementMap? Serving => _admission.OlderNode is null ? _maps.Current : null;
+    private PlacementMap? Serving => _admission.OlderNode is null ? _core.Maps.Current : null;
 
     protected override void PreStart()
     {
@@ -134,10 +131,13 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         Context.System.EventStream.Subscribe(Self, typeof(ConnectionEnded));
         Self.Tell(new Tick());
         Self.Tell(new MeasureDisk());
-        if (_maps.Current is { } map)
+        if (_core.Maps.Current is { } map)
         {
-            Adopt(map);
+            Announce(map);
         }
+
+        _core.Start();
+        CarryOutEffects();
     }
 
     protected override void PostStop()
@@ -152,10 +152,11 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     /// <summary>A replica's supervisor handles the failures of its server. Its own are bugs, which stop the region.</summary>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate);
 
-    /// <summary>Many kinds of messages let calls go on, so they are sent in one place.</summary>
+    /// <summary>Many kinds of messages have effects or let calls go on, so both are handled in one place.</summary>
     protected override bool AroundReceive(Receive receive, object message)
     {
         var isHandled = base.AroundReceive(receive, message);
+        CarryOutEffects();
         _client.SendDue();
         if (_client.NeedsRetry && !_isRetrySet)
         {
@@ -170,7 +171,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
     private void OnEnvelope(Proto.Envelope envelope)
     {
-        if (_admission.OnEnvelope(envelope, Sender.Path.Address, _maps.Latest))
+        if (_admission.OnEnvelope(envelope, Sender.Path.Address, _core.Maps.Latest))
         {
             StopSecondRegion();
         }
@@ -187,16 +188,16 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
                 case { Beat: not null }:
                     OnBeat(envelope);
                     break;
-                case { Map: not null } when _setup.HasBackup && _maps.Latest is null:
+                case { Map: not null } when _setup.HasBackup && _core.Maps.Latest is null:
                     _peers.Complain(Sender, RegionFormation.WhyNotJoin($"{Sender.Path.Address}"));
                     break;
                 case { Map: { } map }:
-                    _maps.Offer(MapFormat.Read(map), isNews: false);
+                    Offer(MapFormat.Read(map), isNews: false);
                     break;
                 case { ReportRequest: { } request }:
                     Sender.Tell(_peers.Stamp(new Proto.Envelope { Report = Report(request) }, new(envelope.From)));
                     break;
-                case { Items: { } items } when envelope.To == _setup.Self.Value && envelope.History == _maps.Current?.History:
+                case { Items: { } items } when envelope.To == _setup.Self.Value && envelope.History == _core.Maps.Current?.History:
                     foreach (var item in items.All)
                     {
                         Deliver(new NodeId(envelope.From), item.Group, _serializer.FromBinary(item.Data.ToByteArray(), item.Manifest));
@@ -218,16 +219,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         var inputs = _peers.OnBeat(envelope, Sender);
         StopIfOutdated(_peers.StartCheck.Proof);
         UpdateLinks();
-        StartReplicasIfAllowed();
-        if (wasStarting && !_peers.IsStarting(from))
-        {
-            _replicas.OnLinksChanged();
-        }
-
-        foreach (var (group, input) in inputs)
-        {
-            _replicas.Of(group)?.Server?.Tell(input);
-        }
+        _core.OnBeat(inputs, hasStarted: wasStarting && !_peers.IsStarting(from));
     }
 
     /// <summary>All replicas share the disk, so none of them may vote again. The exception stops the host.</summary>
@@ -245,32 +237,15 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         _log.Error("{Region}: {Why}", _setup.Name, _admission.WhyWaiting);
         _isClosed = true;
         _client.OnMap(null);
-        foreach (var replica in _replicas.Close())
-        {
-            Review(replica);
-        }
-    }
-
-    private void StartReplicasIfAllowed()
-    {
-        // The latest placement counts even if it is not on disk, because a node with a full disk must still start.
-        if (!_replicas.IsOpen && _maps.Current is not null && _admission.MayStartReplicas(_maps.Latest!))
-        {
-            _replicas.Open();
-        }
+        _core.Abandon();
     }
 
     private void AddNews(Proto.Beat beat)
     {
-        beat.MapVersion = _maps.Latest?.Version ?? 0;
-        beat.Groups = _setup.Groups;
-        beat.RulesVersion = _setup.RulesVersion;
-        beat.IsStarting = _replicas.IsStarting;
-        beat.IsStopping = _duties.IsStopping;
-        beat.View = _maps.Latest is null ? _admission.View : 0;
-        beat.HasBackup = _setup.HasBackup && _maps.Latest is null;
+        _core.AddNews(beat);
+        beat.View = _core.Maps.Latest is null ? _admission.View : 0;
+        beat.HasBackup = _setup.HasBackup && _core.Maps.Latest is null;
         beat.OlderNode = _admission.OlderNode ?? "";
-        beat.Settled.AddRange(_duties.Settled.Select(move => new Proto.Settled { Group = move.Group, Newest = move.Newest }));
     }
 
     private void OnConnectionEnded(ConnectionEnded ended)
@@ -283,29 +258,29 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     {
         if (_peers.UpdateLinks())
         {
-            _replicas.OnLinksChanged();
-            _turns.OnLinksChanged(_peers.Now);
+            _core.OnLinksChanged();
             _client.OnLinksChanged();
         }
     }
 
     private void Deliver(NodeId from, int group, object message)
     {
-        var replica = _replicas.Of(group);
+        var local = _core.Replicas.Of(group);
         switch (message)
         {
-            case PeerMessage { Message: TimeoutNow } when _duties.IsStopping:
+            case PeerMessage { Message: TimeoutNow } when _core.IsStopping:
                 // The leader began this transfer before it knew of the stop. It gives up after an election timeout.
                 break;
-            case PeerMessage or ReportMessage when replica is not null:
-                _replicas.Deliver(replica, from, message);
+            case PeerMessage or ReportMessage when local is not null:
+                _replicas.Tell(local, message);
+                _core.OnHeard(local, from);
                 break;
             case Answers or StatusAnswer:
                 _client.OnAnswer(group, message);
                 break;
-            case ClientMessage or ServerRequest when replica?.Supervisor is { } supervisor:
-                _turns.Hurry(replica);
-                (replica.Server ?? supervisor).Tell(message, replica.ClientOn(from));
+            case ClientMessage or ServerRequest when _replicas.Of(local) is { } replica:
+                _core.OnRequest(local!);
+                (replica.Server ?? replica.Supervisor).Tell(message, replica.ClientOn(from));
                 break;
             case ClientMessage requests:
                 var absent = FailureAnswer.Refusal(Term.Zero, RejectionReason.NotAMember);
@@ -319,61 +294,42 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
     private void OnReplicaChanged(ReplicaChanged changed)
     {
-        if (_replicas.Of(changed.Replica.Group) == changed.Replica)
+        _core.OnReport(changed.Replica, changed.State);
+        _client.OnReplicaChanged(changed.Replica);
+    }
+
+    private void OnTurnWanted(TurnWanted wanted)
+    {
+        if (_replicas.Of(wanted.Replica) is { } replica)
         {
-            changed.Replica.State = changed.State;
-            changed.Replica.HasRun |= changed.State is not null;
-            Review(changed.Replica);
+            replica.HeldBack = wanted.Timeout;
+            _core.OnTimeoutHeldBack(wanted.Replica);
         }
     }
 
-    private void Review(Replica replica)
+    private static void OnReplicaRefused(ReplicaRefused refused)
     {
-        _peers.Links.Report(replica.Group, StandingOf(replica));
-        _turns.OnChanged(replica, _peers.Now);
-        _duties.Review(replica);
-        _client.OnReplicaChanged(replica);
+        refused.Replica.Refusal = refused.Status;
+        refused.Replica.IsDamaged = refused.IsDamaged;
     }
-
-    private static Standing? StandingOf(Replica replica) => replica.State switch
-    {
-        null => null,
-        { Role: RaftRole.Leader } state => new Standing(
-            state.Term, Follows: null, [.. state.Configuration.Members.Where(member => member != replica.Id.Name).Select(NodeOf)]),
-        var state => new Standing(state.Term, state.Leader is { } leader ? NodeOf(leader) : null, Leads: []),
-    };
-
-    private static ServerId NodeOf(ServerId replica) => NodeId.In(replica.Value).Name;
 
     private void OnTick()
     {
         // A periodic timer would deliver all missed ticks at once after a pause.
         Timers.StartSingleTimer(nameof(Tick), new Tick(), _setup.Settings.Protocol.HeartbeatInterval);
-        if (_maps.Latest is { } map)
+        if (_core.Maps.Latest is null && _admission.TryForm(Context.System.Scheduler.Now) is { } first)
         {
-            _planning.OnTick(map, _replicas.Of(RegionGroup.Placement));
-        }
-        else if (_admission.TryForm(Context.System.Scheduler.Now) is { } first)
-        {
-            _maps.Offer(first, isNews: true);
+            Offer(first, isNews: true);
         }
 
         _peers.OnTick();
         UpdateLinks();
-        StartReplicasIfAllowed();
-        if (_admission.OlderNode is null)
-        {
-            // An empty node must get the placement of the older region.
-            _maps.OnTick();
-        }
-
+        _core.OnTick();
         _handlers.OnTick(_peers.Now);
-        _turns.OnTick(_peers.Now);
-        _duties.OnTick();
         _client.OnTick();
-        _condition.OnTick(Context.System.Scheduler.Now, _maps.Current);
+        _condition.OnTick(Context.System.Scheduler.Now, _core.Maps.Current);
         _setup.Journal.Tell(new CheckJournal());
-        if (_awaitsHandOver is { } waiting && _duties.HasHandedOver(_replicas.All))
+        if (_awaitsHandOver is { } waiting && _core.HasHandedOver)
         {
             _awaitsHandOver = null;
             waiting.Tell(Akka.Done.Instance);
@@ -397,6 +353,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         }
 
         _peers.IsSilent = isStalled;
+        _core.Fitness.JournalFails = isStalled || journal.Failure is not null;
         var stall = isStalled ? "the journal of this node has stalled" : null;
         _condition.Problems.Update(ProblemKind.JournalFails, journal.Failure ?? stall);
         _condition.Problems.Update(ProblemKind.JournalNotTrimmed, journal.TrimFailure);
@@ -406,37 +363,82 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     {
         Timers.StartSingleTimer(nameof(MeasureDisk), new MeasureDisk(), DiskMonitor.Interval);
         _condition.Problems.OfDisk = disk.Problems;
-        if (disk.IsFull != _isDiskFull)
+        if (disk.IsFull != _services.IsDiskFull)
         {
-            _isDiskFull = disk.IsFull;
-            _replicas.SetDiskFull(disk.IsFull);
+            _services.IsDiskFull = disk.IsFull;
             _log.Warning("{Region}: {Action} entries: {Details}", _setup.Name, disk.IsFull ? "refusing" : "accepting", disk.Details);
         }
+
+        var isLow = disk.FreeBytes / 2 < _setup.Settings.MinFreeDiskBytes;
+        _core.OnDiskMeasured(disk.IsFull ? DiskSpace.Full : isLow ? DiskSpace.Low : DiskSpace.Enough);
     }
 
     // The placement.
 
+    /// <inheritdoc cref="MapKeeper.Offer" />
+    private void Offer(PlacementMap map, bool isNews)
+    {
+        if (!_core.Maps.IsNewer(map))
+        {
+            return;
+        }
+
+        // Saving that map would delete the replicas here, which may have entries that no survivor had.
+        if (map.Abandoned.Contains(_setup.Self))
+        {
+            throw DirectoryBan.Impose(_setup.Data, DirectoryBan.Abandoned());
+        }
+
+        _setup.RequireGroups(map);
+        _core.Maps.Offer(map, isNews);
+    }
+
     private void OnPlanEnded(PlanEnded ended)
     {
-        if (_planning.OnEnded(ended) is { } map)
+        _core.OnPlanEnded(ended.Failure?.Message);
+        if (ended.Map is { } map)
         {
-            _maps.Offer(map, isNews: true);
+            Offer(map, isNews: true);
+        }
+        else
+        {
+            _log.Warning("{Region}: the placement cannot be changed at the moment. {Why}", _setup.Name, ended.Failure!.Message);
         }
     }
 
     private void OnMapSaved(MapSaved saved)
     {
-        if (_maps.OnSaved(saved) && !_isClosed)
+        if (saved.Failure is { } failure)
         {
-            Adopt(saved.Map);
+            // Each tick tries again, so only the first failure is logged.
+            if (!_core.Maps.CannotSave)
+            {
+                _log.Error("{Region}: the placement cannot be saved, so no replica moves here. {Why}", _setup.Name, failure.Message);
+            }
+
+            _core.OnMapNotSaved();
+            return;
         }
+
+        if (!_isClosed)
+        {
+            Announce(saved.Map);
+        }
+
+        _core.OnMapSaved(saved.Map);
     }
 
-    private void Adopt(PlacementMap map)
+    private void Announce(PlacementMap map)
     {
         if (_client.Map is null)
         {
             _log.Info("{Region}: this is the node {Node} of a region with {Groups} groups", _setup.Name, _setup.Self, map.GroupCount);
+
+            // The core deletes only what has the name of a replica.
+            foreach (var stray in _setup.Stored.Where(stream => NodeSetup.ReplicaOf(stream) is null))
+            {
+                _replicas.Delete(stray);
+            }
         }
 
         foreach (var node in map.Nodes.Where(node => _client.Map is { } former && former.Find(node.Id)?.State != node.State))
@@ -446,13 +448,79 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
         _client.OnMap(map);
         _peers.OnMap(map);
-        foreach (var replica in _replicas.Adopt(map))
-        {
-            Review(replica);
-        }
-
-        StartReplicasIfAllowed();
     }
+
+    // The effects.
+
+    private void CarryOutEffects()
+    {
+        while (_core.Effects.TryDequeue(out var effect))
+        {
+            CarryOut(effect);
+        }
+    }
+
+    private void CarryOut(NodeEffect effect)
+    {
+        var self = Self;
+        switch (effect)
+        {
+            case SaveMap(var map):
+                // All groups run on this thread, so it must not wait for the disk.
+                Task.Run(() => Save(map))
+                    .PipeTo(self, success: () => new MapSaved(map, Failure: null), failure: cause => new MapSaved(map, cause));
+                break;
+            case SendMap(var to, var map) when _peers.Find(to) is { } peer:
+                _peers.Send(peer, new Proto.Envelope { Map = MapFormat.Write(map) });
+                break;
+            case ReadMap(var known):
+                AskPlacementGroup(() => _placement.ReadAsync(known));
+                break;
+            case ChangeMap(var known, var changed):
+                AskPlacementGroup(() => _placement.ChangeAsync(known, changed));
+                break;
+            case SeedReplica(var replica):
+                _replicas.Seed(replica);
+                break;
+            case StartReplica(var replica):
+                _replicas.Start(replica);
+                break;
+            case ContinueStarting:
+                // The next batch waits until all actors that have work now have had their turn. So a busy node starts its replicas slowly.
+                Context.Dispatcher.Schedule(() => self.Tell(new StartReplicas(), self));
+                break;
+            case StopReplica(var replica):
+                _replicas.Stop(replica);
+                break;
+            case DeleteReplica(var group, var number):
+                _replicas.Delete(NodeSetup.StreamOf(group, number));
+                break;
+            case SendNews(var replica):
+                _replicas.Tell(replica, new HostChanged());
+                break;
+            case WakeReplica(var replica, var input):
+                _replicas.Tell(replica, input);
+                break;
+            case ReturnTimeout(var replica) when _replicas.Of(replica) is { HeldBack: { } timeout }:
+                _replicas.Tell(replica, timeout);
+                break;
+            case ChangeGroup(var leader, var changes):
+                _replicas.Tell(leader, new ClientMessage(new ChangeMembersRequest(changes)));
+                break;
+            case TransferGroup(var leader, var target, var isOptional):
+                _replicas.Tell(leader, new ClientMessage(new TransferRequest(target) { IsOptional = isOptional }));
+                break;
+        }
+    }
+
+    private void Save(PlacementMap map)
+    {
+        _setup.Data.WhileLocked(() => MapFormat.Save(map, _setup.Directory));
+        _setup.Data.WriteHistory(map.History);
+    }
+
+    private void AskPlacementGroup(Func<Task<PlacementMap>> request) => Task.Run(request).PipeTo(
+        Self, success: map => new PlanEnded(map, Failure: null), failure: cause => new PlanEnded(Map: null, cause));
 
     // The host.
 
@@ -480,13 +548,13 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         {
             return new Proto.Report
             {
-                Survivors = { RegionSurvey.SurvivorsOf(_replicas.All, request.Lost.Select(node => new NodeId(node)).ToHashSet()) },
-                MapVersion = _maps.Current?.Version ?? 0,
+                Survivors = { RegionSurvey.SurvivorsOf(_core.Replicas.All, request.Lost.Select(node => new NodeId(node)).ToHashSet()) },
+                MapVersion = _core.Maps.Current?.Version ?? 0,
                 Linked = { _peers.All.Where(peer => peer.IsUp).Select(peer => peer.Id.Value) },
             };
         }
 
-        var report = RegionSurvey.ReportOf(_replicas.All, _condition.JournalFailure, _setup.Build);
+        var report = RegionSurvey.ReportOf(_core, _condition.JournalFailure, _setup.Build);
         report.IsPaused = _handlers.OnRequest(request, _peers.Now);
         return report;
     }
@@ -494,33 +562,37 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private void OnHandOver()
     {
         _awaitsHandOver = Sender;
-        _turns.IsClosed = true;
-        _duties.BeginStop();
+        _core.BeginStop();
 
         // The others must know first. They would otherwise send each leadership back to this node, which the placement prefers.
         foreach (var peer in _peers.All)
         {
             _peers.SendBeat(peer);
         }
-
-        foreach (var replica in _replicas.All)
-        {
-            _duties.Review(replica);
-        }
     }
 
     private void OnStopReplicas()
     {
         _isClosed = true;
+        _core.Replicas.Close();
         _replicas.StopAllAsync().PipeTo(Sender, success: () => Akka.Done.Instance);
     }
 
     private sealed record Tick : IDeadLetterSuppression;
 
     private sealed record RetryCalls;
+
+    private sealed record StartReplicas : IDeadLetterSuppression;
+
+    private sealed record MapSaved(PlacementMap Map, Exception? Failure) : IDeadLetterSuppression;
+
+    private sealed record PlanEnded(PlacementMap? Map, Exception? Failure) : IDeadLetterSuppression;
 }
 
-/// <summary>Asks whether the node holds its share of the placement, and all its replicas have a leader and their voters.</summary>
+/// <summary>The placement group has returned this map.</summary>
+internal sealed record MapCommitted(PlacementMap Map) : IDeadLetterSuppression;
+
+/// <summary>Asks whether the node holds its share of the placement, and all its replicas are caught-up voters.</summary>
 internal sealed record IsReady;
 
 /// <summary>Tells the node to pass on all its leaderships, and to reply when it has.</summary>

@@ -6,7 +6,7 @@ using Proto = AkkaRaft.Sharding.Wire.Proto;
 
 namespace AkkaRaft.Sharding.Node;
 
-/// <summary>Says when this node may take part in a region. It forms one, holds back the replicas, and notices an older one.</summary>
+/// <summary>Says when this node may take part in a region. It forms one, and notices an older one.</summary>
 internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
 {
     private readonly RegionFormation _formation = new(
@@ -15,8 +15,6 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
         setup.Options.InitialNodes,
         setup.Joins,
         listensUntil: peers.Now + setup.Settings.Protocol.ListenBeforeForming);
-
-    private TimeSpan? _askingSince;
 
     /// <inheritdoc cref="RegionFormation.View" />
     public ulong View => _formation.View;
@@ -61,17 +59,5 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
             peer => new FormingNode(peer.Id, $"{peer.Address}", peer.Beat.Groups, peer.Beat.HasBackup) { View = peer.Beat.View });
         var members = peers.Cluster.Others().Select(address => $"{address}");
         return _formation.TryForm([.. others], members, peers.Now, HistoryStart.NewId(utcNow, Random.Shared.NextInt64()));
-    }
-
-    /// <summary>
-    /// Whether the replicas may start. Any other node may know that this directory is outdated, or that a recovery has given it up. A
-    /// link comes up only after that check. Like a single server, the node waits one election timeout for those that are silent.
-    /// </summary>
-    public bool MayStartReplicas(PlacementMap map)
-    {
-        _askingSince ??= peers.Now;
-        var haveAllAnswered = map.Nodes.All(node => node.State != RegionNodeState.Active || peers.IsUp(node.Id));
-        var hasWaited = peers.Now - _askingSince >= setup.Settings.Protocol.ElectionTimeoutMin;
-        return (haveAllAnswered || hasWaited) && !peers.All.Any(peer => peer.IsUp && peer.Beat.MapVersion > map.Version);
     }
 }

@@ -2,6 +2,7 @@ using Akka.Event;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Server.Health;
+using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Replicas;
@@ -10,50 +11,111 @@ namespace AkkaRaft.Sharding.Node;
 
 /// <summary>Describes a node for the health checks, and keeps the problems that belong to the node and not to one of its groups.</summary>
 internal sealed class NodeCondition(
-    NodeSetup setup, ReplicaTable replicas, PeerNodes peers, IReadOnlyList<CertificateInUse> certificates, ILoggingAdapter log)
+    NodeSetup setup, NodeCore core, PeerNodes peers, IReadOnlyList<CertificateInUse> certificates, ILoggingAdapter log)
 {
+    /// <summary>For how many election timeouts after its start a replica without a leader keeps the node from being ready.</summary>
+    private const int ElectionsToWait = 20;
+
+    /// <summary>Counting the working voters reads all replicas, and only the metrics need it between the health checks.</summary>
+    private static readonly TimeSpan CountInterval = TimeSpan.FromSeconds(2);
+
     private readonly ProblemLog _log = new(
         began: problem => log.Warning("{Region}: {Kind}: {Problem}", setup.Name, problem.Kind, problem.Description),
         ended: kind => log.Info("{Region}: the problem {Kind} has ended", setup.Name, kind));
 
     /// <summary>Whether the node has no data of its own yet. It may then be any silent node, with an empty disk and a new address.</summary>
     private bool _isNew = setup.Map is not { } map || map.Groups.All(group => group.On(setup.Self) is null);
+    private TimeSpan _nextCount;
 
     public ReportedProblems Problems { get; } = new();
 
     public string? JournalFailure => Problems.All.FirstOrDefault(problem => problem.Kind == ProblemKind.JournalFails)?.Description;
 
-    /// <summary>Whether the node holds its share of the placement, and all its replicas have a leader and their voters.</summary>
-    public bool IsReady(PlacementMap map) =>
-        WhyWaiting(map) is null && replicas.All.All(replica => replica is { State.Leader: not null, LacksVoters: false });
+    /// <summary>Whether the node holds its share of the placement, and its groups can count on it while another node restarts.</summary>
+    public bool IsReady(PlacementMap map) => WhyWaiting(map) is null && core.Replicas.All.All(IsReady);
 
-    public HostCondition Describe(PlacementMap map) =>
-        new([.. replicas.All.Select(Describe)]) { WhyWaiting = WhyWaiting(map), Warnings = [.. Problems.All] };
+    public HostCondition Describe(PlacementMap map) => new([.. core.Replicas.All.Select(Describe)])
+    {
+        WhyWaiting = WhyWaiting(map) ?? WhyCatchingUp(),
+        Warnings = [.. Problems.All],
+        ShortOfVoters = [.. ShortOfVoters(map).Select(each => $"{NameOf(each.Replica)} has {RegionSurvey.WorkingVoters(each.Voters)}")],
+    };
 
     public void OnTick(DateTimeOffset now, PlacementMap? map)
     {
-        if (_isNew && map is not null && replicas.All.Any() && WhyWaiting(map) is null)
+        if (_isNew && map is not null && core.Replicas.All.Any() && WhyWaiting(map) is null)
         {
             _isNew = false;
+        }
+
+        if (map is not null && peers.Now >= _nextCount)
+        {
+            _nextCount = peers.Now + CountInterval;
+            var degraded = ShortOfVoters(map).Select(each => each.Replica).ToHashSet();
+            foreach (var replica in core.Replicas.All)
+            {
+                replica.IsDegraded = replica.Leads && degraded.Contains(replica);
+            }
         }
 
         Problems.Update(ProblemKind.CertificateExpires, CertificateInUse.ProblemOf(certificates, setup.Self.Name, now)?.Description);
         _log.Update([.. Problems.All]);
     }
 
-    private static string? WhyNoFullMember(Replica replica, ClusterConfiguration members, string group)
+    private static string? WhyNoFullMember(LocalReplica replica, ClusterConfiguration members, string group)
     {
         if (!members.IsVoter(replica.Id.Name))
         {
             return $"this node does not vote in {group}";
         }
 
-        return replica.LacksVoters ? $"{group}: {Replica.TooFewVoters(members.Voters.Length)}" : null;
+        if (replica.LacksVoters)
+        {
+            return $"{group}: {Replica.TooFewVoters(members.Voters.Length)}";
+        }
+
+        return replica.State is { Leader: not null, IsCaughtUp: false } ? $"the replica of {group} is catching up" : null;
     }
 
-    private ServerCondition Describe(Replica replica)
+    private static string NameOf(LocalReplica replica) =>
+        replica.Group == RegionGroup.Placement ? "the placement group" : $"group {replica.Group}";
+
+    /// <summary>A state machine that has halted never applies its log. It must not keep the node from serving the other groups.</summary>
+    private static bool IsReady(LocalReplica replica) => replica is { State.Leader: not null, LacksVoters: false }
+        && (!IsCountedOn(replica) || (replica.IsCaughtUpVoter && (replica.HasCaughtUp || replica.IsBroken)));
+
+    /// <summary>Whether its group needs it to survive the loss of another node. A group does not need one that a move brings.</summary>
+    private static bool IsCountedOn(LocalReplica replica) =>
+        replica.Placement.Replicas.Contains(replica.Id) && replica.Placement.Seed is null && !replica.Placement.IsArriving(replica.Id);
+
+    private IEnumerable<(LocalReplica Replica, int Voters)> ShortOfVoters(PlacementMap map)
     {
-        var group = replica.Group == RegionGroup.Placement ? "the placement group" : $"group {replica.Group}";
+        var facts = core.Facts();
+        return core.Replicas.All.Select(replica => (Replica: replica, Voters: facts.WorkingVoters(map, replica.Group)))
+            .Where(each => each.Voters < PlacementMap.ReplicasPerGroup);
+    }
+
+    /// <summary>A rolling restart goes on once this node is ready. One replica that lags would then cost its group the majority.</summary>
+    private string? WhyCatchingUp() => core.Replicas.All.Count(IsCatchingUp) is > 0 and var count
+        ? $"{count} of its replicas have not caught up since the node started"
+        : null;
+
+    /// <summary>Waiting would not help a replica that has a problem, or whose group cannot elect a leader.</summary>
+    private bool IsCatchingUp(LocalReplica replica)
+    {
+        if (replica is not { HasCaughtUp: false, IsBroken: false, State: { } state } || !IsCountedOn(replica))
+        {
+            return false;
+        }
+
+        var patience = ElectionsToWait * setup.Settings.Protocol.ElectionTimeoutMax;
+        var mayElect = replica.Linked.Count > 0 && peers.Now - replica.StartedAt < patience;
+        return state.Leader is null ? mayElect : !replica.IsStuck(peers.Now, setup.Options);
+    }
+
+    private ServerCondition Describe(LocalReplica replica)
+    {
+        var group = NameOf(replica);
         var problems = replica.State?.Problems ?? replica.Refusal?.Problems ?? [];
         var condition = new ServerCondition([.. problems.Select(each => each with { Description = $"{group}: {each.Description}" })]);
         if (replica.State is { } state)
@@ -66,7 +128,7 @@ internal sealed class NodeCondition(
         }
 
         // A move may bring a replica at any time. It must not make a node that is serving look as if it were starting.
-        var isArriving = replica.Placement.IsMoving && replica.Placement.Newest == replica.Id;
+        var isArriving = replica.Placement.IsArriving(replica.Id);
         return condition with
         {
             Down = replica switch

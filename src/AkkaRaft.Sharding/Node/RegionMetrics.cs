@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Links;
-using AkkaRaft.Sharding.Replicas;
 
 namespace AkkaRaft.Sharding.Node;
 
@@ -21,15 +21,13 @@ internal sealed class RegionMetrics : IDisposable
         Count("leaderless", "Replicas on this node that have no leader, or do not run.", replica => replica.State?.Leader is null);
         Count("problems", "Replicas on this node that report a problem.", replica => replica.State?.Gravest is not null);
         Count("moving", "Groups that this node leads and that move a replica.", replica => replica.Leads && replica.Placement.IsMoving);
-        Count("degraded", "Groups that this node leads and that have an unreachable replica.", IsDegraded);
+        Count("degraded", "Groups that this node leads and that have fewer than three working voters.", replica => replica.IsDegraded);
         _meter.CreateObservableCounter(
             "raft.region.messages", () => new Measurement<long>(peers.Sent, series.Attributes), "{message}", "Messages to other nodes.");
     }
 
     public void Dispose() => _meter.Dispose();
 
-    private static bool IsDegraded(Replica replica) => replica.Leads && replica.Linked.Count < replica.Placement.All.Count() - 1;
-
-    private void Count(string name, string description, Func<Replica, bool> counts) => _meter.CreateObservableGauge(
+    private void Count(string name, string description, Func<LocalReplica, bool> counts) => _meter.CreateObservableGauge(
         $"raft.region.{name}", () => new Measurement<int>(_replicas.All.Count(counts), _series.Attributes), "{group}", description);
 }

@@ -15,6 +15,7 @@ internal static class RegionSurvey
     private const int MaxProblems = 20;
     private const int MaxProblemLength = 400;
     private const string SeeLog = "see that node's log";
+    private const string NoPlanner = "no replica is replaced or moved while the placement group has no leader";
 
     private const string NoMajority = "it has no leader, because most of its nodes are unreachable."
         + " If their disks are lost, use the option --recover-without of akkaraft groups";
@@ -25,11 +26,14 @@ internal static class RegionSurvey
     /// <summary>A node that does not answer within this time is shown as unreachable.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    public static Proto.Report ReportOf(IEnumerable<Replica> replicas, string? journalFailure, string build)
+    public static Proto.Report ReportOf(NodeCore node, string? journalFailure, string build)
     {
-        var report = new Proto.Report { JournalFailure = journalFailure ?? "", Build = build };
+        var report = new Proto.Report { JournalFailure = journalFailure ?? "", Build = build, Trouble = node.Fitness.Trouble };
+        report.Waits.AddRange(node.Waits());
         var problems = 0;
-        foreach (var replica in replicas)
+
+        // Only the first problems are spelled out.
+        foreach (var replica in node.Replicas.All.OrderByDescending(replica => replica.State?.Gravest?.Gravity))
         {
             if (replica.State is not { } state)
             {
@@ -49,6 +53,8 @@ internal static class RegionSurvey
                 Term = state.Term.Value,
                 Leads = replica.Leads,
                 Problem = problem,
+                Gravity = Math.Max(state.Gravest?.Gravity ?? 0, journalFailure is null ? 0 : 1),
+                IsNotWorking = !replica.Works,
                 OnlyVoters = replica is { Leads: true, LacksVoters: true } ? state.Configuration.Voters.Length : 0,
             });
         }
@@ -57,7 +63,7 @@ internal static class RegionSurvey
     }
 
     /// <summary>Describes the replicas whose groups may have no majority without some nodes.</summary>
-    public static IEnumerable<Proto.SurvivorReport> SurvivorsOf(IEnumerable<Replica> replicas, IReadOnlySet<NodeId> lost) =>
+    public static IEnumerable<Proto.SurvivorReport> SurvivorsOf(IEnumerable<LocalReplica> replicas, IReadOnlySet<NodeId> lost) =>
         from replica in replicas
         let state = replica.State
         where state is not null && RecoveryPlanner.MayLoseMajority(replica.Placement, lost)
@@ -68,8 +74,10 @@ internal static class RegionSurvey
             LastLogIndex = state.LastLogIndex.Value,
             Leads = replica.Leads,
             KeepsMajority = RecoveryPlanner.KeepsMajority(state.Configuration, lost),
-            HighestNumber = state.Configuration.Members.Select(member => ReplicaId.Of(member).Number).DefaultIfEmpty().Max(),
+            HighestNumber = MemberSteps.GenerationOf(state.Configuration),
         };
+
+    public static string WorkingVoters(int count) => $"{count} of {PlacementMap.ReplicasPerGroup} working voters";
 
     public static async Task<SurveyAnswers> RunAsync(string name, NodeView view, CancellationToken cancellationToken)
     {
@@ -93,10 +101,13 @@ internal static class RegionSurvey
             .Select(node => new RegionNode($"{node.Id}", node.Address, node.State, reports.ContainsKey(node.Id))
             {
                 Build = reports.GetValueOrDefault(node.Id)?.Build ?? "",
+                Problem = reports.GetValueOrDefault(node.Id)?.Problem,
             });
-        return new RegionStatus(name, $"{view.Self}", [.. nodes], [.. map.Numbers.Select(group => GroupOf(group, map, reports))])
+        List<RegionGroup> groups = [.. map.Numbers.Select(group => GroupOf(group, map, reports))];
+        return new RegionStatus(name, $"{view.Self}", [.. nodes], groups)
         {
             History = map.History,
+            Waits = groups[0].Leader is { } planner ? [.. answers[NodeId.In(planner)].Waits] : [NoPlanner],
         };
     }
 
@@ -125,21 +136,51 @@ internal static class RegionSurvey
             .Select(replica => $"{replica.Node}")
             .FirstOrDefault();
 
-        // During a move, a replica may be just starting or stopping.
-        var problems = reachable.Select(replica => replica.Report switch
-        {
-            null when !placement.IsMoving => $"its replica on {replica.Node} is not running; {reports[replica.Node].NextExplanation()}",
-            { Problem.Length: > 0 } report => $"on {replica.Node}: {report.Problem}",
-            { OnlyVoters: > 0 } report => Replica.TooFewVoters(report.OnlyVoters),
-            _ => null,
-        });
+        var working = reachable.Count(replica => replica.Report is { IsNotWorking: false });
+        var gravest = placement.All.Select(replica => FindingOf(number, placement, replica, reports, working))
+            .MaxBy(finding => (finding.Condition, finding.Gravity))!;
         var whyNoMajority = map.IsStranded(placement) ? Stranded : NoMajority;
         var whyNoLeader = reachable.Count > PlacementMap.ReplicasPerGroup / 2 ? "it has no leader" : whyNoMajority;
+        var cause = gravest.Condition == GroupCondition.Faulty ? $"; {gravest.Text}" : "";
         return new RegionGroup(number, [.. placement.Replicas.Select(replica => $"{replica.Node}")], leader, new Term(term))
         {
             IsMoving = placement.IsMoving,
-            Problem = problems.OfType<string>().FirstOrDefault() ?? (leader is null ? whyNoLeader : null),
+            Leaving = [.. placement.Leaving.Select(replica => $"{replica.Node}")],
+            WorkingVoters = working,
+            Condition = leader is null ? GroupCondition.Leaderless : gravest.Condition,
+            Problem = leader is null ? whyNoLeader + cause : gravest.Text,
         };
+    }
+
+    /// <summary>Says what one replica contributes to the condition of its group.</summary>
+    private static Finding FindingOf(
+        int number, GroupPlacement placement, ReplicaId replica, Dictionary<NodeId, NodeReport> reports, int working)
+    {
+        var node = reports.GetValueOrDefault(replica.Node);
+        var report = node?.Of(number);
+        var isShort = working < PlacementMap.ReplicasPerGroup;
+        var has = $"it has {WorkingVoters(working)}";
+
+        // A replica that is leaving or arriving may be just stopping or starting.
+        var isLeaving = placement.Leaving.Contains(replica);
+        var isArriving = placement.IsArriving(replica);
+        return report switch
+        {
+            _ when isLeaving && report is not { IsNotWorking: false } => Finding.None,
+            null when node is not null && !isArriving =>
+                new(GroupCondition.Faulty, $"its replica on {replica.Node} is not running; {node.NextExplanation()}"),
+            { Gravity: > 0 } => new(GroupCondition.Faulty, $"on {replica.Node}: {report.Problem}", report.Gravity),
+            { OnlyVoters: > 0 } => new(GroupCondition.Faulty, Replica.TooFewVoters(report.OnlyVoters)),
+            null when node is null && isShort => new(GroupCondition.Degraded, $"{has}: {replica.Node} is unreachable", Gravity: 1),
+            null or { IsNotWorking: true } when isShort => new(GroupCondition.Degraded, $"{has}: {replica.Node} is catching up"),
+            { Problem.Length: > 0 } => new(GroupCondition.Warning, $"on {replica.Node}: {report.Problem}"),
+            _ => Finding.None,
+        };
+    }
+
+    private sealed record Finding(GroupCondition Condition, string? Text, int Gravity = 0)
+    {
+        public static readonly Finding None = new(GroupCondition.Healthy, Text: null);
     }
 
     private sealed class NodeReport(Proto.Report report)
@@ -148,6 +189,8 @@ internal static class RegionSurvey
         private int _explained;
 
         public string Build => report.Build;
+
+        public string? Problem => NodeFacts.IsGrave(report.Trouble) ? NodeFacts.Describe(report.Trouble) : null;
 
         public Proto.ReplicaReport? Of(int group) => _byGroup[group].FirstOrDefault();
 

@@ -27,6 +27,7 @@ internal static class MapFormat
             Groups = { map.Groups.Select(WriteGroup) },
             IsRestored = map.IsRestored,
             Abandoned = { map.Abandoned.Select(node => node.Value) },
+            Retired = { map.Retired.Select(node => node.Value) },
         };
 
         Proto.Group WriteGroup(GroupPlacement group) => new()
@@ -35,6 +36,8 @@ internal static class MapFormat
             Leaving = { Pack(group.Leaving) },
             Seed = (uint)(group.Seed?.Number ?? 0),
             History = group.History,
+            Generation = (uint)(group.Generation > group.Newest.Number ? group.Generation : 0),
+            OpenChanges = (uint)group.OpenChanges,
         };
 
         IEnumerable<uint> Pack(ImmutableArray<ReplicaId> replicas) =>
@@ -59,6 +62,7 @@ internal static class MapFormat
         {
             IsRestored = map.IsRestored,
             Abandoned = [.. map.Abandoned.Select(node => new NodeId(node))],
+            Retired = [.. map.Retired.Select(node => new NodeId(node))],
         };
     }
 
@@ -87,7 +91,14 @@ internal static class MapFormat
 
     private static GroupPlacement Read(Proto.Group group, Proto.Map map)
     {
-        var read = new GroupPlacement(Unpack(group.Replicas, map), Unpack(group.Leaving, map)) { History = group.History };
+        var read = new GroupPlacement(Unpack(group.Replicas, map), Unpack(group.Leaving, map))
+        {
+            History = group.History,
+            Generation = (int)group.Generation,
+
+            // Earlier builds did not count the changes of a move.
+            OpenChanges = Math.Max((int)group.OpenChanges, group.Leaving.Count > 0 && group.Seed == 0 ? 1 : 0),
+        };
         if (group.Seed == 0)
         {
             return read;

@@ -21,16 +21,9 @@ internal sealed class PlacementClient(RaftClient client)
     {
         var map = await ReadAsync(known, cancellationToken).ConfigureAwait(false);
         var id = Identify(map, idOrAddress);
-        while (map.Find(id) is { State: not RegionNodeState.Removed } node)
+        while (!map.IsRemoved(id))
         {
-            var others = map.Nodes.Count(other => other.Id != id && other.State == RegionNodeState.Active);
-            if (others < PlacementMap.ReplicasPerGroup)
-            {
-                throw new InvalidOperationException(
-                    $"Only {others} nodes would remain, and each group needs {PlacementMap.ReplicasPerGroup}. Start another node first.");
-            }
-
-            map = await ChangeAsync(map, map.With(node with { State = RegionNodeState.Removed }), cancellationToken).ConfigureAwait(false);
+            map = await ChangeAsync(map, map.Remove(id), cancellationToken).ConfigureAwait(false);
         }
 
         return map;
@@ -48,8 +41,8 @@ internal sealed class PlacementClient(RaftClient client)
         };
     }
 
-    private static string IdsOf(IEnumerable<PlacedNode> nodes) => string.Join(", ", nodes.Select(node => node.Id));
-
-    private static PlacementMap Newer(PlacementMap known, MapMessage stored) =>
+    public static PlacementMap Newer(PlacementMap known, MapMessage stored) =>
         stored.Map.Version > known.Version ? MapFormat.Read(stored.Map) : known;
+
+    private static string IdsOf(IEnumerable<PlacedNode> nodes) => string.Join(", ", nodes.Select(node => node.Id));
 }

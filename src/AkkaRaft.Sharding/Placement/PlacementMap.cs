@@ -23,12 +23,16 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
 
     /// <summary>The placement must fit into a frame. The oldest ids are the least likely to return.</summary>
     private const int MaxAbandoned = 64;
+    private const int MaxRetired = 512;
 
     /// <summary>Whether the region began with a backup.</summary>
     public bool IsRestored { get; init; }
 
     /// <summary>The nodes that an operator has declared lost. Groups have gone on without them, so they must never return.</summary>
     public ImmutableArray<NodeId> Abandoned { get; init; } = [];
+
+    /// <summary>The nodes that an operator has removed, and that have been silent for too long to stay in <see cref="Nodes"/>.</summary>
+    public ImmutableArray<NodeId> Retired { get; init; } = [];
 
     /// <summary>The number of groups of entities.</summary>
     public int GroupCount => Groups.Length - 1;
@@ -75,6 +79,44 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
         Abandoned = [.. Abandoned.Union(lost.OrderBy(node => node.Value)).TakeLast(MaxAbandoned)],
     };
 
+    /// <summary>Marks a node as removed by an operator. Returns the same instance if it already is.</summary>
+    /// <exception cref="InvalidOperationException">Too few nodes would remain.</exception>
+    public PlacementMap Remove(NodeId id)
+    {
+        if (IsRemoved(id))
+        {
+            return this;
+        }
+
+        // The planner may have just forgotten a lost node.
+        if (Find(id) is not { } node)
+        {
+            return Retire(id);
+        }
+
+        var others = Nodes.Count(other => other.Id != id && other.State == RegionNodeState.Active);
+        return others >= ReplicasPerGroup
+            ? With(node with { State = RegionNodeState.Removed })
+            : throw new InvalidOperationException(
+                $"Only {others} nodes would remain, and each group needs {ReplicasPerGroup}. Start another node first.");
+    }
+
+    /// <summary>Drops a node that has no replicas from the list, but remembers it if an operator has removed it.</summary>
+    public PlacementMap Forget(PlacedNode node) =>
+        (node.State == RegionNodeState.Removed ? Retire(node.Id) : this) with { Nodes = Nodes.Remove(node) };
+
+    public bool IsRemoved(NodeId id) => Find(id)?.State == RegionNodeState.Removed || Retired.Contains(id);
+
+    /// <summary>The nodes that have a replica, or are getting one.</summary>
+    public HashSet<NodeId> Holders() => [.. Groups.SelectMany(group => group.All).Select(replica => replica.Node)];
+
+    /// <summary>Counts replicas by node. The placement group is too small to count.</summary>
+    public Dictionary<NodeId, int> Loads(Func<GroupPlacement, IEnumerable<ReplicaId>> counted)
+    {
+        var counts = Groups.Skip(1).SelectMany(counted).CountBy(replica => replica.Node).ToDictionary();
+        return Nodes.ToDictionary(node => node.Id, node => counts.GetValueOrDefault(node.Id));
+    }
+
     public PlacedNode? Find(NodeId id) => Nodes.FirstOrDefault(node => node.Id == id);
 
     public PlacementMap With(int group, GroupPlacement placement) =>
@@ -82,46 +124,12 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
 
     public PlacementMap With(PlacedNode node) =>
         this with { Nodes = Find(node.Id) is { } former ? Nodes.Replace(former, node) : Nodes.Add(node) };
+
+    private PlacementMap Retire(NodeId id) => this with { Retired = [.. Retired.Union([id]).TakeLast(MaxRetired)] };
 }
 
 /// <summary>A node of the region. Until it is seen again, its address has the protocol from before TLS was turned on or off.</summary>
 internal sealed record PlacedNode(NodeId Id, string Address, RegionNodeState State)
 {
     public bool IsAt(string address) => NodeAddress.IsSameNode(Address, address);
-}
-
-/// <summary>The replicas of a group.</summary>
-/// <param name="Replicas">The members that it should have, with the preferred leader first.</param>
-/// <param name="Leaving">Former replicas. They keep running until the group has committed a configuration without them.</param>
-internal sealed record GroupPlacement(ImmutableArray<ReplicaId> Replicas, ImmutableArray<ReplicaId> Leaving)
-{
-    /// <summary>
-    /// The replica that has the only copy after a restore or a recovery. It begins a new history as the only voter. Null once the group has
-    /// all its voters.
-    /// </summary>
-    public ReplicaId? Seed { get; init; }
-
-    /// <summary>The history that the group's last recovery has begun, or 0 if it has that of the region.</summary>
-    public long History { get; init; }
-
-    /// <summary>Whether the group's members may differ from <see cref="Replicas"/>.</summary>
-    public bool IsMoving => !Leaving.IsEmpty || Seed is not null;
-
-    /// <summary>The replica that was placed last. Its number identifies this set of replicas.</summary>
-    public ReplicaId Newest => Replicas.MaxBy(replica => replica.Number);
-
-    public IEnumerable<ReplicaId> All => Replicas.Concat(Leaving);
-
-    /// <summary>The replicas that began the group. Once one has been dropped, the group has a log and the list is not needed.</summary>
-    public IReadOnlyList<ReplicaId>? Founders =>
-        All.Where(replica => replica.Number <= PlacementMap.ReplicasPerGroup).ToList() is { Count: PlacementMap.ReplicasPerGroup } all
-            ? all
-            : null;
-
-    public ReplicaId? On(NodeId node) => All.Where(replica => replica.Node == node).Cast<ReplicaId?>().FirstOrDefault();
-
-    public GroupPlacement Move(ReplicaId from, NodeId to) =>
-        this with { Replicas = Replicas.Replace(from, new ReplicaId(to, Newest.Number + 1)), Leaving = Leaving.Add(from) };
-
-    public GroupPlacement Prefer(ReplicaId leader) => this with { Replicas = [leader, .. Replicas.Remove(leader)] };
 }

@@ -9,69 +9,44 @@ using AkkaRaft.Messages;
 using AkkaRaft.Server.Host;
 using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Protocol;
+using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Storage;
 
 namespace AkkaRaft.Sharding.Replicas;
 
-/// <summary>A group's member on this node. Its server uses <see cref="IServerHost"/>, and the node's actor all other members.</summary>
-internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement, long history, ReplicaServices node) : IServerHost
+/// <summary>The host of a replica's server. It joins that server to what the replicas of a node share.</summary>
+internal sealed class Replica(LocalReplica local, ReplicaServices node) : IServerHost
 {
     private readonly Dictionary<NodeId, ClientRef> _clients = [];
-    private volatile IReadOnlySet<ServerId> _linked = new HashSet<ServerId>();
     private volatile IActorRef? _server;
-    private volatile RaftStatus? _refusal;
 
-    public int Group => group;
-
-    public ReplicaId Id => id;
-
-    public GroupPlacement Placement { get; set; } = placement;
-
-    public long History => history;
-
-    /// <summary>Whether its journal must get the <see cref="Decisions.SeedRecords"/> before it starts.</summary>
-    public bool NeedsSeeding { get; set; } = placement.Seed == id;
-
-    /// <summary>Null until the node has started it.</summary>
-    public IActorRef? Supervisor { get; set; }
+    public IActorRef Supervisor { get; set; } = ActorRefs.Nobody;
 
     public IActorRef? Server => _server;
 
-    /// <summary>What the server last reported; null while its protocol is not running.</summary>
-    public GroupReport? State { get; set; }
+    /// <summary>The election timeout that the server is waiting to get back. Only the node's actor uses this.</summary>
+    public ElectionTimeout? HeldBack { get; set; }
 
-    /// <summary>Whether the server has reported since the node started.</summary>
-    public bool HasRun { get; set; }
-
-    /// <summary>The status of a server that stays down until an operator acts; otherwise null.</summary>
-    public RaftStatus? Refusal => _refusal;
-
-    public bool Leads => State?.Role == RaftRole.Leader;
-
-    /// <summary>Whether it runs in a group that has fewer than three voters, as after a restore or a recovery.</summary>
-    public bool LacksVoters => State?.Configuration.Voters.Length < PlacementMap.ReplicasPerGroup;
-
-    public RaftSettings Settings => field ??= GroupSettings.Of(node.Setup, group, id);
+    public RaftSettings Settings => field ??= GroupSettings.Of(node.Setup, local.Group, local.Id);
 
     public ServerHooks Hooks => ServerHooks.None;
 
     public TaskScheduler Background => node.Setup.Background;
 
-    public long? Incarnation => MemberSteps.IncarnationOf(id.Node);
+    public long? Incarnation => MemberSteps.IncarnationOf(local.Id.Node);
 
-    public ClusterConfiguration? Initial { get; } =
-        placement.Founders is { } founders && founders.Contains(id) ? MemberSteps.Initial(founders, history) : null;
+    public ClusterConfiguration? Initial => local.Initial;
 
-    public IReadOnlySet<ServerId> Linked => _linked;
+    public IReadOnlySet<ServerId> Linked => local.Linked;
 
     public DataDirectory? Data => null;
 
     /// <summary>The replicas share one journal, so only their node can set it aside.</summary>
     public DataRepair? Repair => null;
 
-    public MarkSlot Mark { get; } = new(() => node.Marks, group - RegionGroup.Placement);
+    public MarkSlot Mark { get; } = new(() => node.Marks, local.Group - RegionGroup.Placement);
 
     /// <summary>A member's name says which node it is on.</summary>
     public Props? Finder => null;
@@ -97,28 +72,13 @@ internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement,
     public static string TooFewVoters(int voters) =>
         $"it has {voters} of its {PlacementMap.ReplicasPerGroup} voters, and waits until the other replicas have its data";
 
-    /// <summary>
-    /// Returns whether the linked members have changed. A member on a starting node counts only once it has sent something. Otherwise all
-    /// sleeping leaders would wake at once, and their heartbeats would take the CPU time that the node needs to start its replicas.
-    /// </summary>
-    public bool UpdateLinks(Func<NodeId, bool> isUp, Func<NodeId, bool> isStarting, NodeId? heard = null)
-    {
-        var linked = Placement.All.Where(IsLinked).Select(other => other.Name).ToHashSet();
-        var hasChanged = !linked.SetEquals(_linked);
-        _linked = linked;
-        return hasChanged;
-
-        bool IsLinked(ReplicaId other) =>
-            other != id && isUp(other.Node) && (!isStarting(other.Node) || other.Node == heard || _linked.Contains(other.Name));
-    }
-
-    public string? PathOf(ServerId member) => node.Paths.Of(group, ReplicaId.Of(member));
+    public string? PathOf(ServerId member) => node.Paths.Of(local.Group, ReplicaId.Of(member));
 
     public ClientRef ClientOn(NodeId client)
     {
         if (!_clients.TryGetValue(client, out var known))
         {
-            known = new ClientRef((IInternalActorRef)node.Actor, node.Outbox, client, group);
+            known = new ClientRef((IInternalActorRef)node.Actor, node.Outbox, client, local.Group);
             _clients.Add(client, known);
         }
 
@@ -128,18 +88,20 @@ internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement,
     public IPeerDirectory CreateDirectory(IActorContext context, ServerContext server) => new GroupDirectory(this, server);
 
     public (RaftClient Client, string Contact) CreateClient(ActorSystem system, IActorRef supervisor) =>
-        (node.CreateClient(group), id.Name.Value);
+        (node.CreateClient(local.Group), local.Id.Name.Value);
 
     /// <summary>The placement group goes on, because only a new placement can replace a node that fails to catch up.</summary>
-    public string? WhyTooFewVoters(ServerContext server, IPeerDirectory peers) =>
-        server.Configuration.Voters.Length is < PlacementMap.ReplicasPerGroup and var voters && group != RegionGroup.Placement
-            ? TooFewVoters(voters)
-            : null;
+    public string? WhyTooFewVoters(ServerContext server, IPeerDirectory peers)
+    {
+        var voters = server.Configuration.Voters.Length;
+        var isBeingFilled = local is { Placement.Seed: not null, Group: not RegionGroup.Placement };
+        return isBeingFilled && voters < PlacementMap.ReplicasPerGroup ? TooFewVoters(voters) : null;
+    }
 
     public IReadOnlyList<RaftInput> NewsFor(ServerContext server)
     {
         // A change of the disk wakes a leader, so report only real ones.
-        var links = new LinksChanged(server.Now, _linked);
+        var links = new LinksChanged(server.Now, Linked);
         var isFull = node.IsDiskFull;
         var wasFull = server.Protocol.Unfitness.HasFlag(Unfitness.DiskFull);
         return isFull == wasFull ? [links] : [links, new DiskSpaceChanged(server.Now, isFull)];
@@ -150,17 +112,17 @@ internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement,
         _server = server;
         if (server is null)
         {
-            node.Actor.Tell(new ReplicaChanged(this, State: null), ActorRefs.NoSender);
+            node.Actor.Tell(new ReplicaChanged(local, State: null), ActorRefs.NoSender);
         }
     }
 
-    public void Send(ServerId member, object message) => node.Outbox.Add(NodeId.In(member.Value), group, message);
+    public void Send(ServerId member, object message) => node.Outbox.Add(NodeId.In(member.Value), local.Group, message);
 
-    public void Report(GroupReport report) => node.Actor.Tell(new ReplicaChanged(this, report), ActorRefs.NoSender);
+    public void Report(GroupReport report) => node.Actor.Tell(new ReplicaChanged(local, report), ActorRefs.NoSender);
 
     public void OnRefused(RaftStatus status, Exception cause)
     {
-        _refusal = status;
+        node.Actor.Tell(new ReplicaRefused(local, status, IsDamaged: cause is DataDamagedException), ActorRefs.NoSender);
         if (cause.InnerException is OutdatedCopyException proof)
         {
             node.Actor.Tell(new CopyIsOutdated($"in {Settings.ClusterId}, {proof.Message}"), ActorRefs.NoSender);
@@ -174,11 +136,11 @@ internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement,
 
     public bool TryDefer(ElectionTimeout timeout)
     {
-        node.Actor.Tell(new TurnWanted(this, timeout), ActorRefs.NoSender);
+        node.Actor.Tell(new TurnWanted(local, timeout), ActorRefs.NoSender);
         return true;
     }
 
-    public bool MaySend(SendSnapshotChunk chunk) => node.Snapshots.TryUse(group, chunk, node.Clock.HighResMonotonicClock);
+    public bool MaySend(SendSnapshotChunk chunk) => node.Snapshots.TryUse(local.Group, chunk, node.Clock.HighResMonotonicClock);
 }
 
 /// <summary>What the replicas of a node share. Any thread may use it.</summary>
@@ -195,9 +157,12 @@ internal sealed record ReplicaServices(
     }
 }
 
-internal sealed record ReplicaChanged(Replica Replica, GroupReport? State) : IDeadLetterSuppression;
+internal sealed record ReplicaChanged(LocalReplica Replica, GroupReport? State) : IDeadLetterSuppression;
+
+/// <summary>A replica's server has stopped, and will not be restarted.</summary>
+internal sealed record ReplicaRefused(LocalReplica Replica, RaftStatus Status, bool IsDamaged) : IDeadLetterSuppression;
 
 /// <summary>A replica has proof that the node's directory is an outdated copy.</summary>
 internal sealed record CopyIsOutdated(string Proof) : IDeadLetterSuppression;
 
-internal sealed record TurnWanted(Replica Replica, ElectionTimeout Timeout) : IDeadLetterSuppression;
+internal sealed record TurnWanted(LocalReplica Replica, ElectionTimeout Timeout) : IDeadLetterSuppression;

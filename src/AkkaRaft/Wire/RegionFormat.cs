@@ -33,6 +33,7 @@ internal static class RegionFormat
             Nodes = { status.Nodes.Select(Write) },
             Groups = { status.Groups.Select(group => Write(group, nodes, problems)) },
             Problems = { problems },
+            Waits = { status.Waits },
             History = status.History,
             Replicas = { answer.Replicas },
             Recovered = { answer.Recovered },
@@ -54,13 +55,12 @@ internal static class RegionFormat
     /// <exception cref="ArgumentException">A position is outside its list.</exception>
     public static RegionAnswer Read(Proto.RegionAnswer read)
     {
-        var nodes = read.Nodes.Select(
-            node => new RegionNode(node.Id, node.Address, (RegionNodeState)node.State, node.IsReachable) { Build = node.Build });
         var groups = read.Groups.Select((group, position) => Read(group, position + RegionGroup.Placement, read));
-        var status = new RegionStatus(read.Name, read.Node, [.. nodes], [.. groups])
+        var status = new RegionStatus(read.Name, read.Node, [.. read.Nodes.Select(Read)], [.. groups])
         {
             WhyWaiting = read.HasWhyWaiting ? read.WhyWaiting : null,
             History = read.History,
+            Waits = [.. read.Waits],
         };
         return new RegionAnswer(status, read.HasRefusal ? read.Refusal : null)
         {
@@ -70,16 +70,32 @@ internal static class RegionFormat
         };
     }
 
-    private static Proto.RegionNode Write(RegionNode node) =>
-        new() { Id = node.Id, Address = node.Address, State = (int)node.State, IsReachable = node.IsReachable, Build = node.Build };
+    private static Proto.RegionNode Write(RegionNode node) => new()
+    {
+        Id = node.Id,
+        Address = node.Address,
+        State = (int)node.State,
+        IsReachable = node.IsReachable,
+        Build = node.Build,
+        Problem = node.Problem ?? "",
+    };
+
+    private static RegionNode Read(Proto.RegionNode node) => new(node.Id, node.Address, (RegionNodeState)node.State, node.IsReachable)
+    {
+        Build = node.Build,
+        Problem = node.Problem.Length > 0 ? node.Problem : null,
+    };
 
     private static Proto.RegionGroup Write(RegionGroup group, List<string> nodes, List<string> problems)
     {
         var written = new Proto.RegionGroup
         {
             Nodes = { group.Nodes.Select(node => (uint)nodes.IndexOf(node)) },
+            Leaving = { group.Leaving.Select(node => (uint)nodes.IndexOf(node)) },
             Term = group.Term.Value,
             IsMoving = group.IsMoving,
+            WorkingVoters = group.WorkingVoters,
+            Condition = (int)group.Condition,
         };
         if (group.Leader is { } leader)
         {
@@ -100,6 +116,9 @@ internal static class RegionFormat
         return new RegionGroup(number, [.. group.Nodes.Select(node => answer.Nodes[(int)node].Id)], leader, new Term(group.Term))
         {
             IsMoving = group.IsMoving,
+            Leaving = [.. group.Leaving.Select(node => answer.Nodes[(int)node].Id)],
+            WorkingVoters = group.WorkingVoters,
+            Condition = (GroupCondition)group.Condition,
             Problem = group.HasProblem ? answer.Problems[(int)group.Problem] : null,
         };
     }

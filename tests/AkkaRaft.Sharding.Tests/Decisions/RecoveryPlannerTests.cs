@@ -85,7 +85,7 @@ public sealed class RecoveryPlannerTests
             node => node.Id,
             node => new NodeFacts(node.Address, node.Id != failed) { IsClusterMember = true, DownFor = TimeSpan.FromHours(1) });
 
-        var next = new Planner(facts, TimeSpan.FromMinutes(10), maxMoves: 8).Plan(recovered, []);
+        var next = new Planner(new RegionFacts(facts), new RaftRegionOptions()).Plan(recovered, [], []);
 
         Assert.DoesNotContain(failed, next[0].Replicas.Select(replica => replica.Node));
         Assert.Equal((recovered[0].Seed, History), (next[0].Seed, next[0].History));
@@ -99,7 +99,7 @@ public sealed class RecoveryPlannerTests
             node => node.Id,
             node => new NodeFacts(node.Address, node.Id.Value != 3) { IsClusterMember = true, DownFor = TimeSpan.FromHours(1) });
 
-        var next = new Planner(facts, TimeSpan.FromMinutes(10), maxMoves: 4).Plan(restored, []);
+        var next = new Planner(new RegionFacts(facts), new RaftRegionOptions()).Plan(restored, [], []);
 
         Assert.Equal(4, next.Groups.Count(group => group.On(new NodeId(4)) is not null));
     }

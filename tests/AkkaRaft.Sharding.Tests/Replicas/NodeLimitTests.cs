@@ -3,10 +3,9 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
-using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Server.Host;
-using AkkaRaft.Server.Protocol;
+using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Hosting;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Replicas;
@@ -27,36 +26,38 @@ public sealed class NodeLimitTests() : Akka.TestKit.Xunit2.TestKit(
     [Fact]
     public void The_campaigns_are_limited_and_one_with_a_request_is_next()
     {
-        var turns = new ElectionTurns(_ => true, patience: Second);
+        List<NodeEffect> effects = [];
+        var turns = new ElectionTurns(_ => true, patience: Second, effects.Add);
         var replicas = Enumerable.Range(0, ElectionTurns.MaxCampaigns + 10).Select(ReplicaOf).ToList();
-        replicas.ForEach(replica => turns.OnWanted(replica, TimeoutOf(replica), TimeSpan.Zero));
-        ReceiveN(ElectionTurns.MaxCampaigns);
-        ExpectNoMsg(TimeSpan.Zero);
+        replicas.ForEach(replica => turns.OnWanted(replica, TimeSpan.Zero));
+        Assert.Equal(ElectionTurns.MaxCampaigns, effects.Count);
 
+        effects.Clear();
         turns.Hurry(replicas[^1]);
-        replicas[0].State = replicas[0].State! with { Leader = replicas[0].Id.Name };
+        replicas[0].OnReport(replicas[0].State! with { Leader = replicas[0].Id.Name }, TimeSpan.Zero);
         turns.OnChanged(replicas[0], TimeSpan.Zero);
-        ExpectMsg(TimeoutOf(replicas[^1]));
-        ExpectNoMsg(TimeSpan.Zero);
+        Assert.Equal([new ReturnTimeout(replicas[^1])], effects);
 
+        effects.Clear();
         turns.OnTick(Second);
-        ReceiveN(9);
+        Assert.Equal(9, effects.Count);
     }
 
     [Fact]
     public void A_replica_without_a_reachable_majority_waits_for_the_links()
     {
         var isConnected = false;
-        var turns = new ElectionTurns(node => isConnected || node.Value == 1, patience: Second);
+        List<NodeEffect> effects = [];
+        var turns = new ElectionTurns(node => isConnected || node.Value == 1, patience: Second, effects.Add);
         var replica = ReplicaOf(0);
 
-        turns.OnWanted(replica, TimeoutOf(replica), TimeSpan.Zero);
+        turns.OnWanted(replica, TimeSpan.Zero);
         turns.OnTick(Second);
-        ExpectNoMsg(TimeSpan.Zero);
+        Assert.Empty(effects);
 
         isConnected = true;
         turns.OnLinksChanged(Second);
-        ExpectMsg(TimeoutOf(replica));
+        Assert.Equal([new ReturnTimeout(replica)], effects);
     }
 
     [Fact]
@@ -144,16 +145,12 @@ public sealed class NodeLimitTests() : Akka.TestKit.Xunit2.TestKit(
             () => Thread.CurrentThread.IsThreadPoolThread, CancellationToken.None, TaskCreationOptions.None, background));
     }
 
-    private static ElectionTimeout TimeoutOf(Replica replica) => new(TimeSpan.FromTicks(replica.Group));
-
-    private Replica ReplicaOf(int group)
+    private static LocalReplica ReplicaOf(int group)
     {
         var placement = new GroupPlacement([.. Enumerable.Range(1, 3).Select(node => new ReplicaId(new NodeId((uint)node), node))], []);
-        var series = new MetricSeries("c", new ServerId("s"));
-        var node = new ReplicaServices(null!, ActorRefs.Nobody, null!, null!, series, Sys.Scheduler, null!, null!, null!);
-        var replica = new Replica(group, placement.Replicas[0], placement, history: 1, node);
-        replica.Attach(TestActor);
-        replica.State = new GroupReport(RaftRole.Follower, Term.Zero, Leader: null, replica.Initial!, IsSettled: true, Problems: []);
+        var replica = new LocalReplica(group, placement.Replicas[0], placement, history: 1, TimeSpan.Zero);
+        var report = new GroupReport(RaftRole.Follower, Term.Zero, Leader: null, replica.Initial!, IsSettled: true, Problems: []);
+        replica.OnReport(report, TimeSpan.Zero);
         return replica;
     }
 

@@ -65,6 +65,11 @@ internal abstract class HostHealth
             checks.Add(canRead ? new HealthCheck("applied", await read().ConfigureAwait(false)) : NotAsked("applied"));
         }
 
+        if (host.ShortOfVoters.Count > 0)
+        {
+            checks.Add(new HealthCheck("voters", Failure: null) { Warning = Summarize([.. host.ShortOfVoters]) });
+        }
+
         var warnings = host.Servers.SelectMany(server => server.Problems).Concat(host.Warnings).Where(problem => !problem.MakesUnfit);
         return [.. checks, .. warnings.GroupBy(problem => problem.Kind).Select(WarningOf)];
     }
@@ -130,6 +135,9 @@ internal sealed record HostCondition(IReadOnlyList<ServerCondition> Servers)
 
     /// <summary>The problems that belong to none of its servers.</summary>
     public IReadOnlyList<ServerProblem> Warnings { get; init; } = [];
+
+    /// <summary>Describes the groups that lack a working voter. That only warns: this host may have one of the remaining ones.</summary>
+    public IReadOnlyList<string> ShortOfVoters { get; init; } = [];
 
     /// <summary>Tries a linearizable read. Null in a region, where each check would wake all sleeping groups.</summary>
     public Func<Task<string?>>? WhyUnreadableAsync { get; init; }

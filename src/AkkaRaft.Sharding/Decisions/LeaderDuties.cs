@@ -1,17 +1,15 @@
-using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Membership;
-using AkkaRaft.Messages;
-using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
+using AkkaRaft.Sharding.Wire.Proto;
 
-namespace AkkaRaft.Sharding.Replicas;
+namespace AkkaRaft.Sharding.Decisions;
 
 /// <summary>
 /// Carries out the placement in the groups that this node leads: changes their members, and passes their leadership on. It looks only at
 /// groups that differ from the placement, so idle ones cost nothing. It ignores the servers' answers, and asks again instead.
 /// </summary>
-internal sealed class LeaderDuties(IActorRef self, NodeSetup setup, PeerNodes peers)
+internal sealed class LeaderDuties(NodeContext node)
 {
     /// <summary>Each transfer is an election, so only a few begin at each tick. A node that is stopping has less time.</summary>
     private const int MaxTransfers = 16;
@@ -20,35 +18,48 @@ internal sealed class LeaderDuties(IActorRef self, NodeSetup setup, PeerNodes pe
     /// <summary>A transfer that fails holds back the group's commands for an election timeout, so it is rarely repeated.</summary>
     private static readonly TimeSpan BalanceRetryInterval = TimeSpan.FromSeconds(30);
 
-    private readonly Dictionary<Replica, Duty> _duties = [];
+    private readonly Dictionary<LocalReplica, Duty> _duties = [];
 
     /// <summary>When each unfinished transfer began. They count toward the limit, or a busy node would begin more than it ends.</summary>
-    private readonly Dictionary<Replica, TimeSpan> _transfers = [];
+    private readonly Dictionary<LocalReplica, TimeSpan> _transfers = [];
     private int _transfersLeft;
     private TimeSpan? _stoppingSince;
 
     public bool IsStopping => _stoppingSince is not null;
 
-    /// <summary>The moves that are complete, but still in the placement.</summary>
-    public IEnumerable<SettledMove> Settled =>
-        from pair in _duties
-        where pair.Value.IsPlaced && pair.Key.Placement.IsMoving
-        select new SettledMove(pair.Key.Group, pair.Key.Placement.Newest.Number);
-
     /// <summary>After this time, a transfer has either ended or failed.</summary>
-    private TimeSpan TransferPatience => 2 * setup.Settings.Protocol.ElectionTimeoutMax;
+    private TimeSpan TransferPatience => 2 * node.Protocol.ElectionTimeoutMax;
 
-    public void BeginStop() => _stoppingSince = peers.Now;
+    public void BeginStop() => _stoppingSince = node.Now;
+
+    /// <summary>Tells the planner which moves are complete, and which replicas of the others it may drop.</summary>
+    public void AddTo(Beat beat)
+    {
+        foreach (var (replica, duty) in _duties.Where(pair => pair.Key.Placement.IsMoving))
+        {
+            var generation = replica.Placement.Generation;
+            if (duty.IsPlaced)
+            {
+                beat.Settled.Add(new Settled { Group = replica.Group, Newest = generation });
+            }
+            else if (!replica.Placement.Leaving.IsEmpty && replica.State is { IsSettled: true } state)
+            {
+                var dropped = MemberSteps.Dropped(replica.Placement, state.Configuration);
+                beat.Dropped.AddRange(
+                    dropped.Select(id => new Dropped { Group = replica.Group, Generation = generation, Replica = id.Number }));
+            }
+        }
+    }
 
     /// <summary>
     /// Whether a stopping node neither leads nor campaigns in any group that another node could lead. It waits for one interval, because a
     /// replica may not have reported yet that it has just taken over.
     /// </summary>
-    public bool HasHandedOver(IEnumerable<Replica> replicas) => peers.Now - _stoppingSince >= setup.Settings.Protocol.HeartbeatInterval
+    public bool HasHandedOver(IEnumerable<LocalReplica> replicas) => node.Now - _stoppingSince >= node.Protocol.HeartbeatInterval
         && replicas.All(replica => replica.State is null or { Role: RaftRole.Follower } || SuccessorOf(replica) is null);
 
     /// <summary>Call this when a replica's state or placement has changed.</summary>
-    public void Review(Replica replica)
+    public void Review(LocalReplica replica)
     {
         var placement = replica.Placement;
         if (replica.State is not { Role: RaftRole.Leader } state)
@@ -76,7 +87,7 @@ internal sealed class LeaderDuties(IActorRef self, NodeSetup setup, PeerNodes pe
 
     public void OnTick()
     {
-        foreach (var (replica, _) in _transfers.Where(pair => peers.Now - pair.Value >= TransferPatience))
+        foreach (var (replica, _) in _transfers.Where(pair => node.Now - pair.Value >= TransferPatience))
         {
             _transfers.Remove(replica);
         }
@@ -88,7 +99,7 @@ internal sealed class LeaderDuties(IActorRef self, NodeSetup setup, PeerNodes pe
         }
     }
 
-    private void Perform(Replica replica, Duty duty)
+    private void Perform(LocalReplica replica, Duty duty)
     {
         if (IsStopping)
         {
@@ -97,47 +108,55 @@ internal sealed class LeaderDuties(IActorRef self, NodeSetup setup, PeerNodes pe
         else if (duty.IsPlaced)
         {
             var preferred = replica.Placement.Replicas[0];
-            Transfer(replica, duty, IsReadyToLead(preferred) && !replica.Placement.IsMoving ? preferred : null, BalanceRetryInterval);
+            var isReady = !replica.Placement.IsMoving && IsReadyToLead(replica.Group, preferred);
+            Transfer(replica, duty, isReady ? preferred : null, BalanceRetryInterval);
         }
-        else if (replica.State is { IsSettled: true } state && MemberSteps.Next(replica.Placement, state.Configuration) is { } change)
+        else if (NextChanges(replica) is [var first, ..] changes)
         {
-            if (change is RemoveMember && change.Id == replica.Id.Name)
+            if (first is RemoveMember && first.Id == replica.Id.Name)
             {
                 // The next leader removes this replica. That is quicker than an election after the removal.
                 Transfer(replica, duty, SuccessorOf(replica), TransferPatience);
             }
-            else if (duty.ChangedAt is not { } last || peers.Now - last >= setup.Settings.Protocol.HeartbeatInterval)
+            else if (duty.ChangedAt is not { } last || node.Now - last >= node.Protocol.HeartbeatInterval)
             {
-                duty.ChangedAt = peers.Now;
-                Ask(replica, new ChangeMembersRequest([change]));
+                duty.ChangedAt = node.Now;
+                node.Emit(new ChangeGroup(replica, changes));
             }
         }
     }
 
-    private void Transfer(Replica replica, Duty duty, ReplicaId? target, TimeSpan retryInterval)
+    private void Transfer(LocalReplica replica, Duty duty, ReplicaId? target, TimeSpan retryInterval)
     {
-        var isTooSoon = duty.TransferredAt is { } last && peers.Now - last < retryInterval;
+        var isTooSoon = duty.TransferredAt is { } last && node.Now - last < retryInterval;
         if (target is { } successor && _transfersLeft > 0 && !isTooSoon)
         {
             _transfersLeft--;
-            _transfers[replica] = peers.Now;
-            duty.TransferredAt = peers.Now;
+            _transfers[replica] = node.Now;
+            duty.TransferredAt = node.Now;
 
             // The protocol knows which follower responds, and its order spreads the groups. It does not know who else is stopping.
             var isAnyFine = IsStopping && replica.Placement.All.All(other => other == replica.Id || Staying(other) is not null);
-            Ask(replica, new TransferRequest(isAnyFine ? null : successor.Name) { IsOptional = duty.IsPlaced && !IsStopping });
+            node.Emit(new TransferGroup(replica, isAnyFine ? null : successor.Name, IsOptional: duty.IsPlaced && !IsStopping));
         }
     }
 
-    private void Ask(Replica replica, ClientRequest request) => replica.Server?.Tell(new ClientMessage(request), self);
+    private IReadOnlyList<MemberChange> NextChanges(LocalReplica leader) => leader.State is { IsSettled: true } state
+        ? MemberSteps.Next(leader.Placement, state.Configuration, member => member == leader.Id || Works(leader.Group, member))
+        : [];
 
-    private bool IsReadyToLead(ReplicaId replica) =>
-        Staying(replica) is { Beat.IsStarting: false } peer && peers.Now - peer.Since >= setup.Options.BalanceLeadersAfter;
+    private bool IsReadyToLead(int group, ReplicaId replica) => Staying(replica) is { Beat.IsStarting: false } peer
+        && node.Now - peer.Since >= node.Options.BalanceLeadersAfter && Works(group, replica);
 
-    private Peer? Staying(ReplicaId replica) => peers.Find(replica.Node) is { IsUp: true, Beat.IsStopping: false } peer ? peer : null;
+    private bool Works(int group, ReplicaId replica) => node.Peers.Find(replica.Node) is { IsUp: true, Beat: var beat }
+        && !new GroupSet(beat.Behind).Contains(group) && !new GroupSet(beat.Unfit).Contains(group);
 
-    private ReplicaId? SuccessorOf(Replica replica) => replica.Placement.Replicas
+    private KnownNode? Staying(ReplicaId replica) =>
+        node.Peers.Find(replica.Node) is { IsUp: true, Beat.IsStopping: false } peer ? peer : null;
+
+    private ReplicaId? SuccessorOf(LocalReplica replica) => replica.Placement.Replicas
         .Where(other => Staying(other) is not null && replica.State!.Configuration.IsVoter(other.Name))
+        .OrderByDescending(other => Works(replica.Group, other))
         .Cast<ReplicaId?>()
         .FirstOrDefault();
 

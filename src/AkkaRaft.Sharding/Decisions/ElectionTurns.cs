@@ -1,9 +1,7 @@
-using Akka.Actor;
 using AkkaRaft.Core;
-using AkkaRaft.Server.Protocol;
 using AkkaRaft.Sharding.Placement;
 
-namespace AkkaRaft.Sharding.Replicas;
+namespace AkkaRaft.Sharding.Decisions;
 
 /// <summary>
 /// Lets a limited number of a node's replicas campaign at once. Those with requests go first. A replica that could not reach a majority
@@ -11,40 +9,41 @@ namespace AkkaRaft.Sharding.Replicas;
 /// </summary>
 /// <param name="isUp">Whether a node is reachable.</param>
 /// <param name="patience">How long a campaign keeps its turn if no leader comes of it.</param>
-internal sealed class ElectionTurns(Func<NodeId, bool> isUp, TimeSpan patience)
+/// <param name="emit">Receives the effects.</param>
+internal sealed class ElectionTurns(Func<NodeId, bool> isUp, TimeSpan patience, Action<NodeEffect> emit)
 {
     /// <summary>Enough to fill the journal's batches, and few enough that their votes are answered within a heartbeat interval.</summary>
     public const int MaxCampaigns = 64;
 
-    private readonly Dictionary<Replica, ElectionTimeout> _waiting = [];
-    private readonly Dictionary<Replica, TimeSpan> _campaigning = [];
+    private readonly HashSet<LocalReplica> _waiting = [];
+    private readonly Dictionary<LocalReplica, TimeSpan> _campaigning = [];
 
     /// <summary>The order of the turns. An item counts only while its replica is in <see cref="_waiting"/>.</summary>
-    private readonly LinkedList<Replica> _order = [];
-    private readonly HashSet<Replica> _hurried = [];
+    private readonly LinkedList<LocalReplica> _order = [];
+    private readonly HashSet<LocalReplica> _hurried = [];
 
     /// <summary>Whether to hold back all campaigns, because the node is stopping.</summary>
     public bool IsClosed { get; set; }
 
-    public void OnWanted(Replica replica, ElectionTimeout timeout, TimeSpan now)
+    public void OnWanted(LocalReplica replica, TimeSpan now)
     {
         _campaigning.Remove(replica);
-        _waiting[replica] = timeout;
+        _waiting.Add(replica);
         _order.AddLast(replica);
         OnChanged(replica, now);
     }
 
     /// <summary>Moves a replica to the front, because a client is waiting for its group.</summary>
-    public void Hurry(Replica replica)
+    public void Hurry(LocalReplica replica)
     {
-        if (_waiting.ContainsKey(replica) && _hurried.Add(replica))
+        if (_waiting.Contains(replica) && _hurried.Add(replica))
         {
             _order.AddFirst(replica);
         }
     }
 
     /// <summary>Ends the turn or the wait of a replica that has found a leader, or has stopped.</summary>
-    public void OnChanged(Replica replica, TimeSpan now)
+    public void OnChanged(LocalReplica replica, TimeSpan now)
     {
         if (replica.State is not { Leader: null })
         {
@@ -57,7 +56,7 @@ internal sealed class ElectionTurns(Func<NodeId, bool> isUp, TimeSpan patience)
 
     public void OnLinksChanged(TimeSpan now)
     {
-        foreach (var replica in _waiting.Keys.Except(_order).ToList())
+        foreach (var replica in _waiting.Except(_order).ToList())
         {
             _order.AddLast(replica);
         }
@@ -80,7 +79,7 @@ internal sealed class ElectionTurns(Func<NodeId, bool> isUp, TimeSpan patience)
         while (!IsClosed && _campaigning.Count < MaxCampaigns && _order.First?.Value is { } replica)
         {
             _order.RemoveFirst();
-            if (_waiting.ContainsKey(replica) && CouldWin(replica))
+            if (_waiting.Contains(replica) && CouldWin(replica))
             {
                 _campaigning[replica] = now;
                 Release(replica);
@@ -89,16 +88,16 @@ internal sealed class ElectionTurns(Func<NodeId, bool> isUp, TimeSpan patience)
     }
 
     /// <summary>The server must get its timeout back in any case, because it sets no other while that one is pending.</summary>
-    private void Release(Replica replica)
+    private void Release(LocalReplica replica)
     {
         _hurried.Remove(replica);
-        if (_waiting.Remove(replica, out var timeout) && replica.State is not null)
+        if (_waiting.Remove(replica) && replica.State is not null)
         {
-            replica.Server?.Tell(timeout, ActorRefs.NoSender);
+            emit(new ReturnTimeout(replica));
         }
     }
 
-    private bool CouldWin(Replica replica) => replica.State?.Configuration is { } configuration
+    private bool CouldWin(LocalReplica replica) => replica.State?.Configuration is { } configuration
         && ReachesMajority(configuration.Voters) && (!configuration.IsJoint || ReachesMajority(configuration.OutgoingVoters));
 
     private bool ReachesMajority(IReadOnlyList<ServerId> voters) => voters.Count(voter => isUp(NodeId.In(voter.Value))) > voters.Count / 2;

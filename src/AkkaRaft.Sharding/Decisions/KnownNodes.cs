@@ -1,0 +1,51 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Links;
+using AkkaRaft.Sharding.Placement;
+using AkkaRaft.Sharding.Wire.Proto;
+
+namespace AkkaRaft.Sharding.Decisions;
+
+/// <summary>What the decisions of a node know about the other nodes. The links keep it up to date, or the simulator does.</summary>
+internal abstract class KnownNodes(NodeId self, RaftOptions protocol)
+{
+    public NodeId Self => self;
+
+    public NodeLinks Links { get; } = new(protocol);
+
+    /// <summary>The time on a monotonic clock.</summary>
+    public abstract TimeSpan Now { get; }
+
+    public abstract string OwnLocation { get; }
+
+    public abstract IEnumerable<KnownNode> All { get; }
+
+    public abstract KnownNode? Find(NodeId node);
+
+    /// <summary>The nodes whose addresses Akka.Cluster lists with the region's role.</summary>
+    public abstract IReadOnlySet<NodeId> InCluster();
+
+    public bool IsUp(NodeId node) => node == self || Find(node) is { IsUp: true };
+
+    /// <summary>Whether another node has replicas that it has not started yet.</summary>
+    public bool IsStarting(NodeId node) => Find(node) is { Beat.IsStarting: true };
+}
+
+/// <summary>Another node of the region.</summary>
+internal abstract class KnownNode(NodeId id, TimeSpan now)
+{
+    public NodeId Id => id;
+
+    /// <summary>The address of its actor system, as the placement stores it.</summary>
+    public abstract string Location { get; }
+
+    /// <summary>Its last beat; an empty one until the first arrives.</summary>
+    public Beat Beat { get; set; } = new();
+
+    public bool IsUp { get; set; }
+
+    /// <summary>When the link last went up or down, or when this node first learned of the other.</summary>
+    public TimeSpan Since { get; set; } = now;
+
+    /// <summary>When to send it the placement, if its copy is still older by then. Null while it is current.</summary>
+    public TimeSpan? MapDueAt { get; set; }
+}

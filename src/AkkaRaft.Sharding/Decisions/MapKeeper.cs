@@ -1,0 +1,86 @@
+using AkkaRaft.Sharding.Placement;
+
+namespace AkkaRaft.Sharding.Decisions;
+
+/// <summary>Keeps this node's copy of the committed placement on disk, and passes it to nodes with an older one.</summary>
+internal sealed class MapKeeper(NodeContext node, PlacementMap? stored)
+{
+    /// <summary>The node that has committed a map sends it at once. The others wait this long, to avoid duplicates.</summary>
+    private static readonly TimeSpan GossipDelay = TimeSpan.FromMilliseconds(500);
+
+    private bool _isSaving;
+
+    /// <summary>The map that is on disk, and that the node acts on.</summary>
+    public PlacementMap? Current { get; private set; } = stored;
+
+    /// <summary>The newest known map, which may not be on disk yet.</summary>
+    public PlacementMap? Latest { get; private set; } = stored;
+
+    /// <summary>Whether the last attempt to save has failed. Each tick tries again.</summary>
+    public bool CannotSave { get; private set; }
+
+    public bool IsNewer(PlacementMap map) => Latest is not { } latest || (map.History == latest.History && map.Version > latest.Version);
+
+    /// <param name="map">A committed map.</param>
+    /// <param name="isNews">Whether this node has formed or changed it, so that no other node has it yet.</param>
+    public void Offer(PlacementMap map, bool isNews)
+    {
+        if (!IsNewer(map))
+        {
+            return;
+        }
+
+        Latest = map;
+        foreach (var peer in node.Peers.All.Where(peer => isNews && peer.IsUp))
+        {
+            // The first map is committed only once it is on the founder's disk.
+            peer.MapDueAt = node.Now;
+            SendIfDue(peer, map.Version > 1 ? map : null);
+        }
+
+        SaveLatest();
+    }
+
+    public void OnSaved(PlacementMap map)
+    {
+        _isSaving = false;
+        CannotSave = false;
+        Current = map;
+        SaveLatest();
+    }
+
+    public void OnNotSaved()
+    {
+        _isSaving = false;
+        CannotSave = true;
+    }
+
+    public void OnTick()
+    {
+        SaveLatest();
+        foreach (var peer in node.Peers.All)
+        {
+            var isBehind = peer.IsUp && peer.Beat.MapVersion < Current?.Version;
+            peer.MapDueAt = isBehind ? peer.MapDueAt ?? node.Now + GossipDelay : null;
+            SendIfDue(peer, Current);
+        }
+    }
+
+    private void SendIfDue(KnownNode peer, PlacementMap? map)
+    {
+        if (map is not null && node.Now >= peer.MapDueAt)
+        {
+            peer.MapDueAt = node.Now + GossipDelay;
+            node.Emit(new SendMap(peer.Id, map));
+        }
+    }
+
+    private void SaveLatest()
+    {
+        if (!_isSaving && Latest is { } map && !ReferenceEquals(map, Current))
+        {
+            _isSaving = true;
+            node.Emit(new SaveMap(map));
+        }
+    }
+}

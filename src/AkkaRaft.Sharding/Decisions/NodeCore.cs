@@ -1,0 +1,267 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Links;
+using AkkaRaft.Server.Host;
+using AkkaRaft.Sharding.Placement;
+using AkkaRaft.Sharding.Wire.Proto;
+
+namespace AkkaRaft.Sharding.Decisions;
+
+/// <summary>
+/// The decisions of a region's node: which replicas it runs, how their groups follow the placement, and how the placement changes. Its
+/// methods are inputs, and what they lead to is in <see cref="Effects"/>. The node's actor and the simulator run this same code.
+/// </summary>
+internal sealed class NodeCore
+{
+    private readonly NodeContext _node;
+    private readonly ElectionTurns _turns;
+    private readonly LeaderDuties _duties;
+    private readonly PlacementLeader _planning;
+    private TimeSpan? _askingSince;
+
+    /// <param name="node">The settings, and the other nodes.</param>
+    /// <param name="map">The placement on this node's disk, or null.</param>
+    /// <param name="stored">The replicas that have data on that disk.</param>
+    public NodeCore(NodeContext node, PlacementMap? map, IReadOnlyList<(int Group, int Number)> stored)
+    {
+        _node = node;
+        Maps = new MapKeeper(node, map);
+        Replicas = new ReplicaTable(node, stored);
+        Fitness = new NodeFitness(node, Replicas, Maps);
+        _turns = new ElectionTurns(node.Peers.IsUp, node.Protocol.ElectionTimeoutMin, node.Emit);
+        _duties = new LeaderDuties(node);
+        _planning = new PlacementLeader(node, OwnBeat);
+    }
+
+    public MapKeeper Maps { get; }
+
+    public ReplicaTable Replicas { get; }
+
+    public NodeFitness Fitness { get; }
+
+    /// <summary>Carry these out after each input.</summary>
+    public Queue<NodeEffect> Effects => _node.Effects;
+
+    public bool IsStopping => _duties.IsStopping;
+
+    /// <inheritdoc cref="LeaderDuties.HasHandedOver" />
+    public bool HasHandedOver => _duties.HasHandedOver(Replicas.All);
+
+    /// <summary>Whether the node's region has stopped for good, because it has met an older one.</summary>
+    public bool IsAbandoned { get; private set; }
+
+    /// <inheritdoc cref="RegionFacts" />
+    public RegionFacts Facts() => _planning.Facts();
+
+    /// <summary>Why replicas that should move do not move. Empty unless this node leads the placement group.</summary>
+    public IReadOnlyList<string> Waits() =>
+        Replicas.Of(RegionGroup.Placement) is { Leads: true } ? _planning.WaitsOf(Maps.Latest!) : [];
+
+    public void AddNews(Beat beat)
+    {
+        beat.MapVersion = Maps.Latest?.Version ?? 0;
+        beat.Groups = _node.Options.Groups!.Value;
+        beat.RulesVersion = _node.RulesVersion;
+        beat.IsStarting = Replicas.IsStarting;
+        beat.IsStopping = IsStopping;
+        Fitness.AddTo(beat);
+        _duties.AddTo(beat);
+    }
+
+    public void Start()
+    {
+        if (Maps.Current is { } map)
+        {
+            Adopt(map);
+        }
+    }
+
+    /// <summary>Call this once per heartbeat interval, after the links have had their tick.</summary>
+    public void OnTick()
+    {
+        Fitness.OnTick();
+        if (Maps.Latest is { } map && !IsStopping)
+        {
+            _planning.OnTick(map, Replicas.Of(RegionGroup.Placement));
+        }
+
+        OpenIfAllowed();
+        if (!IsAbandoned)
+        {
+            // An empty node must get the placement of the older region.
+            Maps.OnTick();
+        }
+
+        _turns.OnTick(_node.Now);
+        _duties.OnTick();
+    }
+
+    // The links.
+
+    /// <param name="inputs">What the links have concluded from the beat.</param>
+    /// <param name="hasStarted">Whether its sender has just started the last of its replicas.</param>
+    public void OnBeat(IReadOnlyList<GroupInput> inputs, bool hasStarted)
+    {
+        OpenIfAllowed();
+        if (hasStarted)
+        {
+            UpdateLinks();
+        }
+
+        foreach (var (group, input) in inputs)
+        {
+            if (Replicas.Of(group) is { } replica)
+            {
+                _node.Emit(new WakeReplica(replica, input));
+            }
+        }
+    }
+
+    public void OnLinksChanged()
+    {
+        UpdateLinks();
+        _turns.OnLinksChanged(_node.Now);
+    }
+
+    /// <summary>Call this when a replica gets a message from another member.</summary>
+    public void OnHeard(LocalReplica replica, NodeId from)
+    {
+        if (_node.Peers.IsStarting(from))
+        {
+            Replicas.UpdateLinks(replica, heard: from);
+        }
+    }
+
+    // The replicas.
+
+    /// <param name="replica">A replica that the node has started. It may have dropped it since.</param>
+    /// <param name="state">Its server's report, or null if that has stopped.</param>
+    public void OnReport(LocalReplica replica, GroupReport? state)
+    {
+        if (Replicas.Of(replica.Group) == replica)
+        {
+            replica.OnReport(state, _node.Now);
+            Review(replica);
+        }
+    }
+
+    public void OnTimeoutHeldBack(LocalReplica replica) => _turns.OnWanted(replica, _node.Now);
+
+    public void OnRequest(LocalReplica replica) => _turns.Hurry(replica);
+
+    /// <inheritdoc cref="ReplicaTable.OnReleased" />
+    public void OnReleased(LocalReplica replica) => Replicas.OnReleased(replica);
+
+    /// <inheritdoc cref="ReplicaTable.StartSome" />
+    public void StartSome() => Replicas.StartSome();
+
+    public void OnDiskMeasured(DiskSpace space)
+    {
+        var hasChanged = (space == DiskSpace.Full) != (Fitness.Disk == DiskSpace.Full);
+        Fitness.Disk = space;
+        foreach (var replica in hasChanged ? Replicas.All : [])
+        {
+            _node.Emit(new SendNews(replica));
+        }
+    }
+
+    // The placement.
+
+    public void OnMapSaved(PlacementMap map)
+    {
+        Maps.OnSaved(map);
+        Adopt(map);
+    }
+
+    public void OnMapNotSaved() => Maps.OnNotSaved();
+
+    /// <summary>Call this when a <see cref="ReadMap"/> or a <see cref="ChangeMap"/> has ended. Offer its result separately.</summary>
+    public void OnPlanEnded(string? failure) => _planning.OnEnded(failure);
+
+    // The end.
+
+    /// <summary>Passes on all leaderships. Send each node a beat before the effects, or they would send them back.</summary>
+    public void BeginStop()
+    {
+        _turns.IsClosed = true;
+        _duties.BeginStop();
+        foreach (var replica in Replicas.All)
+        {
+            _duties.Review(replica);
+        }
+    }
+
+    /// <summary>Stops all replicas at once and for good, and keeps their data.</summary>
+    public void Abandon()
+    {
+        IsAbandoned = true;
+        Replicas.Close();
+        foreach (var replica in Replicas.DropAll())
+        {
+            Review(replica);
+        }
+    }
+
+    private void Adopt(PlacementMap map)
+    {
+        foreach (var replica in Replicas.Adopt(map))
+        {
+            Review(replica);
+        }
+
+        OpenIfAllowed();
+    }
+
+    /// <summary>
+    /// Any other node may know that this directory is outdated, or that a recovery has given it up. A link comes up only after that check.
+    /// Like a single server, the node waits one election timeout for those that are silent.
+    /// </summary>
+    private void OpenIfAllowed()
+    {
+        // The latest placement counts even if it is not on disk, because a node with a full disk must still start.
+        if (Replicas.IsOpen || Maps is not { Current: not null, Latest: { } map })
+        {
+            return;
+        }
+
+        _askingSince ??= _node.Now;
+        var haveAllAnswered = map.Nodes.All(node => node.State != RegionNodeState.Active || _node.Peers.IsUp(node.Id));
+        var hasWaited = _node.Now - _askingSince >= _node.Protocol.ElectionTimeoutMin;
+        if ((haveAllAnswered || hasWaited) && !_node.Peers.All.Any(peer => peer.IsUp && peer.Beat.MapVersion > map.Version))
+        {
+            Replicas.Open();
+        }
+    }
+
+    private void UpdateLinks()
+    {
+        foreach (var replica in Replicas.All)
+        {
+            Replicas.UpdateLinks(replica);
+        }
+    }
+
+    private void Review(LocalReplica replica)
+    {
+        _node.Peers.Links.Report(replica.Group, StandingOf(replica));
+        _turns.OnChanged(replica, _node.Now);
+        _duties.Review(replica);
+        Fitness.OnReplicaChanged(replica);
+    }
+
+    private Beat OwnBeat()
+    {
+        var beat = new Beat();
+        AddNews(beat);
+        return beat;
+    }
+
+    private static Standing? StandingOf(LocalReplica replica) => replica.State switch
+    {
+        null => null,
+        { Role: RaftRole.Leader } state => new Standing(
+            state.Term, Follows: null, [.. state.Configuration.Members.Where(member => member != replica.Id.Name).Select(NodeOf)]),
+        var state => new Standing(state.Term, state.Leader is { } leader ? NodeOf(leader) : null, Leads: []),
+    };
+
+    private static ServerId NodeOf(ServerId replica) => NodeId.In(replica.Value).Name;
+}

@@ -1,0 +1,56 @@
+using AkkaRaft.Sharding.Wire.Proto;
+
+namespace AkkaRaft.Sharding.Decisions;
+
+/// <summary>What a node knows about another from its beats, or about itself.</summary>
+internal sealed record NodeFacts(string Address, bool IsUp)
+{
+    public TimeSpan DownFor { get; init; }
+
+    /// <summary>Whether Akka.Cluster lists its address, with the region's role. Only a new node needs that.</summary>
+    public bool IsClusterMember { get; init; }
+
+    public bool IsStopping { get; init; }
+
+    /// <summary>The latest version of the rules that its code supports.</summary>
+    public int RulesVersion { get; init; }
+
+    /// <summary>The version of the placement that the sets of groups refer to.</summary>
+    public long MapVersion { get; init; }
+
+    public NodeTrouble Trouble { get; init; }
+
+    /// <summary>The groups whose replica there is not a caught-up voter.</summary>
+    public GroupSet Behind { get; init; }
+
+    /// <summary>The groups whose replica there is unfit, or has not applied its log yet.</summary>
+    public GroupSet Unfit { get; init; }
+
+    /// <summary>Its replicas that have neither worked nor made progress for too long.</summary>
+    public IReadOnlyList<Stuck> Stuck { get; init; } = [];
+
+    /// <summary>Whether it can store new replicas.</summary>
+    public bool CanStore => IsUp && !IsGrave(Trouble);
+
+    public static bool IsGrave(NodeTrouble trouble) => trouble >= NodeTrouble.PlacementNotSaved;
+
+    public static string Describe(NodeTrouble trouble) => trouble switch
+    {
+        NodeTrouble.DiskFull => "its disk is full",
+        NodeTrouble.JournalFails => "its journal fails",
+        NodeTrouble.PlacementNotSaved => "it cannot save the placement",
+        NodeTrouble.LittleSpace => "its free space is less than twice akka-raft.min-free-disk",
+        _ => "a replica there has recently made no progress",
+    };
+
+    public static NodeFacts Of(string address, bool isUp, Beat beat) => new(address, isUp)
+    {
+        IsStopping = beat.IsStopping,
+        RulesVersion = beat.RulesVersion,
+        MapVersion = beat.MapVersion,
+        Trouble = beat.Trouble,
+        Behind = new GroupSet(beat.Behind),
+        Unfit = new GroupSet(beat.Unfit),
+        Stuck = beat.Stuck,
+    };
+}

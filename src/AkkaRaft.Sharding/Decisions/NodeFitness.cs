@@ -1,0 +1,93 @@
+using AkkaRaft.Sharding.Placement;
+using AkkaRaft.Sharding.Wire.Proto;
+
+namespace AkkaRaft.Sharding.Decisions;
+
+/// <summary>Says whether this node and each of its replicas can do their work. Its beats carry that to the planner.</summary>
+internal sealed class NodeFitness(NodeContext node, ReplicaTable replicas, MapKeeper maps)
+{
+    /// <summary>A beat must stay small. The others follow when these have been replaced.</summary>
+    private const int MaxStuck = 64;
+
+    /// <summary>For how many <see cref="RaftRegionOptions.MoveTimeout"/>s a node is avoided after a replica was given up here.</summary>
+    private const int AvoidedTimeouts = 5;
+
+    private GroupSet _behind = GroupSet.Of([]);
+    private GroupSet _unfit = GroupSet.Of([]);
+    private List<Stuck> _stuck = [];
+    private PlacementMap? _described;
+    private bool _isCurrent;
+    private TimeSpan? _avoidedUntil;
+
+    public DiskSpace Disk { get; set; }
+
+    public bool JournalFails { get; set; }
+
+    public NodeTrouble Trouble => this switch
+    {
+        { Disk: DiskSpace.Full } => NodeTrouble.DiskFull,
+        { JournalFails: true } => NodeTrouble.JournalFails,
+        _ when maps.CannotSave => NodeTrouble.PlacementNotSaved,
+        { Disk: DiskSpace.Low } => NodeTrouble.LittleSpace,
+        _ => node.Now < _avoidedUntil ? NodeTrouble.HadStuckReplica : NodeTrouble.None,
+    };
+
+    public void OnReplicaChanged(LocalReplica replica)
+    {
+        _isCurrent = false;
+        var isGivenUp = replicas.Of(replica.Group) != replica || !replica.Placement.Replicas.Contains(replica.Id);
+        if (isGivenUp && _stuck.Exists(stuck => stuck.Group == replica.Group && stuck.Replica == replica.Id.Number))
+        {
+            _avoidedUntil = node.Now + (AvoidedTimeouts * node.Options.MoveTimeout);
+        }
+    }
+
+    /// <summary>A replica that does not work gets stuck by time alone. While all work, a tick costs nothing.</summary>
+    public void OnTick() => _isCurrent &= _behind.Bits!.IsEmpty && _unfit.Bits!.IsEmpty;
+
+    public void AddTo(Beat beat)
+    {
+        if (maps.Latest is { } map && !(_isCurrent && ReferenceEquals(map, _described)))
+        {
+            Describe(map);
+        }
+
+        beat.Trouble = Trouble;
+        beat.Behind = _behind.Bits;
+        beat.Unfit = _unfit.Bits;
+        beat.Stuck.AddRange(_stuck);
+    }
+
+    /// <summary>The latest placement may have replicas that the node has not created yet. They are behind too.</summary>
+    private void Describe(PlacementMap map)
+    {
+        var behind = map.Numbers.Where(group => map[group].On(node.Self) is { } id && !IsCaughtUp(replicas.Of(group), id));
+        var unfit = replicas.All.Where(replica => replica.IsUnfit || replica.State is { HasApplied: false });
+
+        // Those of groups without a leader come last, because the planner can do nothing about them.
+        var stuck = replicas.All.Where(replica => replica.IsStuck(node.Now, node.Options))
+            .OrderBy(replica => (replica.State is { Leader: null }, !replica.Placement.IsMoving));
+        _behind = GroupSet.Of(behind);
+        _unfit = GroupSet.Of(unfit.Select(replica => replica.Group));
+        _stuck = [.. stuck.Take(MaxStuck).Select(StuckOf)];
+        _described = map;
+        _isCurrent = true;
+    }
+
+    private static bool IsCaughtUp(LocalReplica? replica, ReplicaId wanted) => replica is { IsCaughtUpVoter: true } && replica.Id == wanted;
+
+    private Stuck StuckOf(LocalReplica replica) =>
+        new() { Group = replica.Group, Replica = replica.Id.Number, IsDamaged = replica.IsDamaged && node.Options.Repair };
+}
+
+/// <summary>How much room a node's disk has.</summary>
+internal enum DiskSpace
+{
+    Enough,
+
+    /// <summary>Further replicas would soon fill it.</summary>
+    Low,
+
+    /// <summary>The replicas refuse new entries.</summary>
+    Full,
+}

@@ -1,0 +1,188 @@
+using AkkaRaft.Sharding.Placement;
+
+namespace AkkaRaft.Sharding.Decisions;
+
+/// <summary>
+/// Starts the replicas that the placement puts on this node, and deletes those that it has dropped. Nothing else ever creates or deletes
+/// one. The placement is on disk first, so a crash at any point cannot bring a deleted replica back.
+/// </summary>
+/// <param name="node">The node.</param>
+/// <param name="stored">The replicas that had data here when the node started.</param>
+internal sealed class ReplicaTable(NodeContext node, IReadOnlyList<(int Group, int Number)> stored)
+{
+    /// <summary>With more, a started replica would answer so late that its leader repeats its heartbeats.</summary>
+    private const int StartsAtOnce = 16;
+
+    private readonly LocalReplica?[] _replicas = new LocalReplica?[node.Options.Groups!.Value - RegionGroup.Placement];
+    private readonly Queue<LocalReplica> _unstarted = new();
+
+    /// <summary>
+    /// The groups whose former replica is still stopping, or that are being seeded. A stream takes only one writer. The value says whether
+    /// to delete that replica afterwards.
+    /// </summary>
+    private readonly Dictionary<int, bool> _busy = [];
+    private bool _hasMap;
+    private bool _isClosed;
+
+    /// <summary>Other threads may read this for the metrics. They then see each replica either before or after a change.</summary>
+    public IEnumerable<LocalReplica> All => _replicas.OfType<LocalReplica>();
+
+    public bool IsStarting => _unstarted.Count > 0;
+
+    /// <summary>Whether <see cref="Open"/> has been called. No replica starts before that.</summary>
+    public bool IsOpen { get; private set; }
+
+    public LocalReplica? Of(int group) => _replicas.ElementAtOrDefault(group - RegionGroup.Placement);
+
+    /// <summary>Returns the replicas whose placement has changed, including the dropped ones.</summary>
+    public IReadOnlyList<LocalReplica> Adopt(PlacementMap map)
+    {
+        if (_isClosed)
+        {
+            return [];
+        }
+
+        if (!_hasMap)
+        {
+            _hasMap = true;
+            DeleteLeftovers(map);
+        }
+
+        List<LocalReplica> changed = [];
+        foreach (var group in map.Numbers)
+        {
+            var placement = map[group];
+            var wanted = placement.On(node.Self);
+            if (Of(group) is { } former && (former.Id != wanted || former.History != map.HistoryOf(group)))
+            {
+                // The survivor of a recovery keeps its data, and starts again in the new history.
+                Drop(former, deletes: former.Id != wanted);
+                changed.Add(former);
+            }
+
+            if (Of(group) is { } kept && !kept.Placement.IsSameAs(placement))
+            {
+                kept.Placement = placement;
+                UpdateLinks(kept);
+                changed.Add(kept);
+            }
+            else if (Of(group) is null && wanted is { } id)
+            {
+                Add(new LocalReplica(group, id, placement, map.HistoryOf(group), node.Now));
+            }
+        }
+
+        StartSome();
+        return changed;
+    }
+
+    public void Open()
+    {
+        IsOpen = true;
+        StartSome();
+    }
+
+    /// <summary>Starts the next batch. The placement group is in the first.</summary>
+    public void StartSome()
+    {
+        if (!IsOpen || _isClosed)
+        {
+            return;
+        }
+
+        for (var started = 0; started < StartsAtOnce && _unstarted.TryDequeue(out var replica); started++)
+        {
+            if (Of(replica.Group) == replica && replica.StartedAt is null && !_busy.ContainsKey(replica.Group))
+            {
+                Start(replica);
+            }
+        }
+
+        if (_unstarted.Count > 0)
+        {
+            node.Emit(new ContinueStarting());
+        }
+    }
+
+    public void UpdateLinks(LocalReplica replica, NodeId? heard = null)
+    {
+        if (replica.UpdateLinks(node.Peers.IsUp, node.Peers.IsStarting, heard))
+        {
+            node.Emit(new SendNews(replica));
+        }
+    }
+
+    /// <summary>Call this when a replica has stopped, or has been seeded.</summary>
+    public void OnReleased(LocalReplica replica)
+    {
+        replica.NeedsSeeding = false;
+        if (_busy.Remove(replica.Group, out var deletes) && deletes)
+        {
+            node.Emit(new DeleteReplica(replica.Group, replica.Id.Number));
+        }
+
+        if (Of(replica.Group) is { } waiting)
+        {
+            _unstarted.Enqueue(waiting);
+            StartSome();
+        }
+    }
+
+    /// <summary>Starts and deletes no further replicas.</summary>
+    public void Close() => _isClosed = true;
+
+    /// <summary>Stops all replicas, and keeps their data. Returns them.</summary>
+    public IReadOnlyList<LocalReplica> DropAll()
+    {
+        List<LocalReplica> all = [.. All];
+        all.ForEach(replica => Drop(replica, deletes: false));
+        return all;
+    }
+
+    private void Add(LocalReplica replica)
+    {
+        _replicas[replica.Group - RegionGroup.Placement] = replica;
+        replica.UpdateLinks(node.Peers.IsUp, node.Peers.IsStarting);
+        _unstarted.Enqueue(replica);
+    }
+
+    private void Start(LocalReplica replica)
+    {
+        if (replica.NeedsSeeding)
+        {
+            _busy.Add(replica.Group, false);
+            node.Emit(new SeedReplica(replica));
+            return;
+        }
+
+        replica.StartedAt = node.Now;
+        node.Emit(new StartReplica(replica));
+    }
+
+    private void Drop(LocalReplica replica, bool deletes)
+    {
+        _replicas[replica.Group - RegionGroup.Placement] = null;
+        replica.OnReport(state: null, node.Now);
+        if (replica.StartedAt is not null)
+        {
+            _busy.Add(replica.Group, deletes);
+            node.Emit(new StopReplica(replica));
+        }
+        else if (deletes)
+        {
+            node.Emit(new DeleteReplica(replica.Group, replica.Id.Number));
+        }
+    }
+
+    /// <summary>If a replica is newer than the placement, that file is outdated. The other nodes will send the current one.</summary>
+    private void DeleteLeftovers(PlacementMap map)
+    {
+        foreach (var (group, number) in stored)
+        {
+            if (group >= map.GroupCount || (map[group].On(node.Self)?.Number != number && number <= map[group].Generation))
+            {
+                node.Emit(new DeleteReplica(group, number));
+            }
+        }
+    }
+}
