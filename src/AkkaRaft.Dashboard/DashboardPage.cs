@@ -51,17 +51,19 @@ internal static class DashboardPage
     private static string Nodes(RegionStatus region)
     {
         var moving = region.Groups.Count(group => group.IsMoving);
-        var troubled = region.Groups.Count(group => group.Problem is not null);
+        var troubled = region.Troubled.Count();
         var rows = region.Nodes.Select(node => Row(
-            node.IsReachable ? "" : "bad", node.Id, node.State, node.IsReachable ? "yes" : "no", region.ReplicasOn(node.Id),
-            region.LeadersOn(node.Id), node.Address));
+            node is { IsReachable: true, Problem: null } ? "" : "bad", node.Id,
+            node.Problem is null ? $"{node.State}" : $"{node.State}: {node.Problem}",
+            node.IsReachable ? "yes" : "no", region.ReplicasOn(node.Id), region.LeadersOn(node.Id), node.Address));
         return $"<p>{region.EntityGroups.Count()} groups, {moving} moving, {troubled} with a problem. This host is {Text(region.Node)}.</p>"
+            + string.Concat(region.Waits.Select(wait => $"<p>Waiting: {Text(wait)}.</p>"))
             + Table("Nodes", ["Node", "State", "Reachable", "Replicas", "Leaders", "Address"], rows);
     }
 
     private static string Groups(RegionStatus region)
     {
-        var listed = region.Groups.Where(group => group.IsMoving || group.Problem is not null).OrderBy(group => group.Problem is null);
+        var listed = region.Troubled.Union(region.Groups.Where(group => group.IsMoving));
         var rows = listed.Take(MaxGroups).Select(group => Row(
             group.Problem is null ? "" : "bad", group.Number == RegionGroup.Placement ? "placement" : group.Number, group.Term,
             group.Leader ?? "none", string.Join(' ', group.Nodes), group.Problem ?? "moving")).ToList();

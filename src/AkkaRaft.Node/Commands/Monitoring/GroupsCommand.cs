@@ -1,6 +1,8 @@
 using System.CommandLine;
+using System.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Node.Commands.Common;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Commands.Monitoring;
 
@@ -10,11 +12,14 @@ internal static class GroupsCommand
     /// <summary>An outage gives hundreds of groups the same problem.</summary>
     private const int MaxListed = 20;
 
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+
     public static Command Create()
     {
         var region = Parameters.Text("REGION", "The name that the application passes to WithRaftRegion.");
         var all = Parameters.Flag("--all", "List all groups, and not only those with a problem or a move.");
-        var remove = Parameters.TextOption("--remove-node", "Move all replicas off the node with this id, which may be running or gone.");
+        var remove = Parameters.TextOption(
+            "--remove-node", "Move all replicas off the node with this id, which may be running or gone. Exits with 0 once it has none.");
         var lost = Parameters.TextOption(
             "--recover-without",
             "Give up the nodes with these ids, separated by commas. Groups without a majority go on from a survivor, and may lose writes.");
@@ -26,9 +31,12 @@ internal static class GroupsCommand
                 result => result.IsGiven(lost) && !result.IsGiven(accepted),
                 $"A recovery loses the writes that only those nodes had, and they can never return. To go on, add {accepted.Name}.");
 
-        Task ChooseAsync(ClientCall call) => call.Get(lost) is { } nodes
-            ? RecoverAsync(call, call.Get(region), nodes)
-            : RunAsync(call, call.Get(region), call.Get(all), call.Get(remove));
+        Task ChooseAsync(ClientCall call) => (call.Get(lost), call.Get(remove)) switch
+        {
+            ({ } nodes, _) => RecoverAsync(call, call.Get(region), nodes),
+            (_, { } node) => RemoveAsync(call, call.Get(region), node, call.Get(all)),
+            _ => ShowAsync(call, call.Get(region), call.Get(all)),
+        };
     }
 
     private static async Task RecoverAsync(ClientCall call, string region, string lost)
@@ -47,27 +55,60 @@ internal static class GroupsCommand
 
     private static string ListOf(IReadOnlyList<int> groups) => groups.Count == 0 ? "" : $": {string.Join(", ", groups)}";
 
-    private static async Task RunAsync(ClientCall call, string region, bool all, string? remove)
+    private static async Task ShowAsync(ClientCall call, string region, bool all)
     {
-        var status = (await RegionChoice.AskAsync(call, region, new RegionRequest(remove ?? ""))).Status;
+        var status = await StatusAsync(call, region);
         call.Print(string.Join(Environment.NewLine, LinesOf(status, all)), JsonOf(status));
-        call.Failed = remove is null && status.Groups.Any(group => group.Problem is not null);
+        call.Failed = status.Troubled.Any();
     }
+
+    /// <summary>Waits for as long as replicas keep leaving the node, so that the exit code says whether it may be stopped.</summary>
+    private static async Task RemoveAsync(ClientCall call, string region, string node, bool all)
+    {
+        var status = (await RegionChoice.AskAsync(call, region, new RegionRequest(node))).Status;
+        var id = status.Nodes.FirstOrDefault(each => NodeAddress.IsSameNode(each.Address, node))?.Id ?? node;
+        var left = status.GroupsUsing(id);
+        var sinceProgress = Stopwatch.StartNew();
+        while (left > 0 && sinceProgress.Elapsed < call.Timeout)
+        {
+            await Task.Delay(PollInterval);
+            status = await StatusAsync(call, region);
+            var before = left;
+            left = status.GroupsUsing(id);
+            if (left < before)
+            {
+                sinceProgress.Restart();
+            }
+        }
+
+        var outcome = left == 0
+            ? $"{node} is removed, and no group uses it. It may be stopped."
+            : $"{node} is removed, but {left} groups still use it. Keep it running, and repeat this command to wait longer.";
+        call.Print(string.Join(Environment.NewLine, [.. LinesOf(status, all), "", outcome]), JsonOf(status));
+        call.Failed = left > 0;
+    }
+
+    private static async Task<RegionStatus> StatusAsync(ClientCall call, string region) =>
+        (await RegionChoice.AskAsync(call, region, new RegionRequest())).Status;
 
     private static IEnumerable<string> LinesOf(RegionStatus status, bool all)
     {
         var moving = status.Groups.Count(group => group.IsMoving);
-        var troubled = status.Groups.Count(group => group.Problem is not null);
-        yield return $"{status.Name}: {status.EntityGroups.Count()} groups, {moving} moving, {troubled} with a problem";
+        yield return $"{status.Name}: {status.EntityGroups.Count()} groups, {moving} moving, {status.Troubled.Count()} with a problem";
+        foreach (var wait in status.Waits)
+        {
+            yield return $"Waiting: {wait}.";
+        }
+
         yield return "";
         yield return "NODE      STATE                  REPLICAS  LEADERS  BUILD     ADDRESS";
         foreach (var node in status.Nodes)
         {
             var load = $"{status.ReplicasOn(node.Id),8}  {status.LeadersOn(node.Id),7}";
-            yield return $"{node.Id}  {StateOf(node),-21}  {load}  {node.Build,-8}  {node.Address}";
+            yield return $"{node.Id}  {StateOf(node),-21}  {load}  {node.Build,-8}  {node.Address}  {node.Problem}".TrimEnd();
         }
 
-        var listed = status.Groups.Where(group => all || group.IsMoving || group.Problem is not null).ToList();
+        var listed = (all ? status.Groups : status.Troubled.Union(status.Groups.Where(group => group.IsMoving))).ToList();
         if (listed.Count == 0)
         {
             yield break;
@@ -75,7 +116,7 @@ internal static class GroupsCommand
 
         yield return "";
         yield return "GROUP      TERM  LEADER    NODES";
-        foreach (var group in all ? listed : listed.OrderBy(group => group.Problem is null).Take(MaxListed))
+        foreach (var group in all ? listed : listed.Take(MaxListed))
         {
             var note = group.Problem ?? (group.IsMoving ? "moving" : "");
             var name = group.Number == RegionGroup.Placement ? "placement" : $"{group.Number}";
@@ -93,6 +134,7 @@ internal static class GroupsCommand
     private static object JsonOf(RegionStatus status) => new
     {
         region = status.Name,
+        waits = status.Waits,
         nodes = status.Nodes.Select(node => new
         {
             id = node.Id,
@@ -100,6 +142,7 @@ internal static class GroupsCommand
             state = $"{node.State}".ToLowerInvariant(),
             reachable = node.IsReachable,
             build = node.Build,
+            problem = node.Problem,
             replicas = status.ReplicasOn(node.Id),
             leaders = status.LeadersOn(node.Id),
         }),
@@ -109,7 +152,10 @@ internal static class GroupsCommand
             term = group.Term.Value,
             leader = group.Leader,
             nodes = group.Nodes,
+            leaving = group.Leaving,
             moving = group.IsMoving,
+            workingVoters = group.WorkingVoters,
+            condition = $"{group.Condition}".ToLowerInvariant(),
             problem = group.Problem,
         }),
     };
