@@ -16,6 +16,9 @@ internal sealed record CommandLine
           --scenario NAME      one scripted scenario; `list` names them
           --mutations          checks the recorded seed of each deliberate bug, and records a new one if it no longer finds it
 
+          --regions            with --seed, --seeds or --minutes: simulates a region whose replicas move, instead of a single group
+          --region-fault NAME  with --regions: leaves out one of its rules
+
           --first N            the first seed of --seeds and --minutes (1)
           --threads N          runs at the same time (one for each core)
           --seconds S          virtual seconds of faults in a run (60)
@@ -44,6 +47,10 @@ internal sealed record CommandLine
 
     public bool Mutations { get; private init; }
 
+    public bool Regions { get; private init; }
+
+    public GroupFault GroupFault { get; private init; }
+
     public ulong First { get; private init; } = 1;
 
     public int Threads { get; private init; } = Environment.ProcessorCount;
@@ -70,12 +77,14 @@ internal sealed record CommandLine
                 "--minutes" => line with { Minutes = Number(name, Value()) },
                 "--scenario" => line with { Scenario = Value() },
                 "--mutations" => line with { Mutations = true },
+                "--regions" => line with { Regions = true },
+                "--region-fault" => line with { GroupFault = Mutation<GroupFault>(Value()) },
                 "--first" => line with { First = (ulong)Whole(name, Value()) },
                 "--threads" => line with { Threads = ThreadCount(Value()) },
                 "--seconds" => line with { Run = line.Run with { SafetyTime = (long)(Number(name, Value()) * Duration.Second) } },
                 "--servers" => line with { Run = line.Run with { Servers = Servers(Value()) } },
                 "--only-faults" => line with { Run = line.Run with { OnlyFaults = Faults(Value()) } },
-                "--mutation" => line with { Run = line.Run with { CoreFaults = Mutation(Value()) } },
+                "--mutation" => line with { Run = line.Run with { CoreFaults = Mutation<RaftFault>(Value()) } },
                 "--trace" => line with { TraceLines = (int)Whole(name, Value()) },
                 "--timeline" => line with { Timeline = Value() },
                 "--acts" => line with { Run = line.Run with { Acts = true } },
@@ -114,8 +123,8 @@ internal sealed record CommandLine
     private static SortedSet<int> Faults(string value) =>
         value == "none" ? [] : [.. value.Split(',').Select(number => (int)Whole("--only-faults", number))];
 
-    private static RaftFault Mutation(string value) =>
-        Enum.TryParse<RaftFault>(value, ignoreCase: true, out var fault)
+    private static T Mutation<T>(string value) where T : struct, Enum =>
+        Enum.TryParse<T>(value, ignoreCase: true, out var fault)
             ? fault
-            : throw new ArgumentException($"There is no mutation '{value}'; there are {string.Join(", ", Enum.GetNames<RaftFault>())}.");
+            : throw new ArgumentException($"There is no mutation '{value}'; there are {string.Join(", ", Enum.GetNames<T>())}.");
 }

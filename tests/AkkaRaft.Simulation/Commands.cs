@@ -8,6 +8,11 @@ internal static class Commands
 {
     public static int Execute(CommandLine line, TextWriter output)
     {
+        if (line.Regions)
+        {
+            return PlacementCampaign.Execute(line, output) ? 0 : 1;
+        }
+
         if (line.Scenario is { } scenario)
         {
             return Play(ScenarioCatalog.Named(scenario), line, output);

@@ -1,53 +1,64 @@
 using AkkaRaft.Core;
-using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Sharding;
+using AkkaRaft.Sharding.Placement;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>A part of the links that a run leaves out, to show that the checks would notice.</summary>
-public enum LinkFault
-{
-    None,
-
-    /// <summary>A follower is not told that a live node has stopped leading its group.</summary>
-    IgnoresLeaderGone,
-
-    /// <summary>A sleeping leader is not told that a member does not follow it.</summary>
-    IgnoresLeaderMissed,
-
-    /// <summary>Groups are not told that a link has gone down.</summary>
-    IgnoresLinkDown,
-}
-
 /// <summary>
-/// Nodes with many sleeping groups, on the real protocol and the real links, in virtual time. The main simulation covers disks, snapshots
-/// and clients. This one covers what sleep adds: who wakes a group when nobody sends it a request.
+/// A region in virtual time: the real protocol, links and decisions of its nodes, on simulated disks and a simulated network. The main
+/// simulation covers damaged files and clients. This one covers who wakes a sleeping group, and how replicas move.
 /// </summary>
 internal sealed class GroupWorld
 {
     public const int Groups = 6;
 
-    public static readonly RaftOptions Options = new() { Sleeps = true, ForwardToLeader = false };
+    public static readonly RaftOptions Protocol = new()
+    {
+        Sleeps = true,
+        ForwardToLeader = false,
+        SnapshotEntries = 20,
+        SnapshotCatchUpEntries = 5,
+        SnapshotChunkBytes = 256,
+    };
+
+    /// <summary>Nothing moves within a test.</summary>
+    private static readonly RaftRegionOptions Unmoving = new() { Groups = Groups, BalanceLeadersAfter = TimeSpan.MaxValue };
 
     private readonly PriorityQueue<Action, (TimeSpan At, long Number)> _events = new();
     private readonly Dictionary<(SimulatedNode From, SimulatedNode To), TimeSpan> _lastArrival = [];
-    private readonly Dictionary<(int Group, Term Term), ServerId> _leaders = [];
-    private readonly Dictionary<(int Group, LogIndex Index), Term> _applied = [];
     private readonly EventLimit _limit = new();
     private long _scheduled;
+    private uint _disks;
 
-    public GroupWorld(ulong seed, int nodes, LinkFault fault = LinkFault.None)
+    /// <summary>Starts a region whose first placement is on the disk of its founder.</summary>
+    public GroupWorld(ulong seed, int nodes, GroupFault fault = GroupFault.None, RaftRegionOptions? options = null, bool isRestored = false)
     {
         Random = new SimulationRandom(seed);
         Fault = fault;
-        Nodes = [.. Enumerable.Range(0, nodes).Select(number => new SimulatedNode(this, new ServerId($"n{number}")))];
-        Nodes.ForEach(node => node.Start());
+        Options = options ?? Unmoving;
+        var founders = Enumerable.Range(0, nodes).Select(_ => AddNode()).ToList();
+        var disk = founders[0].Disk;
+        var placed = founders.ConvertAll(node => new PlacedNode(node.Disk.Id, node.Address, RegionNodeState.Active));
+        disk.Map = PlacementMap.First(history: 2, placed, Groups, isRestored ? disk.Id : null);
+        Ledger = new GroupLedger(this, disk.Map);
+        foreach (var group in Enumerable.Range(0, isRestored ? Groups : 0))
+        {
+            WriteBackup(disk.DataOf(group, PlacementMap.RestoredReplica));
+        }
+
+        founders.ForEach(node => node.Start());
     }
 
     public SimulationRandom Random { get; }
 
-    public LinkFault Fault { get; }
+    public GroupFault Fault { get; }
 
-    public List<SimulatedNode> Nodes { get; }
+    public RaftRegionOptions Options { get; }
+
+    public GroupLedger Ledger { get; }
+
+    public List<SimulatedNode> Nodes { get; } = [];
 
     public TimeSpan Now { get; private set; }
 
@@ -60,10 +71,30 @@ internal sealed class GroupWorld
     /// <summary>Counts the protocol's messages and timers, and not the beats.</summary>
     public long GroupActivity { get; set; }
 
-    public IEnumerable<SimulatedNode> NodesOf(int group) => Enumerable.Range(group, 3).Select(at => Nodes[at % Nodes.Count]);
+    /// <summary>Receives a line for each fault and each change of the placement.</summary>
+    public Action<string>? Trace { get; init; }
 
-    public IEnumerable<SimulatedReplica> RunningReplicasOf(int group) =>
-        NodesOf(group).Select(node => node.Replicas[group]).Where(replica => replica.Server is not null);
+    /// <summary>Adds a machine with an empty disk. It does not run yet.</summary>
+    public SimulatedNode AddNode()
+    {
+        Nodes.Add(new SimulatedNode(this, $"akka.tcp://app@127.0.0.1:{5001 + Nodes.Count}", NewDisk()));
+        return Nodes[^1];
+    }
+
+    public NodeDisk NewDisk()
+    {
+        _disks++;
+        return new NodeDisk(new NodeId(_disks));
+    }
+
+    /// <summary>The machines that have the disks of a group's replicas.</summary>
+    public IEnumerable<SimulatedNode> NodesOf(int group) =>
+        Ledger.Map[group].Replicas.SelectMany(replica => Nodes.Where(node => node.Disk.Id == replica.Node));
+
+    public IEnumerable<SimulatedReplica> RunningReplicasOf(int group) => NodesOf(group)
+        .Select(node => node.Replicas.GetValueOrDefault(group))
+        .OfType<SimulatedReplica>()
+        .Where(each => each.Server is not null);
 
     public void After(TimeSpan delay, Action action)
     {
@@ -84,50 +115,67 @@ internal sealed class GroupWorld
         Now = end;
     }
 
+    public TimeSpan Milliseconds(int min, int max) => TimeSpan.FromMilliseconds(Random.Between(min, max));
+
     /// <summary>Like Akka.Remote, the network loses messages but keeps their order.</summary>
     public void Send(SimulatedNode from, SimulatedNode to, Action arrive)
     {
-        if (Cut.Contains((from, to)) || Random.Chance(Loss))
+        if (!to.IsRunning || Cut.Contains((from, to)) || Random.Chance(Loss))
         {
             return;
         }
 
-        var at = new[] { Now + TimeSpan.FromMilliseconds(Random.Between(1, 8)), _lastArrival.GetValueOrDefault((from, to)) }.Max();
-        _lastArrival[(from, to)] = at;
-        to.After(at - Now, arrive);
+        var earliest = _lastArrival.GetValueOrDefault((from, to)) - Now;
+        var delay = TimeSpan.FromTicks(Math.Max(Milliseconds(1, 8).Ticks, earliest.Ticks));
+        _lastArrival[(from, to)] = Now + delay;
+        to.After(delay, arrive);
     }
 
-    public void OnLeader(int group, Term term, ServerId leader) =>
-        Require(_leaders.TryAdd((group, term), leader), $"group {group} has a second leader in term {term}");
-
-    public void OnApplied(int group, LogIndex index, Term term) => Require(
-        _applied.TryAdd((group, index), term) || _applied[(group, index)] == term, $"group {group} has two entries at index {index}");
+    public void Note(string what) => Trace?.Invoke(FormattableString.Invariant($"{Now.TotalSeconds,8:0.000}  {what}"));
 
     /// <summary>
     /// Checks the state that must be reached without any request: each group with a running majority has exactly one leader, nothing
-    /// applied is lost, all its running replicas are up to date, and they sleep.
+    /// committed is lost, all its running replicas are up to date, and they sleep.
     /// </summary>
     public void RequireRest()
     {
-        for (var group = 0; group < Groups; group++)
+        foreach (var group in Ledger.Map.Numbers)
         {
-            var servers = RunningReplicasOf(group).Select(replica => replica.Server!).ToList();
-            var leaders = servers.FindAll(server => server.Role == RaftRole.Leader);
-            Require(leaders.Count == (servers.Count >= 2 ? 1 : 0), $"group {group} has {leaders.Count} leaders among {servers.Count}");
-            if (leaders is [var leader])
-            {
-                Require(!_applied.ContainsKey((group, leader.LastLogIndex.Next)), $"group {group} has lost an applied entry");
-                Require(servers.All(server => server.LastApplied == leader.LastLogIndex), $"a replica of group {group} lags");
-                Require(servers.All(server => server.Leader == leader.Id && server.IsAsleep), $"group {group} does not sleep");
-            }
+            var why = WhyNotAtRest(group);
+            Require(why is null, "Liveness", $"group {group} {why}");
         }
     }
 
-    public void Require(bool condition, string otherwise)
+    public string? WhyNotAtRest(int group)
+    {
+        var servers = RunningReplicasOf(group).Select(replica => replica.Server!).ToList();
+        var leaders = servers.FindAll(server => server.Role == RaftRole.Leader);
+        return leaders switch
+        {
+            _ when leaders.Count != (servers.Count >= 2 ? 1 : 0) => $"has {leaders.Count} leaders among {servers.Count}",
+            [var leader] when leader.LastLogIndex < Ledger.CommitIndexOf(group) => "has lost a committed entry",
+            [var leader] when servers.Exists(server => server.LastApplied != leader.LastLogIndex) => "has a replica that lags",
+            [var leader] when servers.Exists(server => server.Leader != leader.Id || !server.IsAsleep) => "does not sleep",
+            _ => null,
+        };
+    }
+
+    public void Require(bool condition, string invariant, string otherwise)
     {
         if (!condition)
         {
-            throw new InvalidOperationException($"At {Now.TotalSeconds:0.000} s: {otherwise}.");
+            throw new InvariantBrokenException(invariant, FormattableString.Invariant($"at {Now.TotalSeconds:0.000} s, {otherwise}"));
         }
+    }
+
+    /// <summary>A restore leaves a snapshot of another history, and no history of its own.</summary>
+    private static void WriteBackup(ReplicaData data)
+    {
+        var term = Term.Zero.Next;
+        var state = new GroupState(isPlacement: false) { Configuration = Core.Membership.ClusterConfiguration.Of(new ServerId("old.9")) };
+        state.Apply(new LogEntry(new LogIndex(100), term, new NoOp()));
+        var (snapshot, file) = state.Capture();
+        data.Snapshots[snapshot] = file;
+        data.Journal.AddRange([new TermAndVote(term, null, 0), new SnapshotRecorded(snapshot, Installed: true)]);
     }
 }

@@ -1,58 +1,89 @@
-using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
-using AkkaRaft.Core.Links;
-using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Server.Host;
+using AkkaRaft.Sharding.Decisions;
+using AkkaRaft.Sharding.Placement;
+using AkkaRaft.Sharding.Wire;
+using Google.Protobuf;
+using Proto = AkkaRaft.Sharding.Wire.Proto;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>A process with replicas and links. A replica has the name of its node.</summary>
-internal sealed class SimulatedNode(GroupWorld world, ServerId id)
+/// <summary>A machine that runs a region's node. It carries out the effects of the shipped <see cref="NodeCore"/>.</summary>
+internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk disk)
 {
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
+
     /// <summary>Counts the starts, so that the timers and messages of a dead process are dropped.</summary>
     private int _life;
+    private int _unreadReports;
     private TimeSpan _pausedUntil;
 
-    public ServerId Id => id;
+    public string Address => address;
+
+    /// <summary>Change this and <see cref="RulesVersion"/> only while the node is not running.</summary>
+    public NodeDisk Disk { get; set; } = disk;
+
+    public int RulesVersion { get; set; } = 1;
+
+    /// <summary>Since when its disk is full, or null.</summary>
+    public TimeSpan? FullSince { get; set; }
+
+    /// <summary>Whether even the placement cannot be saved while the disk is full.</summary>
+    public bool HasNoReserve { get; set; }
+
+    /// <summary>Whether its replicas get no messages, although its links work.</summary>
+    public bool StarvesReplicas { get; set; }
+
+    /// <summary>Whether saving the placement takes as long as this is set.</summary>
+    public bool DelaysSaves { get; set; }
 
     public bool IsRunning { get; private set; }
 
+    public TimeSpan StartedAt { get; private set; }
+
+    public NodeCore Core { get; private set; } = null!;
+
+    public SimulatedPeers Peers { get; private set; } = null!;
+
     public Dictionary<int, SimulatedReplica> Replicas { get; } = [];
-
-    public NodeLinks Links { get; private set; } = new(GroupWorld.Options);
-
-    public IReadOnlySet<ServerId> Linked { get; private set; } = new HashSet<ServerId>();
-
-    private IEnumerable<SimulatedNode> Others => world.Nodes.Where(node => node != this);
 
     public void Start()
     {
         IsRunning = true;
+        StartedAt = world.Now;
         _life++;
-        Links = new NodeLinks(GroupWorld.Options);
-        Linked = new HashSet<ServerId>();
-        foreach (var group in Enumerable.Range(0, GroupWorld.Groups).Where(group => world.NodesOf(group).Contains(this)))
+        _unreadReports = 0;
+        _pausedUntil = TimeSpan.Zero;
+        Replicas.Clear();
+        Peers = new SimulatedPeers(world, this);
+        Core = new NodeCore(new NodeContext(world.Options, GroupWorld.Protocol, RulesVersion, Peers), Disk.Map, [.. Disk.Replicas.Keys]);
+        if (Disk.Map is { } map)
         {
-            // The links come up while the replicas are still reading their journal.
-            Replicas.TryAdd(group, new SimulatedReplica(world, this, group));
-            After(TimeSpan.FromMilliseconds(world.Random.Between(0, 400)), Replicas[group].Start);
+            Peers.OnMap(map);
         }
 
-        After(TimeSpan.FromMilliseconds(world.Random.Between(0, 50)), Tick);
+        After(TimeSpan.Zero, Core.Start);
+        After(world.Milliseconds(0, 50), Tick);
     }
 
     /// <param name="closesConnections">True for a killed process, and false for a power cut.</param>
     public void Crash(bool closesConnections)
     {
         IsRunning = false;
-        foreach (var replica in Replicas.Values)
-        {
-            replica.Stop();
-        }
-
-        foreach (var other in Others.Where(_ => closesConnections))
+        Replicas.Clear();
+        var id = Disk.Id;
+        foreach (var other in world.Nodes.Where(node => node != this && closesConnections))
         {
             world.Send(this, other, () => other.OnDisconnected(id));
         }
+    }
+
+    /// <summary>Stops in an orderly way: the node hands over its leaderships first.</summary>
+    public void Stop()
+    {
+        After(TimeSpan.Zero, Core.BeginStop);
+        After(world.Milliseconds(100, 1000), () => Crash(closesConnections: true));
     }
 
     public void Pause(TimeSpan time) => _pausedUntil = world.Now + time;
@@ -78,76 +109,235 @@ internal sealed class SimulatedNode(GroupWorld world, ServerId id)
             if (IsRunning && life == _life)
             {
                 action();
+                while (IsRunning && Core.Effects.TryDequeue(out var effect))
+                {
+                    CarryOut(effect);
+                }
             }
         }
     }
 
-    /// <summary>Like the real node, it drops messages for a link that is down.</summary>
-    public void Send(int group, RaftMessage message, long history)
+    /// <summary>Commits a change of the placement, as an operator's request does. It fails unless this node leads that group.</summary>
+    public void Change(PlacementMap known, PlacementMap changed) => After(TimeSpan.Zero, () => Ask(known, changed, onEnded: _ => { }));
+
+    public void Deliver(NodeId from, int group, Action<SimulatedReplica> arrive)
     {
-        var target = world.Nodes.Single(node => node.Id == message.To);
-        if (Links.IsUp(target.Id))
+        if (Replicas.GetValueOrDefault(group) is { } replica && !StarvesReplicas)
         {
-            world.Send(this, target, () => target.Replicas[group].Step(new MessageReceived(world.Now, message) { History = history }));
+            After(TimeSpan.Zero, () => arrive(replica));
+            Core.OnHeard(replica.Local, from);
         }
+    }
+
+    public void Report(LocalReplica replica, GroupReport? report)
+    {
+        _unreadReports++;
+        After(TimeSpan.Zero, () =>
+        {
+            _unreadReports--;
+            Core.OnReport(replica, Falsify(replica, report));
+        });
+    }
+
+    public void AddNews(Proto.Beat beat)
+    {
+        Core.AddNews(beat);
+        switch (world.Fault)
+        {
+            case GroupFault.HidesTrouble:
+                beat.Trouble = Proto.NodeTrouble.None;
+                break;
+            case GroupFault.HidesStuck:
+                beat.Stuck.Clear();
+                break;
+            case GroupFault.HidesRules:
+                beat.RulesVersion = int.MaxValue;
+                break;
+            case GroupFault.EndsMovesEarly:
+                var led = Core.Replicas.All.Where(replica => replica.Leads);
+                beat.Settled.AddRange(
+                    led.Select(replica => new Proto.Settled { Group = replica.Group, Newest = replica.Placement.Generation }));
+                break;
+        }
+    }
+
+    public void OnBeat(SimulatedPeers.Sender from, NodeId to, Proto.Beat beat)
+    {
+        var wasStarting = Peers.IsStarting(from.Id);
+        var inputs = Peers.OnBeat(from, to, beat);
+        if (Peers.StartCheck.Proof is { } proof)
+        {
+            world.Note($"{Disk.Id} stops: {proof}");
+            Crash(closesConnections: true);
+            return;
+        }
+
+        UpdateLinks();
+        Core.OnBeat(inputs, hasStarted: wasStarting && !Peers.IsStarting(from.Id));
     }
 
     private void Tick()
     {
-        After(GroupWorld.Options.HeartbeatInterval, Tick);
-        Links.OnTick(world.Now);
+        After(GroupWorld.Protocol.HeartbeatInterval, Tick);
+        Core.OnDiskMeasured(FullSince is null ? DiskSpace.Enough : DiskSpace.Full);
+        Peers.OnTick();
         UpdateLinks();
-        foreach (var other in Others)
+        Core.OnTick();
+        foreach (var replica in Replicas.Values.Where(replica => _unreadReports == 0 && replica.Local.IsCaughtUpVoter))
         {
-            SendBeat(other);
+            world.Ledger.OnClaimsToBeCaughtUp(replica.Local, replica.Server!.CommitIndex);
         }
     }
 
-    private void SendBeat(SimulatedNode to)
+    private void OnDisconnected(NodeId node)
     {
-        var beat = Links.BeatFor(to.Id);
-        world.Send(this, to, () => to.OnBeat(this, beat));
-    }
-
-    private void OnBeat(SimulatedNode from, LinkBeat beat)
-    {
-        var inputs = Links.OnBeat(from.Id, beat, world.Now);
-        UpdateLinks();
-        foreach (var (group, input) in inputs)
-        {
-            if ((input, world.Fault) is not ((LeaderGone, LinkFault.IgnoresLeaderGone) or (LeaderMissed, LinkFault.IgnoresLeaderMissed)))
-            {
-                Replicas[group].Step(input);
-            }
-        }
-
-        if (Links.HasNewsFor(from.Id))
-        {
-            SendBeat(from);
-        }
-    }
-
-    private void OnDisconnected(ServerId node)
-    {
-        Links.OnDisconnected(node);
+        Peers.Links.OnDisconnected(node.Name);
         UpdateLinks();
     }
 
     private void UpdateLinks()
     {
-        var linked = Others.Select(other => other.Id).Where(Links.IsUp).ToHashSet();
-        if (world.Fault == LinkFault.IgnoresLinkDown)
+        if (Peers.UpdateLinks())
         {
-            linked.UnionWith(Linked);
+            Core.OnLinksChanged();
+        }
+    }
+
+    private void CarryOut(NodeEffect effect)
+    {
+        switch (effect)
+        {
+            case SaveMap(var map):
+                After(world.Random.Chance(0.1) ? world.Milliseconds(100, 3000) : world.Milliseconds(1, 20), () => Save(map));
+                break;
+            case SendMap(var to, var map):
+                var sent = MapFormat.Write(map);
+                Peers.Send(to, node => node.Core.Maps.Offer(MapFormat.Read(sent), isNews: false));
+                break;
+            case ReadMap(var known):
+                Ask(known, changed: null, Core.OnPlanEnded);
+                break;
+            case ChangeMap(var known, var changed):
+                world.Ledger.OnPlanned(known, changed);
+                Ask(known, world.Fault == GroupFault.ForgetsRemoval ? changed with { Retired = [] } : changed, Core.OnPlanEnded);
+                break;
+            case SeedReplica(var replica):
+                After(world.Milliseconds(1, 100), () => Seed(replica));
+                break;
+            case StartReplica(var local):
+                // The links come up while the replicas are still reading their journal.
+                Replicas.Add(local.Group, new SimulatedReplica(world, this, local));
+                After(world.Milliseconds(0, 400), Replicas[local.Group].Start);
+                break;
+            case ContinueStarting:
+                After(world.Milliseconds(1, 10), Core.StartSome);
+                break;
+            case StopReplica(var local):
+                Replicas[local.Group].End();
+                Replicas.Remove(local.Group);
+                After(world.Milliseconds(1, 200), () => Core.OnReleased(local));
+                break;
+            case DeleteReplica(var group, var number):
+                world.Ledger.OnDeleted(Disk, group, number);
+                After(world.Milliseconds(1, 200), () => Disk.Replicas.Remove((group, number)));
+                break;
+            case SendNews(var local):
+                Tell(local, replica => replica.TakeNews());
+                break;
+            case WakeReplica { Input: LeaderGone } when world.Fault == GroupFault.IgnoresLeaderGone:
+            case WakeReplica { Input: LeaderMissed } when world.Fault == GroupFault.IgnoresLeaderMissed:
+                break;
+            case WakeReplica(var local, var input):
+                Tell(local, replica => replica.Step(input));
+                break;
+            case ReturnTimeout(var local):
+                Tell(local, replica => replica.OnTurn());
+                break;
+            case ChangeGroup(var leader, var changes):
+                Tell(leader, replica => replica.Step(new ChangeMembers(world.Now, replica.NextRequest(), changes, Forwarded: true)));
+                break;
+            case TransferGroup(var leader, var target, _):
+                Tell(leader, replica => replica.Step(new TransferLeadership(world.Now, Request: null, target, Forwarded: true)));
+                break;
+            default:
+                throw new InvalidOperationException($"The simulated node does not know {effect}.");
+        }
+    }
+
+    private void Tell(LocalReplica local, Action<SimulatedReplica> message)
+    {
+        if (Replicas.GetValueOrDefault(local.Group) is { } replica && replica.Local == local)
+        {
+            After(TimeSpan.Zero, () => message(replica));
+        }
+    }
+
+    private void Save(PlacementMap map)
+    {
+        if (DelaysSaves)
+        {
+            After(GroupWorld.Protocol.HeartbeatInterval, () => Save(map));
+            return;
         }
 
-        if (!linked.SetEquals(Linked))
+        if (FullSince is not null && HasNoReserve)
         {
-            Linked = linked;
-            foreach (var replica in Replicas.Values)
+            Core.OnMapNotSaved();
+            return;
+        }
+
+        Disk.Map = map;
+        Peers.OnMap(map);
+        Core.OnMapSaved(map);
+        foreach (var replica in Core.Replicas.All.Where(_ => world.Fault == GroupFault.SkipsGeneration))
+        {
+            Core.OnReport(replica, Falsify(replica, replica.State));
+        }
+    }
+
+    private void Seed(LocalReplica replica)
+    {
+        var data = Disk.DataOf(replica.Group, replica.Id.Number);
+        data.Journal.AddRange(SeedRecords.For(data.Replay(), replica.Id.Name, MemberSteps.IncarnationOf(Disk.Id), replica.History));
+        Disk.Written++;
+        Core.OnReleased(replica);
+    }
+
+    /// <summary>Reads the placement, or changes it. The callback gets the reason of a failure, or null.</summary>
+    private void Ask(PlacementMap known, PlacementMap? changed, Action<string?> onEnded)
+    {
+        var isOpen = true;
+        After(CallTimeout, () => End(stored: null));
+        var next = changed is null ? null : MapFormat.Write(changed with { Version = known.Version + 1 });
+        var command = next is null ? null : new Command(1, "", next.ToByteArray());
+        Replicas.GetValueOrDefault(RegionGroup.Placement)?.Call(command, stored => After(TimeSpan.Zero, () => End(stored)));
+
+        void End(MapMessage? stored)
+        {
+            if (!isOpen)
             {
-                replica.Step(new LinksChanged(world.Now, linked));
+                return;
+            }
+
+            isOpen = false;
+            onEnded(stored is null ? "there was no answer" : null);
+            if (stored is not null)
+            {
+                Core.Maps.Offer(PlacementClient.Newer(known, stored), isNews: true);
             }
         }
+    }
+
+    private GroupReport? Falsify(LocalReplica replica, GroupReport? report)
+    {
+        if (report is not null && world.Fault == GroupFault.SkipsGeneration)
+        {
+            var members = report.Configuration;
+            var address = (replica.Id with { Number = replica.Placement.Generation }).Name.Value;
+            var addresses = members.Members.Select(member => KeyValuePair.Create(member, address));
+            return report with { Configuration = new(members.Voters, members.OutgoingVoters, members.Learners, addresses) };
+        }
+
+        return report is not null && world.Fault == GroupFault.HidesLag ? report with { IsCaughtUp = report.Leader is not null } : report;
     }
 }

@@ -1,49 +1,138 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
-using AkkaRaft.Core.Links;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Replicated;
+using AkkaRaft.Server.Host;
+using AkkaRaft.Sharding.Decisions;
+using AkkaRaft.Sharding.Placement;
+using AkkaRaft.Sharding.Wire;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>One server with its journal. Writes take time, and a crash loses those that are not durable.</summary>
-internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, int group)
+/// <summary>One server of a region's node, with its state. Writes take time, and a crash loses those that are not durable.</summary>
+internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, LocalReplica local)
 {
-    private const long History = 1;
+    private static readonly TimeSpan WriteTime = TimeSpan.FromMilliseconds(3);
+    private static readonly TimeSpan ApplyTime = TimeSpan.FromMilliseconds(1);
 
-    private readonly List<RaftEvent> _journal = [];
+    private readonly ReplicaData _data = node.Disk.DataOf(local.Group, local.Id.Number);
     private readonly Dictionary<RaftTimer, SetTimer> _timers = [];
+    private readonly Dictionary<RequestId, Action<MapMessage?>> _calls = [];
+    private GroupState _state = null!;
+    private GroupReporter _reporter = null!;
+    private IReadOnlyList<ServerProblem> _problems = [];
+    private (Unfitness Reasons, bool LacksRules) _described;
+    private IReadOnlySet<ServerId> _linked = new HashSet<ServerId>();
+    private byte[] _incoming = [];
     private long _requests;
+    private bool _lacksRules;
+    private bool _awaitsTurn;
+    private bool _hasEnded;
+
+    public LocalReplica Local => local;
 
     /// <summary>Null while it is not running.</summary>
     public RaftServer? Server { get; private set; }
 
+    private int Group => local.Group;
+
+    private long Incarnation => MemberSteps.IncarnationOf(local.Id.Node);
+
     public void Start()
     {
-        if (Server is not null)
+        if (Server is not null || _hasEnded)
         {
             return;
         }
 
-        var state = new PersistentState();
-        _journal.ForEach(state.Replay);
-        var options = GroupWorld.Options with { SuccessionSeed = group + 1 };
-        Server = new RaftServer(node.Id, [], state, options, world.Random.NextULong());
+        if (_data.IsDamaged)
+        {
+            local.IsDamaged = world.Fault != GroupFault.HidesDamage;
+            return;
+        }
+
+        var stored = _data.Replay();
+        var rules = Group == RegionGroup.Placement ? 1 : node.RulesVersion;
+        var profile = new StateMachineProfile { LatestRulesVersion = rules, ActivatesRules = true };
+        var options = GroupWorld.Protocol with { SuccessionSeed = Group + 2 };
+        _state = new GroupState(Group == RegionGroup.Placement) { Configuration = stored.Bootstrap ?? ClusterConfiguration.Empty };
+        _reporter = new GroupReporter();
+        _lacksRules = false;
+        _awaitsTurn = false;
+        Server = new RaftServer(local.Id.Name, [], stored, options, world.Random.NextULong(), Incarnation, stateMachine: profile);
         Step(new Started(world.Now));
-        Step(new Bootstrap(world.Now, ClusterConfiguration.Of(world.NodesOf(group).Select(each => each.Id)) with { History = History }));
-        Step(new LinksChanged(world.Now, node.Linked));
+        if (local.Initial is { } initial)
+        {
+            Step(new Bootstrap(world.Now, initial));
+        }
+
+        TakeNews();
     }
 
+    /// <summary>The server fails. Its supervisor may start it again.</summary>
     public void Stop()
     {
         Server = null;
-        node.Links.Report(group, standing: null);
+        node.Report(local, report: null);
     }
 
-    public void Propose()
+    /// <summary>The node stops it for good.</summary>
+    public void End()
+    {
+        Server = null;
+        _hasEnded = true;
+    }
+
+    public void Damage()
+    {
+        _data.IsDamaged = true;
+        Stop();
+        Start();
+    }
+
+    public RequestId NextRequest()
     {
         _requests++;
-        Step(new Propose(world.Now, [new Proposal(new RequestId(_requests), new Command(1, "", new byte[1]), Forwarded: true)]));
+        return new RequestId(_requests);
+    }
+
+    public void Propose() => Propose(NextRequest(), new Command(1, "", new byte[1]));
+
+    /// <summary>Sends the placement group a command, or else a query. The callback gets null if that has failed.</summary>
+    public void Call(Command? command, Action<MapMessage?> onAnswer)
+    {
+        var request = NextRequest();
+        _calls[request] = onAnswer;
+        if (command is null)
+        {
+            Step(new Read(world.Now, request, Forwarded: true));
+        }
+        else
+        {
+            Propose(request, command);
+        }
+    }
+
+    public void TakeNews()
+    {
+        _linked = world.Fault == GroupFault.IgnoresLinkDown ? local.Linked.Union(_linked).ToHashSet() : local.Linked;
+        Step(new LinksChanged(world.Now, _linked));
+        var isFull = node.Core.Fitness.Disk == DiskSpace.Full;
+        if (Server?.Unfitness.HasFlag(Unfitness.DiskFull) == !isFull)
+        {
+            Step(new DiskSpaceChanged(world.Now, isFull));
+        }
+    }
+
+    public void OnTurn()
+    {
+        if (_awaitsTurn)
+        {
+            _awaitsTurn = false;
+            Step(new TimerElapsed(world.Now, RaftTimer.Election));
+        }
     }
 
     public void Step(RaftInput input)
@@ -54,11 +143,29 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, int
         }
 
         var effects = server.Step(input);
-        var leads = server.Role == RaftRole.Leader ? server.Configuration.Members.Where(member => member != node.Id) : [];
-        node.Links.Report(group, new Standing(server.CurrentTerm, server.ReliesOnLink ? server.Leader : null, [.. leads]));
+        Report(server);
         foreach (var effect in effects)
         {
             CarryOut(server, effect);
+        }
+    }
+
+    private void Propose(RequestId request, Command command) =>
+        Step(new Propose(world.Now, [new Proposal(request, command, Forwarded: true)]));
+
+    private void Report(RaftServer server)
+    {
+        if (_described != (server.Unfitness, _lacksRules))
+        {
+            _described = (server.Unfitness, _lacksRules);
+            var reasons = server.Unfitness | (_lacksRules ? Unfitness.StateMachineFailed : Unfitness.None);
+            var kinds = Enum.GetValues<Unfitness>().Where(reason => (reasons & reason) != 0).Select(reason => $"{reason}");
+            _problems = [.. kinds.Select(kind => new ServerProblem(Enum.Parse<ProblemKind>(kind), kind))];
+        }
+
+        if (_reporter.Next(server, _problems, world.Now) is { } report)
+        {
+            node.Report(local, report);
         }
     }
 
@@ -67,43 +174,166 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, int
         switch (effect)
         {
             case Persist persist:
-                Later(server, TimeSpan.FromMilliseconds(3), () =>
-                {
-                    _journal.AddRange(persist.Events);
-                    Step(new Persisted(world.Now, persist.Sequence));
-                });
+                Later(server, WriteTime, () => Write(persist));
                 break;
             case Send send:
-                world.GroupActivity++;
-                node.Send(group, send.Message, server.History);
+                Send(server, send.Message);
+                break;
+            case SendReport { Report: var report }:
+                Send(report.To, replica => replica.Step(new ReportReceived(world.Now, report)));
+                break;
+            case Joined joined:
+                _state.Configuration = joined.Configuration;
                 break;
             case Apply apply:
                 foreach (var entry in apply.Entries)
                 {
-                    world.OnApplied(group, entry.Index, entry.Term);
+                    world.Ledger.OnCommitted(Group, entry);
                 }
 
-                Later(server, TimeSpan.FromMilliseconds(1), () => Step(new Applied(world.Now, apply.Entries[^1].Index)));
+                Later(server, ApplyTime, () => Apply(apply));
+                break;
+            case Serve serve:
+                Later(server, ApplyTime, () => Answer(serve.Request, _state.Stored));
+                break;
+            case Reply reply:
+                Answer(reply.Request, answer: null);
                 break;
             case SetTimer timer:
-                // The real node holds back an election timeout while too many groups campaign.
-                var wait = timer.Timer == RaftTimer.Election && world.Random.Chance(0.1) ? world.Random.Between(0, 300) : 0;
                 world.GroupActivity++;
                 _timers[timer.Timer] = timer;
-                Later(server, timer.After + TimeSpan.FromMilliseconds(wait), () => Fire(timer));
+                Later(server, timer.After, () => Fire(server, timer));
                 break;
             case RoleChanged { Role: RaftRole.Leader } changed:
-                world.OnLeader(group, changed.Term, node.Id);
+                world.Ledger.OnLeader(Group, changed.Term, local.Id.Name);
+                break;
+            case TakeSnapshot:
+                Later(server, ApplyTime, Capture);
+                break;
+            case SendSnapshotChunk chunk:
+                Send(server, Read(chunk));
+                break;
+            case StoreSnapshotChunk chunk:
+                Later(server, WriteTime, () => Store(chunk));
+                break;
+            case RestoreSnapshot { Snapshot: var snapshot }:
+                Later(server, ApplyTime, () => Restore(snapshot));
                 break;
         }
     }
 
-    private void Fire(SetTimer timer)
+    private void Write(Persist persist)
     {
-        if (ReferenceEquals(_timers[timer.Timer], timer))
+        _data.Journal.AddRange(persist.Events);
+        node.Disk.Written++;
+        Step(new Persisted(world.Now, persist.Sequence));
+    }
+
+    private void Send(RaftServer server, RaftMessage message)
+    {
+        var history = server.History;
+        Send(message.To, replica => replica.Step(new MessageReceived(world.Now, message) { History = history, Incarnation = Incarnation }));
+    }
+
+    private void Send(ServerId member, Action<SimulatedReplica> arrive)
+    {
+        world.GroupActivity++;
+        node.After(TimeSpan.Zero, () => node.Peers.Send(NodeId.In(member.Value), other => other.Deliver(local.Id.Node, Group, arrive)));
+    }
+
+    private void Apply(Apply apply)
+    {
+        foreach (var (entry, request) in apply.Entries.Zip(apply.Requests))
         {
-            Step(new TimerElapsed(world.Now, timer.Timer));
+            _lacksRules |= entry.Payload is ActivateRules rules && rules.Version > node.RulesVersion;
+            if (_lacksRules)
+            {
+                break;
+            }
+
+            _state.Apply(entry);
+            world.Ledger.OnApplied(Group, _state);
+            if (Group == RegionGroup.Placement && _state.Stored.Map.Version > world.Ledger.Map.Version)
+            {
+                world.Ledger.OnMap(MapFormat.Read(_state.Stored.Map));
+            }
+
+            Answer(request, _state.Stored);
         }
+
+        ReportApplied();
+    }
+
+    private void Answer(RequestId? request, MapMessage? answer)
+    {
+        if (request is { } id && _calls.Remove(id, out var onAnswer))
+        {
+            onAnswer(answer);
+        }
+    }
+
+    private void Capture()
+    {
+        var (snapshot, file) = _state.Capture();
+        _data.Snapshots[snapshot] = file;
+        Step(_lacksRules ? new SnapshotFailed(world.Now) : new SnapshotTaken(world.Now, snapshot));
+    }
+
+    private InstallSnapshot Read(SendSnapshotChunk chunk)
+    {
+        var data = _data.Snapshots[chunk.Snapshot].AsMemory((int)chunk.Offset, chunk.Length);
+        return new InstallSnapshot(local.Id.Name, chunk.To, chunk.Term, chunk.Snapshot, chunk.Offset, data, chunk.HeartbeatSequence);
+    }
+
+    private void Store(StoreSnapshotChunk chunk)
+    {
+        _incoming = [.. _incoming.AsSpan(0, (int)chunk.Offset), .. chunk.Data.Span];
+        if (!chunk.IsLast)
+        {
+            Step(new SnapshotChunkStored(world.Now, chunk.Snapshot, _incoming.Length));
+            return;
+        }
+
+        _data.Snapshots[chunk.Snapshot] = _incoming;
+        world.Ledger.Count("snapshots received");
+        Step(new SnapshotReceived(world.Now, chunk.Snapshot));
+    }
+
+    private void Restore(SnapshotMetadata snapshot)
+    {
+        _state.Restore(snapshot, _data.Snapshots[snapshot]);
+        _lacksRules = _state.Rules > node.RulesVersion;
+        world.Ledger.OnApplied(Group, _state);
+        ReportApplied();
+    }
+
+    /// <summary>A state machine that lacks the active rules has halted, and reports nothing further.</summary>
+    private void ReportApplied()
+    {
+        if (_lacksRules)
+        {
+            Report(Server!);
+            return;
+        }
+
+        Step(new Applied(world.Now, _state.Index) { State = new StateSummary { RulesVersion = _state.Rules } });
+    }
+
+    private void Fire(RaftServer server, SetTimer timer)
+    {
+        if (!ReferenceEquals(_timers[timer.Timer], timer))
+        {
+            return;
+        }
+
+        if (timer.Timer == RaftTimer.Election && GroupReporter.WouldCampaign(server, world.Now))
+        {
+            _awaitsTurn = true;
+            node.After(TimeSpan.Zero, () => node.Core.OnTimeoutHeldBack(local));
+            return;
+        }
+
+        Step(new TimerElapsed(world.Now, timer.Timer));
     }
 
     private void Later(RaftServer server, TimeSpan delay, Action action) => node.After(delay, () =>

@@ -94,9 +94,9 @@ public class SleepingGroupsTests
     public void Random_faults_end_in_one_sleeping_leader_for_each_group() => ForSeeds(300, RandomFaults);
 
     [Theory]
-    [InlineData(LinkFault.IgnoresLeaderMissed)]
-    [InlineData(LinkFault.IgnoresLinkDown)]
-    public void The_random_faults_find_a_missing_part_of_the_links(LinkFault fault) =>
+    [InlineData(GroupFault.IgnoresLeaderMissed)]
+    [InlineData(GroupFault.IgnoresLinkDown)]
+    public void The_random_faults_find_a_missing_part_of_the_links(GroupFault fault) =>
         Assert.Throws<InvalidOperationException>(() => ForSeeds(300, RandomFaults, fault));
 
     [Fact]
@@ -105,9 +105,9 @@ public class SleepingGroupsTests
     /// <summary>The random faults miss this one. They restart each stopped leader, whose pre-vote then wakes its followers.</summary>
     [Fact]
     public void Only_the_links_tell_followers_that_their_leader_stays_down() =>
-        Assert.Throws<InvalidOperationException>(() => ForSeeds(1, LeaderStopsAlone, LinkFault.IgnoresLeaderGone));
+        Assert.Throws<InvalidOperationException>(() => ForSeeds(1, LeaderStopsAlone, GroupFault.IgnoresLeaderGone));
 
-    private static void ForSeeds(int count, Action<GroupWorld> story, LinkFault fault = LinkFault.None)
+    private static void ForSeeds(int count, Action<GroupWorld> story, GroupFault fault = GroupFault.None)
     {
         for (var seed = 1UL; seed <= (ulong)count; seed++)
         {
@@ -118,7 +118,7 @@ public class SleepingGroupsTests
                 world.RequireRest();
                 story(world);
             }
-            catch (Exception failure) when (failure is InvalidOperationException or Xunit.Sdk.XunitException)
+            catch (Exception failure) when (failure is InvariantBrokenException or InvalidOperationException or Xunit.Sdk.XunitException)
             {
                 throw new InvalidOperationException($"Seed {seed}: {failure.Message}", failure);
             }
@@ -126,7 +126,7 @@ public class SleepingGroupsTests
     }
 
     private static SimulatedNode LeaderOf(GroupWorld world, int group) =>
-        world.NodesOf(group).Single(node => node.Replicas[group].Server?.Role == RaftRole.Leader);
+        world.NodesOf(group).Single(node => node.Replicas.GetValueOrDefault(group)?.Server?.Role == RaftRole.Leader);
 
     private static List<Term> TermsOf(GroupWorld world) =>
     [
@@ -206,7 +206,7 @@ public class SleepingGroupsTests
     {
         var random = world.Random;
         var node = random.Pick(world.Nodes);
-        var replica = random.Pick(node.Replicas.Values.ToList());
+        var replica = node.Replicas.GetValueOrDefault(random.Below(GroupWorld.Groups));
         switch (random.Below(10))
         {
             case var _ when !node.IsRunning:
@@ -226,6 +226,8 @@ public class SleepingGroupsTests
                 break;
             case 4:
                 world.Loss = random.Chance(0.5) ? 0 : random.Fraction() / 2;
+                break;
+            case var _ when replica is null:
                 break;
             case 5:
                 node.After(TimeSpan.Zero, replica.Stop);

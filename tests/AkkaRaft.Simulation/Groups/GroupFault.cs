@@ -1,0 +1,40 @@
+namespace AkkaRaft.Simulation;
+
+/// <summary>A part of a region's rules that a run leaves out, to show that the checks would notice.</summary>
+public enum GroupFault
+{
+    None,
+
+    /// <summary>A follower is not told that a live node has stopped leading its group.</summary>
+    IgnoresLeaderGone,
+
+    /// <summary>A sleeping leader is not told that a member does not follow it.</summary>
+    IgnoresLeaderMissed,
+
+    /// <summary>Groups are not told that a link has gone down.</summary>
+    IgnoresLinkDown,
+
+    /// <summary>A node does not tell the others that its disk is full.</summary>
+    HidesTrouble,
+
+    /// <summary>A node does not report replicas that make no progress.</summary>
+    HidesStuck,
+
+    /// <summary>A node does not say that a stuck replica is damaged, so it is never rebuilt on that node.</summary>
+    HidesDamage,
+
+    /// <summary>Every node claims to support all rules.</summary>
+    HidesRules,
+
+    /// <summary>A replica counts as caught up as soon as it has a leader.</summary>
+    HidesLag,
+
+    /// <summary>The placement forgets that an operator has removed a node, once that has been silent for long.</summary>
+    ForgetsRemoval,
+
+    /// <summary>A leader reports a move as complete as soon as it hears of it.</summary>
+    EndsMovesEarly,
+
+    /// <summary>A leader takes its own placement for the generation of its group, without committing that.</summary>
+    SkipsGeneration,
+}

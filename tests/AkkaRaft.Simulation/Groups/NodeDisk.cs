@@ -1,0 +1,46 @@
+using AkkaRaft.Core.Log;
+using AkkaRaft.Sharding.Placement;
+
+namespace AkkaRaft.Simulation;
+
+/// <summary>The data directory of a region's node. It holds only what is durable.</summary>
+internal sealed class NodeDisk(NodeId id)
+{
+    public NodeId Id => id;
+
+    public PlacementMap? Map { get; set; }
+
+    /// <summary>How many writes its journal has confirmed.</summary>
+    public long Written { get; set; }
+
+    public Dictionary<(int Group, int Number), ReplicaData> Replicas { get; private init; } = [];
+
+    public ReplicaData DataOf(int group, int number)
+    {
+        Replicas.TryAdd((group, number), new ReplicaData());
+        return Replicas[(group, number)];
+    }
+
+    public NodeDisk Copy() =>
+        new(id) { Map = Map, Written = Written, Replicas = Replicas.ToDictionary(pair => pair.Key, pair => pair.Value.Copy()) };
+}
+
+/// <summary>The journal and the snapshots of one replica.</summary>
+internal sealed class ReplicaData
+{
+    public List<RaftEvent> Journal { get; private init; } = [];
+
+    public Dictionary<SnapshotMetadata, byte[]> Snapshots { get; private init; } = [];
+
+    public bool IsDamaged { get; set; }
+
+    public PersistentState Replay()
+    {
+        var state = new PersistentState();
+        Journal.ForEach(state.Replay);
+        state.Complete();
+        return state;
+    }
+
+    public ReplicaData Copy() => new() { Journal = [.. Journal], Snapshots = new(Snapshots), IsDamaged = IsDamaged };
+}

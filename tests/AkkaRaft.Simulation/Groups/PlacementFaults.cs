@@ -1,0 +1,277 @@
+using AkkaRaft.Sharding.Placement;
+
+namespace AkkaRaft.Simulation;
+
+/// <summary>What happens to the nodes of a <see cref="PlacementRun"/>. It never destroys a majority of a group's copies.</summary>
+internal sealed class PlacementFaults(GroupWorld world)
+{
+    /// <summary>Beats grow with the square of the nodes, and so does the time of a run.</summary>
+    private const int MaxNodes = 6;
+
+    private readonly Dictionary<SimulatedNode, NodeDisk> _copies = [];
+    private readonly HashSet<(int Group, ReplicaId Replica)> _damaged = [];
+    private int _newestRules = 1;
+
+    /// <summary>How many nodes could hold a replica of any group.</summary>
+    public int UsableNodes => world.Nodes.Count(node => node is { IsRunning: true, FullSince: null, StarvesReplicas: false }
+        && node.RulesVersion == _newestRules && !Map.IsRemoved(node.Disk.Id));
+
+    private SimulationRandom Random => world.Random;
+
+    private PlacementMap Map => world.Ledger.Map;
+
+    private List<SimulatedNode> Active => world.Nodes.FindAll(node => Map.Find(node.Disk.Id)?.State == RegionNodeState.Active);
+
+    public void RunWithLoad(double seconds)
+    {
+        for (var left = seconds; left > 0; left -= 0.1)
+        {
+            var group = Random.Below(GroupWorld.Groups);
+            foreach (var node in world.Nodes.Where(node => node.Replicas.GetValueOrDefault(group) is { Local.Leads: true }))
+            {
+                node.After(TimeSpan.Zero, node.Replicas[group].Propose);
+            }
+
+            world.Run(Math.Min(left, 0.1));
+        }
+    }
+
+    public void InjectOne()
+    {
+        var node = Random.Pick(world.Nodes);
+        if (!node.IsRunning)
+        {
+            Do("start", node, node.Start);
+            return;
+        }
+
+        var other = Random.Pick(world.Nodes);
+        Action[] faults =
+        [
+            () => Do("crash", node, () => node.Crash(closesConnections: Random.Chance(0.5))),
+            () => Do("stop", node, node.Stop),
+            () => Do("pause", node, () => node.Pause(world.Milliseconds(10, 1500))),
+            () => Do("cut", node, () => world.Cut.Add((node, other))),
+            () => Do("loss", node, () => world.Loss = Random.Fraction() / 3),
+            () => Do("heal the network", node, HealNetwork),
+            () => Do("heal the network", node, HealNetwork),
+            () => Do("fill or free the disk", node, () => SetFull(node, node.FullSince is null && Random.Chance(0.6))),
+            () => Do("copy the disk", node, () => _copies[node] = node.Disk.Copy()),
+            () => Do("upgrade", node, () => Upgrade(node, Math.Min(node.RulesVersion + 1, 3))),
+            () => JoinIfRoom(),
+            () => Remove(other),
+            () => LoseDisk(node),
+            () => ReturnWithOldCopy(node),
+            () => DamageReplica(node),
+        ];
+        Random.Pick(faults)();
+    }
+
+    public void Heal()
+    {
+        world.Note("all faults end");
+        HealNetwork();
+        world.Run(seconds: 2);
+        foreach (var node in world.Nodes)
+        {
+            SetFull(node, isFull: false);
+            if (!node.IsRunning || node.RulesVersion < _newestRules)
+            {
+                Upgrade(node, _newestRules);
+            }
+        }
+    }
+
+    /// <summary>Each of these lasts, so only the planner can give the groups their voters back.</summary>
+    public void InjectLasting()
+    {
+        var node = Random.Pick(Active);
+        Action[] faults =
+        [
+            () => Do("death", node, () => node.Crash(closesConnections: false)),
+            () => Do("a disk that stays full", node, () => SetFull(node, isFull: true)),
+            () => Do("a death next to a new node with a full disk", node, () => DieNextTo(node, added => SetFull(added, isFull: true))),
+            () => Do("a death next to a new node that stalls", node, () => DieNextTo(node, added => added.StarvesReplicas = true)),
+            () => Do("a death next to a new node with old rules", node, () => DieNextTo(node, added => added.RulesVersion = 1)),
+            () => Do("empty starts at new addresses", node, () => StartEmptyAgainAndAgain(node)),
+            () => Do("an upgrade by replacement", node, ReplaceAll),
+            () => Do("a removed node that returns late", node, () => RemoveAndReturn(node)),
+            () => DamageReplica(node),
+        ];
+        Random.Pick(faults)();
+    }
+
+    public SimulatedNode Join(Action<SimulatedNode>? prepare = null)
+    {
+        var node = world.AddNode();
+        node.RulesVersion = _newestRules;
+        prepare?.Invoke(node);
+        Do("join", node, node.Start);
+        return node;
+    }
+
+    private void Do(string what, SimulatedNode node, Action fault)
+    {
+        world.Note($"{what}: {node.Disk.Id}");
+        world.Ledger.Count(what);
+        fault();
+    }
+
+    private void HealNetwork()
+    {
+        world.Cut.Clear();
+        world.Loss = 0;
+    }
+
+    private void SetFull(SimulatedNode node, bool isFull)
+    {
+        node.FullSince = isFull ? world.Now : null;
+        node.HasNoReserve = isFull && Random.Chance(0.3);
+    }
+
+    private void Upgrade(SimulatedNode node, int rules)
+    {
+        node.Crash(closesConnections: true);
+        node.RulesVersion = rules;
+        _newestRules = Math.Max(_newestRules, rules);
+        node.Start();
+    }
+
+    private void JoinIfRoom()
+    {
+        if (world.Nodes.Count < MaxNodes)
+        {
+            Join(node => node.RulesVersion = (int)Random.Between(1, _newestRules));
+        }
+    }
+
+    private void Remove(SimulatedNode node)
+    {
+        var planner = world.Nodes.Find(each => each.Replicas.GetValueOrDefault(RegionGroup.Placement) is { Local.Leads: true });
+        if (planner?.Core.Maps.Latest is { } map && map.Find(node.Disk.Id) is { State: not RegionNodeState.Removed }
+            && map.Nodes.Count(other => other.Id != node.Disk.Id && other.State == RegionNodeState.Active) >= PlacementMap.ReplicasPerGroup)
+        {
+            Do("remove", node, () => planner.Change(map, map.Remove(node.Disk.Id)));
+        }
+    }
+
+    private void LoseDisk(SimulatedNode node)
+    {
+        if (MayLose(node.Disk))
+        {
+            Do("lose the disk", node, () => Restart(node, world.NewDisk()));
+        }
+    }
+
+    private void Restart(SimulatedNode node, NodeDisk disk)
+    {
+        node.Crash(closesConnections: true);
+        node.Disk = disk;
+        node.Start();
+    }
+
+    /// <summary>An old copy is detected only if a node that has seen the newer state answers in time. So this heals the network.</summary>
+    private void ReturnWithOldCopy(SimulatedNode node)
+    {
+        if (!_copies.Remove(node, out var copy) || copy.Id != node.Disk.Id)
+        {
+            return;
+        }
+
+        HealNetwork();
+        world.Run(seconds: 2);
+        var hasWitness = world.Nodes.Exists(other => other.IsRunning && other.Peers.WrittenBy(copy.Id) > copy.Written);
+        if (hasWitness && copy.Map is not null && MayLose(node.Disk))
+        {
+            Do("return with an old copy", node, () => Restart(node, copy));
+            world.Run(seconds: 1);
+            world.Require(!node.IsRunning, "OldCopiesStop", $"{copy.Id} runs from an old copy of its disk");
+            Restart(node, world.NewDisk());
+        }
+    }
+
+    private void DamageReplica(SimulatedNode node)
+    {
+        var replicas = node.Replicas.Values.Where(each => each.Server is not null && MayLose(each.Local.Group, node.Disk.Id)).ToList();
+        if (replicas.Count > 0)
+        {
+            var replica = Random.Pick(replicas);
+            _damaged.Add((replica.Local.Group, replica.Local.Id));
+            Do("damage a replica", node, replica.Damage);
+        }
+    }
+
+    /// <summary>A learner without data is no loss. The first placement must have reached the others, or there would be no region.</summary>
+    private bool MayLose(NodeDisk disk) => world.Nodes.Count(node => node.Disk.Map is not null) >= PlacementMap.ReplicasPerGroup
+        && Map.Numbers.All(group => MayLose(group, disk.Id) || !IsCopy(disk, group));
+
+    private bool IsCopy(NodeDisk disk, int group) => disk.Replicas.Any(pair => pair.Key.Group == group && pair.Value.Journal.Count > 0)
+        || world.Ledger.MembersOf(group).Voters.Any(voter => NodeId.In(voter.Value) == disk.Id);
+
+    private bool MayLose(int group, NodeId node)
+    {
+        // A group that is being restored, or that rebuilds a replica, may have fewer copies than usual.
+        var configuration = world.Ledger.MembersOf(group);
+        var hasAll = Map[group].Seed is null && configuration.Voters.Length >= PlacementMap.ReplicasPerGroup;
+        var members = configuration.Members.Select(ReplicaId.Of).Concat(Map[group].All);
+        return hasAll && members.All(member => member.Node == node || !IsLost(group, member));
+    }
+
+    private bool IsLost(int group, ReplicaId replica) =>
+        _damaged.Contains((group, replica)) || world.Nodes.TrueForAll(node => node.Disk.Id != replica.Node);
+
+    private void DieNextTo(SimulatedNode node, Action<SimulatedNode> spoil)
+    {
+        // The old rules must have been replaced for a while, and the balancing must have begun.
+        world.Run(seconds: 6);
+        Join(spoil);
+        world.Run(seconds: 2 * Random.Fraction());
+        node.Crash(closesConnections: true);
+    }
+
+    /// <summary>Like a pod without a volume, which ends before it has received anything.</summary>
+    private void StartEmptyAgainAndAgain(SimulatedNode node)
+    {
+        node.Crash(closesConnections: true);
+        for (var start = 0; start < 3; start++)
+        {
+            var pod = Join(added => added.StarvesReplicas = true);
+            world.Run(seconds: 1);
+            pod.Crash(closesConnections: true);
+        }
+
+        Join();
+    }
+
+    private void ReplaceAll()
+    {
+        var former = Active;
+        _newestRules++;
+        for (var added = 0; added < PlacementMap.ReplicasPerGroup; added++)
+        {
+            Join();
+        }
+
+        former.ForEach(RemoveInTheEnd);
+    }
+
+    private void RemoveAndReturn(SimulatedNode node)
+    {
+        Join();
+        RemoveInTheEnd(node);
+        node.Crash(closesConnections: true);
+        RunWithLoad(seconds: 20);
+        node.Start();
+    }
+
+    private void RemoveInTheEnd(SimulatedNode node)
+    {
+        for (var attempt = 0; attempt < 100 && !Map.IsRemoved(node.Disk.Id); attempt++)
+        {
+            Remove(node);
+            world.Run(seconds: 0.5);
+        }
+
+        world.Require(Map.IsRemoved(node.Disk.Id), "Liveness", $"{node.Disk.Id} cannot be removed");
+    }
+}
