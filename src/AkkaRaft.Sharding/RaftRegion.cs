@@ -9,6 +9,7 @@ using AkkaRaft.Sharding.Client;
 using AkkaRaft.Sharding.Hosting;
 using AkkaRaft.Sharding.Node;
 using AkkaRaft.Sharding.Placement;
+using AkkaRaft.Sharding.Wire;
 using AkkaRaft.Wire;
 using Proto = AkkaRaft.Sharding.Wire.Proto;
 
@@ -20,6 +21,9 @@ namespace AkkaRaft.Sharding;
 /// </summary>
 public sealed class RaftRegion
 {
+    /// <summary>Limits the memory of one call to about 20 MB, if all ids are as long as they can be.</summary>
+    private const int MaxPageIds = 10_000;
+
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
@@ -86,14 +90,14 @@ public sealed class RaftRegion
     /// <exception cref="RaftRequestException">As for <see cref="RaftClient.ProposeAsync{T}(object, CancellationToken)"/>.</exception>
     public async Task<T> ProposeAsync<T>(string entityId, IReturns<T> command, CancellationToken cancellationToken = default)
     {
-        var proposal = ClientFor(entityId, command).ProposeAsync<T>(new EntityMessage(entityId, command), cancellationToken);
+        var proposal = ClientFor(entityId, command).ProposeAsync<T>(CommandFor(entityId, command), cancellationToken);
         return (await proposal.ConfigureAwait(false)).Result;
     }
 
     /// <summary>Proposes a command that declares no result, and returns its index in the log of the entity's group.</summary>
     /// <inheritdoc cref="ProposeAsync{T}(string, IReturns{T}, CancellationToken)" />
     public Task<LogIndex> ProposeAsync(string entityId, object command, CancellationToken cancellationToken = default) =>
-        ClientFor(entityId, command).ProposeAsync(new EntityMessage(entityId, command), cancellationToken);
+        ClientFor(entityId, command).ProposeAsync(CommandFor(entityId, command), cancellationToken);
 
     /// <summary>Runs a linearizable query on an entity. One that has had no command answers from the initial state.</summary>
     /// <exception cref="ArgumentException">The id is invalid, or the extractor maps it to no group.</exception>
@@ -117,6 +121,35 @@ public sealed class RaftRegion
         string entityId, long? after = null, CancellationToken cancellationToken = default) =>
         ClientOf(GroupOf(entityId)).SubscribeAsync<TEvent>(after, contactPoint: null, cancellationToken)
             .Where(published => published.Entity == entityId);
+
+    /// <summary>
+    /// Returns a page of the ids of all entities, in ordinal order. Each group answers with a linearizable read of its own. So the pages
+    /// have each entity that exists the whole time exactly once, and may lack those that are created or deleted meanwhile.
+    /// </summary>
+    /// <param name="prefix">Lists only the ids that begin with it.</param>
+    /// <param name="after">Lists only the ids after it. Pass <see cref="EntityPage.Next"/>, or null for the first page.</param>
+    /// <param name="limit">The most ids in the page, from 1 to 10,000.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ArgumentException">A text is not valid Unicode or is longer than an id, or the limit is out of range.</exception>
+    /// <exception cref="QueryFailedException">A group did not answer in time.</exception>
+    public Task<EntityPage> ListAsync(
+        string prefix = "", string? after = null, int limit = 1000, CancellationToken cancellationToken = default)
+    {
+        CheckIdText(prefix, nameof(prefix));
+        CheckIdText(after ?? "", nameof(after));
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(limit);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, MaxPageIds);
+        return new EntityListing(Groups, FindIdsAsync).ListAsync(prefix, after ?? "", limit, cancellationToken);
+    }
+
+    /// <summary>Counts the entities whose ids begin with a prefix. It asks each group once, and visits no entity.</summary>
+    /// <exception cref="ArgumentException">The prefix is not valid Unicode, or is longer than an id.</exception>
+    /// <exception cref="QueryFailedException">A group did not answer in time.</exception>
+    public Task<long> CountAsync(string prefix = "", CancellationToken cancellationToken = default)
+    {
+        CheckIdText(prefix, nameof(prefix));
+        return new EntityListing(Groups, FindIdsAsync).CountAsync(prefix, cancellationToken);
+    }
 
     /// <summary>Returns the group that holds an entity. It is the shard id that the extractor gives it.</summary>
     /// <exception cref="ArgumentException">The id is invalid, or the extractor maps it to no group.</exception>
@@ -254,13 +287,8 @@ public sealed class RaftRegion
 
     internal int GroupOf(string entityId, object? message)
     {
-        // Half of a surrogate pair would become another character in the log, and so name another entity. The encoder refuses it.
         ArgumentException.ThrowIfNullOrEmpty(entityId);
-        if (StrictUtf8.GetByteCount(entityId) > EntityPayload.MaxIdBytes)
-        {
-            throw new ArgumentException($"An entity's id may have up to {EntityPayload.MaxIdBytes} bytes in UTF-8.", nameof(entityId));
-        }
-
+        CheckIdText(entityId, nameof(entityId));
         var shard = _hosted.Extractor.ShardId(entityId, message);
         if (!int.TryParse(shard, NumberStyles.None, CultureInfo.InvariantCulture, out var group) || group >= Groups)
         {
@@ -270,6 +298,22 @@ public sealed class RaftRegion
 
         return group;
     }
+
+    internal EntityMessage CommandFor(string entityId, object command) =>
+        new(entityId, command) { CreatesOnlyOnChange = _hosted.Running.Setup.PeerBuilds.ReadMarkedCommands };
+
+    private static void CheckIdText(string text, string parameter)
+    {
+        // Half of a surrogate pair would become another character in the log, and so name another entity. The encoder refuses it.
+        ArgumentNullException.ThrowIfNull(text, parameter);
+        if (StrictUtf8.GetByteCount(text) > EntityPayload.MaxIdBytes)
+        {
+            throw new ArgumentException($"An entity's id may have up to {EntityPayload.MaxIdBytes} bytes in UTF-8.", parameter);
+        }
+    }
+
+    private async Task<Proto.IdPage> FindIdsAsync(int group, Proto.IdQuery query, CancellationToken cancellationToken) =>
+        (await ClientOf(group).QueryAsync<IdPage>(new IdQuery(query), cancellationToken).ConfigureAwait(false)).Page;
 
     private RaftClient ClientFor(string entityId, object message)
     {

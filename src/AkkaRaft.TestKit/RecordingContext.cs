@@ -1,3 +1,5 @@
+using AkkaRaft.Rules;
+
 namespace AkkaRaft.TestKit;
 
 /// <summary>What a state machine has learned from its context during one step. A replay must get the same answers.</summary>
@@ -6,7 +8,7 @@ internal sealed record ContextAnswers(DateTimeOffset Now, IReadOnlyList<TimerAns
 internal readonly record struct TimerAnswer(string Name, bool IsActive);
 
 /// <summary>Passes all calls on to the server's context, and remembers the answers.</summary>
-internal sealed class RecordingContext(IStateMachineContext server) : IStateMachineContext, IStateMachineTimers
+internal sealed class RecordingContext(IStateMachineContext server) : IStateMachineContext, IStateMachineTimers, IGroupContext
 {
     private List<TimerAnswer> _answers = [];
 
@@ -32,6 +34,8 @@ internal sealed class RecordingContext(IStateMachineContext server) : IStateMach
         server.Timers.StartPeriodicTimer(name, command, initialDelay, interval);
 
     public void Cancel(string name) => server.Timers.Cancel(name);
+
+    public void CancelTimers(string prefix) => ((IGroupContext)server).CancelTimers(prefix);
 
     public bool IsTimerActive(string name)
     {

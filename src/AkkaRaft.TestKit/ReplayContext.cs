@@ -1,10 +1,11 @@
+using AkkaRaft.Rules;
 using AkkaRaft.Wire;
 using AkkaRaft.Wire.Json;
 
 namespace AkkaRaft.TestKit;
 
 /// <summary>The context for one step of a <see cref="DeterminismCheck"/>. It repeats a server's answers, and lists the requests.</summary>
-internal sealed class ReplayContext(ContextAnswers? answers, PayloadCodec codec) : IStateMachineContext, IStateMachineTimers
+internal sealed class ReplayContext(ContextAnswers? answers, PayloadCodec codec) : IStateMachineContext, IStateMachineTimers, IGroupContext
 {
     private readonly List<TimerAnswer> _unasked = [.. answers?.Timers ?? []];
 
@@ -33,6 +34,8 @@ internal sealed class ReplayContext(ContextAnswers? answers, PayloadCodec codec)
     public void Cancel(string name)
     {
     }
+
+    public void CancelTimers(string prefix) => Requests.Add($"cancel all {prefix}");
 
     public bool IsTimerActive(string name)
     {

@@ -70,6 +70,13 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     /// <inheritdoc cref="IStateMachineContext.Timers" />
     protected IStateMachineTimers Timers => Context.Timers;
 
+    /// <summary>
+    /// In a region, the id of the entity whose state is passed to <see cref="Apply"/>, <see cref="Query"/>, <see cref="Migrate"/> or
+    /// <see cref="BeginHistory"/>. <see cref="Accepts"/> and <see cref="RulesFor"/> have no entity.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The state machine does not run as an entity.</exception>
+    protected string EntityId => Entity.Entity;
+
     IStateMachineContext IWithContext.Context
     {
         get => Context;
@@ -97,6 +104,10 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     private IStateMachineContext Context => _context ?? throw new InvalidOperationException(
         $"{GetType().Name} is not running in a server, so it has no time, timers or events. Test it with RaftTestKit, or set"
         + $" {nameof(IWithContext)}.{nameof(IWithContext.Context)}.");
+
+    private IEntityContext Entity => _context as IEntityContext ?? throw new InvalidOperationException(
+        $"{GetType().Name} has no entity here. EntityId and DeleteEntity work in a region, in the methods that get a state. In a spec,"
+        + $" create the state machine with RaftEntity.ForSpec(\"id\", new {GetType().Name}()).");
 
     /// <summary>
     /// Applies a committed command. Report expected failures in the result. An exception fails only the command. If the state is mutable,
@@ -133,6 +144,14 @@ public abstract class StateMachine<TState, TCommand, TQuery>
 
     /// <inheritdoc cref="IStateMachineContext.Publish" />
     protected void Publish(object @event) => Context.Publish(@event);
+
+    /// <summary>
+    /// In a region, deletes the entity when <see cref="Apply"/>, <see cref="Migrate"/> or <see cref="BeginHistory"/> returns. The returned
+    /// state is dropped, and all timers of the entity are canceled, also those that this command starts. The result and the events are
+    /// delivered as usual. If the method throws, nothing is deleted. A later command finds the initial state.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The state machine does not run as an entity, or is answering a query.</exception>
+    protected void DeleteEntity() => Entity.Delete();
 
     /// <summary>Returns the state with which a version of the rules begins.</summary>
     private protected virtual TState StateBefore(int version, object? state) => (TState)state!;

@@ -75,10 +75,18 @@ public sealed class CommandContext
         _timerChanges.Add(new TimerChange(name, Command: null, default, default));
     }
 
+    /// <summary>Cancels the timers whose names begin with a prefix, if the current command succeeds.</summary>
+    /// <exception cref="InvalidOperationException">No command is being applied.</exception>
+    public void CancelTimers(string prefix)
+    {
+        RequireCommand();
+        _timerChanges.Add(new TimerChange(prefix, Command: null, default, default, IsPrefix: true));
+    }
+
     /// <summary>Whether a timer will fire, counting the changes of the current command.</summary>
     public bool IsTimerActive(string name)
     {
-        var changed = _timerChanges.FindLastIndex(change => change.Name == name);
+        var changed = _timerChanges.FindLastIndex(change => change.Concerns(name));
         if (changed >= 0)
         {
             return _timerChanges[changed].Command is not null;
@@ -116,9 +124,13 @@ public sealed class CommandContext
             Timers.OnFired(fired, _hooks.SkipsMissedPeriods ? Now : fired.Due);
         }
 
-        foreach (var (name, command, delay, period) in _timerChanges)
+        foreach (var (name, command, delay, period, isPrefix) in _timerChanges)
         {
-            if (command is null)
+            if (isPrefix)
+            {
+                Timers.CancelAll(name);
+            }
+            else if (command is null)
             {
                 Timers.Cancel(name);
             }
@@ -145,8 +157,11 @@ public sealed class CommandContext
         }
     }
 
-    /// <summary>Without a command, the change cancels the timer.</summary>
-    private readonly record struct TimerChange(string Name, Command? Command, TimeSpan Delay, TimeSpan Period);
+    /// <summary>Without a command, the change cancels the timer, or all timers with that prefix.</summary>
+    private readonly record struct TimerChange(string Name, Command? Command, TimeSpan Delay, TimeSpan Period, bool IsPrefix = false)
+    {
+        public bool Concerns(string timer) => IsPrefix ? timer.StartsWith(Name, StringComparison.Ordinal) : timer == Name;
+    }
 }
 
 /// <summary>A <see cref="CommandContext"/> at one log index.</summary>

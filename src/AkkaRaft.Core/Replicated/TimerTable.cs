@@ -18,6 +18,7 @@ internal sealed class TimerTable
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromMinutes(5);
 
     private readonly Dictionary<string, ReplicatedTimer> _byName = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _names = new(StringComparer.Ordinal);
     private readonly ImmutableSortedSet<ReplicatedTimer>.Builder _byDueTime;
     private long _lastNumber;
 
@@ -28,6 +29,7 @@ internal sealed class TimerTable
         foreach (var timer in _byDueTime)
         {
             _byName.Add(timer.Name, timer);
+            _names.Add(timer.Name);
             _lastNumber = Math.Max(_lastNumber, timer.Number);
             Digest += timer.Hash;
         }
@@ -58,6 +60,7 @@ internal sealed class TimerTable
         _lastNumber++;
         var timer = new ReplicatedTimer(name, command, Add(now, delay), period, _lastNumber) { Backoff = backoff };
         _byName.Add(name, timer);
+        _names.Add(name);
         _byDueTime.Add(timer);
         Digest += timer.Hash;
     }
@@ -67,9 +70,22 @@ internal sealed class TimerTable
     {
         if (_byName.Remove(name, out var timer))
         {
+            _names.Remove(name);
             _byDueTime.Remove(timer);
             Digest -= timer.Hash;
         }
+    }
+
+    /// <summary>Removes the timers whose names begin with a prefix.</summary>
+    public void CancelAll(string prefix)
+    {
+        if (_names.Max is not { } last || string.CompareOrdinal(prefix, last) > 0)
+        {
+            return;
+        }
+
+        var found = _names.GetViewBetween(prefix, last).TakeWhile(name => name.StartsWith(prefix, StringComparison.Ordinal)).ToList();
+        found.ForEach(Cancel);
     }
 
     /// <summary>Returns the timer that a <see cref="FireTimer"/> entry fires, or null if none is due.</summary>

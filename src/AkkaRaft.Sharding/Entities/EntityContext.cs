@@ -1,17 +1,27 @@
 using AkkaRaft.Messages;
+using AkkaRaft.Rules;
 
 namespace AkkaRaft.Sharding.Entities;
 
-/// <summary>Gives each entity its own timers and events within those of its group.</summary>
-internal sealed class EntityContext : IStateMachineContext, IStateMachineTimers
+/// <summary>Gives each entity its own timers and events within those of its group, and notes what its code has asked for.</summary>
+/// <param name="onlyEntity">The group's only entity, or null. Its timers and events need no id.</param>
+internal sealed class EntityContext(string? onlyEntity) : IStateMachineContext, IStateMachineTimers, IEntityContext
 {
+    private bool _isQuery;
+
     public IStateMachineContext Group { get; set; } = null!;
 
-    /// <summary>The entity whose code is running.</summary>
-    public string Entity { get; set; } = "";
+    public string Entity { get; private set; } = "";
 
-    /// <summary>Whether to discard timers and events, because the state is created only for a query.</summary>
+    /// <summary>Whether to discard timers, events and deletions, because the state is created only for a query.</summary>
     public bool IsMuted { get; set; }
+
+    /// <summary>Whether the entity's code has asked for its deletion.</summary>
+    public bool IsDeleted { get; set; }
+
+    public bool HasStartedTimer { get; private set; }
+
+    public bool HasPublished { get; private set; }
 
     public DateTimeOffset Now => Group.Now;
 
@@ -19,28 +29,62 @@ internal sealed class EntityContext : IStateMachineContext, IStateMachineTimers
 
     private IStateMachineContext? Target => IsMuted ? null : Group;
 
-    public void Publish(object @event) => Target?.Publish(Wrap(@event));
+    /// <summary>The length keeps names apart, whatever characters an id has.</summary>
+    private string TimerPrefix => onlyEntity is null ? $"{Entity.Length}:{Entity}:" : "";
 
-    public void StartSingleTimer(string name, object command, TimeSpan delay) =>
+    /// <summary>Call this before an entity's code runs.</summary>
+    public void Begin(string entity, bool isQuery = false)
+    {
+        Entity = entity;
+        _isQuery = isQuery;
+        IsDeleted = false;
+        HasStartedTimer = false;
+        HasPublished = false;
+    }
+
+    public void Delete()
+    {
+        if (_isQuery && !IsMuted)
+        {
+            throw new InvalidOperationException("A query cannot delete its entity. Call DeleteEntity in Apply.");
+        }
+
+        IsDeleted = true;
+    }
+
+    public void CancelAllTimers() => ((IGroupContext)Group).CancelTimers(TimerPrefix);
+
+    public void Publish(object @event)
+    {
+        Target?.Publish(Wrap(@event));
+        HasPublished = true;
+    }
+
+    public void StartSingleTimer(string name, object command, TimeSpan delay)
+    {
         Target?.Timers.StartSingleTimer(NameOf(name), Wrap(command), delay);
+        HasStartedTimer = true;
+    }
 
-    public void StartPeriodicTimer(string name, object command, TimeSpan initialDelay, TimeSpan interval) =>
+    public void StartPeriodicTimer(string name, object command, TimeSpan initialDelay, TimeSpan interval)
+    {
         Target?.Timers.StartPeriodicTimer(NameOf(name), Wrap(command), initialDelay, interval);
+        HasStartedTimer = true;
+    }
 
     public void Cancel(string name) => Target?.Timers.Cancel(NameOf(name));
 
     public bool IsTimerActive(string name) => Group.Timers.IsTimerActive(NameOf(name));
 
-    private EntityMessage Wrap(object message)
+    private object Wrap(object message)
     {
         ArgumentNullException.ThrowIfNull(message);
-        return new EntityMessage(Entity, message);
+        return onlyEntity is null ? new EntityMessage(Entity, message) : message;
     }
 
-    /// <summary>The length keeps names apart, whatever characters an id has.</summary>
     private string NameOf(string name)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        return $"{Entity.Length}:{Entity}:{name}";
+        return TimerPrefix + name;
     }
 }

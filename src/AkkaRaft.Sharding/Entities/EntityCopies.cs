@@ -1,4 +1,5 @@
 using System.Text.Json;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Rules;
 using AkkaRaft.Wire.Json;
 
@@ -12,7 +13,7 @@ namespace AkkaRaft.Sharding.Entities;
 internal sealed class EntityCopies(long maxBytes)
 {
     /// <summary>The entities that are too large, or cannot be copied at all.</summary>
-    private readonly HashSet<string> _uncopied = [];
+    private HashSet<string> _uncopied = [];
 
     /// <summary>Returns null if there is no copy.</summary>
     public EntityCopy? TryCopy(string id, object? state, Type type)
@@ -31,8 +32,25 @@ internal sealed class EntityCopies(long maxBytes)
         return copy;
     }
 
+    public void Forget(string id) => _uncopied.Remove(id);
+
     /// <summary>Gives all entities another try, because they may have shrunk.</summary>
-    public void ForgetSizes() => _uncopied.Clear();
+    public void ForgetSizes() => _uncopied = [];
+
+    /// <summary>Returns a state as a snapshot would have it, or null if that fails.</summary>
+    public static byte[]? JsonOf(object? state, Type type)
+    {
+        try
+        {
+            // These options refuse deep nesting, so this thread's stack is enough. A DeepStack would cost more than most commands.
+            return JsonSerializer.SerializeToUtf8Bytes(state, type, RaftJson.Results);
+        }
+        catch (Exception cause) when (!OutOfMemory.IsCauseOf(cause))
+        {
+            // The user's getters and converters can throw anything, and do so on all servers. That must not fail the command.
+            return null;
+        }
+    }
 
     private static EntityCopy? CopyOf(object? state, Type type)
     {
@@ -43,9 +61,7 @@ internal sealed class EntityCopies(long maxBytes)
                 return new EntityCopy(sizeBytes, () => copy);
             }
 
-            // These options refuse deep nesting, so this thread's stack is enough. A DeepStack would cost more than most commands.
-            var json = JsonSerializer.SerializeToUtf8Bytes(state, type, RaftJson.Results);
-            return new EntityCopy(json.Length, () => RulesChain.Read(json, type));
+            return JsonOf(state, type) is { } json ? new EntityCopy(json.Length, () => RulesChain.Read(json, type)) : null;
         }
         catch (Exception)
         {

@@ -2,6 +2,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Messages;
 using AkkaRaft.Rules;
+using AkkaRaft.Sharding.Wire;
 
 namespace AkkaRaft.Sharding.Entities;
 
@@ -9,12 +10,13 @@ namespace AkkaRaft.Sharding.Entities;
 /// <param name="sample">An instance that all groups share, for what does not depend on a state.</param>
 /// <param name="create">Creates this group's instance. An unused group has none.</param>
 /// <param name="maxCopyBytes">See <see cref="RaftRegionOptions.MaxEntityCopyBytes"/>.</param>
-internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long maxCopyBytes)
+/// <param name="onlyEntity">In a spec, the entity that gets all messages, which then come without an id. Null in a region.</param>
+internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long maxCopyBytes, string? onlyEntity = null)
     : ISnapshotStateMachine, IVersionedStateMachine, IHistoryStateMachine, IWithContext, ICheckedStateMachine, IStateMachineWrapper
 {
-    private readonly EntityContext _context = new();
+    private readonly EntityContext _context = new(onlyEntity);
     private readonly EntityCopies _copies = new(maxCopyBytes);
-    private Dictionary<string, object?> _states = [];
+    private EntityTable _entities = new([]);
     private RulesChain? _rules;
     private int _version = 1;
 
@@ -44,36 +46,32 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long
 
     private RulesChain Rules => _rules ??= CreateRules();
 
-    public Acceptance Accepts(object command) => command is EntityMessage entity
+    public Acceptance Accepts(object command) => ForEntity(command) is { } entity
         ? sample.Accepts(entity.Message)
         : Acceptance.No("a group of a region takes only commands for an entity. Send it through the region");
 
-    public int RulesFor(object command) => command is EntityMessage entity ? sample.RulesFor(entity.Message) : 1;
+    public int RulesFor(object command) => ForEntity(command) is { } entity ? sample.RulesFor(entity.Message) : 1;
 
     public object? Apply(LogIndex index, object command)
     {
-        var (id, message) = (EntityMessage)command;
-        var before = StateOf(id, isForQuery: false);
-
-        // A new entity is stored only after its first command has succeeded.
-        var needsUndo = Rules.IsMutable && _states.ContainsKey(id);
-        var copy = needsUndo ? _copies.TryCopy(id, before, Rules.StateType) : null;
-        try
-        {
-            var (state, result) = Rules.Active.Apply(index, before, message);
-            _states[id] = state;
-            return result;
-        }
-        catch (Exception) when (needsUndo)
-        {
-            ApplyIsAtomic &= TryPutBack(id, copy);
-            throw;
-        }
+        var entity = ForEntity(command) ?? throw new ArgumentException("A group of a region takes only commands for an entity.");
+        _context.Begin(entity.Id);
+        return _entities.States.TryGetValue(entity.Id, out var state) ? ApplyToStored(index, entity, state) : ApplyToNew(index, entity);
     }
 
-    public object? Query(object query) => query is EntityMessage(var id, var message)
-        ? Rules.Active.Query(StateOf(id, isForQuery: true), message)
-        : throw new ArgumentException("A group of a region takes only queries for an entity. Send it through the region.");
+    public object? Query(object query)
+    {
+        if (query is IdQuery ids)
+        {
+            return new IdPage(_entities.Find(ids.Query));
+        }
+
+        var (id, message) = ForEntity(query)
+            ?? throw new ArgumentException("A group of a region takes only queries for an entity. Send it through the region.");
+        _context.Begin(id, isQuery: true);
+        var state = _entities.States.TryGetValue(id, out var stored) ? stored : NewState(isForQuery: true);
+        return Rules.Active.Query(state, message);
+    }
 
     public void UseRules(int version)
     {
@@ -93,13 +91,14 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long
     {
         // A capture copies every entity anyway, so one more copy of the large ones at most doubles that cost.
         _copies.ForgetSizes();
-        var entities = _states.Select(entity => KeyValuePair.Create(entity.Key, Rules.Copy(entity.Value)));
+        _entities.Trim();
+        var entities = _entities.States.Select(entity => KeyValuePair.Create(entity.Key, Rules.Copy(entity.Value)));
         return new EntityCapture([.. entities], Rules.StateType) { History = _history };
     }
 
-    public void Restore(Stream source) => _states = EntityCapture.Read(source, Rules.StateType, out _history);
+    public void Restore(Stream source) => _entities = new EntityTable(EntityCapture.Read(source, Rules.StateType, out _history));
 
-    public Func<string?> BeginCheck() => Rules.BeginCheck(new EntityCapture([.. _states], Rules.StateType).FirstProblem);
+    public Func<string?> BeginCheck() => Rules.BeginCheck(new EntityCapture([.. _entities.States], Rules.StateType).FirstProblem);
 
     private RulesChain CreateRules()
     {
@@ -107,6 +106,61 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long
         rules.UseContext(_context);
         rules.Use(_version);
         return rules;
+    }
+
+    private EntityMessage? ForEntity(object message) =>
+        onlyEntity is null ? message as EntityMessage : new EntityMessage(onlyEntity, message) { CreatesOnlyOnChange = true };
+
+    private object? ApplyToStored(LogIndex index, EntityMessage command, object? before)
+    {
+        var needsUndo = Rules.IsMutable;
+        var copy = needsUndo ? _copies.TryCopy(command.Id, before, Rules.StateType) : null;
+        try
+        {
+            var (state, result) = Rules.Active.Apply(index, before, command.Message);
+            StoreOrDelete(command.Id, state);
+            return result;
+        }
+        catch (Exception) when (needsUndo)
+        {
+            ApplyIsAtomic &= TryPutBack(command.Id, copy);
+            throw;
+        }
+    }
+
+    /// <summary>An exception needs no undo here, because a new entity is stored only after its first command has succeeded.</summary>
+    private object? ApplyToNew(LogIndex index, EntityMessage command)
+    {
+        var initial = NewState(isForQuery: false);
+
+        // If a migration has published an event, the entity must stay. Otherwise each later command would publish that event again.
+        var mayStayAbsent = command.CreatesOnlyOnChange && !_context.HasPublished;
+
+        // Equals would miss a change in place, and compares the collections of a record by reference. A digest takes null for empty.
+        var before = mayStayAbsent ? EntityCopies.JsonOf(initial, Rules.StateType) : null;
+        var (state, result) = Rules.Active.Apply(index, initial, command.Message);
+        var staysAbsent = before is not null && !_context.HasStartedTimer && HasJson(state, before);
+        if (!staysAbsent)
+        {
+            StoreOrDelete(command.Id, state);
+        }
+
+        return result;
+    }
+
+    private bool HasJson(object? state, byte[] json) => EntityCopies.JsonOf(state, Rules.StateType) is { } own && own.SequenceEqual(json);
+
+    private void StoreOrDelete(string id, object? state)
+    {
+        if (!_context.IsDeleted)
+        {
+            _entities.Set(id, state);
+            return;
+        }
+
+        _context.CancelAllTimers();
+        _entities.Remove(id);
+        _copies.Forget(id);
     }
 
     private bool TryPutBack(string id, EntityCopy? copy)
@@ -118,7 +172,7 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long
 
         try
         {
-            _states[id] = copy.Read();
+            _entities.Set(id, copy.Read());
             return true;
         }
         catch (Exception)
@@ -128,14 +182,8 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long
         }
     }
 
-    private object? StateOf(string id, bool isForQuery)
+    private object? NewState(bool isForQuery)
     {
-        _context.Entity = id;
-        if (_states.TryGetValue(id, out var state))
-        {
-            return state;
-        }
-
         _context.IsMuted = isForQuery;
         try
         {
@@ -145,16 +193,19 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long
         finally
         {
             _context.IsMuted = false;
+
+            // A migration that deletes empty entities also sees each initial state. That must not delete what the command creates.
+            _context.IsDeleted = false;
         }
     }
 
     /// <summary>Goes in the order of the ids, because all servers must publish their events in the same order.</summary>
     private void ChangeAll(Func<object?, object?> change)
     {
-        foreach (var id in _states.Keys.Order(StringComparer.Ordinal).ToList())
+        foreach (var id in _entities.Ids.ToList())
         {
-            _context.Entity = id;
-            _states[id] = change(_states[id]);
+            _context.Begin(id);
+            StoreOrDelete(id, change(_entities.States[id]));
         }
     }
 }

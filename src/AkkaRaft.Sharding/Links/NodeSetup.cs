@@ -33,6 +33,8 @@ internal sealed record NodeSetup
     /// <summary>See <see cref="RaftStatus.Build"/>.</summary>
     public string Build { get; init; } = "";
 
+    public PeerBuilds PeerBuilds { get; } = new();
+
     public required IActorRef Journal { get; init; }
 
     public required string PlacementJournalId { get; init; }

@@ -207,6 +207,7 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
             SendBeat(peer);
         }
 
+        setup.PeerBuilds.Update(All);
         return changed.Count > 0;
     }
 
@@ -218,6 +219,7 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
             var seen = StartCheck.AnswerFor(peer.Id);
             beat.SeenStart = seen.Start;
             beat.SeenWritten = seen.WrittenBefore;
+            beat.ReadsMarkedCommands = true;
             addNews(beat);
             Send(peer, new Proto.Envelope { Beat = beat });
         }

@@ -1,4 +1,5 @@
 using Akka.Event;
+using AkkaRaft.Messages;
 
 namespace AkkaRaft.Sharding.Wire;
 
@@ -13,3 +14,7 @@ internal sealed record JournalBatch(Proto.Batch Batch) : IRegionMessage;
 internal sealed record MapMessage(Proto.Map Map) : IRegionMessage;
 
 internal sealed record MapQuery : IRegionMessage;
+
+internal sealed record IdQuery(Proto.IdQuery Query) : IRegionMessage, IGroupQuery;
+
+internal sealed record IdPage(Proto.IdPage Page) : IRegionMessage;

@@ -20,6 +20,8 @@ internal sealed class RegionSerializer(ExtendedActorSystem system) : SerializerW
         JournalBatch => "jg",
         MapMessage => "m",
         MapQuery => "q",
+        IdQuery => "iq",
+        IdPage => "ip",
         _ => throw Unknown(o),
     };
 
@@ -29,6 +31,8 @@ internal sealed class RegionSerializer(ExtendedActorSystem system) : SerializerW
         JournalBatch record => JournalRecord.Seal(record.Batch),
         MapMessage map => map.Map.ToByteArray(),
         MapQuery => new Proto.MapQuery().ToByteArray(),
+        IdQuery ids => ids.Query.ToByteArray(),
+        IdPage ids => ids.Page.ToByteArray(),
         _ => throw Unknown(obj),
     };
 
@@ -42,6 +46,8 @@ internal sealed class RegionSerializer(ExtendedActorSystem system) : SerializerW
                 "jg" => new JournalBatch(Proto.Batch.Parser.ParseFrom(JournalRecord.Open(bytes, manifest))),
                 "m" => new MapMessage(Proto.Map.Parser.ParseFrom(bytes)),
                 "q" => new MapQuery(),
+                "iq" => new IdQuery(Proto.IdQuery.Parser.ParseFrom(bytes)),
+                "ip" => new IdPage(Proto.IdPage.Parser.ParseFrom(bytes)),
                 _ => throw new SerializationException($"'{manifest}' is not a manifest of a region: a newer version may have written it."),
             };
         }

@@ -6,7 +6,7 @@ namespace AkkaRaft.Rules;
 
 /// <summary>Checks and serializes the timers and events that the user's code asks for, and passes them to the replicated state.</summary>
 internal sealed class StateMachineContext(StateMachineFactory stateMachines, ReplicatedState<Answer> state)
-    : IStateMachineContext, IStateMachineTimers
+    : IStateMachineContext, IStateMachineTimers, IGroupContext
 {
     /// <summary>
     /// An event must fit into Akka's default frame. This is not a setting, because all servers must fail the same commands.
@@ -49,6 +49,8 @@ internal sealed class StateMachineContext(StateMachineFactory stateMachines, Rep
         ArgumentNullException.ThrowIfNull(name);
         state.Context.CancelTimer(name);
     }
+
+    public void CancelTimers(string prefix) => state.Context.CancelTimers(prefix);
 
     public bool IsTimerActive(string name)
     {

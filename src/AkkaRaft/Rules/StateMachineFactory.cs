@@ -133,7 +133,8 @@ internal sealed class StateMachineFactory : ISpareSource
         if (_hasEntities && serialized.SerializerId == EntityPayload.SerializerId)
         {
             var (id, payload) = EntityPayload.Unwrap(serialized);
-            return new EntityMessage(id, Decode(payload, isCommand));
+            var isMarked = EntityPayload.CreatesOnlyOnChange(serialized);
+            return new EntityMessage(id, Decode(payload, isCommand)) { CreatesOnlyOnChange = isMarked };
         }
 
         var (serializerId, manifest, data) = serialized;
@@ -147,7 +148,8 @@ internal sealed class StateMachineFactory : ISpareSource
         }
 
         var value = Codec.Decode(serialized);
-        return expected.BaseType.IsInstanceOfType(value) || (!isCommand && value is IServerQuery)
+        var isBuiltIn = value is IServerQuery || (_hasEntities && value is IGroupQuery);
+        return expected.BaseType.IsInstanceOfType(value) || (!isCommand && isBuiltIn)
             ? value
             : throw Unknown(value.GetType().ToString(), other.BaseType != typeof(object) && other.BaseType.IsInstanceOfType(value));
 

@@ -41,7 +41,7 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
     {
         if (request is EntityMessage entity)
         {
-            return EntityPayload.Wrap(entity.Id, Encode(entity.Message));
+            return EntityPayload.Wrap(entity.Id, Encode(entity.Message), entity.CreatesOnlyOnChange);
         }
 
         var format = FormatOf(request.GetType());

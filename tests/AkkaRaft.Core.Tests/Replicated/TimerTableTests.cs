@@ -33,6 +33,19 @@ public class TimerTableTests
     }
 
     [Fact]
+    public void A_prefix_cancels_exactly_its_timers_also_in_a_restored_table()
+    {
+        Array.ForEach(["a", "b:1", "b:2", "b;", "c"], name => Start(name, delay: 1));
+        var restored = new TimerTable(_table.Capture());
+
+        restored.CancelAll("b:");
+        restored.CancelAll("d");
+
+        Assert.Equal(["a", "b;", "c"], FireAll(restored, at: 1));
+        Assert.Equal(0UL, restored.Digest);
+    }
+
+    [Fact]
     public void A_timer_that_is_canceled_or_replaced_does_not_fire()
     {
         Start("canceled", delay: 1);

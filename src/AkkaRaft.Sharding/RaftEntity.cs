@@ -1,0 +1,22 @@
+using AkkaRaft.Rules;
+using AkkaRaft.Sharding.Entities;
+
+namespace AkkaRaft.Sharding;
+
+/// <summary>Runs the class of a region's entities in the TestKit.</summary>
+public static class RaftEntity
+{
+    /// <summary>
+    /// Returns a state machine that is one entity, created and deleted as in a region. Its commands, queries and events need no id. Use it
+    /// as <c>RaftTestKit(stateMachine: () => RaftEntity.ForSpec("ann", new Account()))</c>.
+    /// </summary>
+    /// <param name="entityId">The value of <c>EntityId</c>.</param>
+    /// <param name="entity">A new instance of the entity's class.</param>
+    public static IStateMachine ForSpec<TState, TCommand, TQuery>(string entityId, StateMachine<TState, TCommand, TQuery> entity)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(entityId);
+        ArgumentNullException.ThrowIfNull(entity);
+        IHasRules rules = entity;
+        return new EntityGroup(rules, () => rules, new RaftRegionOptions().MaxEntityCopyBytes, entityId);
+    }
+}
