@@ -25,6 +25,12 @@ internal sealed class Worker(RaftClient raft, bool fails) : BackgroundService
     }
 }
 
+// This must compile, although the journal's package brings a second Select with System.Linq.Async.
+internal static class Positions
+{
+    public static IAsyncEnumerable<long> Of(RaftClient raft) => raft.SubscribeAsync<object>().Select(published => published.Position);
+}
+
 // The analyzer in the package must warn about this.
 internal sealed class LastSeen() : StateMachine<DateTime, string, string>(DateTime.UnixEpoch)
 {
