@@ -21,6 +21,7 @@ host.Services.AddAkka("bank", akka => akka
     .WithRaftLogging()
     .WithRemoting("127.0.0.1", firstPort + node - 1)
     .WithClustering(new ClusterOptions { SeedNodes = seeds })
+    .WithRaftDowning()
     .WithRaftRegion<Account>("accounts", extractor, region =>
     {
         region.UseSqlite($"data/accounts/node{node}");

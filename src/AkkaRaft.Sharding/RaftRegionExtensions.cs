@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Configuration;
 using Akka.Hosting;
@@ -60,6 +61,27 @@ public static class RaftRegionExtensions
     }
 
     /// <summary>
+    /// Sets up Akka.Cluster as recommended for regions. Call it on every member, also on those without a region. The split-brain resolver
+    /// then removes dead members by itself, and a host that it downs keeps running while one of its groups has a majority. Any other downed
+    /// host ends with exit code 255, so that its service manager starts it again and it rejoins.
+    /// </summary>
+    /// <param name="akka">The system's builder. It also needs <c>WithClustering</c>.</param>
+    /// <param name="role">
+    /// The Akka.Cluster role that exactly the hosts with a region have. Their regions then need <see cref="RaftRegionOptions.Role"/> too.
+    /// Null if all members run a region.
+    /// </param>
+    /// <remarks>If the role or another setting does not fit, starting the host throws <see cref="RaftStartException"/>.</remarks>
+    public static AkkaConfigurationBuilder WithRaftDowning(this AkkaConfigurationBuilder akka, string? role = null)
+    {
+        ArgumentNullException.ThrowIfNull(akka);
+        FailedStart.ExitIfUnhandled();
+
+        // A front end needs the serializers too.
+        RegionsOf(akka);
+        return akka.AddDefaults(DowningSettings.Of(role)).WithActors((system, _) => StartDowningWatch(system, role));
+    }
+
+    /// <summary>
     /// Adds the <see cref="RaftRegion"/> of the host's only region, and a keyed one for each name. Ask for those with
     /// <c>[FromKeyedServices("accounts")]</c>. Call this outside the <c>AddAkka</c> delegate, which runs too late to add services.
     /// </summary>
@@ -71,6 +93,20 @@ public static class RaftRegionExtensions
         services.TryAddKeyedSingleton(
             KeyedService.AnyKey, (provider, key) => RaftRegion.Get(ActorSystemStart.SystemOf(provider), $"{key}"));
         return services;
+    }
+
+    private static void StartDowningWatch(ActorSystem system, string? role)
+    {
+        try
+        {
+            DowningSettings.Check(system, role);
+        }
+        catch (RaftConfigurationException cause)
+        {
+            throw new HostFailures(system).CannotStart(cause.Message, cause);
+        }
+
+        system.ActorOf(Props.Create(() => new DowningWatch(role)), DowningWatch.Name);
     }
 
     private static HostedRegions RegionsOf(AkkaConfigurationBuilder akka)

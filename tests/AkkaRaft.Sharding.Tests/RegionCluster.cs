@@ -155,7 +155,7 @@ internal sealed class RegionCluster(int groups = 8) : IAsyncDisposable
         .WithActors((system, _) => LastStarted = system)
         .WithRaftRegion("wallets", _ => Entity(), Extractor, region => Configure(region.UseSqlite(DirectoryOf(node)), node));
 
-    private sealed class Tap(ConcurrentQueue<string> log) : UntypedActor
+    internal sealed class Tap(ConcurrentQueue<string> log) : UntypedActor
     {
         protected override void OnReceive(object message) => log.Enqueue($"{((LogEvent)message).Message}");
     }

@@ -82,7 +82,7 @@ public sealed partial class LaneTests
     [GeneratedRegex(@"^([a-z-]+) +\|", RegexOptions.Multiline)]
     private static partial Regex PartPattern();
 
-    [GeneratedRegex("^(TestHosts?|AkkaClusterSystems|(Test|Tls|Remote|Discovery|Region|Host|Sharded)Cluster|(Three|Region)Nodes"
+    [GeneratedRegex("^(TestHosts?|AkkaClusterSystems|(Test|Tls|Remote|Discovery|Region|Host|Sharded|Downing)Cluster|(Three|Region)Nodes"
         + "|Launcher|SystemPackage)$")]
     private static partial Regex HarnessPattern();
 

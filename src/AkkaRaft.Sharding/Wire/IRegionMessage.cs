@@ -18,3 +18,5 @@ internal sealed record MapQuery : IRegionMessage;
 internal sealed record IdQuery(Proto.IdQuery Query) : IRegionMessage, IGroupQuery;
 
 internal sealed record IdPage(Proto.IdPage Page) : IRegionMessage;
+
+internal sealed record RemovalNotice(Proto.RemovalNotice Notice) : IRegionMessage, IDeadLetterSuppression;

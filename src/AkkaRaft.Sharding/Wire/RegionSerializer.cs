@@ -22,6 +22,7 @@ internal sealed class RegionSerializer(ExtendedActorSystem system) : SerializerW
         MapQuery => "q",
         IdQuery => "iq",
         IdPage => "ip",
+        RemovalNotice => "r",
         _ => throw Unknown(o),
     };
 
@@ -33,6 +34,7 @@ internal sealed class RegionSerializer(ExtendedActorSystem system) : SerializerW
         MapQuery => new Proto.MapQuery().ToByteArray(),
         IdQuery ids => ids.Query.ToByteArray(),
         IdPage ids => ids.Page.ToByteArray(),
+        RemovalNotice removal => removal.Notice.ToByteArray(),
         _ => throw Unknown(obj),
     };
 
@@ -48,6 +50,7 @@ internal sealed class RegionSerializer(ExtendedActorSystem system) : SerializerW
                 "q" => new MapQuery(),
                 "iq" => new IdQuery(Proto.IdQuery.Parser.ParseFrom(bytes)),
                 "ip" => new IdPage(Proto.IdPage.Parser.ParseFrom(bytes)),
+                "r" => new RemovalNotice(Proto.RemovalNotice.Parser.ParseFrom(bytes)),
                 _ => throw new SerializationException($"'{manifest}' is not a manifest of a region: a newer version may have written it."),
             };
         }

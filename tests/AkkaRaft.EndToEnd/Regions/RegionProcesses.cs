@@ -9,8 +9,8 @@ namespace AkkaRaft.EndToEnd.Regions;
 internal sealed class RegionProcesses(int groups) : IDisposable
 {
     /// <summary>
-    /// The guide recommends no split-brain resolver, which would down all healthy hosts in some of the steps. The timeout only shortens a
-    /// wait in vain: nobody can leave an Akka.Cluster while a member is unreachable.
+    /// These tests decide themselves when a host ends, so they have no split-brain resolver. The timeout only shortens a wait in vain:
+    /// nobody can leave an Akka.Cluster while a member is unreachable.
     /// </summary>
     private const string Hocon =
         """

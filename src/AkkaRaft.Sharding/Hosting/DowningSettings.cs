@@ -1,0 +1,68 @@
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Cluster.SBR;
+using Akka.Configuration;
+
+namespace AkkaRaft.Sharding.Hosting;
+
+/// <summary>The recommended settings of Akka.Cluster for the hosts of regions, and for their front ends.</summary>
+internal static class DowningSettings
+{
+    private const string ShutdownKey = "akka.cluster.run-coordinated-shutdown-when-down";
+    private const string StableAfterKey = "akka.cluster.split-brain-resolver.stable-after";
+
+    public static Config Of(string? role) => ConfigurationFactory.ParseString(
+        $$"""
+        # Akka's default resolver, keep-majority, removes dead members. Only then can Akka.Cluster admit other nodes.
+        akka.cluster.split-brain-resolver {
+          # Front ends must not outvote the nodes that have the data.
+          keep-majority.role = "{{role}}"
+
+          # Otherwise a second failure soon after the first downs all members.
+          down-all-when-unstable = off
+        }
+
+        # DowningWatch decides when a downed host ends.
+        {{ShutdownKey}} = off
+        """);
+
+    public static TimeSpan StableAfter(ActorSystem system) => system.Settings.Config.GetTimeSpan(StableAfterKey);
+
+    /// <exception cref="RaftConfigurationException">The host's own settings would defeat these.</exception>
+    public static void Check(ActorSystem system, string? role)
+    {
+        if (((ExtendedActorSystem)system).Provider is not IClusterActorRefProvider)
+        {
+            throw new RaftConfigurationException("akka.actor.provider", "not 'cluster'", "WithRaftDowning needs one. Call WithClustering");
+        }
+
+        var cluster = Cluster.Get(system);
+        if (cluster.Settings.DowningProviderType != typeof(SplitBrainResolverProvider))
+        {
+            throw new RaftConfigurationException(
+                "akka.cluster.downing-provider-class", "not Akka's split-brain resolver", "WithRaftDowning needs it. Remove the setting");
+        }
+
+        if (cluster.Settings.RunCoordinatedShutdownWhenDown)
+        {
+            throw new RaftConfigurationException(ShutdownKey, "on", "it would end hosts that their groups need. Remove the setting");
+        }
+
+        var hasRole = role is null || cluster.SelfRoles.Contains(role);
+        var runsRegion = HostedRegions.Of(system).Count > 0;
+        if (hasRole != runsRegion)
+        {
+            var advice = runsRegion
+                ? "this host runs a region, so add that role to its akka.cluster.roles"
+                : "this host runs no region. Pass a role that only the hosts with a region have, on all hosts";
+            throw new RaftConfigurationException("The role of WithRaftDowning", role is null ? "not set" : $"'{role}'", advice);
+        }
+
+        // Such a region would wait for the front ends to form it.
+        if (role is not null && HostedRegions.Of(system).Values.FirstOrDefault(region => region.Options.Role is null) is { } open)
+        {
+            var advice = $"not all members run the region '{open.Name}'. Set it to '{role}'";
+            throw RaftRegionOptions.Wrong(nameof(RaftRegionOptions.Role), "not set", advice);
+        }
+    }
+}

@@ -1,0 +1,123 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Cluster.Hosting;
+using Akka.Cluster.Sharding;
+using Akka.Event;
+using Akka.Hosting;
+using Akka.Remote.Hosting;
+using AkkaRaft.Testing;
+
+namespace AkkaRaft.Sharding.Tests;
+
+/// <summary>Hosts with the recommended downing, short timeouts, and links that can be cut. Nodes 1 to 3 are the seeds.</summary>
+internal sealed class DowningCluster : IAsyncDisposable
+{
+    /// <summary>The node without a region.</summary>
+    public const int FrontEnd = 9;
+
+    public const string Role = "data";
+
+    private const int Groups = 10;
+
+    private const string Quick =
+        """
+        akka { loglevel = WARNING, stdout-loglevel = OFF, loggers = [], log-dead-letters = off }
+        akka.cluster {
+          gossip-interval = 200ms, leader-actions-interval = 200ms, unreachable-nodes-reaper-interval = 200ms
+          periodic-tasks-initial-delay = 200ms, retry-unsuccessful-join-after = 1s, seed-node-timeout = 3s
+          failure-detector { heartbeat-interval = 300ms, acceptable-heartbeat-pause = 3s }
+          split-brain-resolver.stable-after = 4s
+        }
+        akka.coordinated-shutdown.run-by-actor-system-terminate = off
+        akka-raft { client.timeout = 60s, listen-before-forming = 100ms }
+        """;
+
+    private static readonly int[] Seeds = [1, 2, 3];
+
+    private readonly Dictionary<int, ActorSystem> _systems = [];
+    private readonly CuttableTransport.Links _links = new();
+    private readonly ConcurrentQueue<string> _log = new();
+
+    public TestHosts Hosts { get; } = new();
+
+    /// <summary>Applies to the nodes that are started afterwards.</summary>
+    public string Hocon { get; set; } = "";
+
+    public string? DowningRole { get; set; } = Role;
+
+    public string? RegionRole { get; set; } = Role;
+
+    public RaftRegion this[int node] => RaftRegion.Get(_systems[node]);
+
+    public Cluster ClusterOf(int node) => Cluster.Get(_systems[node]);
+
+    public bool HasEnded(int node) => _systems[node].WhenTerminated.IsCompleted;
+
+    public string AddressOf(int node) => $"akka.tcp://app@127.0.0.1:{Hosts.PortOf(node)}";
+
+    public async Task LaunchAsync(params int[] nodes)
+    {
+        foreach (var node in nodes)
+        {
+            _systems[node] = (await Hosts.StartAsync(node, akka => Configure(akka, node))).System;
+        }
+    }
+
+    /// <summary>Starts nodes, and waits until all running ones are members and their groups answer.</summary>
+    public async Task StartAsync(params int[] nodes)
+    {
+        await LaunchAsync(nodes);
+        await AwaitMembersAsync([.. Hosts.Running]);
+        await Task.WhenAll(nodes.Except([FrontEnd]).Select(node => this[node].WhenReadyAsync())).WaitAsync(Eventually.Patience);
+    }
+
+    /// <summary>Waits until these nodes see each other as up, and no other member.</summary>
+    public Task AwaitMembersAsync(params int[] nodes)
+    {
+        var expected = string.Join(", ", nodes.Select(node => $"{Hosts.PortOf(node)} Up").Order());
+        return AwaitAsync(
+            () => $"the members {expected}. The nodes see {string.Join("; ", nodes.Select(ViewOf))}",
+            () => nodes.All(node => ViewOf(node) == expected));
+    }
+
+    public Task AwaitEndAsync(int node) => AwaitAsync(() => $"node {node} to end", () => HasEnded(node));
+
+    public Task AwaitDownedAsync(int node) => AwaitAsync(() => $"node {node} to be downed", () => ClusterOf(node).IsTerminated);
+
+    /// <summary>Sends a command to each group.</summary>
+    public Task DepositEverywhereAsync(int node) => Task.WhenAll(
+        Enumerable.Range(0, int.MaxValue).Select(number => $"e{number}").DistinctBy(this[node].GroupOf).Take(Groups)
+            .Select(id => this[node].ProposeAsync(id, new Deposit(1m))));
+
+    /// <summary>Cuts the links between these nodes and all others.</summary>
+    public void Isolate(params int[] nodes) => _links.Isolate(nodes.Select(Hosts.PortOf));
+
+    public void Heal() => Isolate();
+
+    public ValueTask DisposeAsync() => Hosts.DisposeAsync();
+
+    private Task AwaitAsync(Func<string> what, Func<bool> condition) => Eventually.IsTrueAsync(
+        () => $"{what()}. The log ends with: {string.Join('\n', _log.Distinct().TakeLast(30))}", () => Task.FromResult(condition()));
+
+    private string ViewOf(int node) => ClusterOf(node).IsTerminated
+        ? "nothing, being downed"
+        : string.Join(", ", ClusterOf(node).State.Members.Select(member => $"{member.Address.Port} {member.Status}").Order());
+
+    private void Configure(AkkaConfigurationBuilder akka, int node)
+    {
+        var tap = Props.Create(() => new RegionCluster.Tap(_log));
+        akka.AddHocon(Quick, HoconAddMode.Prepend)
+            .AddHocon($"{CuttableTransport.Hocon}\n{Hocon}", HoconAddMode.Prepend)
+            .AddSetup(_links)
+            .WithRemoting("127.0.0.1", Hosts.PortOf(node))
+            .WithClustering(new ClusterOptions { SeedNodes = [.. Seeds.Select(AddressOf)], Roles = node == FrontEnd ? ["web"] : [Role] })
+            .WithActors((system, _) => system.EventStream.Subscribe(system.ActorOf(tap), typeof(LogEvent)))
+            .WithRaftDowning(DowningRole);
+        if (node != FrontEnd)
+        {
+            var extractor = HashCodeMessageExtractor.Create(Groups, _ => null);
+            akka.WithRaftRegion<Wallet>("wallets", extractor, region => region.UseSqlite(Hosts.PathOf($"node{node}")).Role = RegionRole);
+        }
+    }
+}
