@@ -53,7 +53,8 @@ public sealed class RaftRegionOptions : IJournalOptions
 
     /// <summary>
     /// About how many bytes of memory the logs of a node's groups may take together; at least 1 MiB. Each group gets an equal share, and
-    /// takes snapshots often enough to stay within it. A large state waits until its log has an eighth of its size.
+    /// takes snapshots often enough to stay within it. A large state waits until its log has an eighth of its size. A limit that you set
+    /// in HOCON, such as <c>akka-raft.snapshot-size</c>, takes precedence and holds for each group.
     /// </summary>
     public long LogMemoryBytes { get; set; } = 512L << 20;
 

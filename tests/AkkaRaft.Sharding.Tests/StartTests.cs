@@ -112,16 +112,6 @@ public sealed class StartTests
         }
     }
 
-    [Fact]
-    public async Task A_setting_that_a_region_ignores_is_logged()
-    {
-        await using var cluster = new RegionCluster(groups: 1) { Hocon = "akka-raft.lease-reads = on" };
-
-        await cluster.LaunchAsync(1);
-
-        await Eventually.IsTrueAsync("the warning", () => cluster.Log.Any(line => line.Contains("ignores akka-raft.lease-reads")));
-    }
-
     [Theory]
     [InlineData(nameof(RaftRegionOptions.InitialNodes), "InitialNodes is 2, but each group needs 3 nodes")]
     [InlineData(nameof(RaftRegionOptions.Role), "Role is 'wallets', but this node does not have that role")]

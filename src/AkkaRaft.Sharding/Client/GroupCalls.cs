@@ -22,8 +22,9 @@ internal sealed class GroupCalls : IServerView
     private NodeId? _target;
     private int _guesses;
 
-    public GroupCalls(int group, RegionClient region, RaftClientSettings settings)
+    public GroupCalls(int group, RegionClient region, NodeSetup setup)
     {
+        var settings = setup.ClientSettings;
         _group = group;
         _region = region;
         _settings = settings;

@@ -9,20 +9,11 @@ namespace AkkaRaft.Sharding.Client;
 /// <summary>Sends this node's calls to all groups. It visits only the groups that have calls.</summary>
 internal sealed class RegionClient(NodeSetup setup, PeerNodes peers, Outbox outbox, ReplicaTable replicas, Func<string?> whyWaiting)
 {
-    /// <summary>Each group gets its share of the pending requests, but enough for one that is much busier than the others.</summary>
-    private const int MinPendingPerGroup = 4096;
-
     private readonly Dictionary<int, GroupCalls> _groups = [];
     private readonly HashSet<GroupCalls> _active = [];
 
     /// <summary>The groups that may have something to send now.</summary>
     private readonly HashSet<GroupCalls> _due = [];
-
-    private readonly RaftClientSettings _settings = setup.ClientSettings with
-    {
-        MaxPendingRequests = Math.Min(
-            setup.ClientSettings.MaxPendingRequests, Math.Max(setup.ClientSettings.MaxPendingRequests / setup.Groups, MinPendingPerGroup)),
-    };
 
     public PeerNodes Peers => peers;
 
@@ -53,7 +44,7 @@ internal sealed class RegionClient(NodeSetup setup, PeerNodes peers, Outbox outb
     {
         if (!_groups.TryGetValue(call.Group, out var group))
         {
-            group = new GroupCalls(call.Group, this, _settings);
+            group = new GroupCalls(call.Group, this, setup);
             _groups.Add(call.Group, group);
             if (replicas.Of(call.Group) is { } replica)
             {

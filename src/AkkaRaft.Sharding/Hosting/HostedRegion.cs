@@ -121,7 +121,8 @@ internal sealed class HostedRegion(
         // The other nodes connect while this one reads its journal, and those connections must be known later.
         Associations.Of(system);
         var handlers = HostedServers.Of(system).HandlersOf(name).Select(handler => handler.Create(services).PausedBy(Handlers.WaitAsync));
-        var settings = Config.Read(system) with { EventHandlers = [.. handlers] };
+        var (common, client) = Config.Read(system);
+        var settings = common with { EventHandlers = [.. handlers] };
         var codec = new PayloadCodec(system, settings.AllowJsonPayloads);
         var sample = CreateRules(services);
         if (ReferenceEquals(sample, CreateRules(services)))
@@ -139,7 +140,7 @@ internal sealed class HostedRegion(
             Options = options,
             Data = data,
             Settings = settings,
-            ClientSettings = RaftClientSettings.From(system.Settings.Config),
+            ClientSettings = client,
             Background = Config.BackgroundOf(system),
             Codec = codec,
             CreateEntities = CreateEntities,

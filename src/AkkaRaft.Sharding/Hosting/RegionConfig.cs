@@ -5,8 +5,10 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
+using AkkaRaft.Hosting;
 using AkkaRaft.Settings;
 using AkkaRaft.Sharding.Journal;
+using AkkaRaft.Sharding.Replicas;
 
 namespace AkkaRaft.Sharding.Hosting;
 
@@ -22,11 +24,35 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
     /// </summary>
     private const int MessagesPerTurn = 10_000;
 
-    /// <summary>The settings of a single group that <see cref="Read"/> overrides, and why.</summary>
+    private const string OwnPlacement = "Its nodes find each other through Akka.Cluster, and the placement chooses the members";
+    private const string OwnStorage = "It keeps all its data where UseSqlite or UseRaftLog says";
+    private const string OwnThreads = "It has threads of its own. See RaftRegionOptions.StateMachineThreads";
+    private const string OwnName = "Its groups are named after the region";
+    private const string NoLease = "A sleeping leader sends no heartbeats, so it has no lease";
+
+    /// <summary>The settings of a single group that have no effect on a region, and why. The guide lists them too.</summary>
     private static readonly (string Key, string Why)[] Ignored =
     [
-        ("akka-raft.lease-reads", "A sleeping leader sends no heartbeats, so it has no lease"),
+        ("akka-raft.cluster-id", OwnName),
+        ("akka-raft.client.cluster-id", OwnName),
+        ("akka-raft.server-id", "A node's id is in its data directory"),
+        ("akka-raft.members", OwnPlacement),
+        ("akka-raft.use-configured-addresses", OwnPlacement),
+        ("akka-raft.discovery", OwnPlacement),
+        ("akka-raft.auto-join", OwnPlacement),
+        ("akka-raft.discovery-role", "Set RaftRegionOptions.Role instead"),
+        ("akka-raft.join", "Set RaftRegionOptions.Join instead"),
+        ("akka-raft.forward-to-leader", "Each node sends its calls to the leader itself"),
+        ("akka-raft.max-active-requests", "Set akka-raft.client.max-pending-requests instead"),
+        ("akka-raft.lease-reads", NoLease),
+        ("akka-raft.max-clock-drift", NoLease),
         ("akka-raft.priority", "The placement chooses the leaders"),
+        ("akka-raft.journal-plugin-id", OwnStorage),
+        ("akka-raft.snapshot-directory", OwnStorage),
+        ("akka-raft.disk-directory", OwnStorage),
+        ("akka-raft.dispatcher", OwnThreads),
+        ("akka-raft.state-machine-dispatcher", OwnThreads),
+        ("akka-raft.client.dispatcher", OwnThreads),
     ];
 
     private readonly string _section = $"akka-raft-regions.{name}";
@@ -66,9 +92,31 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
 
     public TaskScheduler BackgroundOf(ActorSystem system) => new DispatcherTasks(system.Dispatchers.Lookup($"{_section}.background"));
 
-    /// <summary>Reads <c>akka-raft</c> as if for a single server on this node, which also checks the journal and the network.</summary>
+    /// <summary>Returns the settings of each group, and of this node's client of each group. It logs how they differ from HOCON.</summary>
     /// <exception cref="RaftConfigurationException">A setting is invalid.</exception>
-    public RaftSettings Read(ActorSystem system)
+    public (RaftSettings Server, RaftClientSettings Client) Read(ActorSystem system)
+    {
+        var config = NamedSettings.OwnOf(system.Settings.Config, name).WithFallback(system.Settings.Config);
+        var server = GroupSettings.Divide(ReadServer(system, config), config, options);
+        var client = GroupSettings.Divide(RaftClientSettings.From(config), config, options);
+
+        // In a host that also runs a single group, these settings are meant for that group.
+        var log = BoundedLog.For(system);
+        var level = HostedServers.Of(system).All.Count > 0 ? LogLevel.InfoLevel : LogLevel.WarningLevel;
+        var ignored = Ignored.Where(setting => !HoconLines.HasDefault(config, setting.Key))
+            .Select(setting => $"ignores {setting.Key}. {setting.Why}.")
+            .ToList();
+        if (ignored.Count > 0)
+        {
+            log.Log(level, cause: null, "The region '{Region}' {Settings}", name, string.Join(" It ", ignored));
+        }
+
+        log.Info("{Region}: each group has {Limits}", name, GroupSettings.Describe(server, client));
+        return (server, client);
+    }
+
+    /// <summary>Reads <c>akka-raft</c> as if for a single server on this node, which also checks the journal and the network.</summary>
+    private RaftSettings ReadServer(ActorSystem system, Config config)
     {
         var self = new RaftMember(new ServerId(SharedJournal.PersistenceId), $"{((ExtendedActorSystem)system).Provider.DefaultAddress}");
         var own = new HoconLines()
@@ -80,13 +128,8 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
             .Add("akka-raft.auto-join", false)
             .Add("akka-raft.disk-directory", options.DataDirectory)
             .Add("akka-raft.journal-plugin-id", Storage!.Plugin);
-        var single = RaftSettings.From(own.ToConfig().WithFallback(system.Settings.Config));
+        var single = RaftSettings.From(own.ToConfig().WithFallback(config));
         PluginChecks.CheckPackages(system, single);
-        foreach (var (key, why) in Ignored.Where(setting => !HoconLines.HasDefault(system.Settings.Config, setting.Key)))
-        {
-            BoundedLog.For(system).Warning("The region '{Region}' ignores {Setting}. {Why}.", name, key, why);
-        }
-
         return single with
         {
             Join = true,

@@ -1,10 +1,15 @@
+using Akka.Configuration;
 using AkkaRaft.Core;
+using AkkaRaft.Settings;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
 
 namespace AkkaRaft.Sharding.Replicas;
 
-/// <summary>Derives a replica's settings. Each group gets an equal share of the node's memory, so none can starve the others.</summary>
+/// <summary>
+/// Derives a replica's settings. The default limits suit a single group, so each group gets an equal share of the node's memory instead.
+/// A limit that the user has set holds for each group.
+/// </summary>
 internal static class GroupSettings
 {
     /// <summary>The log reaches back two snapshots, and a small entry takes about half this much with its copy in the journal.</summary>
@@ -13,13 +18,48 @@ internal static class GroupSettings
     /// <summary>The fractions of the golden ratio's multiples are spread evenly, however many are used.</summary>
     private const double GoldenRatio = 1.618033988749895;
 
+    /// <summary>Enough for a group that is much busier than the others.</summary>
+    private const int MinPendingRequests = 4096;
+
+    private const double MiB = 1 << 20;
+
+    /// <summary>Lowers the limits that the user has not set.</summary>
+    public static RaftSettings Divide(RaftSettings single, Config config, RaftRegionOptions options)
+    {
+        var share = options.LogMemoryBytes / options.Groups!.Value;
+        var protocol = single.Protocol;
+        var backlog = Math.Min(protocol.MaxUncommittedBytes, Math.Max(share / 2, 2L * protocol.MaxCommandBytes));
+        return single with
+        {
+            EventRetentionBytes = Lower(config, "event-retention", single.EventRetentionBytes, Math.Max(share / 4, 128 << 10)),
+            MaxEventBacklogBytes = Lower(config, "max-event-backlog", single.MaxEventBacklogBytes, Math.Max(share, 1 << 20)),
+            Protocol = protocol with
+            {
+                SnapshotEntries = Lower(config, "snapshot-entries", protocol.SnapshotEntries, Math.Max(share / BytesPerSnapshotEntry, 64)),
+                SnapshotBytes = Lower(config, "snapshot-size", protocol.SnapshotBytes, Math.Max(share / 4, 16 << 10)),
+                MaxUncommittedBytes = backlog,
+                MaxUnappliedBytes = 2 * backlog,
+            },
+        };
+    }
+
+    public static RaftClientSettings Divide(RaftClientSettings single, Config config, RaftRegionOptions options)
+    {
+        var share = Math.Max(single.MaxPendingRequests / options.Groups!.Value, MinPendingRequests);
+        return single with { MaxPendingRequests = (int)Lower(config, "client.max-pending-requests", single.MaxPendingRequests, share) };
+    }
+
+    public static string Describe(RaftSettings server, RaftClientSettings client) =>
+        $"max-event-backlog = {SizeOf(server.MaxEventBacklogBytes)}, event-retention = {SizeOf(server.EventRetentionBytes)},"
+        + $" snapshot-entries = {server.Protocol.SnapshotEntries}, snapshot-size = {SizeOf(server.Protocol.SnapshotBytes)}"
+        + $" and client.max-pending-requests = {client.MaxPendingRequests}. Set one in akka-raft to change it for each group";
+
     public static RaftSettings Of(NodeSetup setup, int group, ReplicaId replica)
     {
         var common = setup.Settings;
         var isPlacement = group == RegionGroup.Placement;
         var name = NameOf(setup.Name, group);
         var stream = NodeSetup.StreamOf(group, replica);
-        var share = setup.Options.LogMemoryBytes / setup.Groups;
         return common with
         {
             ClusterId = name,
@@ -33,32 +73,32 @@ internal static class GroupSettings
             // The node watches the disk and takes the backups, once for all its groups.
             DiskDirectory = "",
             BackupDirectory = "",
-            Protocol = ProtocolOf(common.Protocol, group, share),
-            EventRetentionBytes = Math.Min(common.EventRetentionBytes, Math.Max(share / 4, 128 << 10)),
-            MaxEventBacklogBytes = Math.Min(common.MaxEventBacklogBytes, Math.Max(share, 1 << 20)),
+            Protocol = ProtocolOf(common.Protocol, group),
             EventHandlers = isPlacement ? [] : common.EventHandlers,
         };
     }
 
     public static string NameOf(string region, int group) => group == RegionGroup.Placement ? $"{region}-placement" : $"{region}-{group}";
 
-    private static RaftOptions ProtocolOf(RaftOptions common, int group, long share)
+    private static RaftOptions ProtocolOf(RaftOptions common, int group)
     {
         // Groups under the same load would otherwise all take their snapshots at the same moment.
         var seed = group - RegionGroup.Placement + 1;
         var spread = 1 - (seed * GoldenRatio % 1 / 4);
-        var backlog = Math.Min(common.MaxUncommittedBytes, Math.Max(share / 2, 2L * common.MaxCommandBytes));
         return common with
         {
             SuccessionSeed = seed,
-            SnapshotEntries = Lower(common.SnapshotEntries, Math.Max(share / BytesPerSnapshotEntry, 64), spread),
-            SnapshotBytes = Lower(common.SnapshotBytes, Math.Max(share / 4, 16 << 10), spread),
-            MaxUncommittedBytes = backlog,
-            MaxUnappliedBytes = 2 * backlog,
+            SnapshotEntries = (long)Math.Ceiling(spread * common.SnapshotEntries),
+            SnapshotBytes = (long)Math.Ceiling(spread * common.SnapshotBytes),
         };
     }
 
-    /// <summary>A configured 0 turns the trigger off for a single group, but a region's memory must have a limit.</summary>
-    private static long Lower(long configured, long limit, double spread) =>
-        (long)Math.Ceiling(spread * (configured > 0 ? Math.Min(configured, limit) : limit));
+    /// <summary><c>auto</c> leaves the choice to AkkaRaft, even if the user has written it.</summary>
+    private static long Lower(Config config, string setting, long configured, long share)
+    {
+        var key = $"akka-raft.{setting}";
+        return DefaultValue.IsOverridden(config, key) && config.GetString(key) != "auto" ? configured : Math.Min(configured, share);
+    }
+
+    private static string SizeOf(long bytes) => FormattableString.Invariant($"{bytes / MiB:0.###}MiB");
 }

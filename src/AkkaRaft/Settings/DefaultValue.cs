@@ -45,6 +45,10 @@ internal sealed class DefaultValue : IHoconElement
     public static IEnumerable<DefaultValue> AllIn(HoconValue section) =>
         section.GetObject()?.Items.Values.SelectMany(AllIn) ?? section.Values.OfType<DefaultValue>();
 
+    /// <summary>Whether the application has set a key, even if it has chosen the default value.</summary>
+    public static bool IsOverridden(Config config, string key) =>
+        config.HasPath(key) && !config.GetValue(key).Values.Exists(part => part is DefaultValue { IsInEffect: true });
+
     /// <summary>Returns the value that this key would have without AkkaRaft, or null if it would have none.</summary>
     public string? OtherValueIn(Config config) =>
         OtherValueAt(config, _path) ?? (Inherited.TryGetValue(Key, out var other) ? OtherValueAt(config, other.Split('.')) : null);

@@ -62,13 +62,16 @@ internal static class NamedSettings
         var members = reader.Members(hasOwnMembers ? $"{section}.members" : "akka-raft.members");
         derived.Add("akka-raft.members", members.Select(member => member with { Address = WithPath(member.Address, name) }));
 
-        var own = config.HasPath(section) ? config.GetValue(section).AtKey("akka-raft") : Config.Empty;
-        return derived.ToConfig().WithFallback(own).WithFallback(config);
+        return derived.ToConfig().WithFallback(OwnOf(config, name)).WithFallback(config);
 
         string? OwnText(string key) => config.HasPath($"{section}.{key}") ? reader.Text($"{section}.{key}") : null;
 
         string IdAfter(string key) => reader.Text($"akka-raft.{key}") is { Length: > 0 } id ? $"{id}-{name}" : "";
     }
+
+    /// <summary>Returns only the section of a named state machine or a region, as <c>akka-raft</c>.</summary>
+    public static Config OwnOf(Config config, string name) =>
+        config.HasPath(SectionOf(name)) ? config.GetValue(SectionOf(name)).AtKey("akka-raft") : Config.Empty;
 
     /// <summary>
     /// Completes the address of an actor system with the path of a named state machine. Other addresses stay as they are.
