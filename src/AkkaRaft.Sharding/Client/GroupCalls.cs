@@ -1,10 +1,12 @@
 using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Identity;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Messages;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Sharding.Client;
 
@@ -17,6 +19,7 @@ internal sealed class GroupCalls : IServerView
     private readonly int _group;
     private readonly RegionClient _region;
     private readonly RaftClientSettings _settings;
+    private readonly EntityShares _shares;
 
     /// <summary>The node that last got calls for the leader.</summary>
     private NodeId? _target;
@@ -24,10 +27,14 @@ internal sealed class GroupCalls : IServerView
 
     public GroupCalls(int group, RegionClient region, NodeSetup setup)
     {
-        var settings = setup.ClientSettings;
         _group = group;
         _region = region;
-        _settings = settings;
+        _settings = setup.ClientSettings;
+        _shares = new EntityShares(group, _settings.MaxPendingRequests);
+
+        // The shares limit the calls for entities. Each subscriber has a call too, which must not take their room.
+        var limit = Math.Min((long)_settings.MaxPendingRequests + setup.Settings.MaxWaitingQueries, int.MaxValue);
+        var settings = _settings with { MaxPendingRequests = (int)limit };
 
         // An answer for this node's previous process must not match a call of this one.
         Calls = new PendingCalls(settings, this, () => region.Peers.Now) { LastId = Random.Shared.NextInt64(SessionLimits.HighestId / 2) };
@@ -47,6 +54,22 @@ internal sealed class GroupCalls : IServerView
 
     private NodeId? LeaderNode =>
         Leader is { Path: not null, Id: { } leader } && NodeId.In(leader.Value) is var node && Peers.IsUp(node) ? node : null;
+
+    public void Add(Call call)
+    {
+        if (EntityOf(call) is { } entity)
+        {
+            if (_shares.Admit(entity) is { } why)
+            {
+                Calls.Reject(call, new Refusal(RejectionReason.Overloaded, why));
+                return;
+            }
+
+            call.Ended = () => _shares.Release(entity);
+        }
+
+        Calls.Add(call);
+    }
 
     public void SendWaiting(TimeSpan now)
     {
@@ -114,6 +137,12 @@ internal sealed class GroupCalls : IServerView
         Leader.LastAnswer, Leader.Term, Leader.Id, [.. Nodes.Where(node => !Peers.IsUp(node)).Select(node => $"{node}")], now - askedAt);
 
     private static KnownLeader NoLeader() => new(new HistoryChoice(patience: TimeSpan.Zero));
+
+    private static string? EntityOf(Call call)
+    {
+        var payload = (call.Request as QueryRequest)?.Query ?? (call.Request as ProposeRequest)?.Entry as Command;
+        return payload?.SerializerId == EntityPayload.SerializerId ? EntityPayload.Unwrap(payload).Id : null;
+    }
 
     /// <summary>Returns false if the call must keep waiting.</summary>
     private bool TrySend(Call call, NodeId? target, TimeSpan now, List<ClientRequest> forLeader)

@@ -52,7 +52,7 @@ internal sealed class RegionClient(NodeSetup setup, PeerNodes peers, Outbox outb
             }
         }
 
-        group.Calls.Add(call);
+        group.Add(call);
         _active.Add(group);
         _due.Add(group);
     }

@@ -91,4 +91,6 @@ internal sealed record EntityRequest(int Group, EntityMessage Message, bool IsQu
     public Consistency Consistency { get; init; }
 
     public long? CorrelationId { get; init; }
+
+    public TimeSpan ArrivedAt { get; init; }
 }

@@ -7,6 +7,8 @@ using AkkaRaft.Diagnostics;
 using AkkaRaft.Hosting;
 using AkkaRaft.Messages;
 using AkkaRaft.Server.Backups;
+using AkkaRaft.Settings;
+using AkkaRaft.Sharding.Client;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Node;
 
@@ -18,19 +20,18 @@ namespace AkkaRaft.Sharding.Hosting;
 /// </summary>
 /// <remarks>
 /// Akka keeps the order of one sender's messages. A retry after a failover could change it, so a sender's next message for an entity waits
-/// for the outcome of the previous one.
+/// for the outcome of the previous one. It is rejected if that takes longer than a call may. Each group has its own limit.
 /// </remarks>
 internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
 {
     private readonly RaftRegion _region;
     private readonly EntityRequests _requests;
     private readonly IActorRef _node;
-    private readonly int _maxPending;
+    private readonly EntityShares[] _shares;
     private readonly BoundedLog _log = BoundedLog.For(Context);
 
     /// <summary>For each sender and entity with a request under way, the requests after it.</summary>
     private readonly Dictionary<Lane, Queue<EntityRequest>> _lanes = [];
-    private int _pending;
     private long _unheardFailures;
 
     public RegionActor(
@@ -39,7 +40,7 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
     {
         _region = region;
         _requests = new EntityRequests(region, extractor, queryType, setup.Codec);
-        _maxPending = setup.ClientSettings.MaxPendingRequests;
+        _shares = [.. Enumerable.Range(0, setup.Groups).Select(group => new EntityShares(group, setup.ClientSettings.MaxPendingRequests))];
         _node = Context.ActorOf(node, "node");
         started.SetResult(_node);
         Receive<RegionStarted>(_ =>
@@ -52,6 +53,8 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
     }
 
     public IStash Stash { get; set; } = null!;
+
+    private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
     /// <summary>A node that does not take part in its groups must not look healthy, so its failure stops the host.</summary>
     protected override SupervisorStrategy SupervisorStrategy() => BoundedLog.StopAndReport(cause =>
@@ -92,17 +95,10 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
             return;
         }
 
-        if (_pending >= _maxPending)
-        {
-            var why = $"{_pending} messages are pending. Reduce the load, or raise akka-raft.client.max-pending-requests.";
-            Reject(RejectionReason.Overloaded, why, correlationId);
-            return;
-        }
-
         EntityRequest request;
         try
         {
-            request = _requests.Extract(message) with { CorrelationId = correlationId };
+            request = _requests.Extract(message) with { CorrelationId = correlationId, ArrivedAt = Now };
         }
         catch (Exception cause)
         {
@@ -111,8 +107,13 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
             return;
         }
 
-        _pending++;
-        var lane = new Lane(Sender, request.Message.Id);
+        if (_shares[request.Group].Admit(request.Message.Id) is { } why)
+        {
+            Reject(RejectionReason.Overloaded, $"{why}.", correlationId);
+            return;
+        }
+
+        var lane = new Lane(Sender, request.Group, request.Message.Id);
         if (_lanes.TryGetValue(lane, out var later))
         {
             later.Enqueue(request);
@@ -131,18 +132,31 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
     private void Reject(RejectionReason reason, string why, long? correlationId) =>
         Reply(Sender, EntityRequests.Reject(reason, why) with { CorrelationId = correlationId });
 
+    /// <summary>Deadlines need no timer: the request under way arrived before those that wait, and it has a timeout of its own.</summary>
     private void OnEnded(RequestEnded ended)
     {
-        _pending--;
-        Reply(ended.Lane.Sender, ended.Reply);
-        if (_lanes[ended.Lane].TryDequeue(out var next))
+        var lane = ended.Lane;
+        End(lane, ended.Reply);
+        while (_lanes[lane].TryDequeue(out var next))
         {
-            Send(ended.Lane, next);
+            if (Now - next.ArrivedAt < _region.Timeout)
+            {
+                Send(lane, next);
+                return;
+            }
+
+            var why = $"it has waited for {SettingsReader.ToText(_region.Timeout)} (akka-raft.client.timeout) for the sender's earlier"
+                + $" messages to the entity. Send fewer at once, and check that group {lane.Group} has a leader.";
+            End(lane, EntityRequests.Reject(RejectionReason.Overloaded, why) with { CorrelationId = next.CorrelationId });
         }
-        else
-        {
-            _lanes.Remove(ended.Lane);
-        }
+
+        _lanes.Remove(lane);
+    }
+
+    private void End(Lane lane, object reply)
+    {
+        _shares[lane.Group].Release(lane.Entity);
+        Reply(lane.Sender, reply);
     }
 
     private void Reply(IActorRef sender, object reply)
@@ -199,7 +213,7 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
         ? [.. map[group].All.Select(replica => view.Paths.Of(group, replica)).OfType<string>()]
         : [];
 
-    private readonly record struct Lane(IActorRef Sender, string Entity);
+    private readonly record struct Lane(IActorRef Sender, int Group, string Entity);
 
     private sealed record RequestEnded(Lane Lane, object Reply) : IDeadLetterSuppression;
 }

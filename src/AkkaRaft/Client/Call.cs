@@ -18,6 +18,9 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
     /// <summary>The group that the call is for, if one actor sends the calls of many.</summary>
     public int Group { get; set; }
 
+    /// <summary>Runs once, on the client's actor, when the call has ended in any way.</summary>
+    public Action? Ended { get; set; }
+
     /// <summary>The caller's token. It is set before the actor gets the call.</summary>
     public CancellationToken Cancellation { get; set; }
 
@@ -67,7 +70,7 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
     public void Succeed(CallResult outcome)
     {
         _completion.TrySetResult(outcome);
-        LeaveSession();
+        End();
     }
 
     /// <summary>Fails the call, or cancels it if the cause is null or its caller no longer waits.</summary>
@@ -82,13 +85,20 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
             _completion.TrySetException(cause);
         }
 
-        LeaveSession();
+        End();
     }
 
     public void LeaveSession()
     {
         InSession?.Session.Acknowledge(InSession.Value.Sequence);
         InSession = null;
+    }
+
+    private void End()
+    {
+        LeaveSession();
+        Ended?.Invoke();
+        Ended = null;
     }
 }
 

@@ -51,6 +51,13 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
             + "Reduce the load, or raise akka-raft.client.max-pending-requests"));
     }
 
+    /// <summary>Fails a call instead of adding it.</summary>
+    public void Reject(Call call, Refusal refusal)
+    {
+        call.AskedAt = clock();
+        Fail(call, refusal);
+    }
+
     public void OpenSessionIfNeeded()
     {
         if (_session is null && _opening is not { IsDone: false } && Waiting.Exists(call => NeedsSession(call) && !call.IsDone))
