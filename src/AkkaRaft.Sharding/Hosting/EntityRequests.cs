@@ -2,6 +2,7 @@ using System.Runtime.Serialization;
 using Akka.Cluster.Sharding;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 using AkkaRaft.Wire;
 
@@ -29,6 +30,11 @@ internal sealed class EntityRequests(RaftRegion region, IMessageExtractor extrac
 
     public async Task<Raft.Reply> SendAsync(EntityRequest request)
     {
+        if (request.IsFromHandler)
+        {
+            HandlerScope.Enter();
+        }
+
         try
         {
             var client = region.ClientOf(request.Group);
@@ -93,4 +99,6 @@ internal sealed record EntityRequest(int Group, EntityMessage Message, bool IsQu
     public long? CorrelationId { get; init; }
 
     public TimeSpan ArrivedAt { get; init; }
+
+    public bool IsFromHandler { get; init; }
 }

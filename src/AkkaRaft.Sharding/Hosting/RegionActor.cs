@@ -4,6 +4,7 @@ using Akka.Event;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Dispatch;
 using AkkaRaft.Hosting;
 using AkkaRaft.Messages;
 using AkkaRaft.Server.Backups;
@@ -98,7 +99,12 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
         EntityRequest request;
         try
         {
-            request = _requests.Extract(message) with { CorrelationId = correlationId, ArrivedAt = Now };
+            request = _requests.Extract(message) with
+            {
+                CorrelationId = correlationId,
+                ArrivedAt = Now,
+                IsFromHandler = GuardedMessageQueue.IsFromHandler(Context),
+            };
         }
         catch (Exception cause)
         {

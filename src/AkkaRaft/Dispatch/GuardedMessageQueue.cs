@@ -5,11 +5,15 @@ using AkkaRaft.Messages;
 
 namespace AkkaRaft.Dispatch;
 
-/// <summary>The unbounded queue of a <see cref="GuardedMailbox"/>. It supports stashing, and counts the client messages in it.</summary>
+/// <summary>
+/// The unbounded queue of a <see cref="GuardedMailbox"/>. It supports stashing, counts the client messages in it, and remembers which
+/// messages an event handler has sent.
+/// </summary>
 internal sealed class GuardedMessageQueue : IMessageQueue, IUnboundedDequeBasedMessageQueueSemantics
 {
     private readonly UnboundedDequeMessageQueue _queue = new();
     private int _requests;
+    private bool _isLastFromHandler;
 
     public bool HasMessages => _queue.HasMessages;
 
@@ -23,12 +27,18 @@ internal sealed class GuardedMessageQueue : IMessageQueue, IUnboundedDequeBasedM
     public static bool HasRequests(IActorContext actor) =>
         ((ActorCell)actor).Mailbox?.MessageQueue is GuardedMessageQueue queue && Volatile.Read(ref queue._requests) > 0;
 
+    /// <summary>Whether the actor's current message was sent in a <see cref="HandlerScope"/>. A stashed message loses that mark.</summary>
+    public static bool IsFromHandler(IActorContext actor) =>
+        ((ActorCell)actor).Mailbox?.MessageQueue is GuardedMessageQueue { _isLastFromHandler: true };
+
     public void Enqueue(IActorRef receiver, Envelope envelope)
     {
         if (envelope.Message is not (PoisonPill or Kill))
         {
             Track(envelope, 1);
-            _queue.Enqueue(receiver, envelope);
+
+            // This is the last code that runs in the sender's flow.
+            _queue.Enqueue(receiver, HandlerScope.IsActive ? new Envelope(new FromHandler(envelope.Message), envelope.Sender) : envelope);
         }
     }
 
@@ -41,11 +51,23 @@ internal sealed class GuardedMessageQueue : IMessageQueue, IUnboundedDequeBasedM
     public bool TryDequeue(out Envelope envelope)
     {
         var found = _queue.TryDequeue(out envelope);
+        _isLastFromHandler = envelope.Message is FromHandler;
+        if (envelope.Message is FromHandler marked)
+        {
+            envelope = new Envelope(marked.Message, envelope.Sender);
+        }
+
         Track(envelope, -1);
         return found;
     }
 
-    public void CleanUp(IActorRef owner, IMessageQueue deadletters) => _queue.CleanUp(owner, deadletters);
+    public void CleanUp(IActorRef owner, IMessageQueue deadletters)
+    {
+        while (TryDequeue(out var envelope))
+        {
+            deadletters.Enqueue(owner, envelope);
+        }
+    }
 
     private void Track(Envelope envelope, int change)
     {
@@ -54,4 +76,6 @@ internal sealed class GuardedMessageQueue : IMessageQueue, IUnboundedDequeBasedM
             Interlocked.Add(ref _requests, change);
         }
     }
+
+    private sealed record FromHandler(object Message);
 }

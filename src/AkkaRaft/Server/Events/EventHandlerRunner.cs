@@ -1,6 +1,5 @@
 using System.Threading.Channels;
 using Akka.Actor;
-using AkkaRaft.Client;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Dispatch;

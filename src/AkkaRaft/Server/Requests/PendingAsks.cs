@@ -3,6 +3,7 @@ using Akka.Actor;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 using AkkaRaft.Settings;
 using AkkaRaft.Wire;
@@ -29,6 +30,11 @@ internal sealed class PendingAsks(RaftSettings settings, PayloadCodec payloads, 
 
     public void OnRequest(AskMessage message)
     {
+        if (message.Request is ProposeRequest proposal && GuardedMessageQueue.IsFromHandler(context))
+        {
+            message = message with { Request = proposal with { IsFromHandler = true } };
+        }
+
         // The result passes through this system, so it must fit into both this system's frame and the caller's.
         var frame = Math.Min(message.Request.MaxAnswerBytes, settings.MaxAnswerBytes);
         _lastId++;

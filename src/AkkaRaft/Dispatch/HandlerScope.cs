@@ -1,6 +1,6 @@
-namespace AkkaRaft.Client;
+namespace AkkaRaft.Dispatch;
 
-/// <summary>Marks the flow of an event handler, so that a client can tell the server which commands come from one.</summary>
+/// <summary>Marks the flow of an event handler, so that a client or a mailbox can tell which commands come from one.</summary>
 internal static class HandlerScope
 {
     private static readonly AsyncLocal<bool> Flag = new();
