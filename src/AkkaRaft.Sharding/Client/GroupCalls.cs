@@ -133,6 +133,17 @@ internal sealed class GroupCalls : IServerView
     public void OnFailure(Answers answers, FailureAnswer answer) =>
         Leader.Learn(answers.Server, answer.Failure.Term, answer.Failure.Leader, answer.Failure.Leader?.Value, answer.UnresponsiveMembers);
 
+    /// <summary>The callers of a region do not choose the server, so they cannot ask another one.</summary>
+    public Refusal RefusalOf(Rejection rejected, ServerId server) => rejected.Reason switch
+    {
+        RejectionReason.NotAMember =>
+            Refusal.InWords(rejected, $"{server} has no running replica of group {_group}. One may be starting or moving, so try again"),
+        RejectionReason.Unfit =>
+            Refusal.InWords(rejected, $"{server} is not fit to serve group {_group}. Try again, and check the region's status"),
+        RejectionReason.NotCaughtUp => Refusal.InWords(rejected, $"{server} has not applied the requested index yet. Try again"),
+        _ => Refusal.Of(rejected, server),
+    };
+
     public RequestFacts Facts(TimeSpan askedAt, TimeSpan now) => new(
         Leader.LastAnswer, Leader.Term, Leader.Id, [.. Nodes.Where(node => !Peers.IsUp(node)).Select(node => $"{node}")], now - askedAt);
 

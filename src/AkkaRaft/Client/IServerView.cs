@@ -1,3 +1,4 @@
+using AkkaRaft.Core;
 using AkkaRaft.Messages;
 
 namespace AkkaRaft.Client;
@@ -15,6 +16,9 @@ internal interface IServerView
 
     /// <summary>Learns what a failure says about the leader.</summary>
     void OnFailure(Answers answers, FailureAnswer answer);
+
+    /// <summary>Explains a rejection, with advice that this client's callers can follow.</summary>
+    Refusal RefusalOf(Rejection rejected, ServerId server) => Refusal.Of(rejected, server);
 
     RequestFacts Facts(TimeSpan askedAt, TimeSpan now);
 }

@@ -257,7 +257,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
                 RetryLater(call);
                 break;
             case Rejection rejected:
-                OnRejected(call, Refusal.Of(rejected, answers.Server), isSameLeader: contacts.Leader.Path == formerLeader);
+                OnRejected(call, contacts.RefusalOf(rejected, answers.Server), isSameLeader: contacts.Leader.Path == formerLeader);
                 break;
         }
     }

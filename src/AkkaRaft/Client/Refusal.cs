@@ -20,8 +20,7 @@ internal sealed record Refusal(RejectionReason Reason, string Text, string? Deta
         {
             RejectionReason.NoLeaderKnown =>
                 $"{server} has no leader. An election is in progress, or a majority of the members is unreachable",
-            RejectionReason.NotLeader =>
-                $"{server} is not the leader and did not forward the request. Set akka-raft.forward-to-leader = on, or ask the leader",
+            RejectionReason.NotLeader => $"{server} is not the leader. The leadership may be changing, so try again",
             RejectionReason.Overloaded =>
                 $"{server} is overloaded. Reduce the load, and check that its followers and its state machine keep up",
             RejectionReason.TooLarge =>
@@ -54,6 +53,9 @@ internal sealed record Refusal(RejectionReason Reason, string Text, string? Deta
                 "an event handler is too far behind. Fix it, skip its event or remove it, or raise akka-raft.max-event-backlog",
             _ => $"{server} gave a reason that this version does not know ({(int)rejected.Reason})",
         };
-        return new Refusal(rejected.Reason, rejected.Detail is { } detail ? $"{words} ({detail})" : words, rejected.Detail);
+        return InWords(rejected, words);
     }
+
+    public static Refusal InWords(Rejection rejected, string words) =>
+        new(rejected.Reason, rejected.Detail is { } detail ? $"{words} ({detail})" : words, rejected.Detail);
 }

@@ -11,7 +11,7 @@ public sealed class ErrorTests() : RaftTestKit(servers: 1)
 {
     [Theory]
     [InlineData(RejectionReason.NoLeaderKnown, "has no leader")]
-    [InlineData(RejectionReason.NotLeader, "forward-to-leader")]
+    [InlineData(RejectionReason.NotLeader, "is not the leader")]
     [InlineData(RejectionReason.Overloaded, "Reduce the load")]
     [InlineData(RejectionReason.TooLarge, "max-command-size")]
     [InlineData(RejectionReason.Unreadable, "serializer")]

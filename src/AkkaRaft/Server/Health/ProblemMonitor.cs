@@ -103,7 +103,9 @@ internal sealed class ProblemMonitor(
 
         if (reasons.HasFlag(Unfitness.Removed))
         {
-            yield return new(ProblemKind.Removed, $"{Id} was removed from the cluster. Stop it, and send its clients to a member");
+            // Stopping a region's node would stop all its other replicas too.
+            var remedy = host.MemberManager is null ? "Stop it, and send its clients to a member" : "Its node deletes it after the move";
+            yield return new(ProblemKind.Removed, $"{Id} was removed from the cluster. {remedy}");
         }
 
         if (server.Protocol.OlderHistory is { } older)

@@ -182,7 +182,7 @@ internal sealed class PendingAsks(RaftSettings settings, PayloadCodec payloads, 
     {
         server ??= settings.ServerId;
         var facts = new RequestFacts(server, failure.Term, failure.Leader, [.. silent.Select(id => id.Value)], Now - ask.AskedAt);
-        var refusal = failure is Rejection rejected ? Refusal.Of(rejected, server.Value) : null;
+        var refusal = failure is Rejection rejected ? RefusalOf(rejected, server.Value) : null;
         var why = $"{refusal?.Text ?? failure.Detail ?? $"{server} lost its leadership before the entry was committed"} ({facts}).";
         var unknown = "It is not known whether the proposal is committed";
         var what = ask.Request is ServerRequest ? "request" : "proposal";
@@ -197,6 +197,12 @@ internal sealed class PendingAsks(RaftSettings settings, PayloadCodec payloads, 
             },
         });
     }
+
+    /// <summary>Only these requests depend on forwarding. A client finds the leader itself.</summary>
+    private Refusal RefusalOf(Rejection rejected, ServerId server) =>
+        rejected.Reason == RejectionReason.NotLeader && !settings.Protocol.ForwardToLeader
+            ? Refusal.InWords(rejected, $"{server} is not the leader. Ask the leader, or set akka-raft.forward-to-leader = on")
+            : Refusal.Of(rejected, server);
 
     private void Reply(PendingAsk ask, Raft.Reply reply)
     {
