@@ -119,8 +119,7 @@ public sealed class RaftRegion
     /// <exception cref="EventsNotKeptException">The group no longer keeps the events after the position.</exception>
     public IAsyncEnumerable<Published<TEvent>> SubscribeAsync<TEvent>(
         string entityId, long? after = null, CancellationToken cancellationToken = default) =>
-        ClientOf(GroupOf(entityId)).SubscribeAsync<TEvent>(after, contactPoint: null, cancellationToken)
-            .Where(published => published.Entity == entityId);
+        ClientOf(GroupOf(entityId)).SubscribeToEntityAsync<TEvent>(entityId, after, cancellationToken);
 
     /// <summary>
     /// Returns a page of the ids of all entities, in ordinal order. Each group answers with a linearizable read of its own. So the pages

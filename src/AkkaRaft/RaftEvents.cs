@@ -79,6 +79,15 @@ public static class RaftEvents
         return client.CallAsync(new ProposeRequest(new HandlerChange(handler, HandlerAction.Remove)), cancellationToken);
     }
 
+    /// <summary>Streams the events of one entity. The server leaves out the others, unless it runs an earlier build.</summary>
+    internal static IAsyncEnumerable<Published<TEvent>> SubscribeToEntityAsync<TEvent>(
+        this RaftClient client, string entity, long? after, CancellationToken cancellationToken)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(after ?? 0, nameof(after));
+        var poller = new EventPoller(client, contactPoint: null, entity);
+        return ReadAsync(poller, new EventReader<TEvent>(client.Codec), after, cancellationToken).Where(each => each.Entity == entity);
+    }
+
     private static async IAsyncEnumerable<Published<TEvent>> ReadAsync<TEvent>(
         EventPoller poller, EventReader<TEvent> reader, long? after, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -86,7 +95,7 @@ public static class RaftEvents
         while (true)
         {
             var page = await poller.ReadAsync(position, cancellationToken).ConfigureAwait(false);
-            if (page.Events.Count == 0)
+            if (page.IsGap)
             {
                 throw new EventsNotKeptException(position, page.Oldest, page.Last);
             }
@@ -100,6 +109,8 @@ public static class RaftEvents
                     yield return published;
                 }
             }
+
+            position = Math.Max(position, page.ReadUpTo);
         }
     }
 }

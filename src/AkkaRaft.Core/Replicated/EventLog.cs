@@ -59,6 +59,13 @@ public sealed class EventLog
 
     private long TotalBytes => BytesBefore(_slots.Count);
 
+    /// <summary>Returns the bytes with which an event counts toward the retention and toward a backlog.</summary>
+    public static long SizeOf(StoredEvent stored)
+    {
+        ArgumentNullException.ThrowIfNull(stored);
+        return OverheadBytes + stored.Payload.SizeBytes;
+    }
+
     /// <summary>Appends an event, and gives it the next position.</summary>
     /// <param name="payload">The serialized event.</param>
     /// <param name="index">The entry that published it.</param>
@@ -141,7 +148,7 @@ public sealed class EventLog
     public EventsCapture Capture() =>
         new(_next, DiscardedUpTo, _hash, [.. _slots.Skip(_first).Select(slot => slot.Event!)], [.. _handlers]);
 
-    private void Keep(StoredEvent stored) => _slots.Add(new Slot(stored, TotalBytes + OverheadBytes + stored.Payload.SizeBytes));
+    private void Keep(StoredEvent stored) => _slots.Add(new Slot(stored, TotalBytes + SizeOf(stored)));
 
     private long BytesBefore(int slot) => slot == _first ? _discardedBytes : _slots[slot - 1].BytesUpTo;
 

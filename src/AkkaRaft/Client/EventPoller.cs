@@ -7,7 +7,7 @@ namespace AkkaRaft.Client;
 /// Fetches a subscriber's events with blocking queries, and asks again until one is answered. The reads are linearizable, so a member that
 /// is cut off cannot keep the subscriber waiting for long, and an unknown position is not just one that the member has yet to reach.
 /// </summary>
-internal sealed class EventPoller(RaftClient client, string? contactPoint)
+internal sealed class EventPoller(RaftClient client, string? contactPoint, string entity = "")
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
@@ -20,7 +20,7 @@ internal sealed class EventPoller(RaftClient client, string? contactPoint)
 
     public async Task<EventPage> ReadAsync(long after, CancellationToken cancellationToken)
     {
-        var query = new ReadEvents(after, client.MaxAnswerBytes);
+        var query = new ReadEvents(after, client.MaxAnswerBytes) { Entity = entity };
         while (true)
         {
             var member = Now >= _useMemberFrom ? contactPoint : null;

@@ -10,7 +10,17 @@ internal sealed record ReadEvents(long After, int MaxBytes) : IServerQuery
 {
     /// <summary>If set, the read starts no earlier than this handler's position, and waits while the handler is not registered.</summary>
     public string Handler { get; init; } = "";
+
+    /// <summary>If set, the reader wants only the events of this entity. A server of an earlier build returns all.</summary>
+    public string Entity { get; init; } = "";
 }
 
-/// <summary>Some events, and the range of valid positions. <c>Events</c> is empty only if the position is not among them.</summary>
-internal sealed record EventPage(IReadOnlyList<StoredEvent> Events, long Oldest, long Last) : IRaftWireMessage;
+/// <summary>Some events, and the range of valid positions.</summary>
+internal sealed record EventPage(IReadOnlyList<StoredEvent> Events, long Oldest, long Last) : IRaftWireMessage
+{
+    /// <summary>For the reader of one entity: the position to continue after, which may be another entity's. Otherwise 0.</summary>
+    public long ReadUpTo { get; init; }
+
+    /// <summary>Whether the reader's position is not among the valid ones.</summary>
+    public bool IsGap => Events.Count == 0 && ReadUpTo == 0;
+}

@@ -86,9 +86,11 @@ internal static partial class ProtoReader
         new(Server(answers.Server), Term(answers.Term), [.. answers.Items.Select(Read)], answers.ClusterId, Number(answers.History));
 
     // The position may be negative, which a generated mapping would refuse.
-    public static ReadEvents Read(Proto.ReadEvents query) => new(query.After, query.MaxBytes) { Handler = query.Handler };
+    public static ReadEvents Read(Proto.ReadEvents query) =>
+        new(query.After, query.MaxBytes) { Handler = query.Handler, Entity = query.Entity };
 
-    public static EventPage Read(Proto.EventPage page) => new([.. page.Events.Select(Read)], Number(page.Oldest), Number(page.Last));
+    public static EventPage Read(Proto.EventPage page) =>
+        new([.. page.Events.Select(Read)], Number(page.Oldest), Number(page.Last)) { ReadUpTo = Number(page.ReadUpTo) };
 
     public static StoredEvent Read(Proto.StoredEvent stored) =>
         new(Number(stored.Position), Index(stored.Index), Utc(stored.Time), Number(stored.History), Read(Present(stored.Payload)));

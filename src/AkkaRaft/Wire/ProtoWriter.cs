@@ -58,7 +58,7 @@ internal static partial class ProtoWriter
     }
 
     public static Proto.EventPage Write(EventPage page) =>
-        new() { Events = { page.Events.Select(Write) }, Oldest = page.Oldest, Last = page.Last };
+        new() { Events = { page.Events.Select(Write) }, Oldest = page.Oldest, Last = page.Last, ReadUpTo = page.ReadUpTo };
 
     public static Proto.StoredEvent Write(StoredEvent stored) => new()
     {

@@ -164,6 +164,8 @@ public sealed class WireSamples : IDisposable
         ["leader-entries"] = Peer(new AppendEntries(A, B, Term, Index, Earlier, LeaderEntries, new LogIndex(6), 99)),
         ["read-events"] = new ReadEvents(After: -1, MaxBytes: 1000) { Handler = "mail" },
         ["event-page"] = new EventPage([new StoredEvent(5, Index, Time, 13, Command)], Oldest: 2, Last: 6),
+        ["read-entity-events"] = new ReadEvents(After: 3, MaxBytes: 1000) { Entity = "ann" },
+        ["entity-event-page"] = new EventPage([], Oldest: 2, Last: 6) { ReadUpTo = 5 },
         ["propose-typed"] = new Raft.Propose(new Invite("ann")) { ClusterId = "app" },
         ["query-typed"] = new Raft.Query(new ListGuests()),
         ["committed"] = new Raft.Committed(Index, "done"),

@@ -1,10 +1,13 @@
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Messages;
 using AkkaRaft.Rules;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Server.Events;
 
 /// <summary>
-/// Answers <see cref="ReadEvents"/>. A reader that has all events waits here, and costs nothing until there is a new one.
+/// Answers <see cref="ReadEvents"/>. A reader that has all events waits here, and costs nothing until there is a new one. The reader of one
+/// entity sleeps through the events of the others.
 /// </summary>
 internal sealed class EventFeed(RaftSettings settings, UserStateMachine user)
 {
@@ -14,8 +17,16 @@ internal sealed class EventFeed(RaftSettings settings, UserStateMachine user)
     /// <summary>A larger page would hold up the heartbeats behind it.</summary>
     private const int MaxPageBytes = 256 * 1024;
 
-    private readonly HashSet<WaitingReader> _waiting = [];
+    /// <summary>
+    /// How often all readers learn the latest position while the retained events turn over once. A reader continues from its own position
+    /// after a failover, so that position must still be kept.
+    /// </summary>
+    private const int UpdatesPerRetention = 4;
+
+    /// <summary>The readers by their entity. Those of all events have the empty key.</summary>
+    private readonly Dictionary<string, HashSet<WaitingReader>> _waiting = [];
     private long _wokenUpTo;
+    private long _bytesSinceUpdate;
 
     public object Answer(ReadEvents query)
     {
@@ -25,12 +36,16 @@ internal sealed class EventFeed(RaftSettings settings, UserStateMachine user)
         var page = after is { } position ? events.After(Math.Max(position, query.After), maxBytes) : [];
         if (page is [])
         {
-            var reader = new WaitingReader(query, _waiting);
-            _waiting.Add(reader);
-            return reader;
+            return Hold(query);
         }
 
-        return new EventPage(page ?? [], events.DiscardedUpTo, events.Last);
+        if (page is null || query.Entity.Length == 0)
+        {
+            return new EventPage(page ?? [], events.DiscardedUpTo, events.Last);
+        }
+
+        var own = page.Where(stored => EntityOf(stored) == query.Entity).ToList();
+        return new EventPage(own, events.DiscardedUpTo, events.Last) { ReadUpTo = page[^1].Position };
     }
 
     /// <summary>Call this after each batch of entries.</summary>
@@ -42,13 +57,16 @@ internal sealed class EventFeed(RaftSettings settings, UserStateMachine user)
             return;
         }
 
-        _wokenUpTo = last;
-        foreach (var reader in _waiting)
+        Wake(entity: "");
+        if (_waiting.Count > 0)
         {
-            reader.Wake();
+            foreach (var entity in EntitiesToWake())
+            {
+                Wake(entity);
+            }
         }
 
-        _waiting.Clear();
+        _wokenUpTo = last;
     }
 
     /// <summary>After a restore, all queries run again anyway.</summary>
@@ -58,13 +76,69 @@ internal sealed class EventFeed(RaftSettings settings, UserStateMachine user)
         _wokenUpTo = user.State.Context.Events.Last;
     }
 
-    private sealed class WaitingReader(ReadEvents query, HashSet<WaitingReader> all) : BlockingQuery
+    private static string EntityOf(StoredEvent stored) =>
+        stored.Payload.SerializerId == EntityPayload.SerializerId ? EntityPayload.Unwrap(stored.Payload).Id : "";
+
+    private List<string> EntitiesToWake()
     {
-        public void Wake() => Wake(query);
+        // If some of the new events are gone already, each reader must find out whether it has a gap.
+        if (user.State.Context.Events.After(_wokenUpTo, long.MaxValue) is not { } published)
+        {
+            return [.. _waiting.Keys];
+        }
+
+        _bytesSinceUpdate += published.Sum(EventLog.SizeOf);
+        if (_bytesSinceUpdate < settings.EventRetentionBytes / UpdatesPerRetention)
+        {
+            return [.. published.Select(EntityOf)];
+        }
+
+        _bytesSinceUpdate = 0;
+        return [.. _waiting.Keys];
+    }
+
+    private WaitingReader Hold(ReadEvents query)
+    {
+        if (!_waiting.TryGetValue(query.Entity, out var readers))
+        {
+            readers = [];
+            _waiting.Add(query.Entity, readers);
+        }
+
+        var reader = new WaitingReader(query, this);
+        readers.Add(reader);
+        return reader;
+    }
+
+    private void Wake(string entity)
+    {
+        if (!_waiting.Remove(entity, out var readers))
+        {
+            return;
+        }
+
+        foreach (var reader in readers)
+        {
+            // The events that an entity's reader has slept through were not its own.
+            reader.WakeAfter(entity.Length == 0 ? 0 : _wokenUpTo);
+        }
+    }
+
+    private void Forget(string entity, WaitingReader reader)
+    {
+        if (_waiting.TryGetValue(entity, out var readers) && readers.Remove(reader) && readers.Count == 0)
+        {
+            _waiting.Remove(entity);
+        }
+    }
+
+    private sealed class WaitingReader(ReadEvents query, EventFeed feed) : BlockingQuery
+    {
+        public void WakeAfter(long position) => Wake(position > query.After ? query with { After = position } : query);
 
         protected internal override object? End()
         {
-            all.Remove(this);
+            feed.Forget(query.Entity, this);
             return null;
         }
     }
