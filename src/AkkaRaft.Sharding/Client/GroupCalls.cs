@@ -113,15 +113,24 @@ internal sealed class GroupCalls : IServerView
         Calls.Waiting.ForEach(call => call.Backoff = default);
     }
 
-    /// <summary>Gives up on the calls that were sent to a node that is now unreachable. Those that are safe to repeat wait again.</summary>
+    /// <summary>
+    /// Gives up on the calls that were sent to a node that is now unreachable. Those that are safe to repeat wait again. The node need not
+    /// be the last target: a subscriber goes on waiting at a former leader.
+    /// </summary>
     public void OnLinksChanged()
     {
         if (_target is { } target && !Peers.IsUp(target))
         {
             _target = null;
-            Calls.Abandon(call => call.Attempt.SentTo is null);
         }
+
+        // Other calls for a chosen node are resent when they are overdue, but one that waits at its server never is.
+        Calls.Abandon(call => (call.Attempt.SentTo is null || call.WaitsAtServer) && !Peers.IsUp(new NodeId(call.Node)));
     }
+
+    /// <summary>A replica that has been deleted never answers the queries that waited there.</summary>
+    public void OnPlacement(GroupPlacement placement) =>
+        Calls.Abandon(call => call.WaitsAtServer && placement.On(new NodeId(call.Node)) is null);
 
     /// <summary>The survivor of a recovery may have a lower term than the lost leader, and would never count as its successor.</summary>
     public void OnNewHistory()
@@ -170,6 +179,7 @@ internal sealed class GroupCalls : IServerView
             return false;
         }
 
+        call.Node = node.Value.Value;
         if (call.NeedsLeader)
         {
             forLeader.Add(Calls.BeginAttempt(call, now, path: null));

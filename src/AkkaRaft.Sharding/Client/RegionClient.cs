@@ -38,6 +38,16 @@ internal sealed class RegionClient(NodeSetup setup, PeerNodes peers, Outbox outb
         }
 
         Map = map;
+        if (map is null)
+        {
+            return;
+        }
+
+        foreach (var (number, group) in _groups.Where(pair => _active.Contains(pair.Value)))
+        {
+            group.OnPlacement(map[number]);
+            _due.Add(group);
+        }
     }
 
     public void Add(Call call)

@@ -18,6 +18,9 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
     /// <summary>The group that the call is for, if one actor sends the calls of many.</summary>
     public int Group { get; set; }
 
+    /// <summary>The node that got the latest attempt, if one actor sends the calls of many groups.</summary>
+    public uint Node { get; set; }
+
     /// <summary>Runs once, on the client's actor, when the call has ended in any way.</summary>
     public Action? Ended { get; set; }
 
