@@ -45,6 +45,8 @@ public sealed class RaftRegion
 
     internal bool HasStarted => _hosted.HasStarted;
 
+    internal ActorSystem ActorSystem => _hosted.Running.System;
+
     /// <summary>How long a call may take.</summary>
     internal TimeSpan Timeout => _hosted.Running.Setup.ClientSettings.Timeout;
 
@@ -232,7 +234,10 @@ public sealed class RaftRegion
     /// the call. The event handlers pause while the groups capture their states, so that sagas within the region stay intact. Commands go
     /// on. For sagas between regions, use <see cref="BackupAllAsync"/>.
     /// </summary>
-    /// <param name="target">Receives a ZIP file. After an exception, it cannot be restored.</param>
+    /// <param name="target">
+    /// Receives a ZIP file. After an exception, it cannot be restored. If it can seek, the backup survives a restart of another node even
+    /// during the download: it truncates the stream, and begins again.
+    /// </param>
     /// <param name="withoutMajority">What to do with a group that has no majority. The default is to fail.</param>
     /// <param name="cancellationToken">Cancels the backup.</param>
     /// <exception cref="RaftRequestException">A group did not answer.</exception>

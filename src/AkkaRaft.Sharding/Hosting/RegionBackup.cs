@@ -1,7 +1,9 @@
 using System.IO.Compression;
 using System.IO.Hashing;
 using System.Text;
+using Akka.Event;
 using AkkaRaft.Data;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Server.Backups;
 
 namespace AkkaRaft.Sharding.Hosting;
@@ -12,6 +14,9 @@ namespace AkkaRaft.Sharding.Hosting;
 /// </summary>
 internal sealed class RegionBackup(IReadOnlyList<RaftRegion> regions) : IBackupSource
 {
+    /// <summary>One restart can spoil two attempts: when the node stops, and when it takes its leaderships back.</summary>
+    private const int MaxAttempts = 5;
+
     /// <summary>A small part of <see cref="Decisions.HandlerPauses.Lease"/>, so that a few requests may be late.</summary>
     private static readonly TimeSpan ExtendInterval = TimeSpan.FromSeconds(5);
 
@@ -50,9 +55,42 @@ internal sealed class RegionBackup(IReadOnlyList<RaftRegion> regions) : IBackupS
         return $"with {string.Join(" and ", saved.Select(region => $"the {region.Groups} groups of the region '{region.Region}'"))}";
     }
 
+    /// <summary>
+    /// Begins again if a node restarts or a replica moves. Capturing only the lost groups again would not do, because the handlers have
+    /// gone on since the others were captured.
+    /// </summary>
     public async Task<IReadOnlyList<RegionBackupSummary>> WriteAsync(Stream target, WithoutMajority policy, CancellationToken cancellation)
     {
-        List<RegionCapture> captures = [.. regions.Select(region => new RegionCapture(region))];
+        long? start = target.CanSeek ? target.Position : null;
+        for (var attempt = 1; ; attempt++)
+        {
+            List<RegionCapture> captures = [.. regions.Select(region => new RegionCapture(region))];
+            try
+            {
+                return await AttemptAsync(captures, target, policy, cancellation).ConfigureAwait(false);
+            }
+            catch (Exception cause) when (attempt < MaxAttempts && MayRepeat(captures, cause, canRewind: start is not null))
+            {
+                BoundedLog.For(regions[0].ActorSystem).Warning("{Region}: the backup begins again: {Why}", Names, cause.Message);
+            }
+
+            if (start is { } position)
+            {
+                target.SetLength(position);
+                target.Position = position;
+            }
+        }
+    }
+
+    private static bool MayRepeat(List<RegionCapture> captures, Exception cause, bool canRewind)
+    {
+        var isPassing = cause is RaftRequestException || captures.Exists(capture => capture.IsCutBroken);
+        return isPassing && (canRewind || !captures.Exists(capture => capture.HasBegunDownload));
+    }
+
+    private static async Task<IReadOnlyList<RegionBackupSummary>> AttemptAsync(
+        List<RegionCapture> captures, Stream target, WithoutMajority policy, CancellationToken cancellation)
+    {
         try
         {
             await Task.WhenAll(captures.Select(capture => capture.ChooseSourcesAsync(policy, cancellation))).ConfigureAwait(false);

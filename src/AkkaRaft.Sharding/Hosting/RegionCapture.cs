@@ -23,6 +23,12 @@ internal sealed class RegionCapture(RaftRegion region)
     private readonly Dictionary<int, Part> _parts = [];
     private PausedRegion? _first;
 
+    /// <summary>Whether a handler may have run while the groups were captured.</summary>
+    public bool IsCutBroken { get; private set; }
+
+    /// <summary>Whether the target may have been written to.</summary>
+    public bool HasBegunDownload { get; private set; }
+
     /// <summary>Chooses the replica that saves each group. It waits for elections as long as a call would.</summary>
     /// <exception cref="InvalidOperationException">The region is not formed, or a group has no leader.</exception>
     public async Task ChooseSourcesAsync(WithoutMajority policy, CancellationToken cancellation)
@@ -84,6 +90,7 @@ internal sealed class RegionCapture(RaftRegion region)
         var last = await AskAllAsync(Proto.PauseStep.Extend, cancellation).ConfigureAwait(false);
         if ((last.Status.WhyWaiting ?? BackupCut.WhyBroken(_first!, last, groups)) is { } why)
         {
+            IsCutBroken = true;
             throw new InvalidOperationException($"The backup would not keep sagas intact, because {why}. Take it again.");
         }
     }
@@ -93,6 +100,7 @@ internal sealed class RegionCapture(RaftRegion region)
 
     public async Task<SavedRegion> DownloadAsync(ZipArchive zip, CancellationToken cancellation)
     {
+        HasBegunDownload = true;
         List<SavedGroup> groups = [];
         for (var number = 0; number < region.Groups; number++)
         {
