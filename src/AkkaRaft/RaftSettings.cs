@@ -79,6 +79,9 @@ public sealed record RaftSettings
     /// <summary>The size of an event handler's backlog, in bytes, at which the leader rejects commands.</summary>
     public long MaxEventBacklogBytes { get; init; } = 64L << 20;
 
+    /// <summary>How long an event may wait for a handler before the leader reports <see cref="ProblemKind.EventHandlerLags"/>.</summary>
+    public TimeSpan MaxEventDelay { get; init; } = TimeSpan.FromMinutes(1);
+
     /// <summary>The event handlers that this server runs while it is the leader. All servers should have the same ones.</summary>
     public IReadOnlyList<RaftEventHandler> EventHandlers { get; init; } = [];
 
@@ -156,6 +159,7 @@ public sealed record RaftSettings
             OnException = Enum.Parse<OnException>(reader.Choice("akka-raft.on-exception").Replace("-", ""), ignoreCase: true),
             EventRetentionBytes = reader.Size("akka-raft.event-retention"),
             MaxEventBacklogBytes = reader.Size("akka-raft.max-event-backlog"),
+            MaxEventDelay = reader.Time("akka-raft.max-event-delay"),
             DiskDirectory = reader.Text("akka-raft.disk-directory"),
             MinFreeDiskBytes = reader.Size("akka-raft.min-free-disk", min: 0, max: 1024 * SettingsReader.TiB),
             KeepBackgroundGcAlive = reader.Switch("akka-raft.keep-background-gc-alive"),

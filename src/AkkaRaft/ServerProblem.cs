@@ -110,4 +110,10 @@ public enum ProblemKind
 
     /// <summary>A command was left out while a server that had applied it was away. A client may have seen it succeed.</summary>
     CommandLost,
+
+    /// <summary>
+    /// An event has waited for its handler for <c>akka-raft.max-event-delay</c>, or the handler's backlog is half full. Only the leader
+    /// reports it.
+    /// </summary>
+    EventHandlerLags,
 }

@@ -328,6 +328,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         _handlers.OnTick(_peers.Now);
         _client.OnTick();
         _condition.OnTick(Context.System.Scheduler.Now, _core.Maps.Current);
+        _metrics.OnNodeProblems(_condition.Problems.All);
         _setup.Journal.Tell(new CheckJournal());
         if (_awaitsHandOver is { } waiting && _core.HasHandedOver)
         {

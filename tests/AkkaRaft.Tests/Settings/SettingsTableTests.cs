@@ -51,6 +51,7 @@ public sealed class SettingsTableTests
         new("on-exception", "fail-command", "halt", ["\"\"", "ignore", "on"]),
         new("event-retention", "1KiB", "1TiB", Sizes),
         new("max-event-backlog", "1KiB", "1TiB", Sizes),
+        new("max-event-delay", "1ms", "1d", Times),
         new("election-timeout-min", "2ms", "1d", Times) { With = "heartbeat-interval = 1ms", WithLargest = LongTimes },
         new("election-timeout-max", "2ms", "1d", Times) { With = "heartbeat-interval = 1ms, election-timeout-min = 2ms" },
         new("heartbeat-interval", "1ms", "12h", Times) { WithLargest = "election-timeout-min = 1d, " + LongTimes },

@@ -64,7 +64,7 @@ internal sealed class StateMachineDriver
 
     /// <summary>Whether the tick has nothing to watch. A thousand sleeping groups would otherwise keep their node busy.</summary>
     private bool MayRest => _server.Protocol is { IsAsleep: true, UnappliedEntries: 0, Unfitness: Unfitness.None }
-        && Divergence is null && !_comparison.AwaitsDigests;
+        && Divergence is null && !_comparison.AwaitsDigests && !EventHandlers.HasBacklog;
 
     public void Start()
     {
@@ -189,6 +189,7 @@ internal sealed class StateMachineDriver
                 _reports.AskForLeaderToken();
                 inputs.AddRange(_comparison.OnTick());
                 _hangs.OnTick();
+                EventHandlers.OnTick();
                 break;
         }
 

@@ -3,6 +3,7 @@ using AkkaRaft.Core.Replicated;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Server.Protocol;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Server.Events;
 
@@ -10,6 +11,18 @@ namespace AkkaRaft.Server.Events;
 internal sealed class EventHandlerTable(RaftSettings settings, ServerContext server)
 {
     private readonly Dictionary<string, HandlerFailed> _failures = [];
+    private readonly EventAges _ages = new(settings.MaxEventDelay);
+
+    public bool HasBacklog => server.State.Handlers.Count > 0 && server.State.Handlers.Any(handler => handler.Backlog > 0);
+
+    /// <summary>Followers note the ages too, so that a new leader knows them.</summary>
+    public void OnTick()
+    {
+        if (HasBacklog)
+        {
+            _ages.OnTick(server.Now, server.State.LastEvent);
+        }
+    }
 
     public void OnFailed(HandlerFailed failed)
     {
@@ -32,6 +45,12 @@ internal sealed class EventHandlerTable(RaftSettings settings, ServerContext ser
             yield return new(ProblemKind.EventHandlerFails, string.Join("; ", failures));
         }
 
+        var lags = server.State.Handlers.Select(WhyLagging).OfType<string>().ToList();
+        if (lags.Count > 0)
+        {
+            yield return new(ProblemKind.EventHandlerLags, string.Join("; ", lags));
+        }
+
         if (server.Protocol.OverloadedHandler is { } overloaded)
         {
             yield return new(ProblemKind.EventBacklogFull, $"commands are rejected: {Describe(overloaded)} (akka-raft.max-event-backlog)");
@@ -47,6 +66,27 @@ internal sealed class EventHandlerTable(RaftSettings settings, ServerContext ser
         return server.Role == RaftRole.Leader && _failures.TryGetValue(handler.Name, out var failed) && failed.Position > handler.Position
             ? status with { FailedPosition = failed.Position, Error = CommandFailedException.ErrorOf(failed.Cause) }
             : status;
+    }
+
+    /// <summary>Returns null if another problem already says more about the handler.</summary>
+    private string? WhyLagging(HandlerProgress handler)
+    {
+        var isFull = handler.BacklogBytes >= settings.MaxEventBacklogBytes;
+        if (server.Role != RaftRole.Leader || handler.Backlog == 0 || isFull || WhyNoProgress(StatusOf(handler)) is not null)
+        {
+            return null;
+        }
+
+        const string advice = "Check whether it is stuck or too slow";
+        if (handler.BacklogBytes >= settings.MaxEventBacklogBytes / 2)
+        {
+            return $"{Describe(handler)}, which fill half of akka-raft.max-event-backlog or more. {advice}";
+        }
+
+        var limit = SettingsReader.ToText(settings.MaxEventDelay);
+        return handler.Position < _ages.OldUpTo
+            ? $"{Describe(handler)}, and the first has waited for more than {limit} (akka-raft.max-event-delay). {advice}"
+            : null;
     }
 
     private string? WhyNoProgress(EventHandlerStatus handler)

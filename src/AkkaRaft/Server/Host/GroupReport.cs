@@ -1,5 +1,6 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Replicated;
 
 namespace AkkaRaft.Server.Host;
 
@@ -26,6 +27,9 @@ internal sealed record GroupReport(
 
     /// <summary>How far it has come. This is kept up to date only while it is catching up.</summary>
     public (LogIndex Applied, long SnapshotBytes) Progress { get; init; }
+
+    /// <summary>The event handlers as of about a second ago. Only a leader lists them.</summary>
+    public IReadOnlyList<HandlerProgress> Handlers { get; init; } = [];
 
     /// <summary>The problem to show if there is room for only one.</summary>
     public ServerProblem? Gravest => Problems.MaxBy(problem => problem.Gravity);

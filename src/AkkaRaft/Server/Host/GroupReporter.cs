@@ -1,5 +1,6 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Replicated;
 
 namespace AkkaRaft.Server.Host;
 
@@ -13,6 +14,9 @@ internal sealed class GroupReporter
 
     /// <summary>The commit index when the server first caught up.</summary>
     private LogIndex? _mustApply;
+
+    /// <summary>For <see cref="GroupReport.Handlers"/>. Another instance causes a report.</summary>
+    public IReadOnlyList<HandlerProgress> Handlers { get; set; } = [];
 
     /// <summary>Whether an election timeout would start a campaign now, so that the host must hear of it first.</summary>
     public static bool WouldCampaign(RaftServer server, TimeSpan now) =>
@@ -34,7 +38,8 @@ internal sealed class GroupReporter
         var isProgressDue = !(_isCaughtUp && hasApplied) && now - _reportedAt >= server.Options.ElectionTimeoutMax;
         var isSame = _reported is { } last && last.Role == server.Role && last.Term == server.CurrentTerm && last.Leader == leader
             && ReferenceEquals(last.Configuration, server.Configuration) && last.IsSettled == isSettled
-            && ReferenceEquals(last.Problems, problems) && (leader is not null || last.LastLogIndex == server.LastLogIndex)
+            && ReferenceEquals(last.Problems, problems) && ReferenceEquals(last.Handlers, Handlers)
+            && (leader is not null || last.LastLogIndex == server.LastLogIndex)
             && last.IsCaughtUp == _isCaughtUp && last.HasApplied == hasApplied && (!isProgressDue || last.Progress == progress);
         if (isSame)
         {
@@ -49,6 +54,7 @@ internal sealed class GroupReporter
             IsCaughtUp = _isCaughtUp,
             HasApplied = hasApplied,
             Progress = progress,
+            Handlers = Handlers,
         };
         return _reported;
     }

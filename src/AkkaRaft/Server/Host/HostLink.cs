@@ -63,6 +63,13 @@ internal sealed class HostLink(IServerHost host, ServerContext server)
             _problems = problems;
         }
 
+        // The handlers move with each event, so the host learns of them only here, about once a second.
+        var handlers = server.Role == RaftRole.Leader ? server.State.Handlers : [];
+        if (!handlers.SequenceEqual(_reporter.Handlers))
+        {
+            _reporter.Handlers = handlers;
+        }
+
         ReportIfChanged();
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Akka.Actor;
 using AkkaRaft.Core;
 
 namespace AkkaRaft.Tests.Server.Effects;
@@ -74,6 +75,38 @@ public sealed class EventHandlerTests : AgendaKit
     }
 
     [Fact]
+    public async Task A_handler_that_proposes_through_the_servers_actor_recovers_from_a_full_backlog()
+    {
+        await FillBacklog();
+        var server = RaftOf(await AwaitLeader());
+
+        _mailer.Sends = async () => Assert.IsType<Raft.Committed>(await server.Ask<Raft.Reply>(new Raft.Propose(new Forget("it"))));
+        _mailer.Refuses = null;
+
+        await AwaitHandler(status => status.Backlog == 0);
+    }
+
+    [Fact]
+    public async Task A_handler_that_is_a_minute_behind_is_a_problem_until_it_has_caught_up()
+    {
+        var sent = new TaskCompletionSource();
+        _mailer.Sends = () => sent.Task;
+        await Announce("a");
+        var leader = await AwaitLeader();
+
+        await Advance(TimeSpan.FromSeconds(55));
+        Assert.Empty(Status(leader).Problems);
+        await Advance(TimeSpan.FromSeconds(10));
+        var problem = Assert.Single(Status(leader).Problems);
+        Assert.Equal("EventHandlerLags", $"{problem.Kind}");
+        Assert.Contains("akka-raft.max-event-delay", problem.Description);
+
+        sent.SetResult();
+        await AwaitHandler(status => status.Backlog == 0);
+        Assert.Empty(Status(leader).Problems);
+    }
+
+    [Fact]
     public async Task Removing_a_handler_frees_its_backlog()
     {
         await FillBacklog();
@@ -122,6 +155,8 @@ public sealed class EventHandlerTests : AgendaKit
             set => _refuses = value;
         }
 
+        public Func<Task> Sends { get; set; } = () => Task.CompletedTask;
+
         public Task HandleAsync(Published<Announced> published, CancellationToken cancellationToken)
         {
             Ids.Enqueue(published.Id);
@@ -131,7 +166,7 @@ public sealed class EventHandlerTests : AgendaKit
             }
 
             Texts.Enqueue(published.Event.Text);
-            return Task.CompletedTask;
+            return Sends();
         }
     }
 }
