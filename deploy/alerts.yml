@@ -1,4 +1,5 @@
 # Prometheus alerts for the scrape job "akkaraft". The thresholds suit hocon/cluster.conf; docs/guide/operations.md lists the metrics.
+# After a change, run: promtool test rules alerts.test.yml
 groups:
   - name: akkaraft
     rules:
@@ -8,7 +9,11 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.instance }} has not answered a scrape for a minute." }
       - alert: AkkaRaftServerDown
-        expr: up{job="akkaraft"} == 1 unless on (instance) raft_server_term
+        # A region's node has no term. The second part finds a server that is down while its host runs another one, or a region.
+        expr: |
+          (up{job="akkaraft"} == 1 unless on (instance) (raft_server_term or raft_region_replicas))
+          or on (instance)
+          (raft_server_starts_total unless on (instance, raft_cluster_id) (raft_server_term or raft_region_replicas))
         for: 1m
         labels: { severity: critical }
         annotations: { summary: "The node {{ $labels.instance }} responds, but its server is down. Check its log." }
@@ -28,11 +33,12 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.raft_server_id }} has a problem: {{ $labels.raft_problem_kind }}. Run akkaraft status." }
       - alert: AkkaRaftLeaderChanges
-        expr: increase(raft_leader_changes_total[15m]) > 4
+        # A region adds up the counters of all its groups, so it has its own form of this rule and of the next.
+        expr: increase(raft_leader_changes_total[15m]) > 4 unless on (instance, raft_cluster_id) max_over_time(raft_region_replicas[15m])
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.raft_server_id }} has seen more than four leaders in 15 minutes. Check CPU and network." }
       - alert: AkkaRaftRestarts
-        expr: increase(raft_server_starts_total[15m]) > 2
+        expr: increase(raft_server_starts_total[15m]) > 2 unless on (instance, raft_cluster_id) max_over_time(raft_region_replicas[15m])
         labels: { severity: warning }
         annotations: { summary: "The server {{ $labels.raft_server_id }} keeps restarting. Check its log." }
       - alert: AkkaRaftWriteStalled
@@ -76,3 +82,41 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.raft_server_id }} rejects proposals: {{ $labels.raft_rejection_reason }}." }
+  - name: akkaraft-regions
+    rules:
+      - alert: AkkaRaftRegionNoLeader
+        # A minute lets a node start thousands of replicas.
+        expr: raft_region_leaderless > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "{{ $labels.raft_cluster_id }} on {{ $labels.instance }} has {{ $value }} replicas without a leader." }
+      - alert: AkkaRaftRegionDegraded
+        # Five minutes outlast a restart. Do not restart another node while this fires.
+        expr: raft_region_degraded > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.raft_cluster_id }} on {{ $labels.instance }} leads {{ $value }} groups with fewer than three caught-up voters." }
+      - alert: AkkaRaftRegionUnfit
+        expr: raft_region_problems_by_kind{raft_problem_kind=~"journal_stalled|journal_fails|disk_full|apply_lagging|state_machine_.*|diverged|halted"} > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations: { summary: "{{ $labels.raft_cluster_id }} on {{ $labels.instance }} has replicas that cannot serve: {{ $labels.raft_problem_kind }}." }
+      - alert: AkkaRaftRegionWarns
+        expr: raft_region_problems_by_kind{raft_problem_kind!~"journal_stalled|journal_fails|disk_full|apply_lagging|state_machine_.*|diverged|halted"} > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.raft_cluster_id }} on {{ $labels.instance }} has a problem: {{ $labels.raft_problem_kind }}." }
+      - alert: AkkaRaftRegionKeepsMoving
+        expr: raft_region_moving > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.raft_cluster_id }} on {{ $labels.instance }} has been moving replicas for an hour." }
+      - alert: AkkaRaftRegionLeaderChanges
+        # A rolling restart of three nodes gives a group up to four new leaders.
+        expr: increase(raft_leader_changes_total[15m]) > on (instance, raft_cluster_id) 6 * (raft_region_replicas > 0)
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.raft_cluster_id }} on {{ $labels.instance }} has seen over six leaders per group in 15 minutes." }
+      - alert: AkkaRaftRegionRestarts
+        expr: increase(raft_server_starts_total[15m]) > on (instance, raft_cluster_id) 2 * (raft_region_replicas > 0)
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.raft_cluster_id }} on {{ $labels.instance }} keeps restarting its replicas." }

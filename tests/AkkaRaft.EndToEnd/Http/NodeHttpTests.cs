@@ -83,7 +83,9 @@ public sealed partial class NodeHttpTests : IDisposable
             var text = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, file));
             var named = MetricPattern().Matches(text).Select(match => match.Value).Distinct().ToList();
             Assert.NotEmpty(named);
-            var missing = named.Where(name => !served.Contains(name)).ToList();
+
+            // The program runs no region. RegionSettingsTests checks those names.
+            var missing = named.Except(served).Where(name => !name.StartsWith("raft_region_", StringComparison.Ordinal)).ToList();
             Assert.True(
                 missing.Count == 0,
                 $"{file} names what no node serves: {string.Join(", ", missing)}. Served: {string.Join(", ", served.Order())}");
