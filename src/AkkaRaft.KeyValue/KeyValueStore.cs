@@ -1,6 +1,7 @@
 using Akka.Configuration;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
@@ -26,6 +27,7 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
     private static readonly TimeSpan LockPatience = TimeSpan.FromMilliseconds(10);
 
     private readonly PasswordChecks _passwordChecks = new();
+    private volatile OperatorCommands _commands = OperatorCommands.Unaddressed;
 
     /// <summary>Creates an empty store.</summary>
     public KeyValueStore() => Auth = new AuthTable(State.Metadata, State.Leases);
@@ -41,7 +43,7 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
 
     int Storage.IHasStateFormat.StateFormat => StoreSnapshot.Format;
 
-    ServerProblem? IAttachedStateMachine.Problem => State.Compactor.Warning;
+    ServerProblem? IAttachedStateMachine.Problem => State.Compactor.WarningWith(_commands);
 
     /// <summary>
     /// Guards <see cref="State"/> and <see cref="Auth"/>, because other threads read them through <see cref="LocalStore"/>. Other packages
@@ -184,7 +186,11 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
 
     void IAttachedStateMachine.CheckSettings(Config config) => ConfiguredLimits.In(config);
 
-    void IAttachedStateMachine.Attach(LocalServer server) => LocalStore.Of(server.System).Attach(this, server);
+    void IAttachedStateMachine.Attach(LocalServer server)
+    {
+        _commands = server.Commands;
+        LocalStore.Of(server.System).Attach(this, server);
+    }
 
     bool? IAttachedStateMachine.MayAdminister(string token)
     {

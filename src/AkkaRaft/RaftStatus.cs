@@ -1,6 +1,7 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Identity;
+using AkkaRaft.Diagnostics;
 
 namespace AkkaRaft;
 
@@ -184,6 +185,9 @@ public sealed record StateMachineFailure(LogIndex Index, string Error, IReadOnly
     /// <summary>The members that have applied the entry. If there are any, it cannot be skipped.</summary>
     public IReadOnlyList<ServerId> AppliedBy { get; init; } = [];
 
+    /// <summary>See <see cref="OperatorCommands.Options"/>. A client gets them too, because it writes the text itself.</summary>
+    internal string CommandOptions { get; init; } = "";
+
     private string Advice
     {
         get
@@ -195,7 +199,8 @@ public sealed record StateMachineFailure(LogIndex Index, string Error, IReadOnly
             }
 
             var condition = Servers.Count < Members ? "A skip needs all members, so start or remove those that are down. " : "";
-            return $"{condition}Deploy code that can apply the entry, or skip it with: akkaraft skip {Index}";
+            var skip = new OperatorCommands(CommandOptions).Quote($"skip {Index}");
+            return $"{condition}Deploy code that can apply the entry, or skip it with {skip}";
         }
     }
 
@@ -203,8 +208,12 @@ public sealed record StateMachineFailure(LogIndex Index, string Error, IReadOnly
     public override string ToString() =>
         $"the state machine failed on {Servers.Count} of {Members} servers at entry {Index}: {Error}. {Advice}";
 
-    internal static StateMachineFailure Of(StateMachineHalted halt) =>
-        new(halt.Failure.Index, halt.Failure.Description + ExplanationOf(halt), halt.Servers, halt.Members) { AppliedBy = halt.AppliedBy };
+    internal static StateMachineFailure Of(StateMachineHalted halt, OperatorCommands commands) =>
+        new(halt.Failure.Index, halt.Failure.Description + ExplanationOf(halt), halt.Servers, halt.Members)
+        {
+            AppliedBy = halt.AppliedBy,
+            CommandOptions = commands.Options,
+        };
 
     private static string ExplanationOf(StateMachineHalted halt) => halt.Reason switch
     {

@@ -48,8 +48,8 @@ internal static class ConfiguredLimits
                     if (actual != limits)
                     {
                         log.Warning(
-                            "{0} applies only when a cluster forms, and this one has {1}. To change that, run: akkaraft limits", Section,
-                            actual);
+                            "{0} applies only when a cluster forms, and this one has {1}. To change that, run {2}", Section, actual,
+                            local.Server.Commands.Quote($"limits {OptionsOf(limits)}"));
                     }
 
                     return;
@@ -62,6 +62,14 @@ internal static class ConfiguredLimits
 
             await Task.Delay(RetryAfter).ConfigureAwait(false);
         }
+    }
+
+    private static string OptionsOf(KeyValueLimits limits)
+    {
+        var size = limits.HistoryBytes == KeyValueLimits.UnlimitedHistory ? "unlimited" : $"{limits.HistoryBytes}";
+        var age = limits.HistoryAge == TimeSpan.Zero ? "0" : $"{(long)Math.Ceiling(limits.HistoryAge.TotalMilliseconds)}ms";
+        return $"--history-size {size} --history-age {age} --quota {limits.QuotaBytes} --keys-per-write {limits.MaxKeysPerWrite}"
+            + $" --tokens {limits.MaxTokens} --auth-entries {limits.MaxAuthEntries}";
     }
 
     /// <summary>Returns the limits of the cluster, or null if this member cannot tell yet.</summary>

@@ -1,3 +1,4 @@
+using AkkaRaft.Diagnostics;
 using AkkaRaft.KeyValue.Proto;
 
 namespace AkkaRaft.KeyValue.Store;
@@ -25,7 +26,8 @@ internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
     private volatile Overtaken? _overtaken;
 
     /// <summary>Set for an hour after a client has tried to compact what the limits had removed already. Any thread can read it.</summary>
-    public ServerProblem? Warning => _overtaken is { } last && Environment.TickCount64 < last.Until ? last.Problem : null;
+    public ServerProblem? WarningWith(OperatorCommands commands) =>
+        _overtaken is { } last && Environment.TickCount64 < last.Until ? Describe(last, commands) : null;
 
     public bool NeedsTime =>
         keys.NeedsTrim(metadata.Limits.HistoryBytes)
@@ -50,7 +52,7 @@ internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
         }
 
         _requestedCompaction = revision;
-        _overtaken = revision >= _ownCompaction ? null : new(Describe(revision), Environment.TickCount64 + WarningLifeMilliseconds);
+        _overtaken = revision >= _ownCompaction ? null : new(revision, _ownCompaction, Environment.TickCount64 + WarningLifeMilliseconds);
     }
 
     public void OnLimitsChanged() => _overtaken = null;
@@ -87,11 +89,11 @@ internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
         }
     }
 
-    private ServerProblem Describe(long revision) => new(
+    private static ServerProblem Describe(Overtaken last, OperatorCommands commands) => new(
         ProblemKind.HistoryTooShort,
-        $"a client wanted to keep the history from revision {revision}, but the store had already compacted up to {_ownCompaction}, because"
-        + " of its limits. Kubernetes then fails to page and to resume watches. Run: akkaraft limits --history-size unlimited"
-        + " --history-age 0. For a new cluster, set akkaraft.limits.history-size");
+        $"a client wanted to keep the history from revision {last.Wanted}, but the store had already compacted up to {last.Compacted},"
+        + " because of its limits. Kubernetes then fails to page and to resume watches."
+        + $" Run {commands.Quote("limits --history-size unlimited --history-age 0")}. For a new cluster, set akkaraft.limits.history-size");
 
     /// <summary>
     /// Lets old versions exceed their limit for a few seconds after a large delete, because even watchers that are up to date need time to
@@ -137,5 +139,5 @@ internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
 
     public readonly record struct Sizes(long LiveBytes, long OldVersionBytes);
 
-    private sealed record Overtaken(ServerProblem Problem, long Until);
+    private sealed record Overtaken(long Wanted, long Compacted, long Until);
 }

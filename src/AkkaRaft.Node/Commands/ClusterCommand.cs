@@ -132,7 +132,7 @@ internal static class ClusterCommand
 
     /// <summary>The parts of a report that trigger a reprint. Log indexes are left out, because they change with every write.</summary>
     private static string StateOf(NodeReport report) => $"{StatusReport.RoleOf(report)} {report.ProcessId} {report.Status?.IsDiskFull}"
-        + (report.Status is { Formation: { } formation } status ? FormationText.Of(status.Server, formation) : "");
+        + (report.Status is { Formation: { } formation } status ? FormationText.Of(status.Server, formation, status.Members) : "");
 
     private static NodeReport Report(NodeProcess process, RaftStatus? status) => process.IsRunning
         ? new NodeReport(process.Node.Contact, process.Node.Name, status, process.Id, Etcd: process.EtcdUrl)

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Membership;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Terminal;
 
@@ -119,7 +120,7 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
         await PollAsync(() => _reports.LatestLeader()?.Status is { IsChangingMembers: false } status ? status : null, waited, cancellation)
             ?? throw _reports.Failure(
                 $"No leader confirmed the change within {patience.TotalSeconds:0.#} seconds. It may still take effect."
-                    + " Check with akkaraft member list.",
+                    + $" Check with {OperatorCommands.At(contacts).Quote("member list")}.",
                 ExitCodes.InDoubt);
 
     private static bool IsDone(MemberChange change, RaftStatus status) => change switch

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using Akka.Actor;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Node.Errors;
 
 namespace AkkaRaft.Node.Connection;
@@ -8,7 +9,7 @@ namespace AkkaRaft.Node.Connection;
 /// <summary>Converts between the addresses that users type and the actor paths of servers.</summary>
 internal static class ContactPoint
 {
-    public const string SystemName = "akkaraft";
+    public const string SystemName = OperatorCommands.ProgramSystem;
 
     public static readonly IReadOnlyList<string> Defaults = ["127.0.0.1:4051", "127.0.0.1:4052", "127.0.0.1:4053"];
 
@@ -16,13 +17,6 @@ internal static class ContactPoint
     {
         var address = ActorPath.Parse(path).Address;
         return $"{address.Host}:{address.Port}";
-    }
-
-    /// <summary>The shortest value of <c>--contact</c> that reaches a node.</summary>
-    public static string OptionFor(string path)
-    {
-        var system = ActorPath.Parse(path).Address.System;
-        return system == SystemName ? ShortName(path) : $"{system}@{ShortName(path)}";
     }
 
     public static bool IsTls(string path) => path.StartsWith("akka.ssl.", StringComparison.Ordinal);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Node.Errors;
@@ -207,13 +208,13 @@ internal static class StatusReport
         var lost = leader?.Status?.LostMembers ?? [];
         string?[] advice =
         [
-            .. lost.Select(member => $"{member} has not responded for a minute. If it is gone for good:"
-                + $" akkaraft member remove {member} --contact {ContactPoint.OptionFor(leader!.Contact)}"),
-            leader is null ? AdviceOnLostMajority(all.RunningServers().FindAll(status => status.History != 0)) : null,
+            .. lost.Select(member => $"{member} has not responded for a minute. If it is gone for good, run"
+                + $" {OperatorCommands.At(leader!.Contact).Quote($"member remove {member}")}"),
+            leader is null ? AdviceOnLostMajority(all) : null,
             .. all.RunningServers().SelectMany(status => status.Problems).Select(AdviceOn),
             all.Any(report => report.Status is { OtherHistories.Count: > 0 }) ? FormationText.OtherHistoryAdvice : null,
         ];
-        return advice.OfType<string>().Distinct();
+        return advice.OfType<string>().DistinctBy(OperatorCommands.WithoutContacts);
     }
 
     private static string? AdviceOn(ServerProblem problem) => problem switch
@@ -224,8 +225,9 @@ internal static class StatusReport
         _ => $"Warning: {problem.Description}",
     };
 
-    private static string? AdviceOnLostMajority(List<RaftStatus> survivors)
+    private static string? AdviceOnLostMajority(IReadOnlyList<NodeReport> all)
     {
+        var survivors = all.RunningServers().FindAll(status => status.History != 0);
         if (survivors.MaxBy(status => status.LastLogIndex) is not { } latest)
         {
             return null;
@@ -238,8 +240,14 @@ internal static class StatusReport
             ? null
             : $"{string.Join(", ", withoutData)} lost their data. The cluster has stopped because the other voters are not a majority."
                 + $" Remaining data: {string.Join(", ", remaining)}. If the lost disks cannot be restored,"
-                + " stop all nodes and recover from the survivor with the latest entry: akkaraft recover DATA_DIR --config NODE.conf";
+                + $" {HowToRecover(ActorPath.Parse(all[0].Contact))}";
     }
+
+    /// <summary>The command <c>recover</c> needs the file of one of the program's own nodes.</summary>
+    private static string HowToRecover(ActorPath contact) => contact.Address.System == ContactPoint.SystemName
+        ? "stop all nodes, and move the directory of the survivor with the latest entry to DATA_DIR. Then recover with its file:"
+            + $" {OperatorCommands.Unaddressed.Quote("recover DATA_DIR --config NODE.conf")}"
+        : "recover from the survivor with the latest entry: with RaftServerOptions.RecoverFrom, or RaftRegion.RecoverAsync in a region";
 
     private static string NotesOn(NodeReport report, IReadOnlyList<NodeReport> all)
     {
@@ -248,7 +256,7 @@ internal static class StatusReport
         var newerRules = status?.LatestRulesVersion > status?.RulesVersion ? $" (supports up to {status?.LatestRulesVersion})" : "";
         string?[] notes =
         [
-            status is { Formation: { } formation } ? FormationText.Of(status.Server, formation) : null,
+            status is { Formation: { } formation } ? FormationText.Of(status.Server, formation, status.Members) : null,
             status is { OtherHistories.Count: > 0 } ? $"its cluster history ({status.History:x}) differs from that of {refused}" : null,
             status is { Down: null } && status.Problems.Any(problem => problem.MakesUnfit) ? "not fit to serve" : null,
             status is { LastFailure: { } failure } ? $"has failed: {failure}" : null,

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Replicas;
@@ -16,9 +17,6 @@ internal static class RegionSurvey
     private const int MaxProblemLength = 400;
     private const string SeeLog = "see that node's log";
     private const string NoPlanner = "no replica is replaced or moved while the placement group has no leader";
-
-    private const string NoMajority = "it has no leader, because most of its nodes are unreachable."
-        + " If their disks are lost, use the option --recover-without of akkaraft groups";
 
     private const string Stranded = "a recovery has found no running replica with its data. Repeat the recovery if one runs now."
         + " Otherwise restore a backup: an earlier one, or a new one with WithoutMajority.LeaveOut";
@@ -103,7 +101,8 @@ internal static class RegionSurvey
                 Build = reports.GetValueOrDefault(node.Id)?.Build ?? "",
                 Problem = reports.GetValueOrDefault(node.Id)?.Problem,
             });
-        List<RegionGroup> groups = [.. map.Numbers.Select(group => GroupOf(group, map, reports))];
+        var noMajority = NoMajority(name, view, map, reports.ContainsKey);
+        List<RegionGroup> groups = [.. map.Numbers.Select(group => GroupOf(group, map, reports, noMajority))];
         return new RegionStatus(name, $"{view.Self}", [.. nodes], groups)
         {
             History = map.History,
@@ -111,7 +110,18 @@ internal static class RegionSurvey
         };
     }
 
-    private static string Shortened(string problem) => string.Concat(problem.Take(MaxProblemLength));
+    /// <summary>A recovery must name all unreachable nodes that have replicas, and not only those of one group.</summary>
+    private static string NoMajority(string name, NodeView view, PlacementMap map, Func<NodeId, bool> isReachable)
+    {
+        var holders = map.Numbers.SelectMany(group => map[group].All).Select(replica => replica.Node).Distinct();
+        var lost = string.Join(',', holders.Where(node => !isReachable(node)).OrderBy(node => node.Value));
+        var commands = OperatorCommands.At(view.Reachable.Where(node => node.Id == view.Self).Select(node => node.Address));
+        return "it has no leader, because most of its nodes are unreachable. Start them. If the disks of all unreachable nodes are lost,"
+            + " start empty nodes until three run. Then give up the commands that only the lost nodes had, with"
+            + $" {commands.Quote($"groups {name} --recover-without {lost} --i-accept-data-loss")}";
+    }
+
+    private static string Shortened(string problem) => OperatorCommands.Shortened(problem, MaxProblemLength);
 
     private static async Task<Proto.Envelope?> AskAsync(PeerRequest peer, CancellationToken cancellationToken)
     {
@@ -125,7 +135,7 @@ internal static class RegionSurvey
         }
     }
 
-    private static RegionGroup GroupOf(int number, PlacementMap map, Dictionary<NodeId, NodeReport> reports)
+    private static RegionGroup GroupOf(int number, PlacementMap map, Dictionary<NodeId, NodeReport> reports, string noMajority)
     {
         var placement = map[number];
         var reachable = placement.All.Where(replica => reports.ContainsKey(replica.Node))
@@ -139,7 +149,7 @@ internal static class RegionSurvey
         var working = reachable.Count(replica => replica.Report is { IsNotWorking: false });
         var gravest = placement.All.Select(replica => FindingOf(number, placement, replica, reports, working))
             .MaxBy(finding => (finding.Condition, finding.Gravity))!;
-        var whyNoMajority = map.IsStranded(placement) ? Stranded : NoMajority;
+        var whyNoMajority = map.IsStranded(placement) ? Stranded : noMajority;
         var whyNoLeader = reachable.Count > PlacementMap.ReplicasPerGroup / 2 ? "it has no leader" : whyNoMajority;
         var cause = gravest.Condition == GroupCondition.Faulty ? $"; {gravest.Text}" : "";
         return new RegionGroup(number, [.. placement.Replicas.Select(replica => $"{replica.Node}")], leader, new Term(term))

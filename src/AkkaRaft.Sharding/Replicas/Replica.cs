@@ -85,6 +85,9 @@ internal sealed class Replica(LocalReplica local, ReplicaServices node) : IServe
         return known;
     }
 
+    public OperatorCommands CommandsAt(Address address, ActorPath supervisor) =>
+        OperatorCommands.At($"{address}").ForGroup(node.Setup.Name, group);
+
     public IPeerDirectory CreateDirectory(IActorContext context, ServerContext server) => new GroupDirectory(this, server);
 
     public (RaftClient Client, string Contact) CreateClient(ActorSystem system, IActorRef supervisor) =>

@@ -10,7 +10,11 @@ internal static class FormationText
         "Check that each server runs on the right data directory. If so, choose one history to keep, and move the data directories"
         + " of the other history aside. The cluster loses all writes of the discarded history.";
 
-    public static string Of(ServerId server, FormationStatus formation) => formation switch
+    private const int MaxContacts = 3;
+
+    private static readonly OperatorCommands AnyMember = new(" --contact MEMBER");
+
+    public static string Of(ServerId server, FormationStatus formation, IReadOnlyList<RaftMember> members) => formation switch
     {
         { Restored.Count: > 1 } =>
             $"is waiting because {Names(formation.Restored)} all have restored data: keep one, and move the data"
@@ -20,7 +24,7 @@ internal static class FormationText
             + " the cluster's data. To keep that data, move this server's data directory aside. To go back to the restored data,"
             + " move the data directories of all other servers aside: the cluster loses every write since the backup",
         { Found: [var first, ..] } when first.Configuration.Members.Any() && !first.Configuration.IsMember(server) =>
-            $"has no data; {first.Member} belongs to a cluster without this server: add it with akkaraft member add",
+            $"has no data; {first.Member} belongs to a cluster without this server. {HowToAdd(server, members, first.Member)}",
         { Found.Count: > 0 } =>
             $"has no data and is waiting until the leader of {Names(formation.Found.Select(each => each.Member))} admits it",
         { Disagreeing.Count: > 0 } =>
@@ -32,6 +36,24 @@ internal static class FormationText
             $"is waiting for {Names(formation.Unresponsive)} to start: a cluster is formed once all members confirm that they have no data",
         _ => "is forming the cluster",
     };
+
+    /// <summary>Says how to add a server. The file of one that joins may name no other member, so that the contact is unknown.</summary>
+    /// <param name="server">The server.</param>
+    /// <param name="members">The members in its settings, including itself.</param>
+    /// <param name="known">A server that is known to be a member, or null.</param>
+    public static string HowToAdd(ServerId server, IReadOnlyList<RaftMember> members, ServerId? known = null)
+    {
+        var addressed = members.Where(member => member.Address.Length > 0).ToList();
+        if (addressed.Find(member => member.Id == server) is not { } self)
+        {
+            return "The leader has to add it";
+        }
+
+        var others = addressed.Where(member => member != self).OrderBy(member => member.Id != known).Take(MaxContacts).ToList();
+        var commands = others.Count > 0 ? OperatorCommands.At(others.Select(member => member.ContactPath)) : AnyMember;
+        var add = commands.Quote($"member add {server} {self.ContactPath}");
+        return others.Count > 0 ? $"Add it with {add}" : $"Add it with {add}, where MEMBER is the address of any member";
+    }
 
     private static string Names(IEnumerable<ServerId> servers) => string.Join(", ", servers);
 }

@@ -54,7 +54,8 @@ internal sealed class RaftServerLogger(BoundedLog log, RaftSettings settings, Lo
         members.Count == 0 ? "has an empty journal" : "has an empty journal; asking {Members} whether the cluster exists",
         string.Join(", ", members.Select(member => member.Id)));
 
-    public void WaitsToBeAdded(Term term) => Info(term, "waiting to be added to a cluster (akkaraft member add)");
+    public void WaitsToBeAdded(Term term) =>
+        Info(term, "waiting to be added to a cluster. {Advice}", FormationText.HowToAdd(settings.ServerId, settings.Members));
 
     public void Waits(Term term, string what) => Info(term, "{What}", what);
 

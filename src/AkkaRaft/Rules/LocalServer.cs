@@ -1,5 +1,6 @@
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Diagnostics;
 
 namespace AkkaRaft.Rules;
 
@@ -10,4 +11,6 @@ internal sealed record LocalServer(
     public required ServerAvailability Availability { get; init; }
 
     public required MemberTokens MemberTokens { get; init; }
+
+    public required OperatorCommands Commands { get; init; }
 }

@@ -62,6 +62,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         {
             Scheduler = host.Hooks.SchedulerOf(Context.System),
             Logger = new RaftServerLogger(BoundedLog.For(Context), settings, host.RoutineLogLevel),
+            Commands = host.CommandsAt(((ExtendedActorSystem)Context.System).Provider.DefaultAddress, Context.Parent.Path),
             Diagnostics = new ServerDiagnostics(host.Metrics, _options.MaxWriteStall)
             {
                 CertificateExpiry = host.Certificates.Min(certificate => (DateTimeOffset?)certificate.NotAfter),
@@ -84,7 +85,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _reports = new ReportTransport(settings, _server, _peers, stateMachines);
         _requests = new ClientRequestHandler(Context, host, _server, _peers, stateMachines);
 
-        var props = StateMachineActor.PropsOf(host, stateMachines, _server.Diagnostics, availability);
+        var props = StateMachineActor.PropsOf(host, stateMachines, _server.Diagnostics, availability, _server.Commands);
         var machine = Context.ActorOf(props, "state-machine");
         Context.Watch(machine);
         _stateMachine = new StateMachineDriver(machine, settings, _server, directory, stateMachines, _reports, _requests);
@@ -499,7 +500,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
                 _start.OnJoined(joined);
                 break;
             case FormationChanged formation:
-                _server.Logger.Waits(_server.CurrentTerm, FormationText.Of(_server.Id, formation.Status));
+                _server.Logger.Waits(_server.CurrentTerm, FormationText.Of(_server.Id, formation.Status, _host.Settings.Members));
                 break;
             case OtherHistoryFound found:
                 _server.Logger.OtherHistory(_server.CurrentTerm, found.Other, _server.History);

@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
@@ -31,13 +32,13 @@ public sealed class HistoryLimitTests
     {
         var store = new TestStore().With(new KeyValueLimits { HistoryBytes = 30_000 });
         Overwrite(store, times: 10);
-        Assert.Null(store.Machine.State.Compactor.Warning);
+        Assert.Null(store.Machine.State.Compactor.WarningWith(OperatorCommands.Unaddressed));
 
         store.AssertRefused(StoreErrors.Compacted, new CompactionRequest { Revision = 3 });
-        Assert.Contains("--history-size", store.Machine.State.Compactor.Warning!.Description);
+        Assert.Contains("--history-size", store.Machine.State.Compactor.WarningWith(OperatorCommands.Unaddressed)!.Description);
 
         store.Apply(new CompactionRequest { Revision = store.Revision }).OrThrow();
-        Assert.Null(store.Machine.State.Compactor.Warning);
+        Assert.Null(store.Machine.State.Compactor.WarningWith(OperatorCommands.Unaddressed));
     }
 
     [Fact]
@@ -49,7 +50,7 @@ public sealed class HistoryLimitTests
 
         store.AssertRefused(StoreErrors.Compacted, new CompactionRequest { Revision = 5 });
 
-        Assert.Null(store.Machine.State.Compactor.Warning);
+        Assert.Null(store.Machine.State.Compactor.WarningWith(OperatorCommands.Unaddressed));
     }
 
     [Theory]

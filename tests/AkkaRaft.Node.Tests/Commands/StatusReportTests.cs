@@ -17,7 +17,7 @@ public sealed class StatusReportTests
 
         var advice = JsonDocument.Parse(StatusReport.ToJson([former, leader])).RootElement.GetProperty("advice");
 
-        Assert.EndsWith("akkaraft member remove node3 --contact 127.0.0.1:1", Assert.Single(advice.EnumerateArray()).GetString());
+        Assert.EndsWith("akkaraft member remove node3 --contact 127.0.0.1:1`", Assert.Single(advice.EnumerateArray()).GetString());
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using AkkaRaft.Core;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Commands.Common;
 using AkkaRaft.Node.Connection;
@@ -92,7 +93,8 @@ internal static class AdministrationCommands
         }
         catch (OperationCanceledException)
         {
-            throw new NodeException("The cluster is not formed yet. Run akkaraft status to see the missing members.", ExitCodes.Failure);
+            var status = OperatorCommands.At(call.Contacts).Quote("status");
+            throw new NodeException($"The cluster is not formed yet. Run {status} to see the missing members.", ExitCodes.Failure);
         }
 
         var cluster = waiting.Status!.ClusterId;

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Node.Commands.Common;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Data;
@@ -102,9 +103,11 @@ internal static class RecoveryCommands
     private static string NextSteps(RaftSettings settings)
     {
         var others = settings.Members.Select(member => member.Id).Where(member => member != settings.ServerId).ToList();
+        var self = settings.Members.First(member => member.Id == settings.ServerId);
+        var form = OperatorCommands.At(self.ContactPath).Quote("form --without MEMBER");
         return others.Count == 0
             ? "Start it."
             : $"Start it, and start {string.Join(", ", others)} with empty data directories. Keep their old directories, which may"
-                + " have later writes. To proceed without one of these members for now, use akkaraft form.";
+                + $" have later writes. To proceed without one of these members for now, put its name into {form}.";
     }
 }

@@ -131,7 +131,8 @@ internal sealed class ClientCall(ParseResult parsed)
 
         var mismatch = UsesTls
             ? $"'{contact}' is an address without TLS, but {TlsCa} is set. Use akka.ssl.tcp:// or host:port."
-            : $"'{contact}' is an address with TLS. Pass {TlsCa}, {TlsCertificate} and {TlsKey}.";
+            : $"'{contact}' is an address with TLS. Pass {TlsCa}, {TlsCertificate} and {TlsKey},"
+                + $" or set {VariableOf(TlsCa)}, {VariableOf(TlsCertificate)} and {VariableOf(TlsKey)}.";
         throw new NodeException(mismatch, ExitCodes.WrongUse);
     }
 
@@ -180,9 +181,9 @@ internal sealed class ClientCall(ParseResult parsed)
         Parameters.TextOption(UserOption, $"Log in as NAME[:PASSWORD] (default: ${UserVariable}). Prompts if the password is missing."),
         Parameters.Flag(JsonOption, "Print one JSON object instead of text."),
         Parameters.NumberOption(TimeoutOption, "Timeout in seconds (default: 10).", 0.001, 3600),
-        Parameters.TextOption(TlsCa, "Use TLS, and trust node certificates signed by the CA in this PEM file."),
-        Parameters.TextOption(TlsCertificate, "The client's own certificate, a PEM file."),
-        Parameters.TextOption(TlsKey, "The key of the client's certificate, a PEM file."),
+        Parameters.TextOption(TlsCa, $"Use TLS, and trust the CA in this PEM file (default: ${VariableOf(TlsCa)})."),
+        Parameters.TextOption(TlsCertificate, $"The client's own certificate, a PEM file (default: ${VariableOf(TlsCertificate)})."),
+        Parameters.TextOption(TlsKey, $"The key of the client's certificate, a PEM file (default: ${VariableOf(TlsKey)})."),
         Parameters.Flag(TlsHostName, "Require a node's certificate to match the host in its address."),
     ];
 
@@ -313,5 +314,17 @@ internal sealed class ClientCall(ParseResult parsed)
         static NodeException Missing(string option) => new($"{option} is missing: the other TLS options need it.", ExitCodes.WrongUse);
     }
 
-    private TlsFile? FileAt(string option) => parsed.GetValue<string?>(option) is { } path ? new TlsFile(option, path) : null;
+    private TlsFile? FileAt(string option)
+    {
+        if (parsed.GetValue<string?>(option) is { } path)
+        {
+            return new TlsFile(option, path);
+        }
+
+        var variable = VariableOf(option);
+        return Environment.GetEnvironmentVariable(variable) is { Length: > 0 } value ? new TlsFile(variable, value) : null;
+    }
+
+    /// <summary>The server that advises a command cannot know the operator's files, so variables can stand in for the options.</summary>
+    private static string VariableOf(string option) => $"AKKARAFT_{option.TrimStart('-').Replace('-', '_').ToUpperInvariant()}";
 }

@@ -49,7 +49,8 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private Activity? _span;
 
     public StateMachineActor(
-        IServerHost host, StateMachineFactory stateMachines, ServerDiagnostics diagnostics, ServerAvailability availability)
+        IServerHost host, StateMachineFactory stateMachines, ServerDiagnostics diagnostics, ServerAvailability availability,
+        OperatorCommands commands)
     {
         var self = Self;
         var settings = host.Settings;
@@ -70,6 +71,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         {
             Availability = availability,
             MemberTokens = stateMachines.MemberTokens,
+            Commands = commands,
         };
         _user.Attach(_server);
         host.Hooks.Status?.StateMachine = WithDigest;
@@ -92,8 +94,9 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     public IStash Stash { get; set; } = null!;
 
     public static Props PropsOf(
-        IServerHost host, StateMachineFactory stateMachines, ServerDiagnostics diagnostics, ServerAvailability availability) =>
-        Props.Create(() => new StateMachineActor(host, stateMachines, diagnostics, availability))
+        IServerHost host, StateMachineFactory stateMachines, ServerDiagnostics diagnostics, ServerAvailability availability,
+        OperatorCommands commands) =>
+        Props.Create(() => new StateMachineActor(host, stateMachines, diagnostics, availability, commands))
             .WithDispatcher(host.Settings.StateMachineDispatcher).WithMailbox(GuardedMailbox.Id);
 
     protected override void PostStop()

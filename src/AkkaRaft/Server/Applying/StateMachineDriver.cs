@@ -138,7 +138,7 @@ internal sealed class StateMachineDriver
 
     public void OnHalted(StateMachineHalted halt)
     {
-        var failure = StateMachineFailure.Of(halt);
+        var failure = StateMachineFailure.Of(halt, _server.Commands);
         _server.Logger.StateMachineFailed(_server.CurrentTerm, failure, halt.Failure.Cause);
         Queue.Tell(failure);
         PublishGauges();

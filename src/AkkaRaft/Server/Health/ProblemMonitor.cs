@@ -18,6 +18,7 @@ internal sealed class ProblemMonitor(
     ServerAvailability availability, ITimeProvider clock)
 {
     private const int MaxLossesListed = 20;
+    private const int MaxOtherContacts = 2;
 
     /// <summary>The code that detects one of these logs it, with the exception or the evidence. All others are logged here.</summary>
     private static readonly ProblemKind[] LoggedElsewhere =
@@ -152,12 +153,14 @@ internal sealed class ProblemMonitor(
 
         if (server.State.Presumed.Where(each => each.IsLost).Select(each => each.Index).ToList() is [var first, ..] losses)
         {
+            var read = server.Commands.Quote($"log --from {first} --to {losses[^1]}");
+            var accept = server.Commands.Quote($"skip {losses[^1]}");
             var more = losses.Count > MaxLossesListed ? " and later" : "";
             yield return new(
                 ProblemKind.CommandLost,
                 $"commands that clients may have seen succeed were left out while the server that had applied them was away ({losses.Count}"
-                + $" in all, at {string.Join(", ", losses.Take(MaxLossesListed))}{more}). Read them with: akkaraft log --from {first} --to"
-                + $" {losses[^1]}. Send them again if you need them, and then end this report with: akkaraft skip {losses[^1]}");
+                + $" in all, at {string.Join(", ", losses.Take(MaxLossesListed))}{more}). Read them with {read}."
+                + $" Send them again if you need them, and then end this report with {accept}");
         }
 
         if (stateMachine.ProblemOfState is { } problem)
@@ -188,9 +191,13 @@ internal sealed class ProblemMonitor(
 
         if (directory.OutdatedOwnAddress() is var (logged, actual))
         {
+            // The leader cannot reach this server, so the command needs other contacts too.
+            var peers = directory.Members().Where(member => member.Id != Id).Select(member => member.ContactPath).Take(MaxOtherContacts);
+            var self = new RaftMember(Id, actual).ContactPath;
+            var move = OperatorCommands.At([self, .. peers]).Quote($"member move {Id} {actual}");
             yield return new(
                 ProblemKind.AddressChanged,
-                $"the log has the address {logged} for {Id}, which now listens at {actual}. Run: akkaraft member move {Id} {actual}. If"
+                $"the log has the address {logged} for {Id}, which now listens at {actual}. Run {move}. If"
                 + " a majority has moved, first restart all members with akka-raft.use-configured-addresses = on");
         }
 

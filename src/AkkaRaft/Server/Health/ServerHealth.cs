@@ -24,7 +24,7 @@ internal sealed class ServerHealth : HostHealth
     /// <summary>A rolling restart must not stop the next member until this one is a full member.</summary>
     private static string? WhyNoFullMember(RaftStatus status) => status switch
     {
-        { Formation: { } formation } => $"{status.Server} {FormationText.Of(status.Server, formation)}",
+        { Formation: { } formation } => $"{status.Server} {FormationText.Of(status.Server, formation, status.Members)}",
         { Membership: MembershipStatus.None } => $"{status.Server} is waiting to be added to a cluster",
         { Membership: MembershipStatus.Joining } => $"{status.Server} is receiving the cluster's data and does not vote yet",
         _ => null,

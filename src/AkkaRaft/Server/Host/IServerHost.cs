@@ -69,6 +69,11 @@ internal interface IServerHost
 
     MetricSeries Metrics { get; }
 
+    /// <summary>Returns the commands with which an operator reaches the server.</summary>
+    /// <param name="address">The address of its actor system.</param>
+    /// <param name="supervisor">The path of its supervisor.</param>
+    OperatorCommands CommandsAt(Address address, ActorPath supervisor);
+
     /// <summary>Whether the server publishes its own gauges. If not, the host sums them up.</summary>
     bool HasGaugesPerServer { get; }
 

@@ -90,6 +90,9 @@ internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
         return null;
     }
 
+    public OperatorCommands CommandsAt(Address address, ActorPath supervisor) =>
+        OperatorCommands.At(supervisor.ToStringWithAddress(address));
+
     public bool TryDefer(ElectionTimeout timeout) => false;
 
     public bool MaySend(SendSnapshotChunk chunk) => true;

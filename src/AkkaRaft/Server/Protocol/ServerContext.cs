@@ -33,6 +33,8 @@ internal sealed class ServerContext(IActorContext context, ServerId id, ITimerSc
 
     public required ServerDiagnostics Diagnostics { get; init; }
 
+    public required OperatorCommands Commands { get; init; }
+
     public ReportedProblems Problems { get; } = new();
 
     /// <summary>Whether the replay has ended, so that <see cref="Protocol"/> exists.</summary>
@@ -62,7 +64,7 @@ internal sealed class ServerContext(IActorContext context, ServerId id, ITimerSc
     public StateSummary State => Protocol.State;
 
     /// <summary>Why the state machine has halted, as clients see it; null if it has not.</summary>
-    public StateMachineFailure? Failure => Protocol.Halt is { } halt ? StateMachineFailure.Of(halt) : null;
+    public StateMachineFailure? Failure => Protocol.Halt is { } halt ? StateMachineFailure.Of(halt, Commands) : null;
 
     /// <summary>The last entry in the latest snapshot, or 0.</summary>
     public LogIndex SnapshotIndex => Protocol.Snapshot?.LastIncludedIndex ?? LogIndex.Zero;

@@ -21,12 +21,15 @@ internal sealed class MemberChanges(
 
     private List<RaftMember> KnownMembers => [.. directory.Members().Where(member => member.Address.Length > 0)];
 
+    public static string WhyNotInRegion(string overview) =>
+        $"a region chooses the members of its groups itself. {overview} shows its nodes. To move all replicas off one, add --remove-node"
+        + " with its id, or call RaftRegion.RemoveNodeAsync";
+
     public IReadOnlyList<RaftInput> Submit(ChangeMembersRequest request)
     {
         if (host.MemberManager is { } manager && !manager.Equals(request.Client))
         {
-            const string advice = "To move all replicas off a node, use akkaraft groups with --remove-node, or RaftRegion.RemoveNodeAsync";
-            Refuse(request, RejectionReason.InvalidChange, $"a region chooses the members of its groups itself. {advice}");
+            Refuse(request, RejectionReason.InvalidChange, WhyNotInRegion(server.Commands.RegionOverview!));
             return [];
         }
 

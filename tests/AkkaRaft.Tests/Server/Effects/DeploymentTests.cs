@@ -49,8 +49,8 @@ public sealed class DeploymentTests : AgendaKit
         await RestartAll();
         await Await(() => Members.All(server => LossOn(server) is not null), "the report after a restart");
 
-        Assert.Contains($"akkaraft log --from {index} --to {index}.", LossOn(leader)!.Description);
-        Assert.EndsWith($"akkaraft skip {index}", LossOn(leader)!.Description);
+        Assert.Contains($"akkaraft log --from {index} --to {index}`.", LossOn(leader)!.Description);
+        Assert.EndsWith($"akkaraft skip {index}`", LossOn(leader)!.Description);
         Assert.Equal("stumble", Assert.Single(await ReadLog(others[0], index, index)).Name);
         await Await(Client.SkipEntryAsync(index));
         await Await(() => Members.All(server => LossOn(server) is null), "the end of the report");
