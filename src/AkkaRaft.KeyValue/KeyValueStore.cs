@@ -18,7 +18,8 @@ namespace AkkaRaft.KeyValue;
 /// continue far above all earlier ones, so that none is used twice.
 /// </summary>
 [StoreConfigAttribute]
-public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, IHistoryStateMachine, IStateDigest, IAttachedStateMachine
+public sealed class KeyValueStore
+    : ISnapshotStateMachine, ITimedStateMachine, IHistoryStateMachine, IAlarmStateMachine, IStateDigest, IAttachedStateMachine
 {
     /// <summary>The memory of a key in addition to its record: the array's header and a slot in the tree.</summary>
     private const int OverheadBytesPerKey = 48;
@@ -40,6 +41,12 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
 
     /// <inheritdoc />
     public bool NeedsTime => State.Leases.Count > 0 || Auth.Tokens.Count > 0 || State.Compactor.NeedsTime || State.Import.IsRunning;
+
+    /// <summary>Set from the first write that exceeds the quota until an operator clears the alarm, like etcd's NOSPACE.</summary>
+    public string? Alarm => State.Metadata.IsOutOfSpace
+        ? "NOSPACE: the store refuses puts and new leases, because it has reached its quota or its leader was short of memory. Delete keys,"
+            + $" or raise the quota or the memory limit. Then run {_commands.Quote("limits --clear-alarm")}"
+        : null;
 
     int Storage.IHasStateFormat.StateFormat => StoreSnapshot.Format;
 

@@ -15,7 +15,8 @@ public sealed record ServerProblem(ProblemKind Kind, string Description)
     public bool RestartHelps => Kind is ProblemKind.StateMachineHangs or ProblemKind.Halted;
 
     /// <summary>Whether commands fail or are in danger. A warning can be grave too, if another leader would not do better.</summary>
-    internal bool IsGrave => MakesUnfit || Kind is ProblemKind.EventBacklogFull or ProblemKind.JournalFails or ProblemKind.CommandLost;
+    internal bool IsGrave => MakesUnfit
+        || Kind is ProblemKind.EventBacklogFull or ProblemKind.JournalFails or ProblemKind.CommandLost or ProblemKind.Alarm;
 
     /// <summary>Orders problems from the mildest to the gravest. Those that make a server unfit are declared in that order.</summary>
     internal int Gravity => MakesUnfit ? 2 + (int)Kind : IsGrave ? 1 : 0;
@@ -116,4 +117,7 @@ public enum ProblemKind
     /// reports it.
     /// </summary>
     EventHandlerLags,
+
+    /// <summary>The state needs an operator (<see cref="IAlarmStateMachine"/>). The key-value store raises this over its quota.</summary>
+    Alarm,
 }

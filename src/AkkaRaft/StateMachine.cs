@@ -21,7 +21,7 @@ public interface IReturns<TResult>;
 /// <typeparam name="TQuery">The base type of the queries. It must list its subtypes with <c>[JsonDerivedType]</c>.</typeparam>
 public abstract class StateMachine<TState, TCommand, TQuery>
     : IStateMachine<TCommand, TQuery>, ISnapshotStateMachine, IVersionedStateMachine, IHistoryStateMachine, IWithContext,
-        ICheckedStateMachine, IHasRules
+        IAlarmStateMachine, ICheckedStateMachine, IHasRules
 {
     private readonly object? _initial;
     private IStateMachineContext? _context;
@@ -85,6 +85,8 @@ public abstract class StateMachine<TState, TCommand, TQuery>
 
     bool IStateMachine.ApplyIsAtomic => !Rules.IsMutable;
 
+    string? IAlarmStateMachine.Alarm => Held.Alarm;
+
     RulesChain IHasRules.Rules => Rules;
 
     /// <summary>This class alone, without the ones that it was migrated from.</summary>
@@ -141,6 +143,13 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     /// <param name="version">The version that begins. This method is called once for each version after the first.</param>
     /// <returns>The next state.</returns>
     public virtual TState Migrate(TState state, int version) => state;
+
+    /// <summary>
+    /// Says what is wrong with a state and what to do, or returns null. See <see cref="IAlarmStateMachine.Alarm"/>. A region does not call
+    /// it for its entities.
+    /// </summary>
+    /// <param name="state">The current state.</param>
+    public virtual string? AlarmOf(TState state) => null;
 
     /// <inheritdoc cref="IStateMachineContext.Publish" />
     protected void Publish(object @event) => Context.Publish(@event);
@@ -200,6 +209,8 @@ public abstract class StateMachine<TState, TCommand, TQuery>
         public object? Migrate(object? state, int version) => user.Migrate(user.StateBefore(version, state), version);
 
         public object? BeginHistory(object? state, HistoryStart history) => user.BeginHistory((TState)state!, history);
+
+        public string? AlarmOf(object? state) => user.AlarmOf((TState)state!);
 
         public bool TryCopy(object? state, out object? copy)
         {

@@ -49,9 +49,9 @@ internal static class HealthService
     public static async Task<string?> WhyNotReadyAsync(LocalMember member) =>
         member.Availability.Refusal ?? (await member.Store.TryCatchUpAsync(QuorumTimeout) ? null : "RAFT NO LEADER");
 
-    /// <summary>Unlike readiness, etcd's health includes the alarms.</summary>
-    public static async Task<string?> WhyUnhealthyAsync(LocalMember member) =>
-        await WhyNotReadyAsync(member) ?? (member.Local.Status().IsOutOfSpace ? "ALARM NOSPACE" : null);
+    /// <summary>Unlike readiness, etcd's health includes the alarms, except for those that the caller excludes.</summary>
+    public static async Task<string?> WhyUnhealthyAsync(LocalMember member, IEnumerable<string?> excluded) =>
+        await WhyNotReadyAsync(member) ?? (member.Local.Status().IsOutOfSpace && !excluded.Contains("NOSPACE") ? "ALARM NOSPACE" : null);
 
     /// <summary>The gauges that etcd's tools and common alerts read.</summary>
     public static async Task<string> MetricsAsync(LocalMember member)

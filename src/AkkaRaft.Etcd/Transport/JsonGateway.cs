@@ -64,7 +64,7 @@ internal static class JsonGateway
 
     private static async Task WriteHealthAsync(EtcdServer server, HttpContext http)
     {
-        var why = await CheckServingAsync(server, HealthService.WhyUnhealthyAsync);
+        var why = await CheckServingAsync(server, member => HealthService.WhyUnhealthyAsync(member, http.Request.Query["exclude"]));
         var status = why is null ? Status200OK : Status503ServiceUnavailable;
         await WriteAsync(http, new() { ["health"] = why is null ? "true" : "false", ["reason"] = why ?? "" }, status);
     }

@@ -221,7 +221,7 @@ internal static class StatusReport
     {
         // These have their own advice, with the commands to run.
         { Kind: ProblemKind.MemberLost or ProblemKind.OtherHistory } => null,
-        { MakesUnfit: true } or { Kind: ProblemKind.StatesDisagree } => $"Error: {problem.Description}",
+        { MakesUnfit: true } or { Kind: ProblemKind.StatesDisagree or ProblemKind.Alarm } => $"Error: {problem.Description}",
         _ => $"Warning: {problem.Description}",
     };
 

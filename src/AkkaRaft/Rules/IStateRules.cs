@@ -33,6 +33,8 @@ internal interface IStateRules
 
     object? BeginHistory(object? state, HistoryStart history);
 
+    string? AlarmOf(object? state);
+
     /// <summary>Copies the mutable parts of a state, if that is possible without JSON.</summary>
     bool TryCopy(object? state, out object? copy);
 }

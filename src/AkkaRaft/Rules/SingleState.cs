@@ -10,6 +10,8 @@ internal sealed class SingleState(RulesChain rules)
 {
     private object? _state = rules.InitialState();
 
+    public string? Alarm => rules.Active.AlarmOf(_state);
+
     public object? Apply(LogIndex index, object command)
     {
         (_state, var result) = rules.Active.Apply(index, _state, command);

@@ -44,6 +44,19 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>
         _stateMachines.Attached?.Attach(server);
     }
 
+    /// <summary>Call this only when the state may be read. A mistake in the user's code becomes the alarm, and stops nothing.</summary>
+    public string? ReadAlarm()
+    {
+        try
+        {
+            return (Machine as IAlarmStateMachine)?.Alarm;
+        }
+        catch (Exception cause)
+        {
+            return $"the state machine cannot tell whether it has an alarm: {cause.GetType().Name}: {FailureText.MessageOf(cause)}";
+        }
+    }
+
     public WriteSnapshot Capture()
     {
         var capture = State.Capture();

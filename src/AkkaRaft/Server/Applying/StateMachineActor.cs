@@ -40,6 +40,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private readonly EventFeed _events;
     private Applier<Answer> _applier;
     private bool _isRerunQueued;
+    private string? _alarm;
 
     /// <summary>The request of the entry that is being applied, or that has failed.</summary>
     private object? _request;
@@ -175,6 +176,17 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _replies.Flush();
         CrashPoint.Reached(CrashPoint.AfterAnswer);
         WakeQueries();
+        ReportAlarm();
+    }
+
+    private void ReportAlarm()
+    {
+        var alarm = _applier.IsReadable ? _user.ReadAlarm() : _alarm;
+        if (alarm != _alarm)
+        {
+            _alarm = alarm;
+            Context.Parent.Tell(new AlarmChanged(alarm));
+        }
     }
 
     void IApplierShell<Answer>.Compare(LogIndex index) => _digests.Compute(_user.Machine, _user.ContextDigest, index);
@@ -395,5 +407,7 @@ internal sealed record StateBegins(ClusterConfiguration Configuration);
 internal sealed record EndWaitingQueries(string Why);
 
 internal sealed record StateReplaced : IMonitorMessage;
+
+internal sealed record AlarmChanged(string? Alarm) : IMonitorMessage;
 
 internal sealed record ComparisonFailed(string What, Exception Cause) : IMonitorMessage;

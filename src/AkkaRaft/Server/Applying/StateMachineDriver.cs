@@ -173,6 +173,9 @@ internal sealed class StateMachineDriver
             case StateChecked check:
                 OnStateChecked(check.Problem);
                 break;
+            case AlarmChanged changed:
+                _server.Problems.Update(ProblemKind.Alarm, changed.Alarm);
+                break;
             case BackupEnded ended:
                 _server.Problems.Update(ProblemKind.BackupsFail, ended.Failure);
                 break;
