@@ -28,7 +28,8 @@ internal sealed class HostedServers : Setup
 
     public bool HasDefault => _servers.Exists(server => server.Options.Name is null);
 
-    public StateMachineList Listed => new([.. _servers.Select(server => new ListedStateMachine(server.Name, server.ActorPath))]);
+    public StateMachineList Listed =>
+        new([.. _servers.Select(server => new ListedStateMachine(server.Name, server.ActorPath))]) { Regions = [.. _regions] };
 
     public IReadOnlyList<RaftHealth> HealthChecks => _healthChecks;
 

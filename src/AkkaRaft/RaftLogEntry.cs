@@ -9,7 +9,10 @@ namespace AkkaRaft;
 /// <c>command</c> for a command of the state machine. The other kinds are AkkaRaft's own, such as <c>no-op</c>, <c>members</c> and
 /// <c>open-session</c>.
 /// </param>
-/// <param name="Name">A command's name, such as its <c>[JsonDerivedType]</c> discriminator; empty for other kinds.</param>
+/// <param name="Name">
+/// A command's name, such as its <c>[JsonDerivedType]</c> discriminator; empty for other kinds.
+/// A <c>timer</c> has the name and the content of its command, if the server has applied it since its start and still remembers it.
+/// </param>
 /// <param name="Json">
 /// The content as one line of JSON. Passwords and tokens of the key-value store are left out. In a region, a command's content has the
 /// properties <c>entity</c> and <c>command</c>.
@@ -18,4 +21,10 @@ public sealed record RaftLogEntry(LogIndex Index, Term Term, string Kind, string
 {
     /// <summary>Whether <see cref="Json"/> was cut off to fit into a message. It is then not valid JSON.</summary>
     public bool IsTruncated { get; init; }
+
+    /// <summary>Why the servers have left the entry out, such as the exception of its command; null if they have not.</summary>
+    public string? Error { get; init; }
+
+    /// <summary>When the leader accepted it, or 0. Set only for a request that names an entity.</summary>
+    internal long UtcTicks { get; init; }
 }

@@ -41,7 +41,8 @@ public static class RaftLogReading
         while (request.From <= request.To)
         {
             var page = await ReadPageAsync(client, contactPoint, request, cancellationToken).ConfigureAwait(false);
-            if (page.Entries.Count == 0)
+            var last = page.Entries is [.., var latest] ? LogIndex.Max(latest.Index, page.PassedOver) : page.PassedOver;
+            if (last == LogIndex.Zero)
             {
                 yield break;
             }
@@ -51,7 +52,7 @@ public static class RaftLogReading
                 yield return entry;
             }
 
-            request = request with { From = page.Entries[^1].Index.Next };
+            request = request with { From = last.Next };
         }
     }
 

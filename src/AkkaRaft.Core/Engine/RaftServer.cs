@@ -216,6 +216,10 @@ public sealed class RaftServer
     /// <summary>The entry at an index, or null when the log does not hold it.</summary>
     public LogEntry? EntryAt(LogIndex index) => _state.Log.HasEntry(index) ? _state.Log[index] : null;
 
+    /// <summary>Returns the committed decision to leave out an entry of the log, or null.</summary>
+    public SkipEntry? DecisionAbout(LogIndex index) =>
+        _state.Skips.About(index) is { } decision && decision.At <= CommitIndex ? decision.Entry : null;
+
     /// <summary>Returns this server's report on its state machine, for a shell that asks the members on its own account.</summary>
     public StateReport ReportTo(ServerId member, bool wantsReply) => _state.Reports.To(member, wantsReply);
 

@@ -77,6 +77,9 @@ public sealed class ReplicatedState<TAnswer>
     /// <summary>Receives each event as it is published, also in a replay.</summary>
     public Action<StoredEvent>? OnPublished { get; init; }
 
+    /// <summary>Receives each <see cref="FireTimer"/> entry before it is applied, with the timer that it fires, if any.</summary>
+    public Action<LogIndex, ReplicatedTimer?>? OnTimerEntry { get; init; }
+
     /// <summary>What the protocol needs to know about this state.</summary>
     public StateSummary Summary => new()
     {
@@ -158,6 +161,11 @@ public sealed class ReplicatedState<TAnswer>
         _command = null;
         _isInApply = false;
         Context.AdvanceTo(entry.Time);
+        if (entry.Payload is FireTimer or LeftOutPayload { Original: FireTimer })
+        {
+            OnTimerEntry?.Invoke(entry.Index, Context.DueTimer);
+        }
+
         try
         {
             outcome = ApplyPayload(entry, request);

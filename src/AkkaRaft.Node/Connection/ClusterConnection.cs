@@ -16,6 +16,10 @@ internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identit
 
     public int MaxRequestBytes => RaftClientSettings.From(system.Settings.Config).MaxCommandBytes;
 
+    public required RaftClientSettings Settings { private get; init; }
+
+    private bool OwnsSystem { get; init; } = true;
+
     /// <summary>Takes ownership of the TLS identity. Opens no client session if <paramref name="isForOneCommand"/> is set.</summary>
     public static ClusterConnection Start(
         IReadOnlyList<string> contacts, TimeSpan timeout, TlsIdentity? identity = null, string clusterId = "", bool isForOneCommand = false,
@@ -55,7 +59,10 @@ internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identit
         try
         {
             var client = KeyValueClient.Create(system, settings, contacts);
-            return new ClusterConnection(system, identity, user is null ? client : client.WithUser(user.Name, user.Password));
+            return new ClusterConnection(system, identity, user is null ? client : client.WithUser(user.Name, user.Password))
+            {
+                Settings = settings,
+            };
         }
         catch
         {
@@ -65,10 +72,18 @@ internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identit
         }
     }
 
+    /// <summary>Returns a client of other servers that shares this one's actor system. Dispose of it before this one.</summary>
+    public ClusterConnection To(IReadOnlyList<string> contacts) =>
+        new(system, identity: null, KeyValueClient.Create(system, Settings, contacts)) { Settings = Settings, OwnsSystem = false };
+
     public async ValueTask DisposeAsync()
     {
         KeyValue.Dispose();
-        await system.Terminate();
+        if (OwnsSystem)
+        {
+            await system.Terminate();
+        }
+
         identity?.Dispose();
     }
 }

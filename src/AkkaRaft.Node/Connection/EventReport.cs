@@ -46,5 +46,5 @@ internal static class EventReport
         $"Handler {handler.Name}: position {handler.Position}, backlog {handler.Backlog}.";
 
     /// <summary>An exception's message may quote a user's input, including control characters that a terminal would obey.</summary>
-    private static string OneLine(string text) => string.Concat(text.Select(character => char.IsControl(character) ? ' ' : character));
+    public static string OneLine(string text) => string.Concat(text.Select(character => char.IsControl(character) ? ' ' : character));
 }

@@ -11,7 +11,6 @@ using AkkaRaft.Server.Backups;
 using AkkaRaft.Settings;
 using AkkaRaft.Sharding.Client;
 using AkkaRaft.Sharding.Links;
-using AkkaRaft.Sharding.Node;
 
 namespace AkkaRaft.Sharding.Hosting;
 
@@ -29,6 +28,7 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
     private readonly EntityRequests _requests;
     private readonly IActorRef _node;
     private readonly EntityShares[] _shares;
+    private readonly IActorRef _downloads;
     private readonly BoundedLog _log = BoundedLog.For(Context);
 
     /// <summary>For each sender and entity with a request under way, the requests after it.</summary>
@@ -44,6 +44,7 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
         _shares = [.. Enumerable.Range(0, setup.Groups).Select(group => new EntityShares(group, setup.ClientSettings.MaxPendingRequests))];
         _node = Context.ActorOf(node, "node");
         started.SetResult(_node);
+        _downloads = Context.ActorOf(Props.Create(() => new RegionDownloads(setup)).WithMailbox(GuardedMailbox.Id), "downloads");
         Receive<RegionStarted>(_ =>
         {
             ScheduleBackups(setup);
@@ -68,7 +69,10 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
     {
         Receive<RequestEnded>(OnEnded);
         Receive<BackupEnded>(ended => _node.Tell(ended));
+        Receive<RegionRequest>(GroupLookup.IsAsked, request => GroupLookup.AnswerAsync(_region, request).PipeTo(Sender));
         Receive<RegionRequest>(request => AnswerAsync(request).PipeTo(Sender));
+        Receive<ListStateMachines>(_ => Sender.Tell(HostedServers.Of(Context.System).Listed));
+        Receive<BackupQuery>(query => _downloads.Forward(query));
 
         // Answering a reply would start an endless exchange.
         Receive<Raft.Reply>(Unhandled);
@@ -209,15 +213,10 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
         var answers = await _region.SurveyAsync(new(), CancellationToken.None).ConfigureAwait(false);
         return new RegionAnswer(answers.Status, refusal)
         {
-            Replicas = request.Group is { } group ? PathsOf(group, answers.View) : [],
             Recovered = recovery.Recovered,
             StillDown = recovery.StillDown,
         };
     }
-
-    private static string[] PathsOf(int group, NodeView view) => view.Map is { } map && map.Numbers.Contains(group)
-        ? [.. map[group].All.Select(replica => view.Paths.Of(group, replica)).OfType<string>()]
-        : [];
 
     private readonly record struct Lane(IActorRef Sender, int Group, string Entity);
 

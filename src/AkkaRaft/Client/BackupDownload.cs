@@ -78,9 +78,10 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
         }
     }
 
-    private async Task<BackupSummary> ReadPartsAsync(Func<ReadOnlyMemory<byte>, long, Task> write, CancellationToken cancellationToken)
+    /// <summary>Reads all parts of a backup, several at a time, and returns their SHA-256.</summary>
+    public static async Task<string> CopyAsync(
+        BackupTaken taken, long token, Func<ReadBackup, Task<BackupPart>> read, Func<ReadOnlyMemory<byte>, long, Task> write)
     {
-        var taken = await TakeAsync(cancellationToken).ConfigureAwait(false);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var parts = new Queue<Task<BackupPart>>();
         var asked = 0L;
@@ -89,7 +90,7 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
             while (asked < taken.SizeBytes && parts.Count < BackupPartsInFlight)
             {
                 var length = (int)Math.Min(BackupPartBytes, taken.SizeBytes - asked);
-                parts.Enqueue(AskServerAsync<BackupPart>(new ReadBackup(_token, asked, length), cancellationToken));
+                parts.Enqueue(read(new ReadBackup(token, asked, length)));
                 asked += length;
             }
 
@@ -98,9 +99,16 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
             await write(part.Data, taken.SizeBytes).ConfigureAwait(false);
         }
 
+        return Convert.ToHexStringLower(hash.GetHashAndReset());
+    }
+
+    private async Task<BackupSummary> ReadPartsAsync(Func<ReadOnlyMemory<byte>, long, Task> write, CancellationToken cancellationToken)
+    {
+        var taken = await TakeAsync(cancellationToken).ConfigureAwait(false);
+        var checksum = await CopyAsync(taken, _token, read => AskServerAsync<BackupPart>(read, cancellationToken), write)
+            .ConfigureAwait(false);
         _isDownloaded = true;
         await AskServerAsync<object?>(new DropBackup(_token), cancellationToken).ConfigureAwait(false);
-        var checksum = Convert.ToHexStringLower(hash.GetHashAndReset());
         return checksum == taken.Checksum
             ? new BackupSummary(taken.LastIncludedIndex, taken.LastIncludedTerm, taken.SizeBytes, checksum)
             : throw new InvalidDataException($"The SHA-256 of the downloaded backup is {checksum} instead of {taken.Checksum}.");

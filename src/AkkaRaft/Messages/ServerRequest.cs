@@ -16,7 +16,11 @@ internal sealed record TakeSnapshotRequest(LogIndex Covering) : ServerRequest;
 internal sealed record FormClusterRequest(IReadOnlyList<ServerId> Absent) : ServerRequest;
 
 /// <summary>Requests a page of a server's log, from and to these indexes. Entries that the server has discarded are left out.</summary>
-internal sealed record ReadLogRequest(LogIndex From, LogIndex To) : ServerRequest;
+internal sealed record ReadLogRequest(LogIndex From, LogIndex To) : ServerRequest
+{
+    /// <summary>The entity whose commands are wanted, without its id around each. Empty for all entries.</summary>
+    public string Entity { get; init; } = "";
+}
 
 /// <summary>Requests a server's status. It changes nothing.</summary>
 internal sealed record GetStatus(bool WithDigest = false) : ServerRequest
@@ -31,4 +35,8 @@ internal sealed record StatusAnswer(long Id, RaftStatus Status, string? Refusal 
     public LogPage? Log { get; init; }
 }
 
-internal sealed record LogPage(IReadOnlyList<RaftLogEntry> Entries);
+internal sealed record LogPage(IReadOnlyList<RaftLogEntry> Entries)
+{
+    /// <summary>The last entry that the server has looked at and found not to be the requested entity's, or 0.</summary>
+    public LogIndex PassedOver { get; init; }
+}

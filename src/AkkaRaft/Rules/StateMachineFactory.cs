@@ -51,6 +51,8 @@ internal sealed class StateMachineFactory : ISpareSource
 
     public PayloadCodec Codec { get; }
 
+    public FiredTimers FiredTimers { get; } = new();
+
     public int LatestRulesVersion { get; }
 
     /// <summary>See <see cref="CodeFingerprint"/>.</summary>

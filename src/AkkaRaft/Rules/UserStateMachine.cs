@@ -18,7 +18,12 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>
     {
         _settings = settings;
         _stateMachines = stateMachines;
-        State = new ReplicatedState<Answer>(this, settings.EventRetentionBytes) { OnPublished = onPublished };
+        var timerBytes = FiredTimers.LimitFor(settings.Protocol);
+        State = new ReplicatedState<Answer>(this, settings.EventRetentionBytes)
+        {
+            OnPublished = onPublished,
+            OnTimerEntry = (index, timer) => stateMachines.FiredTimers.Add(index, timer?.Command, timerBytes),
+        };
         Machine = WithContext(stateMachines.Create());
     }
 

@@ -34,12 +34,18 @@ internal static class EntityPayload
 
     public static bool CreatesOnlyOnChange(Command wrapped) => wrapped.Data.Span is [_, _, _, _, 0, 0, ..];
 
+    /// <summary>Whether a command is for an entity, whose id is given in UTF-8. Nothing is decoded.</summary>
+    public static bool IsFor(Command command, ReadOnlySpan<byte> id)
+    {
+        var (headerBytes, idBytes) = command.SerializerId == SerializerId ? ReadHeader(command) : default;
+        return idBytes > 0 && idBytes == id.Length && command.Data.Span[headerBytes..].StartsWith(id);
+    }
+
     /// <exception cref="SerializationException">The data is too short, or wraps another such payload.</exception>
     public static (string Id, Command Payload) Unwrap(Command wrapped)
     {
         var data = wrapped.Data.Span;
-        var headerBytes = CreatesOnlyOnChange(wrapped) ? MarkedHeaderBytes : HeaderBytes;
-        var idBytes = data.Length < headerBytes ? 0 : BinaryPrimitives.ReadUInt16LittleEndian(data[(headerBytes - sizeof(ushort))..]);
+        var (headerBytes, idBytes) = ReadHeader(wrapped);
         if (idBytes == 0 || data.Length < headerBytes + idBytes || BinaryPrimitives.ReadInt32LittleEndian(data) == SerializerId)
         {
             throw new SerializationException($"The payload '{wrapped.Manifest}' does not begin with the id of one entity.");
@@ -47,5 +53,14 @@ internal static class EntityPayload
 
         var payload = new Command(BinaryPrimitives.ReadInt32LittleEndian(data), wrapped.Manifest, wrapped.Data[(headerBytes + idBytes)..]);
         return (Encoding.UTF8.GetString(data.Slice(headerBytes, idBytes)), payload);
+    }
+
+    /// <summary>The id has no bytes if the data is too short for a header.</summary>
+    private static (int HeaderBytes, int IdBytes) ReadHeader(Command wrapped)
+    {
+        var data = wrapped.Data.Span;
+        var headerBytes = CreatesOnlyOnChange(wrapped) ? MarkedHeaderBytes : HeaderBytes;
+        var idBytes = data.Length < headerBytes ? 0 : BinaryPrimitives.ReadUInt16LittleEndian(data[(headerBytes - sizeof(ushort))..]);
+        return (headerBytes, idBytes);
     }
 }

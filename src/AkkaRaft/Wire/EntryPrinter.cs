@@ -9,6 +9,8 @@ namespace AkkaRaft.Wire;
 /// <summary>Describes log entries for operators. It needs none of the user's types, so it also works on a stopped server's files.</summary>
 internal sealed class EntryPrinter(PayloadCodec codec)
 {
+    public const string TimerKind = "timer";
+
     /// <summary>Leaves letters of all languages readable, and still escapes the control characters that a terminal would obey.</summary>
     private static readonly JsonSerializerOptions OneLine = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
@@ -23,7 +25,7 @@ internal sealed class EntryPrinter(PayloadCodec codec)
             OpenSession open => Own("open-session", new() { ["timeoutSeconds"] = open.Timeout.TotalSeconds }),
             CloseSession => Own("close-session", []),
             TimeEntry time => Own("time", new() { ["elapsedSeconds"] = time.Elapsed.TotalSeconds }),
-            FireTimer => Own("timer", []),
+            FireTimer => Own(TimerKind, []),
             HandlerChange(var name, var action, var position) =>
                 Own("event-handler", new() { ["name"] = name, ["action"] = $"{action}", ["position"] = position }),
             SkipEntry { Error: { } error } skip => Own("fail", new() { ["entry"] = skip.Skipped.Value, ["error"] = error }),
@@ -39,8 +41,10 @@ internal sealed class EntryPrinter(PayloadCodec codec)
         RaftLogEntry Own(string kind, JsonObject content) => new(entry.Index, entry.Term, kind, "", content.ToJsonString(OneLine));
     }
 
-    private RaftLogEntry Describe(LogEntry entry, Command command)
+    /// <summary>Describes an entry by a command: its own, or that of the timer that it has fired.</summary>
+    public RaftLogEntry Describe(LogEntry entry, Command command)
     {
+        var kind = entry.Payload is FireTimer ? TimerKind : "command";
         try
         {
             if (command.SerializerId == EntityPayload.SerializerId)
@@ -77,6 +81,6 @@ internal sealed class EntryPrinter(PayloadCodec codec)
         }
 
         RaftLogEntry Named(string name, JsonNode? content) =>
-            new(entry.Index, entry.Term, "command", OneLine.Encoder!.Encode(name), content?.ToJsonString(OneLine) ?? "null");
+            new(entry.Index, entry.Term, kind, OneLine.Encoder!.Encode(name), content?.ToJsonString(OneLine) ?? "null");
     }
 }

@@ -167,7 +167,7 @@ internal static partial class ProtoReader
             { ChangeMembers: { } change } => new ChangeMembersRequest([.. change.Changes.Select(Read)], Time(change.ProbeTime)),
             { Status: { } status } => Read(status),
             { HasTakeSnapshot: true } => new TakeSnapshotRequest(Index(request.TakeSnapshot)),
-            { ReadLog: { } read } => new ReadLogRequest(Index(read.From), Index(read.To)),
+            { ReadLog: { } read } => new ReadLogRequest(Index(read.From), Index(read.To)) { Entity = read.Entity },
             { FormCluster: { } form } => new FormClusterRequest([.. form.Absent.Select(Server)]),
             _ => throw Unknown("A request"),
         };

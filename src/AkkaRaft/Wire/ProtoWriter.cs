@@ -142,7 +142,7 @@ internal static partial class ProtoWriter
             ChangeMembersRequest change => new() { ChangeMembers = ContentOf(change) },
             GetStatus status => new() { Status = ContentOf(status) },
             TakeSnapshotRequest take => new() { TakeSnapshot = take.Covering.Value },
-            ReadLogRequest read => new() { ReadLog = new() { From = read.From.Value, To = read.To.Value } },
+            ReadLogRequest read => new() { ReadLog = new() { From = read.From.Value, To = read.To.Value, Entity = read.Entity } },
             FormClusterRequest form => new() { FormCluster = new() { Absent = { form.Absent.Select(member => member.Value) } } },
             _ => throw NoSchema(request),
         };

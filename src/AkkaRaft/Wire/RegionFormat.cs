@@ -9,7 +9,12 @@ internal static class RegionFormat
 {
     public static Proto.RegionRequest Write(RegionRequest request)
     {
-        var written = new Proto.RegionRequest { NodeToRemove = request.NodeToRemove, LostNodes = { request.LostNodes } };
+        var written = new Proto.RegionRequest
+        {
+            NodeToRemove = request.NodeToRemove,
+            LostNodes = { request.LostNodes },
+            Entity = request.Entity,
+        };
         if (request.Group is { } group)
         {
             written.Group = group;
@@ -19,7 +24,7 @@ internal static class RegionFormat
     }
 
     public static RegionRequest Read(Proto.RegionRequest read) =>
-        new(read.NodeToRemove) { Group = read.HasGroup ? read.Group : null, LostNodes = [.. read.LostNodes] };
+        new(read.NodeToRemove) { Group = read.HasGroup ? read.Group : null, LostNodes = [.. read.LostNodes], Entity = read.Entity };
 
     public static Proto.RegionAnswer Write(RegionAnswer answer)
     {
@@ -36,6 +41,7 @@ internal static class RegionFormat
             Waits = { status.Waits },
             History = status.History,
             Replicas = { answer.Replicas },
+            GroupCount = answer.GroupCount,
             Recovered = { answer.Recovered },
             StillDown = { answer.StillDown },
         };
@@ -65,6 +71,7 @@ internal static class RegionFormat
         return new RegionAnswer(status, read.HasRefusal ? read.Refusal : null)
         {
             Replicas = [.. read.Replicas],
+            GroupCount = read.GroupCount,
             Recovered = [.. read.Recovered],
             StillDown = [.. read.StillDown],
         };

@@ -16,12 +16,12 @@ internal static class AdministrationCommands
         var node = Parameters.OptionalText("NODE", "The name of the next leader (default: the most suitable node).").NotEmpty();
         return ClientCall.Define("transfer", "Transfers leadership to another node without losing any writes.", [node], async call =>
         {
-            var name = call.Get(node);
+            var name = call.Region is not null && call.Get(node) is { } id ? await ReplicaOnAsync(call, id) : call.Get(node);
             await call.LoginAsync();
             await call.Client.TransferLeadershipAsync(name is null ? null : new ServerId(name));
             name ??= (await call.NewView().LeaderStatusAsync()).Server.Value;
             call.Print($"{name} leads.", new { transferred = true, to = name });
-        });
+        }, RegionScope.OneGroup);
     }
 
     public static Command CreateSkip()
@@ -42,7 +42,7 @@ internal static class AdministrationCommands
                 await call.Store.SkipEntryAsync(index);
                 call.Print($"Entry {index} is skipped.", result);
             }
-        });
+        }, RegionScope.OneGroup);
     }
 
     public static Command CreateActivate()
@@ -53,7 +53,7 @@ internal static class AdministrationCommands
             await call.LoginAsync();
             await call.Client.ActivateRulesAsync(call.Get(version));
             call.Print($"Version {call.Get(version)} of the rules is active.", new { activated = call.Get(version) });
-        });
+        }, RegionScope.EachGroup);
     }
 
     public static Command CreateForm()
@@ -66,7 +66,17 @@ internal static class AdministrationCommands
             Required = true,
             AllowMultipleArgumentsPerToken = true,
         };
-        return ClientCall.Define("form", help, [without], call => FormAsync(call, call.Get(without)!));
+        return ClientCall.Define("form", help, [without], call => FormAsync(call, call.Get(without)!), RegionScope.Members);
+    }
+
+    /// <summary>Operators know the ids of a region's nodes. The name of a replica is that id, a period and a number.</summary>
+    private static async Task<string> ReplicaOnAsync(ClientCall call, string node)
+    {
+        var names = (await call.NewView().LeaderStatusAsync()).Members.Select(member => member.Id.Value).ToList();
+        return names.Find(name => name == node || NodeOf(name) == node) ?? throw new NodeException(
+            $"The group has no replica on '{node}'. Its nodes are {string.Join(", ", names.Select(NodeOf))}.", ExitCodes.WrongUse);
+
+        static string NodeOf(string replica) => replica.Split('.')[0];
     }
 
     private static async Task FormAsync(ClientCall call, string[] without)

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using AkkaRaft.Core;
 using AkkaRaft.Node.Commands.Common;
 using AkkaRaft.Node.Connection;
 
@@ -9,15 +10,16 @@ internal static class HandlerCommand
 {
     public static Command Create()
     {
+        const string listHelp = "Shows each handler's position, backlog and failure, according to the leader.";
         const string removeHelp = "Removes a handler and discards its backlog. Remove it from the code first, or it is registered again.";
         var name = Parameters.Text("NAME", "The handler's name, from akkaraft handler list.");
         var position = Parameters.PositiveNumber<long>("POSITION", "The event at which the handler fails, from akkaraft handler list.");
         return new Command("handler", "Shows and administers the event handlers of an application's state machine.")
         {
-            ClientCall.Define("list", "Shows each handler's position, backlog and failure, according to the leader.", [], ListAsync),
+            ClientCall.Define("list", listHelp, [], ListAsync, RegionScope.EachGroup),
             ClientCall.Define("skip", "Makes a handler give up on its next event.", [name, position], call =>
-                SkipAsync(call, call.Get(name), call.Get(position))),
-            ClientCall.Define("remove", removeHelp, [name], call => RemoveAsync(call, call.Get(name))),
+                SkipAsync(call, call.Get(name), call.Get(position)), RegionScope.OneGroup),
+            ClientCall.Define("remove", removeHelp, [name], call => RemoveAsync(call, call.Get(name)), RegionScope.EachGroup),
         };
     }
 
@@ -40,7 +42,15 @@ internal static class HandlerCommand
     private static async Task RemoveAsync(ClientCall call, string name)
     {
         await call.LoginAsync();
-        await call.Client.RemoveEventHandlerAsync(name);
-        call.Print($"The handler '{name}' is removed.", new { removed = name });
+        try
+        {
+            await call.Client.RemoveEventHandlerAsync(name);
+            call.Print($"The handler '{name}' is removed.", new { removed = name });
+        }
+        catch (AdministrationRejectedException unknown) when (unknown.Reason == RejectionReason.InvalidChange && call.OneOfMany is not null)
+        {
+            // An earlier attempt may have removed it from this group.
+            call.OneOfMany.WhyUnaffected = unknown.Detail;
+        }
     }
 }

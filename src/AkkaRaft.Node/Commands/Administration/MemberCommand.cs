@@ -23,18 +23,18 @@ internal static class MemberCommand
         return new Command("member", "Shows and changes the members of a running cluster.")
         {
             ClientCall.Define("list", "Shows the members according to the leader.", [], async call =>
-                Write(await call.NewView().LeaderStatusAsync(), call.Json)),
+                Write(await call.NewView().LeaderStatusAsync(), call.Json), RegionScope.OneGroup),
             ClientCall.Define("add", addHelp, [name, address, learner, noWait], call =>
             {
                 var change = new AddMember(IdIn(call), AddressIn(call), Incarnation: 0, call.Get(learner));
                 return ChangeAsync(call, change, untilVoter: !call.Get(learner) && !call.Get(noWait));
-            }),
+            }, RegionScope.Members),
             ClientCall.Define("remove", "Removes a member, running or not. It cannot rejoin with the same data directory.", [name], call =>
-                ChangeAsync(call, new RemoveMember(IdIn(call)))),
+                ChangeAsync(call, new RemoveMember(IdIn(call))), RegionScope.Members),
             ClientCall.Define("promote", "Waits for a learner to catch up and makes it a voter.", [name, noWait], call =>
-                ChangeAsync(call, new PromoteMember(IdIn(call)), untilVoter: !call.Get(noWait))),
+                ChangeAsync(call, new PromoteMember(IdIn(call)), untilVoter: !call.Get(noWait)), RegionScope.Members),
             ClientCall.Define("move", "Changes the address of a member that has moved with its data.", [name, address], call =>
-                ChangeAsync(call, new MoveMember(IdIn(call), AddressIn(call)))),
+                ChangeAsync(call, new MoveMember(IdIn(call), AddressIn(call))), RegionScope.Members),
         };
 
         ServerId IdIn(ClientCall call) => new(call.Get(name));

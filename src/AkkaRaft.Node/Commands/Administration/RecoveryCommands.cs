@@ -1,4 +1,5 @@
 using System.CommandLine;
+using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Node.Commands.Common;
 using AkkaRaft.Node.Configuration;
@@ -50,6 +51,12 @@ internal static class RecoveryCommands
 
     private static async Task<int> RestoreAsync(string backupFile, NodeConfiguration file)
     {
+        if (File.Exists(backupFile) && RegionBackupFile.IsOne(backupFile))
+        {
+            throw new NodeException(
+                $"{backupFile} is a backup of regions. Set RaftRegionOptions.RestoreFrom on one host.", ExitCodes.WrongUse);
+        }
+
         var node = NodeSettings.Load(file);
         var settings = node.Server;
         var (restored, path) = await WorkProgress.ShowAsync(json: false, async progress =>

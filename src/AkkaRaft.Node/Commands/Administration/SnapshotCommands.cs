@@ -14,7 +14,9 @@ internal static class SnapshotCommands
 {
     public static Command CreateSnapshot() => new("snapshot", "Manages the snapshots on the nodes' disks.")
     {
-        ClientCall.Define("take", "Takes a snapshot on each contact and compacts its log. To keep a copy, use backup.", [], TakeAllAsync),
+        ClientCall.Define(
+            "take", "Takes a snapshot on each contact and compacts its log. To keep a copy, use backup.", [], TakeAllAsync,
+            RegionScope.EachGroup),
     };
 
     public static Command CreateBackup()
@@ -22,17 +24,16 @@ internal static class SnapshotCommands
         var file = Parameters.Text("FILE", "The file to create; it must not exist.");
         return ClientCall.Define("backup", "Writes a consistent backup of a running cluster and verifies it.", [file], async call =>
         {
-            if (call.IsForRegion)
-            {
-                throw new NodeException(
-                    "A region cannot be restored from one group. Use RaftRegion.BackupAsync, or set akka-raft.backup-directory.",
-                    ExitCodes.WrongUse);
-            }
-
             var path = Path.GetFullPath(call.Get(file));
             if (Path.Exists(path))
             {
                 throw new NodeException($"{path} already exists.", ExitCodes.WrongUse);
+            }
+
+            if (call.Region is { } region)
+            {
+                await RegionBackupCommand.RunAsync(call, region, path);
+                return;
             }
 
             await call.LoginAsync();
@@ -43,7 +44,7 @@ internal static class SnapshotCommands
             call.Print(
                 $"{path}: backed up to index {index}, {sizeBytes} bytes from {server.Name}, read back and checked.",
                 new { file = path, index, term = summary.Term.Value, sizeBytes, sha256 = summary.Checksum, digest });
-        });
+        }, RegionScope.WholeRegion);
     }
 
     private static async Task<(BackupSummary Summary, string? Digest)> DownloadAsync(
@@ -87,7 +88,8 @@ internal static class SnapshotCommands
             {
                 // Throws if the node is unreachable.
                 await response;
-                var status = await WorkProgress.ShowAsync(call.Json, progress => TakeAsync(call, asked[response], progress));
+                var isQuiet = call.Json || call.OneOfMany is not null;
+                var status = await WorkProgress.ShowAsync(isQuiet, progress => TakeAsync(call, asked[response], progress));
                 var json = new { node = status.Server.Value, snapshot = status.SnapshotIndex.Value };
                 call.Print($"{status.Server} has a snapshot of all entries up to {status.SnapshotIndex}.", json);
             }

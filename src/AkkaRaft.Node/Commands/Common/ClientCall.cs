@@ -13,7 +13,7 @@ using Spectre.Console;
 namespace AkkaRaft.Node.Commands.Common;
 
 /// <summary>One run of a command that talks to a cluster: the options that all such commands share, and the connection.</summary>
-internal sealed class ClientCall(ParseResult parsed)
+internal sealed class ClientCall(ParseResult parsed, Credentials? user)
 {
     public const string JsonOption = "--json";
     private const string ContactOption = "--contact";
@@ -26,7 +26,6 @@ internal sealed class ClientCall(ParseResult parsed)
     private const string TlsKey = "--tls-key";
     private const string TlsHostName = "--tls-validate-host-name";
 
-    private readonly Credentials? _user = ReadUser(parsed);
     private TlsIdentity? _identity;
     private ClusterConnection? _connection;
 
@@ -36,7 +35,14 @@ internal sealed class ClientCall(ParseResult parsed)
     /// <summary>The replicas of the chosen group of a region. They take the place of the given contacts.</summary>
     private IReadOnlyList<string>? _replicas;
 
-    public bool IsForRegion => _replicas is not null;
+    /// <summary>The chosen region, or null.</summary>
+    public string? Region { get; private set; }
+
+    /// <summary>The entity by which the group was chosen, or null.</summary>
+    public string? Entity { get; private set; }
+
+    /// <summary>Collects the output if the command runs on many groups at once; otherwise null.</summary>
+    public GroupOutput? OneOfMany { get; private init; }
 
     public IReadOnlyList<string> Contacts => _replicas ?? [.. Given.Select(PathOf).Distinct()];
 
@@ -65,7 +71,8 @@ internal sealed class ClientCall(ParseResult parsed)
 
     /// <summary>Creates a command with its own parameters and the shared options.</summary>
     public static Command Define(
-        string name, string description, Symbol[] parameters, Func<ClientCall, Task> run, bool needsStateMachine = true)
+        string name, string description, Symbol[] parameters, Func<ClientCall, Task> run, RegionScope scope = RegionScope.Store,
+        bool needsStateMachine = true)
     {
         var command = new Command(name, description);
         foreach (var argument in parameters.OfType<Argument>())
@@ -73,12 +80,16 @@ internal sealed class ClientCall(ParseResult parsed)
             command.Arguments.Add(argument);
         }
 
-        foreach (var option in parameters.OfType<Option>().Concat(needsStateMachine ? TargetOptions() : []).Concat(SharedOptions()))
+        foreach (var option in parameters.OfType<Option>().Concat(needsStateMachine ? TargetOptions(scope) : []).Concat(SharedOptions()))
         {
             command.Options.Add(option);
         }
 
-        command.SetAction((result, _) => new ClientCall(result).RunAsync(run, needsStateMachine));
+        command.SetAction((result, _) =>
+        {
+            var call = new ClientCall(result, ReadUser(result));
+            return call.RunAsync(() => needsStateMachine ? call.RunOnChosenAsync(run, scope) : run(call));
+        });
         return command;
     }
 
@@ -88,12 +99,36 @@ internal sealed class ClientCall(ParseResult parsed)
 
     public TimeSpan TimeoutOr(double seconds) => TimeSpan.FromSeconds(parsed.GetValue<double?>(TimeoutOption) ?? seconds);
 
-    public void Print(string text, object json) => Console.WriteLine(Json ? JsonSerializer.Serialize(json) : text);
+    public void Print(string text, object json)
+    {
+        if (OneOfMany is { } output)
+        {
+            output.Lines.AddRange(text.Split(Environment.NewLine));
+            output.Results.Add(json);
+            return;
+        }
+
+        Console.WriteLine(Json ? JsonSerializer.Serialize(json) : text);
+    }
+
+    /// <summary>Runs the command on one of many groups, over this call's actor system.</summary>
+    public Task RunOnGroupAsync(IReadOnlyList<string> replicas, GroupOutput output, Func<ClientCall, Task> run)
+    {
+        var call = new ClientCall(parsed, user: null)
+        {
+            Region = Region,
+            OneOfMany = output,
+            _replicas = replicas,
+            _identity = _identity,
+            _connection = Connect().To(replicas),
+        };
+        return call.RunAsync(() => run(call));
+    }
 
     public ClusterView NewView() => new(Client, Contacts, Timeout);
 
     /// <summary>Logs in only if a user was given, because the cluster may not be running the key-value store.</summary>
-    public Task LoginAsync() => _user is null ? Task.CompletedTask : Store.LoginAsync();
+    public Task LoginAsync() => user is null ? Task.CompletedTask : Store.LoginAsync();
 
     public ClusterConnection Connect(bool isForOneCommand = true)
     {
@@ -107,7 +142,7 @@ internal sealed class ClientCall(ParseResult parsed)
             var contacts = Contacts;
             var clusterId = parsed.GetValue<string?>(ClusterOption) ?? "";
             _identity = LoadIdentity();
-            _connection = ClusterConnection.Start(contacts, Timeout, _identity, clusterId, isForOneCommand, _user);
+            _connection = ClusterConnection.Start(contacts, Timeout, _identity, clusterId, isForOneCommand, user);
             return _connection;
         }
         catch (ArgumentException failure)
@@ -161,12 +196,19 @@ internal sealed class ClientCall(ParseResult parsed)
                 + forwarded;
     }
 
-    private static Option[] TargetOptions() =>
-    [
-        Parameters.TextOption(StateMachineChoice.Option, "The state machine, if the application's hosts run several."),
-        Parameters.TextOption(RegionChoice.RegionOption, $"The application's region. Requires {RegionChoice.GroupOption}."),
-        Parameters.TextOption(RegionChoice.GroupOption, "The group of that region: its number, or placement."),
-    ];
+    /// <summary>A command that refuses an option still parses it, so that its error can say what to do instead.</summary>
+    private static Option[] TargetOptions(RegionScope scope)
+    {
+        var all = scope == RegionScope.EachGroup ? " Default: all groups of entities." : "";
+        var region = Parameters.TextOption(RegionChoice.RegionOption, "The application's region.");
+        var group = Parameters.TextOption(RegionChoice.GroupOption, $"The group of that region: its number, or placement.{all}");
+        var entity = Parameters.TextOption(RegionChoice.EntityOption, "The id of an entity, which chooses its group.");
+        region.Hidden = scope is RegionScope.Store or RegionScope.Members;
+        group.Hidden = region.Hidden || scope == RegionScope.WholeRegion;
+        entity.Hidden = group.Hidden;
+        var name = Parameters.TextOption(StateMachineChoice.Option, "The state machine, if the application's hosts run several.");
+        return [name, region, group, entity];
+    }
 
     private static Option[] SharedOptions() =>
     [
@@ -200,16 +242,11 @@ internal sealed class ClientCall(ParseResult parsed)
         AnsiConsole.Create(new AnsiConsoleSettings { Out = new AnsiConsoleOutput(Console.Error), Interactive = InteractionSupport.Yes })
             .Prompt(new TextPrompt<string>($"Password for {Markup.Escape(name)}:").Secret(mask: null));
 
-    private async Task<int> RunAsync(Func<ClientCall, Task> run, bool needsStateMachine)
+    private async Task<int> RunAsync(Func<Task> run)
     {
         try
         {
-            if (needsStateMachine)
-            {
-                await ChooseServersAsync();
-            }
-
-            await run(this);
+            await run();
             return Failed ? ExitCodes.Failure : ExitCodes.Success;
         }
         catch (NodeException failure) when (failure.Unresponsive.Count > 0)
@@ -238,29 +275,50 @@ internal sealed class ClientCall(ParseResult parsed)
         }
     }
 
-    private async Task ChooseServersAsync()
+    private async Task RunOnChosenAsync(Func<ClientCall, Task> run, RegionScope scope)
     {
         var name = parsed.GetValue<string?>(StateMachineChoice.Option);
         var region = parsed.GetValue<string?>(RegionChoice.RegionOption);
         var group = parsed.GetValue<string?>(RegionChoice.GroupOption);
-        if (region is null && group is null)
+        var entity = parsed.GetValue<string?>(RegionChoice.EntityOption);
+        if ((region ?? group ?? entity) is null)
         {
             await ChooseStateMachineAsync(name);
         }
-        else if (region is not null && group is not null && name is null && parsed.GetValue<string?>(ClusterOption) is null)
-        {
-            _replicas = await RegionChoice.ReplicasAsync(this, region, group);
-        }
         else
         {
-            throw new NodeException(
-                $"Pass {RegionChoice.RegionOption} and {RegionChoice.GroupOption} together,"
-                + $" and without {StateMachineChoice.Option} or {ClusterOption}.",
-                ExitCodes.WrongUse);
+            RefuseConflicts(name, group, entity);
+            Region = region ?? await RegionChoice.OnlyRegionAsync(this);
+            Entity = entity;
+            var hasGroup = (group ?? entity) is not null;
+            RegionChoice.Check(this, scope, Region, hasGroup);
+            _replicas = hasGroup ? await RegionChoice.ReplicasAsync(this, Region, group, entity) : null;
         }
 
         // The command connects again, to the chosen servers and with the settings that it needs.
         await DisconnectAsync();
+        if (Region is not null && _replicas is null && scope == RegionScope.EachGroup)
+        {
+            await EachGroup.RunAsync(this, Region, run);
+        }
+        else
+        {
+            await run(this);
+        }
+    }
+
+    private void RefuseConflicts(string? name, string? group, string? entity)
+    {
+        if ((name ?? parsed.GetValue<string?>(ClusterOption)) is not null)
+        {
+            throw new NodeException($"For a region, leave out {StateMachineChoice.Option} and {ClusterOption}.", ExitCodes.WrongUse);
+        }
+
+        if (group is not null && entity is not null)
+        {
+            throw new NodeException(
+                $"Choose the group with {RegionChoice.GroupOption} or with {RegionChoice.EntityOption}, not both.", ExitCodes.WrongUse);
+        }
     }
 
     private async Task DisconnectAsync()

@@ -1,8 +1,11 @@
+using System.CommandLine.Parsing;
 using System.Diagnostics;
 using System.Globalization;
 using Akka.Actor;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Node.Errors;
+using AkkaRaft.Server.Requests;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Commands.Common;
@@ -12,65 +15,142 @@ internal static class RegionChoice
 {
     public const string RegionOption = "--region";
     public const string GroupOption = "--group";
+    public const string EntityOption = "--entity";
 
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(1);
 
-    /// <summary>Returns the actor paths of a group's replicas. The contacts may be any nodes of the region.</summary>
-    public static async Task<IReadOnlyList<string>> ReplicasAsync(ClientCall call, string region, string group)
-    {
-        var answer = await AskAsync(call, region, new RegionRequest { Group = NumberOf(group) });
-        if (answer.Replicas.Count == 0)
-        {
-            var last = answer.Status.EntityGroups.Count() - 1;
-            throw new NodeException($"The region '{region}' has no group '{group}'. Use 0 to {last}, or placement.", ExitCodes.WrongUse);
-        }
+    public static bool IsGivenIn(CommandResult result) =>
+        result.Children.OfType<OptionResult>().Any(given => given.Option.Name is RegionOption or GroupOption or EntityOption);
 
-        return answer.Replicas;
+    /// <summary>Returns the name of the host's region, for an operator who has named only a group or an entity.</summary>
+    public static async Task<string> OnlyRegionAsync(ClientCall call)
+    {
+        var list = await StateMachineChoice.ListAsync(call.Client.System, call.Contacts, name: null, call.Timeout);
+        return list.Regions switch
+        {
+            [var only] => only,
+            [] => throw NoRegions(),
+            var all => throw WrongUse($"The host runs several regions: {string.Join(", ", all)}. Choose one with {RegionOption}."),
+        };
+    }
+
+    /// <exception cref="NodeException">The command does not work on a region, or not with this choice.</exception>
+    public static void Check(ClientCall call, RegionScope scope, string region, bool hasGroup)
+    {
+        var overview = OperatorCommands.At(call.Contacts.Select(contact => $"{ActorPath.Parse(contact).Address}")).OverviewOf(region);
+        switch (scope)
+        {
+            case RegionScope.Store:
+                throw WrongUse(
+                    $"This command is for the key-value store, and a region has none. To look at an entity, use log {EntityOption}.");
+            case RegionScope.Members:
+                throw new NodeException($"Nothing was changed: {MemberChanges.WhyNotInRegion(overview)}.", ExitCodes.Failure);
+            case RegionScope.OneGroup when !hasGroup:
+                throw WrongUse($"This command works on one group. Pass {GroupOption} or {EntityOption}. {overview} shows the region.");
+            case RegionScope.WholeRegion when hasGroup:
+                throw WrongUse($"This command works only on a whole region. Leave out {GroupOption} and {EntityOption}.");
+        }
+    }
+
+    /// <summary>Returns the actor paths of a group's replicas. The contacts may be any nodes of the region.</summary>
+    public static async Task<IReadOnlyList<string>> ReplicasAsync(ClientCall call, string region, string? group, string? entity)
+    {
+        var request = group is null ? new RegionRequest { Entity = entity! } : new RegionRequest { Group = NumberOf(group) };
+        var answer = (await FirstAnswerAsync(call, region, request)).Answer;
+        ThrowIfRefused(answer, ExitCodes.WrongUse);
+        return answer.Replicas.Count > 0
+            ? answer.Replicas
+            : throw WrongUse($"The region '{region}' has no group '{group}'. Use 0 to {answer.GroupCount - 1}, or placement.");
+    }
+
+    /// <summary>Finds a node that runs the region.</summary>
+    public static async Task<RegionReply> FindAsync(ClientCall call, string region)
+    {
+        var reply = await FirstAnswerAsync(call, region, new RegionRequest { Group = RegionGroup.Placement });
+        ThrowIfRefused(reply.Answer, ExitCodes.Failure);
+        return reply;
     }
 
     /// <exception cref="NodeException">The region does not answer, is not formed yet, or refuses the request.</exception>
     public static async Task<RegionAnswer> AskAsync(ClientCall call, string region, RegionRequest request)
     {
-        if (NamedSettings.WhyInvalid(region) is not null)
-        {
-            throw new NodeException($"'{region}' cannot name a region. Use lower-case letters, digits and '-'.", ExitCodes.WrongUse);
-        }
-
-        var answer = await FirstAnswerAsync(call, region, request);
-        if ((answer.Refusal ?? answer.Status.WhyWaiting) is { } why)
-        {
-            throw new NodeException($"{char.ToUpperInvariant(why[0])}{why[1..].TrimEnd('.')}.", ExitCodes.Failure);
-        }
-
+        var answer = (await FirstAnswerAsync(call, region, request)).Answer;
+        ThrowIfRefused(answer, ExitCodes.Failure);
         return answer;
     }
 
-    private static int? NumberOf(string group) => group switch
+    private static void ThrowIfRefused(RegionAnswer answer, int exitCodeOfRefusal)
+    {
+        if ((answer.Refusal ?? answer.Status.WhyWaiting) is { } why)
+        {
+            var exitCode = answer.Refusal is null ? ExitCodes.Failure : exitCodeOfRefusal;
+            throw new NodeException($"{char.ToUpperInvariant(why[0])}{why[1..].TrimEnd('.')}.", exitCode);
+        }
+    }
+
+    /// <summary>Other text stands for a group that no region has, so that the answer says which groups there are.</summary>
+    private static int NumberOf(string group) => group switch
     {
         "placement" => RegionGroup.Placement,
-        _ => int.TryParse(group, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null,
+        _ => int.TryParse(group, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : int.MaxValue,
     };
 
-    /// <summary>Asks one contact after the other, and takes the first answer. The request is safe to repeat.</summary>
-    private static async Task<RegionAnswer> FirstAnswerAsync(ClientCall call, string region, RegionRequest request)
+    /// <summary>
+    /// Asks one contact after the other, and takes the first answer. The request is safe to repeat. A host drops it if it has no such
+    /// region, so each contact is also asked what it runs.
+    /// </summary>
+    private static async Task<RegionReply> FirstAnswerAsync(ClientCall call, string region, RegionRequest request)
     {
+        if (NamedSettings.WhyInvalid(region) is not null)
+        {
+            throw WrongUse($"'{region}' cannot name a region. Use lower-case letters, digits and '-'.");
+        }
+
         var system = call.Client.System;
         var contacts = call.Contacts;
         using var over = new CancellationTokenSource();
-        List<Task<RegionAnswer>> asked = [];
-        for (var waited = Stopwatch.StartNew(); waited.Elapsed < call.Timeout;)
+        List<Task<RegionReply>> asked = [];
+        Dictionary<Address, List<Task<StateMachineList>>> listed = [];
+        for (var waited = Stopwatch.StartNew(); waited.Elapsed < call.Timeout && ListsWithoutRegion().Count < contacts.Count;)
         {
             var address = ActorPath.Parse(contacts[asked.Count % contacts.Count]).Address;
-            var target = system.ActorSelection($"{address}/user/{RegionRequest.ActorNameOf(region)}");
-            asked.Add(target.Ask<RegionAnswer>(request, call.Timeout, over.Token));
+            asked.Add(AskOneAsync(system.ActorSelection($"{address}/user/{RegionRequest.ActorNameOf(region)}")));
             await Task.WhenAny([.. asked.Where(answer => !answer.IsFaulted), Task.Delay(AskAgainAfter)]);
             if (asked.Find(answer => answer.IsCompletedSuccessfully) is { } answered)
             {
                 await over.CancelAsync();
                 return await answered;
             }
+
+            listed.TryAdd(address, []);
+            listed[address].AddRange(StateMachineChoice.Ask(system, address, StateMachineChoice.AnyHostPaths, over.Token));
         }
 
-        throw new NodeException($"No region named '{region}' answers. Check that name.", ExitCodes.Failure) { Unresponsive = contacts };
+        await over.CancelAsync();
+        throw ListsWithoutRegion() switch
+        {
+            [] => new NodeException($"No region named '{region}' answers.", ExitCodes.Failure) { Unresponsive = contacts },
+            var lists when lists.SelectMany(list => list.Regions).Distinct().ToList() is [_, ..] others =>
+                WrongUse($"The host has no region named '{region}'. It runs: {string.Join(", ", others)}."),
+            _ => NoRegions(),
+        };
+
+        async Task<RegionReply> AskOneAsync(ActorSelection target) =>
+            new(target, await target.Ask<RegionAnswer>(request, call.Timeout, over.Token));
+
+        List<StateMachineList> ListsWithoutRegion() =>
+        [
+            .. listed.Values.Select(lists => lists.Find(list => list.IsCompletedSuccessfully)?.Result).OfType<StateMachineList>()
+                .Where(list => !list.Regions.Contains(region)),
+        ];
     }
+
+    private static NodeException NoRegions() => WrongUse(
+        $"The host has no regions. Leave out {RegionOption}, {GroupOption} and {EntityOption}. If it runs several state machines, choose"
+        + $" one with {StateMachineChoice.Option}.");
+
+    private static NodeException WrongUse(string message) => new(message, ExitCodes.WrongUse);
 }
+
+/// <summary>A region's answer, and its actor on the node that gave it.</summary>
+internal sealed record RegionReply(ActorSelection Actor, RegionAnswer Answer);

@@ -11,6 +11,9 @@ internal static class StateMachineChoice
 {
     public const string Option = "--name";
 
+    /// <summary>Where a host answers whatever it runs: its default server or a stand-in for that, and its regions.</summary>
+    public static readonly string[] AnyHostPaths = [NamedSettings.PathOf(null), $"/user/{RegionRequest.ActorNameOf("*")}"];
+
     /// <summary>A host that is starting drops messages, so the question is repeated.</summary>
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(1);
 
@@ -19,8 +22,15 @@ internal static class StateMachineChoice
     {
         var list = await ListAsync(system, contacts, name, timeout);
         var names = string.Join(", ", list.Items.Select(item => item.Name));
+        var regions = string.Join(", ", list.Regions);
         return (name, list.Items) switch
         {
+            (null, []) when list.Regions.Count > 0 =>
+                throw WrongUse($"The host runs only regions: {regions}. Choose one with {RegionChoice.RegionOption}."),
+            (not null, _) when list.Regions.Contains(name) && list.Items.All(item => item.Name != name) =>
+                throw WrongUse($"'{name}' is a region. Use {RegionChoice.RegionOption} instead of {Option}."),
+            (not null, []) when list.Regions.Count > 0 =>
+                throw WrongUse($"The host has no state machine named '{name}'. It runs only regions: {regions}."),
             (null, []) => NamedSettings.PathOf(null),
             (null, [var only]) => only.Path,
             (null, _) => throw WrongUse($"The host runs several state machines: {names}. Choose one with {Option}."),
@@ -30,19 +40,22 @@ internal static class StateMachineChoice
         };
     }
 
-    private static async Task<StateMachineList> ListAsync(
+    public static IEnumerable<Task<StateMachineList>> Ask(
+        ActorSystem system, Address host, IEnumerable<string> paths, CancellationToken cancellation) => paths.Select(
+        path => system.ActorSelection(host + path).Ask<StateMachineList>(new ListStateMachines(), timeout: null, cancellation));
+
+    public static async Task<StateMachineList> ListAsync(
         ActorSystem system, IReadOnlyList<string> contacts, string? name, TimeSpan timeout)
     {
         // The default server may be waiting for its database, so ask the named one too.
         string[] paths = [NamedSettings.PathOf(null), NamedSettings.PathOf(name)];
-        var targets = contacts.SelectMany(contact => paths.Select(path => ActorPath.Parse(contact).Address + path)).Distinct().ToList();
+        var hosts = contacts.Select(contact => ActorPath.Parse(contact).Address).Distinct().ToList();
         using var deadline = new CancellationTokenSource(timeout);
         List<Task<StateMachineList>> asked = [];
         var waited = Stopwatch.StartNew();
         while (waited.Elapsed < timeout)
         {
-            asked.AddRange(targets.Select(
-                target => system.ActorSelection(target).Ask<StateMachineList>(new ListStateMachines(), timeout: null, deadline.Token)));
+            asked.AddRange(hosts.SelectMany(host => Ask(system, host, paths.Distinct(), deadline.Token)));
             await Task.WhenAny([.. asked, Task.Delay(AskAgainAfter)]);
             if (asked.Find(answer => answer.IsCompletedSuccessfully) is { } answered)
             {
@@ -50,10 +63,12 @@ internal static class StateMachineChoice
             }
 
             asked.RemoveAll(answer => answer.IsCompleted);
+
+            // Regions are asked last, because they know nothing of a server that the host has started with Raft.Start.
+            paths = [.. paths.Union(AnyHostPaths)];
         }
 
-        const string forRegion = $"For a region, pass {RegionChoice.RegionOption} and {RegionChoice.GroupOption}.";
-        throw new NodeException($"No node is reachable; tried {string.Join(", ", contacts)}. {forRegion}", ExitCodes.Failure)
+        throw new NodeException($"No node is reachable; tried {string.Join(", ", contacts)}.", ExitCodes.Failure)
         {
             Unresponsive = contacts,
         };

@@ -11,7 +11,8 @@ internal static class EndpointCommand
 {
     public static Command Create() => new("endpoint", "Checks individual nodes.")
     {
-        ClientCall.Define("health", "Times a linearizable read on each contact; exit code 1 if any read fails.", [], HealthAsync),
+        ClientCall.Define(
+            "health", "Times a linearizable read on each contact; exit code 1 if any read fails.", [], HealthAsync, RegionScope.OneGroup),
     };
 
     private static async Task HealthAsync(ClientCall call)

@@ -1,10 +1,12 @@
 using System.CommandLine;
+using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using AkkaRaft.Core;
 using AkkaRaft.Messages;
 using AkkaRaft.Node.Commands.Administration;
 using AkkaRaft.Node.Commands.Common;
+using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Data;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Storage;
@@ -20,8 +22,8 @@ internal sealed class LogCommand
     private readonly Argument<string?> _directory =
         Parameters.OptionalText("DATA_DIR", "Read this data directory instead of a running cluster. It is not changed.").NotEmpty();
 
-    private readonly Option<long?> _from =
-        Parameters.NumberOption("--from", $"The first index (default: {DefaultCount} entries before the last).", 1L, long.MaxValue);
+    private readonly Option<long?> _from = Parameters.NumberOption(
+        "--from", $"The first index (default: {DefaultCount} entries before the last; for an entity, all).", 1L, long.MaxValue);
 
     private readonly Option<long?> _to = Parameters.NumberOption(
         "--to", "The last index (default: the end of the log).", 1L, long.MaxValue);
@@ -31,7 +33,10 @@ internal sealed class LogCommand
     {
         var log = new LogCommand();
         Symbol[] parameters = [log._directory, log._from, log._to, log._journal];
-        return ClientCall.Define("log", "Prints log entries: index, term, kind, and a command as JSON.", parameters, log.RunAsync);
+        const string help = "Prints log entries: index, term, kind, and a command as JSON. With --entity, prints only that entity's.";
+        return ClientCall.Define("log", help, parameters, log.RunAsync, RegionScope.OneGroup).Refuses(
+            result => result.GetResult(log._directory) is { Tokens.Count: > 0 } && RegionChoice.IsGivenIn(result),
+            "The log of a region can be read only from a running node. Leave out DATA_DIR, and pass --contact.");
     }
 
     private Task RunAsync(ClientCall call)
@@ -57,14 +62,72 @@ internal sealed class LogCommand
         var status = source.Status!;
 
         // A store that has failed cannot commit a login, so the request carries the password.
-        var request = RangeOf(call, status.LastIncludedIndex, status.LastLogIndex) with { Token = call.Store.Connection.PasswordToken };
+        var range = RangeOf(call, status.LastIncludedIndex, status.LastLogIndex);
+        var request = range with { Token = call.Store.Connection.PasswordToken, Entity = call.Entity ?? "" };
+        var entries = call.Client.ReadLogAsync(source.Contact, request, CancellationToken.None);
         try
         {
-            await PrintAsync(call, status.Server.Value, call.Client.ReadLogAsync(source.Contact, request, CancellationToken.None), status);
+            if (call.Entity is null)
+            {
+                await PrintAsync(call, status.Server.Value, entries, status);
+            }
+            else
+            {
+                await PrintEntityAsync(call, source.Contact, request, entries, status);
+            }
         }
         catch (InvalidOperationException refused)
         {
             throw new NodeException(refused.Message, ExitCodes.Failure, refused);
+        }
+    }
+
+    /// <summary>An entity's story with a silent gap would mislead, so this says what may be missing.</summary>
+    private async Task PrintEntityAsync(
+        ClientCall call, string contact, ReadLogRequest request, IAsyncEnumerable<RaftLogEntry> entries, RaftStatus status)
+    {
+        var shown = 0;
+        var unknownTimers = 0;
+        await PrintAsync(call, status.Server.Value, OfEntityAsync(), status);
+
+        // The server may have discarded entries while they were being read.
+        var discarded = (await call.Client.StatusAsync(contact)).LastIncludedIndex;
+        List<string> notes = [];
+        if (shown == 0)
+        {
+            notes.Add($"The log of {status.ClusterId} has no command for the entity '{request.Entity}' up to entry {request.To}.");
+        }
+
+        if (discarded.Value >= (call.Get(_from) ?? 1))
+        {
+            notes.Add($"Entries up to {discarded} are no longer in the log, so earlier commands may be missing.");
+        }
+
+        if (unknownTimers > 0)
+        {
+            notes.Add($"For {unknownTimers} of the timers that fired in this group, {status.Server} no longer knows the entity.");
+        }
+
+        if (shown == 0)
+        {
+            throw new NodeException(string.Join(' ', notes), ExitCodes.Failure);
+        }
+
+        notes.ForEach(note => Console.Error.WriteLine($"akkaraft: {note}"));
+
+        async IAsyncEnumerable<RaftLogEntry> OfEntityAsync()
+        {
+            await foreach (var entry in entries)
+            {
+                if (entry is { Kind: EntryPrinter.TimerKind, UtcTicks: 0, Name: "" })
+                {
+                    unknownTimers++;
+                    continue;
+                }
+
+                shown++;
+                yield return entry;
+            }
         }
     }
 
@@ -91,7 +154,7 @@ internal sealed class LogCommand
     private ReadLogRequest RangeOf(ClientCall call, LogIndex discarded, LogIndex last)
     {
         var to = Math.Min(call.Get(_to) ?? last.Value, last.Value);
-        var from = call.Get(_from) ?? Math.Max(discarded.Value + 1, to - DefaultCount + 1);
+        var from = call.Get(_from) ?? Math.Max(discarded.Value + 1, call.Entity is null ? to - DefaultCount + 1 : 0);
         var isGiven = call.Get(_from) is not null || call.Get(_to) is not null;
         if (isGiven && (from > last.Value || to <= discarded.Value))
         {
@@ -99,7 +162,7 @@ internal sealed class LogCommand
             throw new NodeException($"The log has {kept}, and none in this range.", ExitCodes.Failure);
         }
 
-        if (from <= discarded.Value)
+        if (from <= discarded.Value && call.Entity is null)
         {
             Console.Error.WriteLine($"akkaraft: Entries up to {discarded} exist only in a snapshot.");
         }
@@ -121,7 +184,8 @@ internal sealed class LogCommand
         await foreach (var entry in entries)
         {
             string[] parts = [entry.Kind, entry.Name, entry.Json == "{}" ? "" : entry.Json, NoteOn(entry, status)];
-            Console.WriteLine($"{entry.Index.Value,8}  term {entry.Term}  {string.Join(' ', parts.Where(part => part.Length > 0))}");
+            var when = TimeOf(entry)?.ToString("u", CultureInfo.InvariantCulture) ?? $"term {entry.Term}";
+            Console.WriteLine($"{entry.Index.Value,8}  {when}  {string.Join(' ', parts.Where(part => part.Length > 0))}");
         }
     }
 
@@ -129,6 +193,7 @@ internal sealed class LogCommand
     {
         index = entry.Index.Value,
         term = entry.Term.Value,
+        time = TimeOf(entry),
         kind = entry.Kind,
         name = entry.Name,
         content = entry.IsTruncated ? (object)entry.Json : JsonElement.Parse(entry.Json),
@@ -143,11 +208,13 @@ internal sealed class LogCommand
         [
             entry.IsTruncated ? "(cut off; read the data directory to see all of it)" : null,
             entry.Index > status?.CommitIndex ? "(not committed)" : null,
-            ErrorAt(entry, status) is { } error ? $"(FAILED: {error})" : null,
+            ErrorAt(entry, status) is { } error ? $"(FAILED: {EventReport.OneLine(error)})" : null,
         ];
         return string.Join(' ', notes.OfType<string>());
     }
 
     private static string? ErrorAt(RaftLogEntry entry, RaftStatus? status) =>
-        status?.StateMachineFailure is { } failure && failure.Index == entry.Index ? failure.Error : null;
+        status?.StateMachineFailure is { } failure && failure.Index == entry.Index ? failure.Error : entry.Error;
+
+    private static DateTime? TimeOf(RaftLogEntry entry) => entry.UtcTicks > 0 ? new DateTime(entry.UtcTicks, DateTimeKind.Utc) : null;
 }

@@ -32,7 +32,7 @@ internal static class StatusCommand
         {
             throw reports.Failure($"No node is reachable; tried {string.Join(", ", call.Contacts)}.");
         }
-    });
+    }, RegionScope.OneGroup);
 
     private static Task<NodeReport[]> AskAsync(ClientCall call, IEnumerable<string> paths) => Task.WhenAll(paths.Select(async contact =>
     {

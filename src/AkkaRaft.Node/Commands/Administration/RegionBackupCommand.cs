@@ -1,0 +1,92 @@
+using System.Runtime.Serialization;
+using System.Security.Cryptography;
+using Akka.Actor;
+using AkkaRaft.Client;
+using AkkaRaft.Data;
+using AkkaRaft.Messages;
+using AkkaRaft.Node.Commands.Common;
+using AkkaRaft.Node.Connection;
+using AkkaRaft.Node.Errors;
+using AkkaRaft.Node.Terminal;
+using AkkaRaft.Storage;
+
+namespace AkkaRaft.Node.Commands.Administration;
+
+/// <summary>
+/// The command <c>backup</c> for a region. One of its nodes takes the backup, as it does on a schedule, because only a node can pause the
+/// event handlers. So the file has all regions of that host.
+/// </summary>
+internal sealed class RegionBackupCommand(ActorSelection region, TimeSpan timeout)
+{
+    private readonly long _token = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
+
+    public static async Task RunAsync(ClientCall call, string name, string path)
+    {
+        var source = await RegionChoice.FindAsync(call, name);
+        var command = new RegionBackupCommand(source.Actor, call.Timeout);
+        try
+        {
+            await WorkProgress.ShowAsync(call.Json, progress => command.DownloadAsync(path, progress));
+            using var backup = RegionBackupFile.Open(path);
+            var contents = string.Join(" and ", backup.Regions.Select(saved => $"the {saved.Groups.Count} groups of '{saved.Name}'"));
+            var regions = backup.Regions.Select(saved => new { name = saved.Name, groups = saved.Groups.Count });
+            call.Print(
+                $"{path}: backed up {contents}, {backup.SizeBytes} bytes from {source.Answer.Status.Node}, read back and checked.",
+                new { file = path, regions, sizeBytes = backup.SizeBytes, sha256 = backup.Checksum });
+        }
+        catch (Exception failure) when (failure is IOException or InvalidDataException or UnauthorizedAccessException)
+        {
+            throw new NodeException($"{path} cannot be written: {failure.Message}", ExitCodes.Failure, failure);
+        }
+        catch (SerializationException newer)
+        {
+            throw new NodeException($"{path} was written, but cannot be checked: {newer.Message}.", ExitCodes.Failure, newer);
+        }
+    }
+
+    private async Task<BackupTaken> DownloadAsync(string path, WorkProgress progress)
+    {
+        using var target = new DurableFile(path + ".unfinished");
+        progress.Report("the node is writing the backup", ProgressUnit.Bytes, done: 0, total: 0);
+        var taken = await AskAsync<BackupTaken>(new TakeBackup(_token));
+        var checksum = await BackupDownload.CopyAsync(taken, _token, AskAsync<BackupPart>, async (part, total) =>
+        {
+            await target.WriteAsync(part);
+            progress.Report("downloading the backup", ProgressUnit.Bytes, target.SizeBytes, total);
+        });
+        await AskAsync<BackupPart>(new DropBackup(_token));
+        if (checksum != taken.Checksum)
+        {
+            throw new InvalidDataException($"The SHA-256 of the downloaded backup is {checksum} instead of {taken.Checksum}.");
+        }
+
+        target.Keep(path);
+        return taken;
+    }
+
+    /// <summary>Asks again for as long as the node answers that it is still writing.</summary>
+    private async Task<T> AskAsync<T>(BackupQuery query)
+    {
+        try
+        {
+            var answer = await region.Ask<object>(query, timeout);
+            while (answer is Raft.QueryFailed { TimedOut: true })
+            {
+                await Task.Delay(ClusterView.PollInterval);
+                answer = await region.Ask<object>(query, timeout);
+            }
+
+            return answer switch
+            {
+                T expected => expected,
+                Raft.QueryFailed failed => throw new NodeException(failed.Message, ExitCodes.Failure),
+                _ => throw new NodeException("The node is too old to serve backups. Use RaftRegion.BackupAllAsync.", ExitCodes.Failure),
+            };
+        }
+        catch (AskTimeoutException silent)
+        {
+            throw new NodeException(
+                $"The node has not answered for {timeout.TotalSeconds:0.#} s, so no backup was saved.", ExitCodes.Failure, silent);
+        }
+    }
+}

@@ -1,0 +1,127 @@
+using System.Security.Cryptography;
+using Akka.Actor;
+using Akka.Event;
+using AkkaRaft.Core;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Messages;
+using AkkaRaft.Sharding.Links;
+using AkkaRaft.Storage;
+
+namespace AkkaRaft.Sharding.Hosting;
+
+/// <summary>
+/// Takes a backup of the host's regions for a client outside of them, and serves it in parts. It holds one at a time, because each needs
+/// room for all data of the regions. A <see cref="Raft.QueryFailed"/> that has timed out tells the client to ask again.
+/// </summary>
+#pragma warning disable CA1001 // An actor disposes of its fields in PostStop.
+internal sealed class RegionDownloads : ReceiveActor, IWithTimers
+#pragma warning restore CA1001
+{
+    /// <summary>Room for the answer's envelope around a part.</summary>
+    private const int PartOverheadBytes = 128;
+
+    private static readonly TimeSpan AbandonedAfter = TimeSpan.FromMinutes(1);
+
+    private readonly NodeSetup _setup;
+    private Download? _current;
+
+    public RegionDownloads(NodeSetup setup)
+    {
+        _setup = setup;
+        Receive<Abandoned>(_ => Drop());
+        Receive<BackupQuery>(query => Sender.Tell(AnswerOrFail(query)));
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    protected override void PostStop() => Drop();
+
+    private static Raft.QueryFailed Failed(string why) => new(Reason: null, why, RequestFacts.None);
+
+    private static async Task<BackupTaken> WriteAsync(ActorSystem system, FileStream file, CancellationToken cancellation)
+    {
+        await RaftRegion.BackupAllAsync(system, file, WithoutMajority.Fail, cancellation).ConfigureAwait(false);
+        file.Position = 0;
+        var checksum = await SHA256.HashDataAsync(file, cancellation).ConfigureAwait(false);
+        return new BackupTaken(LogIndex.Zero, Term.Zero, file.Length, Convert.ToHexStringLower(checksum));
+    }
+
+    private object AnswerOrFail(BackupQuery query)
+    {
+        try
+        {
+            return Answer(query);
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            Drop();
+            return Failed($"The node cannot keep the backup on its disk: {FailureText.Of(cause)}");
+        }
+    }
+
+    private object Answer(BackupQuery query)
+    {
+        if (query is TakeBackup)
+        {
+            _current ??= Begin(query.Token);
+        }
+
+        if (_current is not { } download || download.Token != query.Token)
+        {
+            return Failed(query is TakeBackup
+                ? "The node is serving another backup. Try again in a minute, or use another node."
+                : "The backup was discarded, because the node restarted or the download stalled.");
+        }
+
+        Timers.StartSingleTimer(nameof(Abandoned), new Abandoned(), AbandonedAfter);
+        switch (query)
+        {
+            case DropBackup:
+                Drop();
+                return new BackupPart(ReadOnlyMemory<byte>.Empty);
+            case BackupQuery when !download.Taken.IsCompleted:
+                return Failed("The node is still writing the backup.") with { TimedOut = true };
+            case BackupQuery when !download.Taken.IsCompletedSuccessfully:
+                Drop();
+                return Failed(download.Taken.Exception is { } cause ? $"{FailureText.Of(cause).TrimEnd('.')}." : "The node is stopping.");
+            case ReadBackup read:
+                var data = new byte[Math.Clamp(read.Length, 0, _setup.Settings.MaxAnswerBytes - PartOverheadBytes)];
+                return new BackupPart(data.AsMemory(0, RandomAccess.Read(download.File.SafeFileHandle, data, Math.Max(0, read.Offset))));
+            default:
+                return download.Taken.Result;
+        }
+    }
+
+    private Download Begin(long token)
+    {
+        // A file without a name cannot be left behind by a crash.
+        var path = Path.Combine(_setup.GroupsDirectory, $"backup-{token:x16}.part");
+        var file = PrivateFiles.Open(path, FileMode.Create, FileShare.Delete);
+        File.Delete(path);
+        var stop = new CancellationTokenSource();
+        return new Download(token, file, stop, WriteAsync(Context.System, file, stop.Token));
+    }
+
+    private void Drop()
+    {
+        if (_current is not { } download)
+        {
+            return;
+        }
+
+        _current = null;
+        download.Stop.Cancel();
+        download.Taken.ContinueWith(_ => download.Dispose(), TaskScheduler.Default);
+    }
+
+    private sealed record Download(long Token, FileStream File, CancellationTokenSource Stop, Task<BackupTaken> Taken) : IDisposable
+    {
+        public void Dispose()
+        {
+            File.Dispose();
+            Stop.Dispose();
+        }
+    }
+
+    private sealed record Abandoned : IDeadLetterSuppression;
+}
