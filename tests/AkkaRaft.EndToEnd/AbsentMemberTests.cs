@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.EndToEnd.Operators;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Errors;
@@ -85,6 +86,7 @@ public sealed class AbsentMemberTests
     }
 
     [Fact]
+    [RunsAdvice("ClusterView: member list")]
     public async Task A_membership_change_that_cannot_commit_ends_in_doubt_at_the_timeout()
     {
         // The leader must outlast the client's timeout without a quorum.
@@ -101,6 +103,9 @@ public sealed class AbsentMemberTests
             () => view.ChangeAsync(new RemoveMember(new ServerId(cluster.Nodes[follower].Name)), deadline.Token));
 
         Assert.Equal(ExitCodes.InDoubt, failure.ExitCode);
+        cluster.StartNode(follower);
+        await cluster.SetAsync("k", "again");
+        Assert.Contains("leader", await Advice.FollowAsync(failure.Message, "member list"));
     }
 
     [Fact]

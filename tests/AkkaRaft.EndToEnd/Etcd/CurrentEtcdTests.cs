@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.EndToEnd.Operators;
 using AkkaRaft.Testing;
 using Grpc.Core;
 using static AkkaRaft.EndToEnd.Etcd.Stubs;
@@ -78,6 +79,7 @@ public sealed class CurrentEtcdTests : IDisposable
     }
 
     [Fact]
+    [RunsAdvice("Compactor: limits")]
     public async Task A_store_that_compacts_ahead_of_its_client_says_so_in_the_log_the_status_and_a_metric()
     {
         await using var cluster = TestCluster.Prepare(
@@ -95,11 +97,12 @@ public sealed class CurrentEtcdTests : IDisposable
         await Assert.ThrowsAsync<RpcException>(() => etcd.Kv.CompactAsync(new() { Revision = first }).ResponseAsync);
 
         const string remedy = "--history-size unlimited";
-        Assert.Contains(remedy, Assert.Single((await cluster.Client.StatusAsync(cluster.Contacts[0])).Problems).Description);
+        var problem = Assert.Single((await cluster.Client.StatusAsync(cluster.Contacts[0])).Problems).Description;
+        Assert.Contains(remedy, problem);
         await Eventually.IsTrueAsync("the log line", () => Task.FromResult(cluster.LastLines(0).Contains(remedy)));
         await Eventually.IsTrueAsync("the metric", async () => (await _http.GetStringAsync($"http://127.0.0.1:{port}/metrics"))
             .Split('\n').Any(line => line.Contains("history_too_short") && line.Contains("} 1")));
-        (await CommandLineRun.RunAsync("limits", "--history-size", "unlimited", "--contact", cluster.Contacts[0])).AssertSucceeded();
+        await Advice.FollowAsync(problem, "limits");
         Assert.Empty((await cluster.Client.StatusAsync(cluster.Contacts[0])).Problems);
     }
 

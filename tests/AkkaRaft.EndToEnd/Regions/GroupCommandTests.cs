@@ -35,7 +35,7 @@ public sealed class GroupCommandTests
         var member = (await StatusAsync(nodes)).Server;
 
         (await nodes.RunAsync("member", "remove", member.Value)).AssertRefused(ExitCodes.Failure, "Nothing was changed", "--remove-node");
-        (await nodes.RunAsync("backup", nodes.PathOf("backup"))).AssertRefused(ExitCodes.WrongUse, "RaftRegion.BackupAsync");
+        (await nodes.RunAsync("backup", nodes.PathOf("backup"))).AssertRefused(ExitCodes.WrongUse, "only on a whole region");
         await Assert.ThrowsAsync<AdministrationRejectedException>(() => ClientOf(nodes).RemoveMemberAsync(member));
 
         Assert.Equal(3, (await StatusAsync(nodes)).Members.Count);
@@ -51,10 +51,10 @@ public sealed class GroupCommandTests
         var health = (await HealthAsync("--region", "guests", "--group", "placement")).AssertSucceeded();
         Assert.Equal(3, health.AsSpan().Count("is healthy"));
         (await HealthAsync("--region", "guests", "--group", "2")).AssertRefused(ExitCodes.WrongUse, "Use 0 to 1, or placement");
-        (await HealthAsync("--region", "guests")).AssertRefused(ExitCodes.WrongUse, "--region and --group together");
-        (await HealthAsync("--region", "gusts", "--group", "0")).AssertRefused(ExitCodes.Failure, "No region named 'gusts'");
+        (await HealthAsync("--region", "guests")).AssertRefused(ExitCodes.WrongUse, "Pass --group or --entity");
+        (await HealthAsync("--region", "gusts", "--group", "0")).AssertRefused(ExitCodes.WrongUse, "no region named 'gusts'");
         (await HealthAsync("--region", "guests", "--group", "0", "--cluster-id", "x")).AssertRefused(ExitCodes.WrongUse, "--cluster-id");
-        (await HealthAsync("--timeout", "1")).AssertRefused(ExitCodes.Failure, "For a region, pass --region and --group");
+        (await HealthAsync()).AssertRefused(ExitCodes.WrongUse, "only regions: guests");
 
         Task<CommandLineRun> HealthAsync(params string[] choice) =>
             CommandLineRun.RunAsync(["endpoint", "health", .. choice, "--contact", $"app@127.0.0.1:{nodes.Hosts.PortOf(1)}"]);
