@@ -86,7 +86,7 @@ internal sealed class Replica(LocalReplica local, ReplicaServices node) : IServe
     }
 
     public OperatorCommands CommandsAt(Address address, ActorPath supervisor) =>
-        OperatorCommands.At($"{address}").ForGroup(node.Setup.Name, group);
+        OperatorCommands.At($"{address}").ForGroup(node.Setup.Name, local.Group);
 
     public IPeerDirectory CreateDirectory(IActorContext context, ServerContext server) => new GroupDirectory(this, server);
 

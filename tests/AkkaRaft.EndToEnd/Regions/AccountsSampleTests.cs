@@ -36,15 +36,19 @@ public sealed class AccountsSampleTests(ITestOutputHelper output) : IDisposable
 
         _hosts.Remove(3, out var killed);
         killed!.Dispose();
-        await ShowsAsync($"{third}  active, unreachable");
+        await ShowsAsync($"it has 2 of 3 working voters: {third} is unreachable");
+        var degraded = await RunAsync("accounts");
+        Assert.Equal(ExitCodes.Failure, degraded.ExitCode);
+        Assert.Contains($"{third}  active, unreachable", degraded.Output);
         (await RunAsync("accounts", "--remove-node", third)).AssertRefused(ExitCodes.Failure, "Start another node first");
         (await RunAsync("accounts", "--remove-node", "nobody")).AssertRefused(ExitCodes.Failure, "no node 'nobody'", third);
 
         // The new node could be the dead one with an empty disk, so it is ready only when that one has been replaced.
         Start(4);
         await ShowsAsync($":{_port + 3}");
-        (await RunAsync("accounts", "--remove-node", third)).AssertSucceeded();
-        await ShowsAsync($"{third}  removed, unreachable          0        0");
+        var removal = (await RunAsync("accounts", "--remove-node", third)).AssertSucceeded();
+        Assert.Contains($"{third}  removed, unreachable          0        0", removal);
+        Assert.Contains("It may be stopped.", removal);
         await DepositsAsync(4);
 
         var nodes = JsonElement.Parse((await RunAsync("accounts", "--json")).Output).GetProperty("nodes");
