@@ -61,7 +61,7 @@ internal sealed class GuardedMessageQueue : IMessageQueue, IUnboundedDequeBasedM
         return found;
     }
 
-    public void CleanUp(IActorRef owner, IMessageQueue deadletters)
+    void IMessageQueue.CleanUp(IActorRef owner, IMessageQueue deadletters)
     {
         while (TryDequeue(out var envelope))
         {

@@ -1,0 +1,24 @@
+using AkkaRaft.Sharding.Placement;
+using AkkaRaft.Sharding.Wire.Proto;
+
+namespace AkkaRaft.Sharding.Decisions;
+
+/// <summary>Another node of the region.</summary>
+internal abstract class KnownNode(NodeId id, TimeSpan now)
+{
+    public NodeId Id => id;
+
+    /// <summary>The address of its actor system, as the placement stores it.</summary>
+    public abstract string Location { get; }
+
+    /// <summary>Its last beat; an empty one until the first arrives.</summary>
+    public Beat Beat { get; set; } = new();
+
+    public bool IsUp { get; set; }
+
+    /// <summary>When the link last went up or down, or when this node first learned of the other.</summary>
+    public TimeSpan Since { get; set; } = now;
+
+    /// <summary>When to send it the placement, if its copy is still older by then. Null while it is current.</summary>
+    public TimeSpan? MapDueAt { get; set; }
+}
