@@ -83,6 +83,24 @@ public class SleepTests
         Assert.True(scene.Server is { IsAsleep: true, ReliesOnLink: true });
     }
 
+    [Fact]
+    public void A_follower_whose_state_machine_hangs_stays_awake_and_reports_that()
+    {
+        var scene = Scene.FollowerOf(S2, log: [1], options: Sleeping);
+        Link(scene, S2, S3);
+        scene.Receive(scene.Append(S2, 1, 1, Nothing, commit: 1));
+
+        scene.ElectionTimeout();
+        Assert.False(scene.Server.IsAsleep);
+        scene.Pass(Sleeping.MaxApplyDelay.TotalMilliseconds);
+        scene.ElectionTimeout();
+        Assert.Equal(Unfitness.ApplyLagging, scene.Server.Unfitness);
+
+        scene.Apply();
+        scene.ElectionTimeout();
+        Assert.True(scene.Server.IsAsleep);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

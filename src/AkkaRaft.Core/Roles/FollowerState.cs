@@ -47,7 +47,13 @@ internal sealed class FollowerState(
                 OnPeerDisconnected(disconnected.Peer);
                 break;
             case TimerElapsed { Timer: RaftTimer.Election } when State.Links.VouchForLeader:
-                // The follower falls asleep. The leader's next message sets the timer again.
+                // The follower falls asleep, and the leader's next message sets the timer again. But its time passes only with inputs, so
+                // it must stay awake to notice a state machine that hangs.
+                if (State.Commits.LastApplied < State.Commits.CommitIndex)
+                {
+                    State.Timer.Reset();
+                }
+
                 break;
             case LeaderGone gone when gone.Term == State.CurrentTerm && State.Term.Leader is { } leader:
                 OnPeerDisconnected(leader);

@@ -374,7 +374,7 @@ public sealed class PlannerTests
         for (var round = 0; round < 2000; round++)
         {
             var next = Plan(map);
-            Assert.InRange(next.Groups.Count(group => group.IsArriving(group.Newest) && _facts[group.Newest.Node].IsUp), 0, MaxMoves);
+            Assert.InRange(next.Groups.Count(group => group.IsArriving(group.Newest) && _facts[group.Newest.Node].CanStore), 0, MaxMoves);
             if (ReferenceEquals(next, map))
             {
                 return map;
