@@ -8,7 +8,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.Sharding.Tests;
 
 /// <summary>A real region deletes its entities, and lists those that remain.</summary>
-[Trait("Lane", "nightly-regions")]
+[Trait("Lane", "nightly-repairs")]
 public sealed class DeletedEntityTests
 {
     private const int Orders = 100_000;

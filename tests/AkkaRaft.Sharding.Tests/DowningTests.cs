@@ -5,7 +5,7 @@ using static AkkaRaft.Sharding.Tests.DowningCluster;
 namespace AkkaRaft.Sharding.Tests;
 
 /// <summary>With <c>WithRaftDowning</c>, nobody calls <c>Cluster.Down</c>, and no host ends while its groups have a majority.</summary>
-[Trait("Lane", "nightly-regions")]
+[Trait("Lane", "nightly-repairs")]
 public sealed class DowningTests : IAsyncLifetime
 {
     private DowningCluster Nodes { get; } = new();

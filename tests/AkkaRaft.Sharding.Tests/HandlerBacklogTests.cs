@@ -8,7 +8,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace AkkaRaft.Sharding.Tests;
 
 /// <summary>A handler is stuck at an event of one entity, and goes on later.</summary>
-[Trait("Lane", "nightly-regions")]
+[Trait("Lane", "nightly-repairs")]
 public sealed class HandlerBacklogTests : IAsyncLifetime
 {
     private const string Stuck = "stuck";

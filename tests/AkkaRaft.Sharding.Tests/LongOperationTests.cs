@@ -8,7 +8,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.Sharding.Tests;
 
 /// <summary>What runs on node 1 for a long time survives the restart of any other node, and the move of a replica.</summary>
-[Trait("Lane", "nightly-regions")]
+[Trait("Lane", "nightly-repairs")]
 public sealed class LongOperationTests
 {
     [Fact]

@@ -1,10 +1,11 @@
+using Akka.Cluster;
 using AkkaRaft.Testing;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Sharding.Tests;
 
 /// <summary>A region gets its three voters back, whatever else is wrong, and says what it is waiting for.</summary>
-[Trait("Lane", "nightly-regions")]
+[Trait("Lane", "nightly-repairs")]
 public sealed class RepairTests
 {
     private const string FullDisk = "akka-raft.min-free-disk = 1000000GiB";
@@ -124,6 +125,28 @@ public sealed class RepairTests
 
         var status = await cluster.AwaitAsync(1, "its return", status => status.Nodes.Count == 4);
         Assert.Equal(RegionNodeState.Removed, status.Nodes.Single(node => node.Id == removed).State);
+    }
+
+    [Fact]
+    public async Task A_planner_that_Akka_Cluster_has_downed_still_adds_new_nodes()
+    {
+        await using var cluster = new RegionCluster(groups: 1);
+        cluster.Configure = (region, _) => region.BalanceLeadersAfter = TimeSpan.Zero;
+        await cluster.StartAsync(1, 2, 3);
+        var status = await cluster.AwaitAsync(1, "the preferred planner", each => each.Groups[0].Leader == each.Groups[0].Nodes[0]);
+        var ids = await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.IdOfAsync));
+        var planner = 1 + Array.IndexOf(ids, status.Groups[0].Leader);
+        var downed = Cluster.Get(cluster.SystemOf(planner));
+        var member = Cluster.Get(cluster.SystemOf((planner % 3) + 1));
+        await Eventually.IsTrueAsync("three members", () => member.State.Members.Count(each => each.Status == MemberStatus.Up) == 3);
+        downed.Down(downed.SelfAddress);
+        await Eventually.IsTrueAsync("the downing", () => downed.IsTerminated);
+
+        cluster.Joins = false;
+        await cluster.LaunchAsync(4);
+        Cluster.Get(cluster.SystemOf(4)).Join(member.SelfAddress);
+
+        await cluster.AwaitAsync(planner, "the new node", each => each.Nodes.Count == 4);
     }
 
     [Fact]

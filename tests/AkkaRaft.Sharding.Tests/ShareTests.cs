@@ -7,7 +7,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.Sharding.Tests;
 
 /// <summary>One group, entity or subscriber costs only its own share.</summary>
-[Trait("Lane", "nightly-regions")]
+[Trait("Lane", "nightly-repairs")]
 public sealed class ShareTests
 {
     private const int Limit = 100;

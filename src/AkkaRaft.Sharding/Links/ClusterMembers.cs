@@ -10,6 +10,8 @@ internal sealed class ClusterMembers(ActorSystem system, string? role)
 
     public Address Self => _cluster.SelfAddress;
 
+    public bool IsDowned => _cluster.IsTerminated;
+
     /// <summary>The other members, reachable or not. A node that has been downed keeps its last view, which no longer counts.</summary>
     public IReadOnlyList<Address> Others() => _cluster.IsTerminated
         ? []

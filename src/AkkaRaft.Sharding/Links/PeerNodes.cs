@@ -60,8 +60,9 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
 
     public override IReadOnlySet<NodeId> InCluster()
     {
+        // A downed node knows no members, but may still lead the placement group. It trusts the nodes that have passed on the placement.
         var members = Cluster.Others();
-        return All.Where(peer => members.Contains(peer.Address)).Select(peer => peer.Id).ToHashSet();
+        return All.Where(peer => Cluster.IsDowned || members.Contains(peer.Address)).Select(peer => peer.Id).ToHashSet();
     }
 
     /// <summary>Where a node was last seen. Without a majority, the placement cannot follow a move. Any thread may call this.</summary>
