@@ -105,6 +105,22 @@ public sealed class ShareTests
     }
 
     [Fact]
+    public async Task Subscribers_beyond_their_own_limit_wait_and_leave_the_commands_alone()
+    {
+        var limits = $"akka-raft {{ max-waiting-queries = {Limit}, client.max-pending-requests = {Limit} }}";
+        await using var cluster = new RegionCluster(groups: 1) { Hocon = limits };
+        await cluster.StartAsync(1, 2, 3);
+        using var metrics = await RegionMeter.OfAsync(cluster, 1, 2, 3);
+        var subscribers = Enumerable.Range(0, 3 * Limit).Select(_ => FirstEventAsync(cluster, "ann")).ToList();
+        await Eventually.IsTrueAsync("the subscribers to wait", () => metrics.Sum("raft.reads") >= Limit);
+
+        await Task.WhenAll(Enumerable.Range(0, Limit / 2).Select(other => cluster[1].ProposeAsync($"other-{other}", new Deposit(1m))));
+        await cluster[1].ProposeAsync("ann", new Deposit(2m));
+
+        Assert.All(await Task.WhenAll(subscribers), published => Assert.Equal(2m, published.Event.Amount));
+    }
+
+    [Fact]
     public async Task The_subscribers_of_an_entity_do_not_fetch_the_events_of_the_others()
     {
         const int events = 50;

@@ -20,10 +20,12 @@ internal sealed class GroupCalls : IServerView
     private readonly RegionClient _region;
     private readonly RaftClientSettings _settings;
     private readonly EntityShares _shares;
+    private readonly int _maxSubscribers;
 
     /// <summary>The node that last got calls for the leader.</summary>
     private NodeId? _target;
     private int _guesses;
+    private int _subscribers;
 
     public GroupCalls(int group, RegionClient region, NodeSetup setup)
     {
@@ -31,9 +33,10 @@ internal sealed class GroupCalls : IServerView
         _region = region;
         _settings = setup.ClientSettings;
         _shares = new EntityShares(group, _settings.MaxPendingRequests);
+        _maxSubscribers = setup.Settings.MaxWaitingQueries;
 
         // The shares limit the calls for entities. Each subscriber has a call too, which must not take their room.
-        var limit = Math.Min((long)_settings.MaxPendingRequests + setup.Settings.MaxWaitingQueries, int.MaxValue);
+        var limit = Math.Min((long)_settings.MaxPendingRequests + _maxSubscribers, int.MaxValue);
         var settings = _settings with { MaxPendingRequests = (int)limit };
 
         // An answer for this node's previous process must not match a call of this one.
@@ -66,6 +69,18 @@ internal sealed class GroupCalls : IServerView
             }
 
             call.Ended = () => _shares.Release(entity);
+        }
+        else if (IsFromSubscriber(call))
+        {
+            if (_subscribers == _maxSubscribers)
+            {
+                var why = $"this node has {_subscribers} subscribers of group {_group}. Raise akka-raft.max-waiting-queries";
+                Calls.Reject(call, new Refusal(RejectionReason.Overloaded, why));
+                return;
+            }
+
+            _subscribers++;
+            call.Ended = () => _subscribers--;
         }
 
         Calls.Add(call);
@@ -157,6 +172,11 @@ internal sealed class GroupCalls : IServerView
         Leader.LastAnswer, Leader.Term, Leader.Id, [.. Nodes.Where(node => !Peers.IsUp(node)).Select(node => $"{node}")], now - askedAt);
 
     private static KnownLeader NoLeader() => new(new HistoryChoice(patience: TimeSpan.Zero));
+
+    private static bool IsFromSubscriber(Call call) => call.Request is QueryRequest
+    {
+        Query: { SerializerId: RaftMessageSerializer.Id, Manifest: RaftMessageSerializer.ReadEventsManifest },
+    };
 
     private static string? EntityOf(Call call)
     {

@@ -13,6 +13,8 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
     /// <summary>The serializer's identifier, which is part of each message and of each record in a journal.</summary>
     public const int Id = 120;
 
+    internal const string ReadEventsManifest = "e";
+
     private const string EntriesManifest = "je";
 
     private static readonly Format[] InternalFormats =
@@ -30,7 +32,7 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
         Plain<Raft.Rejected, Proto.AskFailed>("ur", ProtoWriter.Write, ProtoReader.ReadRejected),
         Plain<Raft.Indeterminate, Proto.AskFailed>("ui", ProtoWriter.Write, ProtoReader.ReadIndeterminate),
         Plain<Raft.QueryFailed, Proto.QueryFailed>("uf", ProtoWriter.Write, ProtoReader.Read),
-        Plain<ReadEvents, Proto.ReadEvents>("e", ProtoWriter.Write, ProtoReader.Read),
+        Plain<ReadEvents, Proto.ReadEvents>(ReadEventsManifest, ProtoWriter.Write, ProtoReader.Read),
         Plain<EventPage, Proto.EventPage>("ea", ProtoWriter.Write, ProtoReader.Read),
         Plain<BackupTaken, Proto.BackupTaken>("bta", ProtoWriter.Write, ProtoReader.Read),
         Plain<BackupPart, Proto.BackupPart>("bra", ProtoWriter.Write, ProtoReader.Read),
