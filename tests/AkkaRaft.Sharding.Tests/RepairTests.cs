@@ -52,6 +52,78 @@ public sealed class RepairTests
     }
 
     [Fact]
+    public async Task A_working_replica_is_not_deleted_for_one_whose_state_machine_hangs()
+    {
+        using var gate = new ManualResetEventSlim();
+        await using var cluster = new RegionCluster(groups: 1);
+        cluster.Configure = (region, _) => region.MoveTimeout = TimeSpan.FromSeconds(3);
+        await cluster.StartAsync(1, 2, 3);
+        await cluster[1].ProposeAsync("ann", new Block());
+        for (var node = 1; node <= 3; node++)
+        {
+            await cluster[node].QueryAsync("ann", new Balance(), Consistency.LinearizableLocal);
+        }
+
+        var removed = await cluster.IdOfAsync(3);
+        cluster.Entity = () => new Wallet { Gate = gate };
+        await cluster.StartAsync(4);
+        try
+        {
+            await cluster[1].RemoveNodeAsync(removed);
+
+            var status = await cluster.AwaitAsync(1, "the wait", each => each.Waits.Any(wait => wait.Contains("no node can take it")));
+            Assert.Equal([removed], status.EntityGroups.Single().Leaving);
+            Assert.Equal(3, status.EntityGroups.Single().WorkingVoters);
+        }
+        finally
+        {
+            gate.Set();
+        }
+
+        await cluster.AwaitAsync(1, "the end of the move", status => IsAtRestWithout(status, removed));
+    }
+
+    [Fact]
+    public async Task A_leader_that_cannot_save_the_placement_still_repairs_its_group()
+    {
+        await using var cluster = new RegionCluster(groups: 8) { Configure = (region, _) => region.InitialNodes = 5 };
+        await cluster.StartAsync(1, 2, 3, 4, 5);
+        var ids = await Task.WhenAll(Enumerable.Range(1, 5).Select(cluster.IdOfAsync));
+        var group = (await cluster.AwaitAsync(1, "a leader", status => status.Groups[1].Leader is not null)).Groups[1];
+        var dead = group.Nodes.First(node => node != group.Leader);
+        var caller = NodeOf(ids.Except([dead, group.Leader!]).First());
+        Directory.CreateDirectory(Path.Combine(cluster.DirectoryOf(NodeOf(group.Leader!)), "placement.tmp"));
+
+        await cluster.KillAsync(NodeOf(dead));
+        await cluster[caller].RemoveNodeAsync(dead);
+
+        await cluster.AwaitAsync(caller, "the repairs", status => status.GroupsUsing(dead) == 0);
+
+        int NodeOf(string id) => 1 + Array.IndexOf(ids, id);
+    }
+
+    [Fact]
+    public async Task A_node_that_starts_with_a_full_disk_is_not_ready_and_its_groups_are_not_healthy()
+    {
+        await using var cluster = new RegionCluster(groups: 2);
+        await cluster.StartAsync(1, 2, 3);
+        await cluster.StopAsync(3);
+        cluster.Hocon = FullDisk;
+
+        await cluster.LaunchAsync(3);
+
+        using var over = new CancellationTokenSource();
+        var ready = cluster[3].WhenReadyAsync(over.Token);
+        await cluster.AwaitAsync(3, "the problems", status =>
+        {
+            Assert.True(status.Nodes.All(node => node.Problem is null) || status.Groups.All(group => group.WorkingVoters < 3));
+            return status.Groups.All(group => group is { Leader: not null, WorkingVoters: 2 } && group.Problem!.Contains("DiskFull"));
+        });
+        Assert.False(ready.IsCompleted);
+        await over.CancelAsync();
+    }
+
+    [Fact]
     public async Task Former_ids_of_a_node_without_a_volume_do_not_stop_the_repairs()
     {
         await using var cluster = new RegionCluster(groups: 4);
@@ -120,6 +192,7 @@ public sealed class RepairTests
         await cluster[1].RemoveNodeAsync(removed);
         await cluster.StopAsync(4);
         await cluster.AwaitAsync(1, "the node to be forgotten", status => status.Nodes.Count == 3);
+        await cluster[1].RemoveNodeAsync(removed);
 
         await cluster.LaunchAsync(4);
 

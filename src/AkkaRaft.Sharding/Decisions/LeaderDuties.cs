@@ -141,9 +141,12 @@ internal sealed class LeaderDuties(NodeContext node)
         }
     }
 
-    private IReadOnlyList<MemberChange> NextChanges(LocalReplica leader) => leader.State is { IsSettled: true } state
-        ? MemberSteps.Next(leader.Placement, state.Configuration, member => member == leader.Id || Works(leader.Group, member))
-        : [];
+    private IReadOnlyList<MemberChange> NextChanges(LocalReplica leader)
+    {
+        return leader.State is { IsSettled: true } state ? MemberSteps.Next(leader.Placement, state.Configuration, MemberWorks) : [];
+
+        bool MemberWorks(ReplicaId member) => member == leader.Id ? leader.Works : Works(leader.Group, member);
+    }
 
     private bool IsReadyToLead(int group, ReplicaId replica) => Staying(replica) is { Beat.IsStarting: false } peer
         && node.Now - peer.Since >= node.Options.BalanceLeadersAfter && Works(group, replica);

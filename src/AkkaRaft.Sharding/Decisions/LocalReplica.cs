@@ -41,6 +41,9 @@ internal sealed class LocalReplica(int group, ReplicaId id, GroupPlacement place
     /// <summary>Whether it has been a caught-up voter, and has applied its log, since the node started.</summary>
     public bool HasCaughtUp { get; private set; }
 
+    /// <summary>When it last made progress before it first caught up; null if it has made none.</summary>
+    public TimeSpan? ReceivedAt { get; private set; }
+
     /// <summary>The status of a server that stays down until it is replaced or an operator acts; otherwise null.</summary>
     public RaftStatus? Refusal { get; set; }
 
@@ -71,15 +74,18 @@ internal sealed class LocalReplica(int group, ReplicaId id, GroupPlacement place
     {
         State = state;
         HasRun |= state is not null;
-        HasCaughtUp |= IsCaughtUpVoter && state is { HasApplied: true };
         var hasAdvanced = state is not null && state.Progress.CompareTo(_furthest) > 0;
         if (hasAdvanced)
         {
             _furthest = state!.Progress;
+            ReceivedAt = HasCaughtUp ? ReceivedAt : time;
         }
 
-        // A state machine that is only slow keeps the log, and another node might be just as slow.
-        if (IsCaughtUpVoter && state is { HasApplied: true } && !IsBroken)
+        var isUpToDate = IsCaughtUpVoter && state is { HasApplied: true };
+        HasCaughtUp |= isUpToDate;
+
+        // A state machine that is only slow keeps the log, and another node might be just as slow. But a new replica must do better.
+        if (isUpToDate && !(Placement.IsArriving(id) ? IsUnfit : IsBroken))
         {
             _failingSince = null;
         }
@@ -90,11 +96,8 @@ internal sealed class LocalReplica(int group, ReplicaId id, GroupPlacement place
     }
 
     /// <summary>Whether it has neither worked nor made progress for so long that it should be replaced.</summary>
-    public bool IsStuck(TimeSpan time, RaftRegionOptions options)
-    {
-        var isNew = !HasCaughtUp && Placement.IsArriving(id);
-        return time - _failingSince >= options.MoveTimeout && (isNew || time - _failingSince >= options.ReplaceAfter);
-    }
+    public bool IsStuck(TimeSpan time, RaftRegionOptions options) =>
+        time - _failingSince >= options.MoveTimeout && (Placement.IsArriving(id) || time - _failingSince >= options.ReplaceAfter);
 
     /// <summary>
     /// Returns whether the linked members have changed. A member on a starting node counts only once it has sent something. Otherwise all

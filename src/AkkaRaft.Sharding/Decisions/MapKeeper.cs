@@ -10,7 +10,7 @@ internal sealed class MapKeeper(NodeContext node, PlacementMap? stored)
 
     private bool _isSaving;
 
-    /// <summary>The map that is on disk, and that the node acts on.</summary>
+    /// <summary>The map that is on disk. Only this one creates and deletes replicas.</summary>
     public PlacementMap? Current { get; private set; } = stored;
 
     /// <summary>The newest known map, which may not be on disk yet.</summary>
@@ -21,15 +21,10 @@ internal sealed class MapKeeper(NodeContext node, PlacementMap? stored)
 
     public bool IsNewer(PlacementMap map) => Latest is not { } latest || (map.History == latest.History && map.Version > latest.Version);
 
-    /// <param name="map">A committed map.</param>
+    /// <param name="map">A committed map that <see cref="IsNewer"/>.</param>
     /// <param name="isNews">Whether this node has formed or changed it, so that no other node has it yet.</param>
     public void Offer(PlacementMap map, bool isNews)
     {
-        if (!IsNewer(map))
-        {
-            return;
-        }
-
         Latest = map;
         foreach (var peer in node.Peers.All.Where(peer => isNews && peer.IsUp))
         {

@@ -46,10 +46,15 @@ internal static class MemberSteps
             return [new AddMember(missing, AddressOf(missing, placement), IncarnationOf(ReplicaId.Of(missing).Node), AsLearner: false)];
         }
 
-        // If several are leaving, one that works must stay until last.
-        return configuration.Voters.Length > PlacementMap.ReplicasPerGroup
-            ? [new RemoveMember(configuration.Voters.Except(wanted).MinBy(voter => works(ReplicaId.Of(voter))))]
-            : [];
+        if (configuration.Voters.Length <= PlacementMap.ReplicasPerGroup)
+        {
+            return [];
+        }
+
+        // A promotion proves only that a replica has the log. One that works must stay until the new ones have applied it too.
+        var former = configuration.Voters.Except(wanted).Select(ReplicaId.Of).MinBy(works);
+        var isStillNeeded = works(former) && !placement.Replicas.Where(placement.IsArriving).All(works);
+        return isStillNeeded ? [] : [new RemoveMember(former.Name)];
     }
 
     public static bool IsComplete(GroupPlacement placement, ClusterConfiguration configuration) =>

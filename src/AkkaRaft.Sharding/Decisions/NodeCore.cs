@@ -166,6 +166,16 @@ internal sealed class NodeCore
 
     // The placement.
 
+    /// <inheritdoc cref="MapKeeper.Offer" />
+    public void Offer(PlacementMap map, bool isNews)
+    {
+        if (Maps.IsNewer(map))
+        {
+            Maps.Offer(map, isNews);
+            Review(Replicas.Follow(map));
+        }
+    }
+
     public void OnMapSaved(PlacementMap map)
     {
         Maps.OnSaved(map);
@@ -195,19 +205,13 @@ internal sealed class NodeCore
     {
         IsAbandoned = true;
         Replicas.Close();
-        foreach (var replica in Replicas.DropAll())
-        {
-            Review(replica);
-        }
+        Review(Replicas.DropAll());
     }
 
     private void Adopt(PlacementMap map)
     {
-        foreach (var replica in Replicas.Adopt(map))
-        {
-            Review(replica);
-        }
-
+        Review(Replicas.Adopt(map));
+        Review(Replicas.Follow(Maps.Latest!));
         OpenIfAllowed();
     }
 
@@ -237,6 +241,14 @@ internal sealed class NodeCore
         foreach (var replica in Replicas.All)
         {
             Replicas.UpdateLinks(replica);
+        }
+    }
+
+    private void Review(IEnumerable<LocalReplica> replicas)
+    {
+        foreach (var replica in replicas)
+        {
+            Review(replica);
         }
     }
 

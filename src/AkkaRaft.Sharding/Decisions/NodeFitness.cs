@@ -19,9 +19,15 @@ internal sealed class NodeFitness(NodeContext node, ReplicaTable replicas, MapKe
     private bool _isCurrent;
     private TimeSpan? _avoidedUntil;
 
+    /// <summary>When a new replica last made progress here.</summary>
+    private TimeSpan? _receivedAt;
+
     public DiskSpace Disk { get; set; }
 
     public bool JournalFails { get; set; }
+
+    /// <summary>Whether its replicas can store new entries. They learn of a full disk a moment later than the node.</summary>
+    public bool TakesEntries => Disk != DiskSpace.Full && !JournalFails;
 
     public NodeTrouble Trouble => this switch
     {
@@ -35,6 +41,11 @@ internal sealed class NodeFitness(NodeContext node, ReplicaTable replicas, MapKe
     public void OnReplicaChanged(LocalReplica replica)
     {
         _isCurrent = false;
+        if (replica.Placement.IsArriving(replica.Id) && replica.ReceivedAt > (_receivedAt ?? TimeSpan.MinValue))
+        {
+            _receivedAt = replica.ReceivedAt;
+        }
+
         var isGivenUp = replicas.Of(replica.Group) != replica || !replica.Placement.Replicas.Contains(replica.Id);
         if (isGivenUp && _stuck.Exists(stuck => stuck.Group == replica.Group && stuck.Replica == replica.Id.Number))
         {
@@ -65,7 +76,7 @@ internal sealed class NodeFitness(NodeContext node, ReplicaTable replicas, MapKe
         var unfit = replicas.All.Where(replica => replica.IsUnfit || replica.State is { HasApplied: false });
 
         // Those of groups without a leader come last, because the planner can do nothing about them.
-        var stuck = replicas.All.Where(replica => replica.IsStuck(node.Now, node.Options))
+        var stuck = replicas.All.Where(replica => replica.IsStuck(node.Now, node.Options) && !AwaitsItsTurn(replica))
             .OrderBy(replica => (replica.State is { Leader: null }, !replica.Placement.IsMoving));
         _behind = GroupSet.Of(behind);
         _unfit = GroupSet.Of(unfit.Select(replica => replica.Group));
@@ -73,6 +84,10 @@ internal sealed class NodeFitness(NodeContext node, ReplicaTable replicas, MapKe
         _described = map;
         _isCurrent = true;
     }
+
+    /// <summary>A node sends only a few snapshots at once. After a restore, most replicas wait long for theirs.</summary>
+    private bool AwaitsItsTurn(LocalReplica replica) => replica is { State: not null, ReceivedAt: null, IsBroken: false }
+        && replica.Placement.IsArriving(replica.Id) && node.Now - _receivedAt < node.Options.MoveTimeout;
 
     private static bool IsCaughtUp(LocalReplica? replica, ReplicaId wanted) => replica is { IsCaughtUpVoter: true } && replica.Id == wanted;
 

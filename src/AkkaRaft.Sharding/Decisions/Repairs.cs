@@ -68,18 +68,13 @@ internal sealed class Repairs(RegionFacts facts, RaftRegionOptions options, Plan
     private ReplicaId? ReplicaToReplace(PlacementMap map, int number, HashSet<NodeId> unwanted)
     {
         var group = map[number];
-        foreach (var replica in group.Replicas)
-        {
-            if (HasFailed(number, group, replica, unwanted.Contains(replica.Node)))
-            {
-                return replica;
-            }
-        }
+        var failed = group.Replicas.Where(replica => HasFailed(number, group, replica, unwanted.Contains(replica.Node)));
 
         // A replica on a removed node that still runs can wait until the group's current move has ended.
-        return group.IsMoving || unwanted.Count == 0
-            ? null
-            : group.Replicas.Where(replica => unwanted.Contains(replica.Node)).Cast<ReplicaId?>().FirstOrDefault();
+        var removed = group.Replicas.Where(replica => !group.IsMoving && unwanted.Contains(replica.Node));
+
+        // One that must stay for now must not keep another from being replaced.
+        return failed.Concat(removed).OrderByDescending(replica => MayReplace(map, number, replica)).Cast<ReplicaId?>().FirstOrDefault();
     }
 
     private bool HasFailed(int number, GroupPlacement group, ReplicaId replica, bool isUnwanted)
@@ -112,9 +107,10 @@ internal sealed class Repairs(RegionFacts facts, RaftRegionOptions options, Plan
         || group.Leaving.Any(replica => unwanted.Contains(replica.Node) || !facts[replica.Node].IsUp || IsStuck(number, replica));
 
     /// <summary>If the others do not work either, a stuck replica is not at fault, and may have data that the group will need.</summary>
-    private bool MayReplace(PlacementMap map, int number, ReplicaId from) => IsStuck(number, from)
-        ? HasMajority(map[number], replica => facts.Works(map, number, replica))
-        : HasMajority(map[number], replica => facts.Replicates(map, number, replica));
+    private bool MayReplace(PlacementMap map, int number, ReplicaId from) =>
+        IsStuck(number, from) && !map.IsRemoved(from.Node)
+            ? HasMajority(map[number], replica => facts.Works(map, number, replica))
+            : HasMajority(map[number], replica => facts.Replicates(map, number, replica));
 
     /// <summary>A seed may be the only voter.</summary>
     private static bool HasMajority(GroupPlacement group, Func<ReplicaId, bool> counts) =>

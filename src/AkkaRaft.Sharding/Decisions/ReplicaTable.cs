@@ -34,7 +34,7 @@ internal sealed class ReplicaTable(NodeContext node, IReadOnlyList<(int Group, i
 
     public LocalReplica? Of(int group) => _replicas.ElementAtOrDefault(group - RegionGroup.Placement);
 
-    /// <summary>Returns the replicas whose placement has changed, including the dropped ones.</summary>
+    /// <summary>Creates and drops replicas by a placement that is on disk. Returns the dropped ones.</summary>
     public IReadOnlyList<LocalReplica> Adopt(PlacementMap map)
     {
         if (_isClosed)
@@ -48,7 +48,7 @@ internal sealed class ReplicaTable(NodeContext node, IReadOnlyList<(int Group, i
             DeleteLeftovers(map);
         }
 
-        List<LocalReplica> changed = [];
+        List<LocalReplica> dropped = [];
         foreach (var group in map.Numbers)
         {
             var placement = map[group];
@@ -57,22 +57,34 @@ internal sealed class ReplicaTable(NodeContext node, IReadOnlyList<(int Group, i
             {
                 // The survivor of a recovery keeps its data, and starts again in the new history.
                 Drop(former, deletes: former.Id != wanted);
-                changed.Add(former);
+                dropped.Add(former);
             }
 
-            if (Of(group) is { } kept && !kept.Placement.IsSameAs(placement))
-            {
-                kept.Placement = placement;
-                UpdateLinks(kept);
-                changed.Add(kept);
-            }
-            else if (Of(group) is null && wanted is { } id)
+            if (Of(group) is null && wanted is { } id)
             {
                 Add(new LocalReplica(group, id, placement, map.HistoryOf(group), node.Now));
             }
         }
 
         StartSome();
+        return dropped;
+    }
+
+    /// <summary>
+    /// Shows the replicas the newest placement, and returns those for which it has changed. It need not be on disk, or a leader that cannot
+    /// save it would hold up the repair of its group.
+    /// </summary>
+    public IReadOnlyList<LocalReplica> Follow(PlacementMap latest)
+    {
+        var changed = All.Where(replica => !_isClosed && !replica.Placement.IsSameAs(latest[replica.Group]))
+            .Where(replica => latest[replica.Group].On(node.Self) == replica.Id && latest.HistoryOf(replica.Group) == replica.History)
+            .ToList();
+        foreach (var replica in changed)
+        {
+            replica.Placement = latest[replica.Group];
+            UpdateLinks(replica);
+        }
+
         return changed;
     }
 

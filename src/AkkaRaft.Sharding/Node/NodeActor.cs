@@ -391,7 +391,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         }
 
         _setup.RequireGroups(map);
-        _core.Maps.Offer(map, isNews);
+        _core.Offer(map, isNews);
     }
 
     private void OnPlanEnded(PlanEnded ended)

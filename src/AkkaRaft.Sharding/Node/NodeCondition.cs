@@ -32,7 +32,8 @@ internal sealed class NodeCondition(
     public string? JournalFailure => Problems.All.FirstOrDefault(problem => problem.Kind == ProblemKind.JournalFails)?.Description;
 
     /// <summary>Whether the node holds its share of the placement, and its groups can count on it while another node restarts.</summary>
-    public bool IsReady(PlacementMap map) => WhyWaiting(map) is null && core.Replicas.All.All(IsReady);
+    public bool IsReady(PlacementMap map) =>
+        WhyWaiting(map) is null && core.Fitness.TakesEntries && core.Replicas.All.All(IsReady);
 
     public HostCondition Describe(PlacementMap map) => new([.. core.Replicas.All.Select(Describe)])
     {
@@ -81,8 +82,13 @@ internal sealed class NodeCondition(
         replica.Group == RegionGroup.Placement ? "the placement group" : $"group {replica.Group}";
 
     /// <summary>A state machine that has halted never applies its log. It must not keep the node from serving the other groups.</summary>
-    private static bool IsReady(LocalReplica replica) => replica is { State.Leader: not null, LacksVoters: false }
-        && (!IsCountedOn(replica) || (replica.IsCaughtUpVoter && (replica.HasCaughtUp || replica.IsBroken)));
+    private static bool IsReady(LocalReplica replica)
+    {
+        // Without a leaving replica, the group has no other in its place.
+        var isNeeded = IsCountedOn(replica) || replica.Placement is { Leaving.IsEmpty: true, Seed: null };
+        var isCaughtUp = replica.IsCaughtUpVoter && (replica.HasCaughtUp || replica.IsBroken);
+        return replica is { State.Leader: not null, LacksVoters: false } && (isCaughtUp || !isNeeded);
+    }
 
     /// <summary>Whether its group needs it to survive the loss of another node. A group does not need one that a move brings.</summary>
     private static bool IsCountedOn(LocalReplica replica) =>

@@ -52,7 +52,7 @@ internal static class RegionSurvey
                 Leads = replica.Leads,
                 Problem = problem,
                 Gravity = Math.Max(state.Gravest?.Gravity ?? 0, journalFailure is null ? 0 : 1),
-                IsNotWorking = !replica.Works,
+                IsNotWorking = !replica.Works || !node.Fitness.TakesEntries,
                 OnlyVoters = replica is { Leads: true, LacksVoters: true } ? state.Configuration.Voters.Length : 0,
             });
         }

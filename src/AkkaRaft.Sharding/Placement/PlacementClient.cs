@@ -20,7 +20,9 @@ internal sealed class PlacementClient(RaftClient client)
     public async Task<PlacementMap> RemoveAsync(PlacementMap known, string idOrAddress, CancellationToken cancellationToken)
     {
         var map = await ReadAsync(known, cancellationToken).ConfigureAwait(false);
-        var id = Identify(map, idOrAddress);
+        var id = map.Retired.FirstOrDefault(node => $"{node}" == idOrAddress) is { Value: not 0 } retired
+            ? retired
+            : Identify(map, idOrAddress);
         while (!map.IsRemoved(id))
         {
             map = await ChangeAsync(map, map.Remove(id), cancellationToken).ConfigureAwait(false);

@@ -46,6 +46,15 @@ public sealed class MemberStepsTests
     }
 
     [Fact]
+    public void A_working_voter_stays_until_its_replacement_works_too()
+    {
+        var promoted = Members(generation: 4, [A, B, C, D]);
+
+        Assert.Empty(MemberSteps.Next(Moved, promoted, works: member => member != D));
+        Assert.Equal([new RemoveMember(A.Name)], MemberSteps.Next(Moved, promoted, works: _ => false));
+    }
+
+    [Fact]
     public void A_damaged_voter_is_removed_before_its_node_gets_a_new_one() =>
         Assert.Equal([new RemoveMember(C.Name)], Next(First.Rebuild(C, C), Members(generation: 4, [A, B, C])));
 

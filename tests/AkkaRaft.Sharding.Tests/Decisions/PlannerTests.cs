@@ -301,6 +301,31 @@ public sealed class PlannerTests
         Assert.Equal(isRebuilt ? 0 : 1, _waits.Count);
     }
 
+    [Theory]
+    [InlineData(1, 3)]
+    [InlineData(3, 1)]
+    public void A_dead_replica_is_replaced_although_another_is_stuck(int stuck, int dead)
+    {
+        var map = Formed(nodes: 5, groups: 1);
+        Change(stuck, node => node with { Unfit = GroupSet.Of([0]), Stuck = [new Stuck { Group = 0, Replica = stuck }] });
+        Down(dead, Delay);
+
+        Assert.Equal(dead, Assert.Single(Plan(map)[0].Leaving).Number);
+    }
+
+    [Fact]
+    public void A_group_that_has_halted_on_all_its_nodes_still_leaves_a_removed_one()
+    {
+        var map = Formed(nodes: 4, groups: 1);
+        foreach (var halted in new[] { 1, 2, 3 })
+        {
+            Change(halted, node => node with { Unfit = GroupSet.Of([0]), Stuck = [new Stuck { Group = 0, Replica = halted }] });
+        }
+
+        Assert.False(Plan(map)[0].IsMoving);
+        Assert.Equal(2, Assert.Single(Plan(map.Remove(new NodeId(2)))[0].Leaving).Number);
+    }
+
     [Fact]
     public void A_move_that_goes_on_lets_go_of_the_replicas_that_its_group_has_dropped()
     {

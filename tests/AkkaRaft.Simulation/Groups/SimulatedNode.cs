@@ -35,8 +35,8 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
     /// <summary>Whether its replicas get no messages, although its links work.</summary>
     public bool StarvesReplicas { get; set; }
 
-    /// <summary>Whether saving the placement takes as long as this is set.</summary>
-    public bool DelaysSaves { get; set; }
+    /// <summary>Whether it misses all new placements.</summary>
+    public bool MissesMaps { get; set; }
 
     public bool IsRunning { get; private set; }
 
@@ -212,7 +212,7 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
                 break;
             case SendMap(var to, var map):
                 var sent = MapFormat.Write(map);
-                Peers.Send(to, node => node.Core.Maps.Offer(MapFormat.Read(sent), isNews: false));
+                Peers.Send(to, node => node.Offer(MapFormat.Read(sent), isNews: false));
                 break;
             case ReadMap(var known):
                 Ask(known, changed: null, Core.OnPlanEnded);
@@ -274,12 +274,6 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
 
     private void Save(PlacementMap map)
     {
-        if (DelaysSaves)
-        {
-            After(GroupWorld.Protocol.HeartbeatInterval, () => Save(map));
-            return;
-        }
-
         if (FullSince is not null && HasNoReserve)
         {
             Core.OnMapNotSaved();
@@ -289,6 +283,16 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
         Disk.Map = map;
         Peers.OnMap(map);
         Core.OnMapSaved(map);
+    }
+
+    private void Offer(PlacementMap map, bool isNews)
+    {
+        if (MissesMaps)
+        {
+            return;
+        }
+
+        Core.Offer(map, isNews);
         foreach (var replica in Core.Replicas.All.Where(_ => world.Fault == GroupFault.SkipsGeneration))
         {
             Core.OnReport(replica, Falsify(replica, replica.State));
@@ -323,7 +327,7 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
             onEnded(stored is null ? "there was no answer" : null);
             if (stored is not null)
             {
-                Core.Maps.Offer(PlacementClient.Newer(known, stored), isNews: true);
+                Offer(PlacementClient.Newer(known, stored), isNews: true);
             }
         }
     }

@@ -30,23 +30,27 @@ public class PlacementTests
         Assert.Equal(one, other);
     }
 
-    /// <summary>If the seeds change, find new ones with <c>--regions --seeds 200 --region-fault NAME</c>.</summary>
     [Theory]
     [Trait("Lane", "ci")]
-    [InlineData(GroupFault.HidesTrouble, 6, "TargetsCanWork")]
-    [InlineData(GroupFault.HidesStuck, 2, "Liveness")]
-    [InlineData(GroupFault.HidesDamage, 14, "Liveness")]
-    [InlineData(GroupFault.HidesRules, 1, "TargetsCanWork")]
-    [InlineData(GroupFault.HidesLag, 1, "CaughtUpIsTrue")]
-    [InlineData(GroupFault.ForgetsRemoval, 4, "RemovalIsRemembered")]
-    [InlineData(GroupFault.EndsMovesEarly, 1, "NoVoterIsDeleted")]
-    public void A_missing_rule_is_found(GroupFault fault, ulong seed, string invariant) =>
-        Assert.Equal(invariant, new PlacementRun(seed, fault).Execute()?.Invariant);
+    [InlineData(GroupFault.HidesTrouble, "TargetsCanWork")]
+    [InlineData(GroupFault.HidesStuck, "Liveness")]
+    [InlineData(GroupFault.HidesDamage, "Liveness")]
+    [InlineData(GroupFault.HidesRules, "TargetsCanWork")]
+    [InlineData(GroupFault.HidesLag, "CaughtUpIsTrue")]
+    [InlineData(GroupFault.ForgetsRemoval, "RemovalIsRemembered")]
+    [InlineData(GroupFault.EndsMovesEarly, "NoVoterIsDeleted")]
+    public void A_missing_rule_is_found(GroupFault fault, string invariant)
+    {
+        // This stops at the first seed that finds it.
+        var broken = Enumerable.Range(1, Mutations.MaxSeeds).Select(seed => new PlacementRun((ulong)seed, fault).Execute()?.Invariant);
+
+        Assert.True(broken.Any(name => name == invariant), $"No seed up to {Mutations.MaxSeeds} breaks {invariant}.");
+    }
 
     [Fact]
     public void A_leader_with_an_old_placement_does_not_resume_a_move_that_was_given_up() => GiveUpBehindTheLeadersBack(GroupFault.None);
 
-    /// <summary>The random faults miss this one, because it needs several nodes that save the placement late.</summary>
+    /// <summary>The random faults miss this one, because it needs several nodes that miss a placement.</summary>
     [Fact]
     public void Only_the_committed_generation_prevents_that()
     {
@@ -57,34 +61,36 @@ public class PlacementTests
 
     private static void GiveUpBehindTheLeadersBack(GroupFault fault)
     {
-        var world = new GroupWorld(seed: 1, nodes: 4, fault);
+        // This group and the last node have nothing in common with the placement group.
+        const int moved = 3;
+        var world = new GroupWorld(seed: 1, nodes: 7, fault);
         world.Run(seconds: 10);
-        var leader = LeaderOf(group: 0);
-        var target = world.Nodes.Except(world.NodesOf(0)).Single();
-        var leaving = world.Ledger.Map[0].Replicas.First(replica => replica.Node != leader.Disk.Id);
+        var leader = LeaderOf(moved);
+        var target = world.Nodes[^1];
+        var leaving = world.Ledger.Map[moved].Replicas.First(replica => replica.Node != leader.Disk.Id);
 
         // Only the leader misses the move, and then only the leader hears that it is given up.
-        leader.DelaysSaves = true;
+        leader.MissesMaps = true;
         Commit(group => group.Move(leaving, target.Disk.Id));
-        world.Nodes.ForEach(node => node.DelaysSaves = true);
+        world.Nodes[moved..].ForEach(node => node.MissesMaps = true);
         Commit(group => group.TakeBack(group.Newest, leaving));
-        leader.DelaysSaves = false;
+        leader.MissesMaps = false;
         world.Run(seconds: 10);
         leader.Crash(closesConnections: true);
         world.Run(seconds: 5);
 
-        world.Nodes.ForEach(node => node.DelaysSaves = false);
+        world.Nodes.ForEach(node => node.MissesMaps = false);
         leader.Start();
         world.Run(seconds: 20);
         world.RequireRest();
-        Assert.Contains(leaving, world.Ledger.Map[0].Replicas);
+        Assert.Contains(leaving, world.Ledger.Map[moved].Replicas);
 
         SimulatedNode LeaderOf(int group) => world.NodesOf(group).Single(node => node.Replicas[group].Local.Leads);
 
         void Commit(Func<GroupPlacement, GroupPlacement> change)
         {
             var map = world.Ledger.Map;
-            LeaderOf(RegionGroup.Placement).Change(map, map.With(0, change(map[0])));
+            LeaderOf(RegionGroup.Placement).Change(map, map.With(moved, change(map[moved])));
             world.Run(seconds: 5);
         }
     }

@@ -1,0 +1,73 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Server.Host;
+using AkkaRaft.Sharding.Decisions;
+using AkkaRaft.Sharding.Placement;
+using AkkaRaft.Sharding.Wire.Proto;
+
+namespace AkkaRaft.Sharding.Tests.Decisions;
+
+/// <summary>What a node's beats say while it receives the groups of a restored backup.</summary>
+public sealed class NodeFitnessTests
+{
+    private const int Groups = 100;
+
+    private static readonly RaftRegionOptions Options = new() { Groups = Groups };
+    private static readonly GroupReport Empty = new(RaftRole.Follower, Term.Zero, null, ClusterConfiguration.Empty, IsSettled: true, []);
+
+    private readonly NoPeers _peers = new();
+    private readonly NodeCore _core;
+
+    public NodeFitnessTests()
+    {
+        var nodes = Enumerable.Range(1, 3).Select(node => new PlacedNode(new NodeId((uint)node), $"{node}", RegionNodeState.Active));
+        var map = PlacementMap.First(history: 1, [.. nodes], Groups, restoredOn: new NodeId(1));
+        _core = new NodeCore(new NodeContext(Options, new RaftOptions(), RulesVersion: 1, _peers), map, stored: []);
+        _core.Start();
+        _core.Replicas.All.ToList().ForEach(replica => _core.OnReport(replica, Empty));
+    }
+
+    [Fact]
+    public void Replicas_that_wait_for_their_snapshot_are_not_stuck_while_another_one_arrives()
+    {
+        _peers.Time = Options.MoveTimeout;
+
+        _core.OnReport(_core.Replicas.Of(0)!, Empty with { Progress = (LogIndex.Zero, 1) });
+
+        Assert.Empty(NextBeat().Stuck);
+    }
+
+    [Fact]
+    public void A_beat_names_only_some_stuck_replicas_and_all_that_are_behind()
+    {
+        _peers.Time = Options.MoveTimeout;
+
+        var beat = NextBeat();
+
+        Assert.Equal(64, beat.Stuck.Count);
+        Assert.All(Enumerable.Range(0, Groups), group => Assert.True(new GroupSet(beat.Behind).Contains(group)));
+    }
+
+    private Beat NextBeat()
+    {
+        var beat = new Beat();
+        _core.OnTick();
+        _core.AddNews(beat);
+        return beat;
+    }
+
+    private sealed class NoPeers() : KnownNodes(new NodeId(2), new RaftOptions())
+    {
+        public TimeSpan Time { get; set; }
+
+        public override TimeSpan Now => Time;
+
+        public override string OwnLocation => "2";
+
+        public override IEnumerable<KnownNode> All => [];
+
+        public override KnownNode? Find(NodeId node) => null;
+
+        public override IReadOnlySet<NodeId> InCluster() => new HashSet<NodeId>();
+    }
+}
