@@ -18,7 +18,8 @@ public sealed class RestoreCrashTests
     [InlineData(CrashPoint.AfterPersist, 5, 3)]
     public async Task A_restore_that_is_interrupted_completes_at_the_next_start(string point, int stride, int atLeast)
     {
-        await using var nodes = new RegionNodes { Name = RegionHost.Hosts.RegionName, Rules = () => new Counter() };
+        // If the first seed node dies while it admits the others, its next start can form a second Akka.Cluster.
+        await using var nodes = new RegionNodes { Name = RegionHost.Hosts.RegionName, Rules = () => new Counter(), Seeds = [1, 2, 0] };
         await nodes.StartAsync(ThreeNodes.All);
         await AddEverywhereAsync(nodes, 0);
         nodes.RestoreFrom = nodes.PathOf("backup.zip");
@@ -50,9 +51,9 @@ public sealed class RestoreCrashTests
     {
         await nodes.KillAsync(ThreeNodes.All);
         Array.ForEach(ThreeNodes.All, node => Directory.Delete(nodes.DirectoryOf(node), recursive: true));
-        int[] ports = [.. ThreeNodes.All.Select(nodes.Hosts.PortOf)];
+        var port = nodes.Hosts.PortOf(0);
         var folder = nodes.PathOf("process");
-        using var host = new HostProcess(new HostSettings(ports[0], ports, folder, Groups: 2)
+        using var host = new HostProcess(new HostSettings(port, [.. nodes.Seeds.Select(nodes.Hosts.PortOf)], folder, Groups: 2)
         {
             SystemName = "app",
             Hocon = RegionNodes.QuickCluster,
@@ -68,7 +69,7 @@ public sealed class RestoreCrashTests
 
         await host.Process.WaitForExitAsync().WaitAsync(Eventually.Patience);
         Assert.True(host.Process.ExitCode is 137 or -1, $"The process was not killed at {crashAt}: {host.Log}");
-        Directory.Move(Path.Combine(folder, $"{ports[0]}"), nodes.DirectoryOf(0));
+        Directory.Move(Path.Combine(folder, $"{port}"), nodes.DirectoryOf(0));
         return true;
     }
 }

@@ -24,6 +24,9 @@ internal sealed class RegionNodes : HostNodes
 
     public Func<IStateMachine> Rules { get; init; } = () => new GuestList();
 
+    /// <summary>The seed nodes of the Akka.Cluster. Only the first one can form it.</summary>
+    public IReadOnlyList<int> Seeds { get; init; } = All;
+
     protected override string[] Target => ["--region", Name, "--group", Extractor.ShardId(Entity), .. base.Target];
 
     public RaftRegion this[int node] => RaftRegion.Get(Hosts[node].System);
@@ -41,7 +44,7 @@ internal sealed class RegionNodes : HostNodes
 
     protected override void AddServers(AkkaConfigurationBuilder akka, int node) => akka
         .WithRemoting("127.0.0.1", Hosts.PortOf(node))
-        .WithClustering(new ClusterOptions { SeedNodes = [.. All.Select(seed => $"akka.tcp://app@{AddressOf(seed)}")] })
+        .WithClustering(new ClusterOptions { SeedNodes = [.. Seeds.Select(seed => $"akka.tcp://app@{AddressOf(seed)}")] })
         .AddHocon(QuickCluster, HoconAddMode.Prepend)
         .WithRaftRegion(Name, _ => Rules(), Extractor, region =>
         {
