@@ -86,7 +86,8 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
         After(world.Milliseconds(100, 1000), () => Crash(closesConnections: true));
     }
 
-    public void Pause(TimeSpan time) => _pausedUntil = world.Now + time;
+    /// <summary>A second pause never shortens the first, or later actions would overtake those that wait for its end.</summary>
+    public void Pause(TimeSpan time) => _pausedUntil = TimeSpan.FromTicks(Math.Max(_pausedUntil.Ticks, (world.Now + time).Ticks));
 
     /// <summary>Runs an action in this process, unless it has ended by then. A pause delays all actions, and keeps their order.</summary>
     public void After(TimeSpan delay, Action action)
