@@ -1,8 +1,8 @@
 namespace AkkaRaft.Sharding.Client;
 
 /// <summary>
-/// Limits the pending requests of one group. An entity may hold no more than is still free. So one that is flooded gets half of the limit,
-/// and an entity without a pending request is admitted as long as there is any room.
+/// Limits the pending requests of one group. An entity is admitted only while it has fewer pending requests than the group has free slots.
+/// So a flooded entity gets half of the limit, and an idle one is admitted as long as any slot is free.
 /// </summary>
 internal sealed class EntityShares(int group, int limit)
 {
