@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Testing;
@@ -45,7 +46,9 @@ public sealed class AccountsSampleTests(ITestOutputHelper output) : IDisposable
 
         // The new node could be the dead one with an empty disk, so it is ready only when that one has been replaced.
         Start(4);
-        await ShowsAsync($":{_port + 3}");
+
+        // Wait for its row. The line that says why it has not been added yet has its address too.
+        await ShowsAsync($@"\n\w{{8}}  active .*:{_port + 3}");
         var removal = (await RunAsync("accounts", "--remove-node", third)).AssertSucceeded();
         Assert.Contains($"{third}  removed, unreachable          0        0", removal);
         Assert.Contains("It may be stopped.", removal);
@@ -67,9 +70,9 @@ public sealed class AccountsSampleTests(ITestOutputHelper output) : IDisposable
 
     private Task DepositsAsync(params int[] nodes) => Task.WhenAll(nodes.Select(node => _hosts[node].PrintsAsync(", in group ")));
 
-    private Task<string> ShowsAsync(string text) => Eventually.GetAsync(
-        $"the output '{text}'",
-        async () => (await RunAsync("accounts")).Output is var shown && shown.Contains(text) ? shown : null,
+    private Task<string> ShowsAsync(string pattern) => Eventually.GetAsync(
+        $"the output '{pattern}'",
+        async () => (await RunAsync("accounts")).Output is var shown && Regex.IsMatch(shown, pattern) ? shown : null,
         TimeSpan.FromMinutes(2));
 
     private async Task<CommandLineRun> RunAsync(params string[] arguments)
