@@ -89,11 +89,23 @@ public sealed class RaftServer
     /// <summary>Index of the last entry known to be committed. Never decreases.</summary>
     public LogIndex CommitIndex => _state.Commits.CommitIndex;
 
-    /// <summary>The highest commit index that a leader has announced. A follower that lags does not have that entry yet.</summary>
-    public LogIndex LeaderCommit => LogIndex.Max(CommitIndex, LogIndex.Max(_state.Fitness.LeaderCommit, _receiver.IncomingIndex));
+    /// <summary>
+    /// The leader's commit index, as this server last heard it. A follower that lags does not have that entry yet. Null while it is
+    /// unknown: until an entry of the current term is committed here, and after a restart or a snapshot until the next AppendEntries.
+    /// </summary>
+    public LogIndex? LeaderCommit
+    {
+        get
+        {
+            var heard = Role == RaftRole.Leader ? CommitIndex : _state.Fitness.LeaderCommit;
+            if (heard is not { } commit || !_state.Log.Holds(CommitIndex, CurrentTerm))
+            {
+                return null;
+            }
 
-    /// <summary>Whether an entry of the current term is committed here. Until then, even a leader's commit index may be outdated.</summary>
-    public bool HasCommittedInTerm => _state.Log.Holds(CommitIndex, CurrentTerm);
+            return LogIndex.Max(CommitIndex, LogIndex.Max(commit, _receiver.IncomingIndex));
+        }
+    }
 
     /// <summary>How many bytes of an incoming snapshot are stored; 0 if there is none.</summary>
     public long IncomingSnapshotBytes => _receiver.StoredBytes;

@@ -94,6 +94,9 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
 
         ReplaceLog(snapshot);
         state.Commits.CommitSnapshot(snapshot);
+
+        // The leader may have committed far more during the transfer, and the chunks do not say how much.
+        state.Fitness.LeaderCommit = null;
         if (state.Term.Leader is { } leader && received?.Asked.Term == state.CurrentTerm)
         {
             ReplyInstalled(leader, index, received.Asked.Sequence);

@@ -67,14 +67,13 @@ internal sealed class GroupReporter
     /// </summary>
     private void WatchLag(RaftServer server, bool hasLeader, TimeSpan now)
     {
-        if (!hasLeader || !server.HasCommittedInTerm)
+        if (!hasLeader || server.LeaderCommit is not { } leaderCommit)
         {
             _isCaughtUp = false;
             _round = null;
             return;
         }
 
-        var leaderCommit = server.LeaderCommit;
         if (server.CommitIndex >= leaderCommit)
         {
             _isCaughtUp = true;
