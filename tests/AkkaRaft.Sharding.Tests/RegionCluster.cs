@@ -37,6 +37,7 @@ internal sealed class RegionCluster(int groups = 8) : IAsyncDisposable
 
     public IMessageExtractor Extractor { get; set; } = HashCodeMessageExtractor.Create(groups, _ => null);
 
+    /// <summary>The code of the hosts that start next.</summary>
     public Func<IStateMachine> Entity { get; set; } = () => new Wallet();
 
     public Action<RaftRegionOptions, int> Configure { get; set; } = (_, _) => { };
@@ -73,7 +74,7 @@ internal sealed class RegionCluster(int groups = 8) : IAsyncDisposable
     public async Task LaunchAsync(int node)
     {
         var seed = Hosts.Running.Count == 0 ? node : Hosts.Running.Min();
-        var host = await Hosts.StartAsync(node, akka => ConfigureAkka(WithRegion(akka, node)), services => services
+        var host = await Hosts.StartAsync(node, akka => ConfigureAkka(WithRegion(akka, node, Entity)), services => services
             .AddSingleton<SetExitCode>(code => ExitCode.TrySetResult(code))
             .AddRaftRegion()
             .AddHealthChecks().AddRaft());
@@ -146,14 +147,14 @@ internal sealed class RegionCluster(int groups = 8) : IAsyncDisposable
 
     public ValueTask DisposeAsync() => Hosts.DisposeAsync();
 
-    private AkkaConfigurationBuilder WithRegion(AkkaConfigurationBuilder akka, int node) => akka
+    private AkkaConfigurationBuilder WithRegion(AkkaConfigurationBuilder akka, int node, Func<IStateMachine> entity) => akka
         .AddHocon(Quick, HoconAddMode.Prepend)
         .AddHocon($"akka.test.marker = on\n{Hocon}", HoconAddMode.Prepend)
         .WithRemoting("127.0.0.1", Hosts.PortOf(node))
         .WithClustering()
         .WithActors((system, _) => system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new Tap(Log))), typeof(LogEvent)))
         .WithActors((system, _) => LastStarted = system)
-        .WithRaftRegion("wallets", _ => Entity(), Extractor, region => Configure(region.UseSqlite(DirectoryOf(node)), node));
+        .WithRaftRegion("wallets", _ => entity(), Extractor, region => Configure(region.UseSqlite(DirectoryOf(node)), node));
 
     internal sealed class Tap(ConcurrentQueue<string> log) : UntypedActor
     {

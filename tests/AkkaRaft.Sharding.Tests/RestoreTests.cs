@@ -36,6 +36,21 @@ public sealed class RestoreTests
     }
 
     [Fact]
+    public async Task A_restoring_node_with_newer_rules_does_not_activate_them_before_the_others_have_joined()
+    {
+        await using var cluster = new RegionCluster(groups: 4);
+        RestoreOn(cluster, 4, await BackUpAndLoseAllAsync(cluster, balance: 5m));
+        cluster.Entity = () => new ListedWallet();
+        await cluster.LaunchAsync(4);
+
+        cluster.Entity = () => new Wallet();
+        await cluster.StartAsync(5, 6);
+
+        await cluster.KillAsync(4);
+        Assert.All(await cluster.DepositEverywhereAsync(5), balance => Assert.Equal(6m, balance));
+    }
+
+    [Fact]
     public async Task A_damaged_backup_leaves_nothing_behind_that_the_next_one_would_be_mixed_with()
     {
         await using var cluster = new RegionCluster();

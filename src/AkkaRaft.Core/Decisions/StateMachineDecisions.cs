@@ -23,6 +23,8 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
 
     private int ActiveRules => state.Machine.Summary.RulesVersion;
 
+    private bool HasVotersForActivation => state.Configuration.Voters.Length >= state.Machine.Profile.MinVotersForActivation;
+
     public void OnRequest(Decide request)
     {
         if (_pending is not null)
@@ -97,6 +99,12 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
             return;
         }
 
+        if (!HasVotersForActivation)
+        {
+            _rulesRound = null;
+            return;
+        }
+
         if (_rulesRound is null || state.Alarm.IsDueElseSet(_nextRulesRound))
         {
             Reports.Exchange();
@@ -160,6 +168,12 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
         if (version < ActiveRules)
         {
             return $"version {ActiveRules} of the rules is already active, and an activation cannot be undone";
+        }
+
+        if (version > ActiveRules && !HasVotersForActivation)
+        {
+            var needed = state.Machine.Profile.MinVotersForActivation;
+            return $"there are only {state.Configuration.Voters.Length} of {needed} voters: try again when the others have joined";
         }
 
         var supported = report.LatestRulesVersion;

@@ -30,6 +30,12 @@ public sealed record StateMachineProfile
     /// <summary>Whether a leader activates a new version of the rules as soon as every member supports it.</summary>
     public bool ActivatesRules { get; init; }
 
+    /// <summary>
+    /// How many voters there must be before new rules are activated. Raise it if a host adds members by itself: they cannot object to an
+    /// activation before they have joined.
+    /// </summary>
+    public int MinVotersForActivation { get; init; } = 1;
+
     /// <summary>Whether commands need <see cref="Log.LogEntry.Time"/>.</summary>
     public bool UsesTime { get; init; }
 

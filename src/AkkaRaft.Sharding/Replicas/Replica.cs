@@ -56,6 +56,9 @@ internal sealed class Replica(LocalReplica local, ReplicaServices node) : IServe
     /// <summary>The placement adds members only on nodes that are up.</summary>
     public IActorRef? MemberManager => node.Actor;
 
+    /// <summary>After a restore or a recovery, the seed is alone. It must not activate rules that the group's other nodes lack.</summary>
+    public int MinVotersForActivation => PlacementMap.ReplicasPerGroup;
+
     /// <summary>The ordinary events of a thousand groups would bury everything else.</summary>
     public LogLevel RoutineLogLevel => LogLevel.DebugLevel;
 

@@ -300,6 +300,7 @@ internal sealed class ServerStart(
         FailsCommands = settings.OnException == OnException.FailCommand,
         LatestRulesVersion = stateMachines.LatestRulesVersion,
         ActivatesRules = settings.ActivateRules,
+        MinVotersForActivation = host.MinVotersForActivation,
         UsesTime = stateMachines.UsesContext,
         TimeEntryInterval = settings.TimeEntryInterval,
         EventHandlers = [.. settings.EventHandlers.Select(handler => handler.Name)],

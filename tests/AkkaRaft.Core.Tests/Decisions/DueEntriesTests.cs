@@ -42,6 +42,25 @@ public class DueEntriesTests
         Assert.Equal(["ActivateRules", "FireTimer", "HandlerChange", "Sessions", "StateMachine"], kinds.Order(StringComparer.Ordinal));
     }
 
+    [Theory]
+    [InlineData(3, true)]
+    [InlineData(4, false)]
+    public void Neither_a_leader_nor_an_operator_activates_rules_while_voters_are_missing(int minVoters, bool isActivated)
+    {
+        var profile = new StateMachineProfile { LatestRulesVersion = 2, MinVotersForActivation = minVoters };
+        var automatic = Leader(profile with { ActivatesRules = true });
+        var manual = Leader(profile);
+        automatic.Apply();
+        manual.Step(new Decide(manual.Now, R(1), new ActivateRules(2)));
+
+        List<RaftEffect> ofLeader = [.. SupportsRules(automatic, S2), .. SupportsRules(automatic, S3)];
+        List<RaftEffect> ofOperator = [.. SupportsRules(manual, S2), .. SupportsRules(manual, S3)];
+
+        Assert.Equal(isActivated, Entries(ofLeader).Any(entry => entry.Payload is ActivateRules));
+        Assert.Equal(isActivated, Entries(ofOperator).Any(entry => entry.Payload is ActivateRules));
+        Assert.Equal(!isActivated, ofOperator.OfType<Reply>().Any(reply => $"{reply}".Contains("there are only 3 of 4 voters")));
+    }
+
     [Fact]
     public void Handlers_are_registered_before_the_first_command()
     {

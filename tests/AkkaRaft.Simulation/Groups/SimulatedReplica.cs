@@ -55,7 +55,12 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
 
         var stored = _data.Replay();
         var rules = Group == RegionGroup.Placement ? 1 : node.RulesVersion;
-        var profile = new StateMachineProfile { LatestRulesVersion = rules, ActivatesRules = true };
+        var profile = new StateMachineProfile
+        {
+            LatestRulesVersion = rules,
+            ActivatesRules = true,
+            MinVotersForActivation = PlacementMap.ReplicasPerGroup,
+        };
         var options = GroupWorld.Protocol with { SuccessionSeed = Group + 2 };
         _state = new GroupState(Group == RegionGroup.Placement) { Configuration = stored.Bootstrap ?? ClusterConfiguration.Empty };
         _reporter = new GroupReporter();

@@ -62,6 +62,9 @@ internal interface IServerHost
     /// <summary>Returns why a leader must not accept commands yet, because too few servers would have them. Otherwise null.</summary>
     string? WhyTooFewVoters(ServerContext server, IPeerDirectory peers);
 
+    /// <inheritdoc cref="StateMachineProfile.MinVotersForActivation" />
+    int MinVotersForActivation { get; }
+
     // Diagnostics.
 
     /// <summary>The level at which the server logs ordinary events, such as a change of its role.</summary>

@@ -53,6 +53,9 @@ internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
 
     public IActorRef? MemberManager => null;
 
+    /// <summary>After a restore, the other members are learners from the start, so they are asked.</summary>
+    public int MinVotersForActivation => 1;
+
     public LogLevel RoutineLogLevel => LogLevel.InfoLevel;
 
     public MetricSeries Metrics => new(Settings.ClusterId, Settings.ServerId);
