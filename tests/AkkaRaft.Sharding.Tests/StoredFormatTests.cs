@@ -40,6 +40,7 @@ public sealed class StoredFormatTests
                 IsRestored = version % 2 == 0,
                 Abandoned = [.. nodes.Skip(2).Select(node => node.Id)],
                 Retired = [.. nodes.Skip(1).Select(node => node.Id)],
+                FirstNodes = [.. nodes.Reverse().Select(node => node.Id)],
             };
         using var folder = new TemporaryFolder();
 
@@ -55,7 +56,8 @@ public sealed class StoredFormatTests
             Assert.Equal(map.Groups.Select(group => (group.Seed, group.History)), read.Groups.Select(group => (group.Seed, group.History)));
             Assert.Equal(map.Abandoned.ToArray(), read.Abandoned.ToArray());
             Assert.Equal(map.Retired.ToArray(), read.Retired.ToArray());
-            Assert.Equal(map, read with { Nodes = map.Nodes, Groups = map.Groups, Abandoned = map.Abandoned, Retired = map.Retired });
+            Assert.Equal(map.FirstNodes.ToArray(), read.FirstNodes.ToArray());
+            Assert.Equal((map.History, map.Version, map.IsRestored), (read.History, read.Version, read.IsRestored));
         });
     }
 

@@ -57,7 +57,7 @@ internal sealed class Balancer(RegionFacts facts, int maxMoves, PlannerWaits wai
 
     /// <summary>A group without a majority makes no progress, and must not hold up the others.</summary>
     private int RunningMoves(PlacementMap map) => map.Numbers.Count(
-        number => map[number].IsMoving && facts.WorkingVoters(map, number) > PlacementMap.ReplicasPerGroup / 2);
+        number => map[number].IsMoving && facts.WorkingVoters(map, number) >= PlacementMap.Majority);
 
     private PlacementMap? TryMove(PlacementMap map, NodeId from, NodeId to)
     {

@@ -23,8 +23,7 @@ internal sealed class LocalReplica(int group, ReplicaId id, GroupPlacement place
     public long History => history;
 
     /// <summary>The first configuration, if it is one of the group's founders.</summary>
-    public ClusterConfiguration? Initial { get; } =
-        placement.Founders is { } founders && founders.Contains(id) ? MemberSteps.Initial(founders, history) : null;
+    public ClusterConfiguration? Initial { get; init; }
 
     /// <summary>Whether its journal must get the <see cref="SeedRecords"/> before it starts.</summary>
     public bool NeedsSeeding { get; set; } = placement.Seed == id;

@@ -6,8 +6,6 @@ namespace AkkaRaft.Sharding.Decisions;
 /// <summary>Replaces the replicas that cannot work or must leave their node. That includes giving up moves that make no progress.</summary>
 internal sealed class Repairs(RegionFacts facts, RaftRegionOptions options, PlannerWaits waits)
 {
-    private const int Majority = (PlacementMap.ReplicasPerGroup / 2) + 1;
-
     /// <summary>Whether a repair is running or is next in line, after <see cref="Plan"/>.</summary>
     public bool AreUnderWay { get; private set; }
 
@@ -114,7 +112,7 @@ internal sealed class Repairs(RegionFacts facts, RaftRegionOptions options, Plan
 
     /// <summary>A seed may be the only voter.</summary>
     private static bool HasMajority(GroupPlacement group, Func<ReplicaId, bool> counts) =>
-        group.All.Count(counts) >= Majority || (group.Seed is { } seed && counts(seed));
+        group.All.Count(counts) >= PlacementMap.Majority || (group.Seed is { } seed && counts(seed));
 
     /// <summary>A replica that was leaving may still have all the data, so taking it back needs no room.</summary>
     private ReplicaId? LeavingReplacement(PlacementMap map, int number) => map[number].Leaving

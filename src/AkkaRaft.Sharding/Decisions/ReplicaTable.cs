@@ -62,7 +62,9 @@ internal sealed class ReplicaTable(NodeContext node, IReadOnlyList<(int Group, i
 
             if (Of(group) is null && wanted is { } id)
             {
-                Add(new LocalReplica(group, id, placement, map.HistoryOf(group), node.Now));
+                var founders = map.FoundersOf(group);
+                var initial = founders.Contains(id) ? MemberSteps.Initial(founders, map.History) : null;
+                Add(new LocalReplica(group, id, placement, map.HistoryOf(group), node.Now) { Initial = initial });
             }
         }
 

@@ -34,12 +34,6 @@ internal sealed record GroupPlacement(ImmutableArray<ReplicaId> Replicas, Immuta
 
     public IEnumerable<ReplicaId> All => Replicas.Concat(Leaving);
 
-    /// <summary>The replicas that began the group. Once one has been dropped, the group has a log and the list is not needed.</summary>
-    public IReadOnlyList<ReplicaId>? Founders =>
-        All.Where(replica => replica.Number <= PlacementMap.ReplicasPerGroup).ToList() is { Count: PlacementMap.ReplicasPerGroup } all
-            ? all
-            : null;
-
     public ReplicaId? On(NodeId node) => All.Where(replica => replica.Node == node).Cast<ReplicaId?>().FirstOrDefault();
 
     public bool IsSameAs(GroupPlacement other) =>

@@ -28,6 +28,7 @@ internal static class MapFormat
             IsRestored = map.IsRestored,
             Abandoned = { map.Abandoned.Select(node => node.Value) },
             Retired = { map.Retired.Select(node => node.Value) },
+            FirstNodes = { map.FirstNodes.Select(node => node.Value) },
         };
 
         Proto.Group WriteGroup(GroupPlacement group) => new()
@@ -63,6 +64,7 @@ internal static class MapFormat
             IsRestored = map.IsRestored,
             Abandoned = [.. map.Abandoned.Select(node => new NodeId(node))],
             Retired = [.. map.Retired.Select(node => new NodeId(node))],
+            FirstNodes = [.. map.FirstNodes.Select(node => new NodeId(node))],
         };
     }
 

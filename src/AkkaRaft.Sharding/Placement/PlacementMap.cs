@@ -14,6 +14,7 @@ namespace AkkaRaft.Sharding.Placement;
 internal sealed record PlacementMap(long History, long Version, ImmutableArray<PlacedNode> Nodes, ImmutableArray<GroupPlacement> Groups)
 {
     public const int ReplicasPerGroup = 3;
+    public const int Majority = (ReplicasPerGroup / 2) + 1;
 
     /// <summary>The number of the replica that a restore fills. It follows those that would begin an empty group.</summary>
     public const int RestoredReplica = ReplicasPerGroup + 1;
@@ -27,6 +28,9 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
 
     /// <summary>Whether the region began with a backup.</summary>
     public bool IsRestored { get; init; }
+
+    /// <summary>The nodes of the first placement, in its order. Empty if an earlier build has formed the region.</summary>
+    public ImmutableArray<NodeId> FirstNodes { get; init; } = [];
 
     /// <summary>The nodes that an operator has declared lost. Groups have gone on without them, so they must never return.</summary>
     public ImmutableArray<NodeId> Abandoned { get; init; } = [];
@@ -48,18 +52,23 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
     /// <param name="restoredOn">The node that has restored all groups from a backup, or null.</param>
     public static PlacementMap First(long history, IReadOnlyList<PlacedNode> nodes, int groups, NodeId? restoredOn)
     {
+        ImmutableArray<NodeId> ids = [.. nodes.Select(node => node.Id)];
         var ofEntities = Enumerable.Range(0, groups).Select(group => restoredOn is { } seed ? Restored(group, seed) : Empty(group));
-        return new PlacementMap(history, Version: 1, [.. nodes], [Empty(group: 0), .. ofEntities]) { IsRestored = restoredOn is not null };
+        return new PlacementMap(history, Version: 1, [.. nodes], [Empty(RegionGroup.Placement), .. ofEntities])
+        {
+            IsRestored = restoredOn is not null,
+            FirstNodes = ids,
+        };
 
-        IEnumerable<NodeId> NodesOf(int group) => Enumerable.Range(group, ReplicasPerGroup).Select(at => nodes[at % nodes.Count].Id);
-
-        GroupPlacement Empty(int group) => new([.. NodesOf(group).Select((node, at) => new ReplicaId(node, at + 1))], []);
+        GroupPlacement Empty(int group) => new(FirstReplicas(ids, group), Leaving: []);
 
         GroupPlacement Restored(int group, NodeId seed)
         {
             var restored = new ReplicaId(seed, RestoredReplica);
-            var replicas = NodesOf(group).Select((node, at) => node == seed ? restored : new ReplicaId(node, RestoredReplica + 1 + at));
-            return new GroupPlacement([.. replicas], NodesOf(group).Contains(seed) ? [] : [restored]) { Seed = restored };
+            var replicas = FirstReplicas(ids, group)
+                .Select(replica => replica.Node == seed ? restored : replica with { Number = RestoredReplica + replica.Number })
+                .ToImmutableArray();
+            return new GroupPlacement(replicas, replicas.Contains(restored) ? [] : [restored]) { Seed = restored };
         }
     }
 
@@ -68,10 +77,31 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
 
     public long HistoryOf(int group) => this[group].History == 0 ? History : this[group].History;
 
+    /// <summary>
+    /// The replicas that began a group's history with an empty log; none if a restore or a recovery has begun it. A founder may first start
+    /// long after the others have been replaced. It still needs them for its first configuration, because it cannot vote without one.
+    /// </summary>
+    public ImmutableArray<ReplicaId> FoundersOf(int group)
+    {
+        if (this[group].History != 0 || (IsRestored && group != RegionGroup.Placement))
+        {
+            return [];
+        }
+
+        if (!FirstNodes.IsEmpty)
+        {
+            return FirstReplicas(FirstNodes, group);
+        }
+
+        // The placement of an earlier build has the founders only until one of them is dropped.
+        var remaining = this[group].All.Where(replica => replica.Number <= ReplicasPerGroup).ToImmutableArray();
+        return remaining.Length == ReplicasPerGroup ? remaining : [];
+    }
+
     /// <summary>Whether a recovery has given up the nodes that a group needs, and has found no survivor to continue it.</summary>
     public bool IsStranded(GroupPlacement group) => group.Seed is { } seed
         ? Abandoned.Contains(seed.Node)
-        : group.Replicas.Count(replica => Abandoned.Contains(replica.Node)) > ReplicasPerGroup / 2;
+        : group.Replicas.Count(replica => Abandoned.Contains(replica.Node)) >= Majority;
 
     public PlacementMap Abandon(IReadOnlySet<NodeId> lost) => this with
     {
@@ -98,7 +128,8 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
         return others >= ReplicasPerGroup
             ? With(node with { State = RegionNodeState.Removed })
             : throw new InvalidOperationException(
-                $"Only {others} nodes would remain, and each group needs {ReplicasPerGroup}. Start another node first.");
+                $"Only {others} nodes would remain, and each group needs {ReplicasPerGroup}."
+                + " Start another node first, and wait until the region lists it among its nodes.");
     }
 
     /// <summary>Drops a node that has no replicas from the list, but remembers it if an operator has removed it.</summary>
@@ -124,6 +155,13 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
 
     public PlacementMap With(PlacedNode node) =>
         this with { Nodes = Find(node.Id) is { } former ? Nodes.Replace(former, node) : Nodes.Add(node) };
+
+    /// <summary>Stored placements rely on this order, so it must never change. The placement group shares the nodes of group 0.</summary>
+    private static ImmutableArray<ReplicaId> FirstReplicas(ImmutableArray<NodeId> nodes, int group)
+    {
+        var first = group == RegionGroup.Placement ? 0 : group;
+        return [.. Enumerable.Range(0, ReplicasPerGroup).Select(at => new ReplicaId(nodes[(first + at) % nodes.Length], at + 1))];
+    }
 
     private PlacementMap Retire(NodeId id) => this with { Retired = [.. Retired.Union([id]).TakeLast(MaxRetired)] };
 }

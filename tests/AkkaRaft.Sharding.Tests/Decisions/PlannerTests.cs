@@ -340,6 +340,27 @@ public sealed class PlannerTests
     }
 
     [Fact]
+    public void A_group_keeps_its_founders_when_they_are_replaced_but_not_when_it_is_recovered()
+    {
+        var first = Formed(nodes: 5, groups: 8);
+        var moved = first.With(4, first[4].Move(first[4].Replicas[0], new NodeId(3)).Settle());
+
+        Assert.All(first.Numbers, group => Assert.Equal(first[group].Replicas.ToArray(), moved.FoundersOf(group).ToArray()));
+        Assert.Equal([5u, 1u, 2u], moved.FoundersOf(4).Select(founder => founder.Node.Value));
+        Assert.Empty(moved.With(4, moved[4] with { History = 2 }).FoundersOf(4));
+    }
+
+    [Fact]
+    public void The_placement_of_an_earlier_build_has_the_founders_until_one_is_dropped()
+    {
+        var first = Formed(nodes: 5, groups: 8) with { FirstNodes = [] };
+        var moving = first[4].Move(first[4].Replicas[0], new NodeId(3));
+
+        Assert.Equivalent(first[4].Replicas, first.With(4, moving).FoundersOf(4), strict: true);
+        Assert.Empty(first.With(4, moving.Settle()).FoundersOf(4));
+    }
+
+    [Fact]
     public void The_largest_placement_fits_into_a_command_and_comes_back_unchanged()
     {
         var map = Formed(nodes: 100, groups: 4096);

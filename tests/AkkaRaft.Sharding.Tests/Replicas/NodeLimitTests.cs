@@ -149,7 +149,8 @@ public sealed class NodeLimitTests() : Akka.TestKit.Xunit2.TestKit(
     {
         var placement = new GroupPlacement([.. Enumerable.Range(1, 3).Select(node => new ReplicaId(new NodeId((uint)node), node))], []);
         var replica = new LocalReplica(group, placement.Replicas[0], placement, history: 1, TimeSpan.Zero);
-        var report = new GroupReport(RaftRole.Follower, Term.Zero, Leader: null, replica.Initial!, IsSettled: true, Problems: []);
+        var members = MemberSteps.Initial(placement.Replicas, history: 1);
+        var report = new GroupReport(RaftRole.Follower, Term.Zero, Leader: null, members, IsSettled: true, Problems: []);
         replica.OnReport(report, TimeSpan.Zero);
         return replica;
     }

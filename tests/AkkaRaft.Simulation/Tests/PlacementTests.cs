@@ -59,21 +59,83 @@ public class PlacementTests
         Assert.Equal("NoVoterIsDeleted", broken.Invariant);
     }
 
+    [Fact]
+    public void A_founder_votes_although_it_first_starts_after_another_founder_has_been_replaced()
+    {
+        // This group and the last node have nothing in common with the placement group.
+        const int moved = 3;
+        var world = new GroupWorld(seed: 1, nodes: 7);
+        var (first, replaced, late) = (world.Nodes[3], world.Nodes[4], world.Nodes[5]);
+        late.MissesMaps = true;
+        world.Run(seconds: 10);
+        Commit(world, moved, group => group.Move(group.On(replaced.Disk.Id)!.Value, world.Nodes[^1].Disk.Id));
+        Assert.Null(world.Ledger.Map[moved].On(replaced.Disk.Id));
+
+        // No leader is left that could send the late founder its first configuration.
+        first.Crash(closesConnections: true);
+        world.Run(seconds: 5);
+        late.MissesMaps = false;
+        world.Run(seconds: 10);
+
+        Assert.Equal(2, world.RunningReplicasOf(moved).Count(replica => replica.Local.Works));
+    }
+
+    [Fact]
+    public void A_restored_group_activates_no_rules_that_its_other_replicas_lack()
+    {
+        var world = new GroupWorld(seed: 1, nodes: 3, isRestored: true);
+        var restorer = world.Nodes[0];
+        restorer.Crash(closesConnections: true);
+        restorer.RulesVersion = 2;
+        restorer.Start();
+
+        world.Run(seconds: 10);
+
+        Assert.All(world.Ledger.Map.Numbers, group => Assert.Equal(3, world.RunningReplicasOf(group).Count(each => each.Local.Works)));
+    }
+
+    [Fact]
+    public void A_short_pause_within_a_long_one_keeps_the_order_of_actions()
+    {
+        var world = new GroupWorld(seed: 1, nodes: 3);
+        var node = world.Nodes[0];
+        List<string> order = [];
+        node.Pause(TimeSpan.FromSeconds(1));
+        node.After(TimeSpan.Zero, () => order.Add("first"));
+        world.Run(seconds: 0.1);
+
+        node.Pause(TimeSpan.FromSeconds(0.1));
+        node.After(TimeSpan.Zero, () => order.Add("second"));
+        world.Run(seconds: 1);
+
+        Assert.Equal(["first", "second"], order);
+    }
+
+    private static SimulatedNode LeaderOf(GroupWorld world, int group) =>
+        world.NodesOf(group).Single(node => node.Replicas.GetValueOrDefault(group) is { Local.Leads: true });
+
+    private static void Commit(GroupWorld world, int group, Func<GroupPlacement, GroupPlacement> change)
+    {
+        var map = world.Ledger.Map;
+        LeaderOf(world, RegionGroup.Placement).Change(map, map.With(group, change(map[group])));
+        world.Run(seconds: 5);
+    }
+
     private static void GiveUpBehindTheLeadersBack(GroupFault fault)
     {
         // This group and the last node have nothing in common with the placement group.
         const int moved = 3;
         var world = new GroupWorld(seed: 1, nodes: 7, fault);
         world.Run(seconds: 10);
-        var leader = LeaderOf(moved);
+        var leader = LeaderOf(world, moved);
         var target = world.Nodes[^1];
         var leaving = world.Ledger.Map[moved].Replicas.First(replica => replica.Node != leader.Disk.Id);
 
         // Only the leader misses the move, and then only the leader hears that it is given up.
         leader.MissesMaps = true;
-        Commit(group => group.Move(leaving, target.Disk.Id));
+        Commit(world, moved, group => group.Move(leaving, target.Disk.Id));
         world.Nodes[moved..].ForEach(node => node.MissesMaps = true);
-        Commit(group => group.TakeBack(group.Newest, leaving));
+        Commit(world, moved, group => group.TakeBack(group.Newest, leaving));
         leader.MissesMaps = false;
         world.Run(seconds: 10);
         leader.Crash(closesConnections: true);
@@ -84,15 +146,6 @@ public class PlacementTests
         world.Run(seconds: 20);
         world.RequireRest();
         Assert.Contains(leaving, world.Ledger.Map[moved].Replicas);
-
-        SimulatedNode LeaderOf(int group) => world.NodesOf(group).Single(node => node.Replicas[group].Local.Leads);
-
-        void Commit(Func<GroupPlacement, GroupPlacement> change)
-        {
-            var map = world.Ledger.Map;
-            LeaderOf(RegionGroup.Placement).Change(map, map.With(moved, change(map[moved])));
-            world.Run(seconds: 5);
-        }
     }
 
     private static HashSet<string> RunSeeds(ulong first, int count)
