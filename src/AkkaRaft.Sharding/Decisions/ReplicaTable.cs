@@ -16,11 +16,8 @@ internal sealed class ReplicaTable(NodeContext node, IReadOnlyList<(int Group, i
     private readonly LocalReplica?[] _replicas = new LocalReplica?[node.Options.Groups!.Value - RegionGroup.Placement];
     private readonly Queue<LocalReplica> _unstarted = new();
 
-    /// <summary>
-    /// The groups whose former replica is still stopping, or that are being seeded. A stream takes only one writer. The value says whether
-    /// to delete that replica afterwards.
-    /// </summary>
-    private readonly Dictionary<int, bool> _busy = [];
+    /// <summary>The groups whose former replica is still stopping, or that are being seeded. A stream takes only one writer.</summary>
+    private readonly Dictionary<int, Writer> _busy = [];
     private bool _hasMap;
     private bool _isClosed;
 
@@ -130,7 +127,7 @@ internal sealed class ReplicaTable(NodeContext node, IReadOnlyList<(int Group, i
     public void OnReleased(LocalReplica replica)
     {
         replica.NeedsSeeding = false;
-        if (_busy.Remove(replica.Group, out var deletes) && deletes)
+        if (_busy.Remove(replica.Group, out var writer) && writer.IsDeletedAfterwards)
         {
             node.Emit(new DeleteReplica(replica.Group, replica.Id.Number));
         }
@@ -164,7 +161,7 @@ internal sealed class ReplicaTable(NodeContext node, IReadOnlyList<(int Group, i
     {
         if (replica.NeedsSeeding)
         {
-            _busy.Add(replica.Group, false);
+            _busy.Add(replica.Group, new Writer(replica.Id, IsDeletedAfterwards: false));
             node.Emit(new SeedReplica(replica));
             return;
         }
@@ -179,8 +176,13 @@ internal sealed class ReplicaTable(NodeContext node, IReadOnlyList<(int Group, i
         replica.OnReport(state: null, node.Now);
         if (replica.StartedAt is not null)
         {
-            _busy.Add(replica.Group, deletes);
+            _busy.Add(replica.Group, new Writer(replica.Id, deletes));
             node.Emit(new StopReplica(replica));
+        }
+        else if (deletes && _busy.TryGetValue(replica.Group, out var writer) && writer.Id == replica.Id)
+        {
+            // A write under way would bring a part of the data back.
+            _busy[replica.Group] = writer with { IsDeletedAfterwards = true };
         }
         else if (deletes)
         {
@@ -199,4 +201,6 @@ internal sealed class ReplicaTable(NodeContext node, IReadOnlyList<(int Group, i
             }
         }
     }
+
+    private readonly record struct Writer(ReplicaId Id, bool IsDeletedAfterwards);
 }

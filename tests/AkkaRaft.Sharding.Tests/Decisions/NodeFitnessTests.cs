@@ -55,19 +55,4 @@ public sealed class NodeFitnessTests
         _core.AddNews(beat);
         return beat;
     }
-
-    private sealed class NoPeers() : KnownNodes(new NodeId(2), new RaftOptions())
-    {
-        public TimeSpan Time { get; set; }
-
-        public override TimeSpan Now => Time;
-
-        public override string OwnLocation => "2";
-
-        public override IEnumerable<KnownNode> All => [];
-
-        public override KnownNode? Find(NodeId node) => null;
-
-        public override IReadOnlySet<NodeId> InCluster() => new HashSet<NodeId>();
-    }
 }

@@ -1,0 +1,21 @@
+using AkkaRaft.Core;
+using AkkaRaft.Sharding.Decisions;
+using AkkaRaft.Sharding.Placement;
+
+namespace AkkaRaft.Sharding.Tests.Decisions;
+
+/// <summary>What the node with the id 2 knows while it hears no other node.</summary>
+internal sealed class NoPeers() : KnownNodes(new NodeId(2), new RaftOptions())
+{
+    public TimeSpan Time { get; set; }
+
+    public override TimeSpan Now => Time;
+
+    public override string OwnLocation => "2";
+
+    public override IEnumerable<KnownNode> All => [];
+
+    public override KnownNode? Find(NodeId node) => null;
+
+    public override IReadOnlySet<NodeId> InCluster() => new HashSet<NodeId>();
+}
