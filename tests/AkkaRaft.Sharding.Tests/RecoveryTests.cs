@@ -42,6 +42,39 @@ public sealed class RecoveryTests
         Assert.Equal(tokens, await cluster.BalancesAsync(1));
     }
 
+    [Fact]
+    [Trait("Lane", "nightly-regions")]
+    public async Task A_survivor_that_has_missed_a_move_is_recovered()
+    {
+        await using var cluster = new RegionCluster(groups: 1);
+        cluster.Configure = (region, _) => region.InitialNodes = 4;
+        int[] all = [1, 2, 3, 4];
+        await cluster.StartAsync(all);
+        await cluster.DepositEverywhereAsync(1, 5m);
+        var ids = await Task.WhenAll(all.Select(cluster.IdOfAsync));
+        var holders = (await cluster[1].StatusAsync()).EntityGroups.Single().Nodes.Select(id => Array.IndexOf(ids, id) + 1).ToArray();
+        var (first, removed, survivor, target) = (holders[0], holders[1], holders[2], all.Except(holders).Single());
+        await cluster[survivor].QueryAsync(cluster.EntityPerGroup()[0], new Balance(), Consistency.LinearizableLocal);
+
+        // The survivor's log still has the removed node as a voter. That node runs, but has deleted its replica.
+        await cluster.KillAsync(survivor);
+        await cluster[first].RemoveNodeAsync(ids[removed - 1]);
+        await cluster.AwaitAsync(
+            removed, "the moves", status => status.Groups.All(group => !group.IsMoving && !group.Nodes.Contains(ids[removed - 1])));
+        string[] lost = [ids[first - 1], ids[target - 1]];
+        await cluster.LoseAsync(first, target);
+        await cluster.LaunchAsync(survivor);
+        await cluster.LaunchAsync(first);
+        await cluster.LaunchAsync(target);
+        await AwaitAllAsync(cluster, all, lost);
+        await cluster.AwaitAsync(survivor, "its replica", status => status.EntityGroups.Single().Term.Value > 0);
+
+        var recovery = await cluster[survivor].RecoverAsync(lost);
+
+        Assert.Equal([0], recovery.Recovered);
+        Assert.Equal([5m], await cluster.BalancesAsync(survivor));
+    }
+
     [Theory]
     [Trait("Lane", "nightly-regions")]
     [InlineData(true)]

@@ -17,9 +17,10 @@ internal sealed class RecoveryPlanner(IReadOnlySet<NodeId> lost, IReadOnlyList<P
     public static bool MayLoseMajority(GroupPlacement group, IReadOnlySet<NodeId> lost) =>
         group.All.Count(replica => lost.Contains(replica.Node)) > (group.IsMoving ? 0 : 1);
 
-    public static bool KeepsMajority(ClusterConfiguration configuration, IReadOnlySet<NodeId> lost) =>
-        IsMajority([.. configuration.Voters.Select(ReplicaId.Of)], lost)
-        && (!configuration.IsJoint || IsMajority([.. configuration.OutgoingVoters.Select(ReplicaId.Of)], lost));
+    /// <summary>A survivor that has missed a move has voters in its log that no longer exist, although their nodes may still run.</summary>
+    public static bool KeepsMajority(ClusterConfiguration configuration, GroupPlacement group, IReadOnlySet<NodeId> lost) =>
+        IsMajority([.. configuration.Voters.Select(ReplicaId.Of)], group, lost)
+        && (!configuration.IsJoint || IsMajority([.. configuration.OutgoingVoters.Select(ReplicaId.Of)], group, lost));
 
     /// <summary>Returns why there must be no recovery now, or null.</summary>
     /// <param name="map">The newest placement.</param>
@@ -78,8 +79,8 @@ internal sealed class RecoveryPlanner(IReadOnlySet<NodeId> lost, IReadOnlyList<P
         return new RecoveryPlan(next, recovered, stillDown);
     }
 
-    private static bool IsMajority(IReadOnlyList<ReplicaId> voters, IReadOnlySet<NodeId> lost) =>
-        voters.Count(voter => !lost.Contains(voter.Node)) > voters.Count / 2;
+    private static bool IsMajority(IReadOnlyList<ReplicaId> voters, GroupPlacement group, IReadOnlySet<NodeId> lost) =>
+        voters.Count(voter => group.All.Contains(voter) && !lost.Contains(voter.Node)) > voters.Count / 2;
 
     private static string NamesOf(IEnumerable<NodeId> nodes) => string.Join(", ", nodes.OrderBy(node => node.Value));
 
@@ -112,7 +113,7 @@ internal sealed class RecoveryPlanner(IReadOnlySet<NodeId> lost, IReadOnlyList<P
             return !best.KeepsMajority;
         }
 
-        return group.Seed is { } seed ? lost.Contains(seed.Node) : !IsMajority(group.Replicas, lost);
+        return group.Seed is { } seed ? lost.Contains(seed.Node) : !IsMajority(group.Replicas, group, lost);
     }
 
     /// <summary>The recovery deletes the other replicas. So each must have reported, or it could be the most complete one.</summary>
@@ -123,9 +124,9 @@ internal sealed class RecoveryPlanner(IReadOnlySet<NodeId> lost, IReadOnlyList<P
         return isKnown && MostComplete(number) is { } best ? group.On(best.Node) : null;
     }
 
-    /// <summary>The order is that of an election (Raft paper, section 5.4.1). A replica without members has received nothing yet.</summary>
+    /// <summary>The order is that of an election (Raft paper, section 5.4.1). A replica without entries has received nothing yet.</summary>
     private Survivor? MostComplete(int number) => survivors[number]
-        .Where(survivor => survivor.HighestNumber > 0)
+        .Where(survivor => survivor.LastLogIndex > LogIndex.Zero)
         .MaxBy(survivor => (survivor.LastLogTerm, survivor.Leads, survivor.LastLogIndex, survivor.Node.Value));
 }
 
@@ -134,7 +135,7 @@ internal sealed class RecoveryPlanner(IReadOnlySet<NodeId> lost, IReadOnlyList<P
 /// <param name="LastLogTerm">The term of its last entry.</param>
 /// <param name="LastLogIndex">The index of its last entry. A leader's log may have grown since.</param>
 /// <param name="Leads">Whether it is a leader.</param>
-/// <param name="KeepsMajority">Whether the voters in its log have a majority without the lost nodes.</param>
+/// <param name="KeepsMajority">Whether the voters in its log have a majority without the lost nodes and deleted replicas.</param>
 /// <param name="HighestNumber">The generation of the configuration in its log, or 0 if it has none.</param>
 internal sealed record Survivor(NodeId Node, Term LastLogTerm, LogIndex LastLogIndex, bool Leads, bool KeepsMajority, int HighestNumber);
 

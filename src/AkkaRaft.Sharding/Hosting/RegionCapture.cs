@@ -138,13 +138,13 @@ internal sealed class RegionCapture(RaftRegion region)
         }
     }
 
-    /// <summary>A replica without members has received nothing yet, and one that is down cannot capture its state.</summary>
+    /// <summary>A replica that has applied nothing has nothing to save, and one that is down cannot capture its state.</summary>
     private async Task AddSurvivorAsync(int group, List<string> nodes, CancellationToken cancellation)
     {
         var client = region.ClientOf(group);
         var asked = nodes.Select(node => client.StatusAsync(node, cancellationToken: cancellation));
         var statuses = await Task.WhenAll(asked).ConfigureAwait(false);
-        if (statuses.Where(status => status is { Down: null, Members.Count: > 0 }).MaxBy(status => status.LastApplied) is { } best)
+        if (statuses.Where(status => status is { Down: null, LastApplied.Value: > 0 }).MaxBy(status => status.LastApplied) is { } best)
         {
             var download = new BackupDownload(client, best.Server.Value) { Consistency = Consistency.Local };
             _parts.Add(group, new Part(GroupSource.Survivor, download));

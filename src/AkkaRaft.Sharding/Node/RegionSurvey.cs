@@ -71,7 +71,7 @@ internal static class RegionSurvey
             LastLogTerm = state.LastLogTerm.Value,
             LastLogIndex = state.LastLogIndex.Value,
             Leads = replica.Leads,
-            KeepsMajority = RecoveryPlanner.KeepsMajority(state.Configuration, lost),
+            KeepsMajority = RecoveryPlanner.KeepsMajority(state.Configuration, replica.Placement, lost),
             HighestNumber = MemberSteps.GenerationOf(state.Configuration),
         };
 

@@ -29,10 +29,13 @@ public sealed class RecoveryPlannerTests
         Assert.Equal(Lost, plan.Map.Abandoned.ToHashSet());
     }
 
-    [Fact]
-    public void A_group_whose_survivor_does_not_report_or_has_nothing_stays_as_it_is()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3)]
+    public void A_group_whose_survivor_does_not_report_or_has_nothing_stays_as_it_is(int highestNumber)
     {
-        var plan = Plan(Map, (4, On(5) with { HighestNumber = 0 }));
+        // A founder has members from the start, even if it has never heard from a leader.
+        var plan = Plan(Map, (4, On(5) with { LastLogTerm = Term.Zero, LastLogIndex = LogIndex.Zero, HighestNumber = highestNumber }));
 
         Assert.Equal([0, 4], plan.StillDown);
         Assert.Same(Map[0], plan.Map[0]);
@@ -55,10 +58,22 @@ public sealed class RecoveryPlannerTests
     [Fact]
     public void A_joint_configuration_needs_both_majorities()
     {
-        ServerId[] voters = [.. new uint[] { 3, 1, 4 }.Select(node => new ReplicaId(new NodeId(node), (int)node).Name)];
+        var group = new GroupPlacement([.. new uint[] { 3, 1, 4 }.Select(node => new ReplicaId(new NodeId(node), (int)node))], []);
+        ServerId[] voters = [.. group.Replicas.Select(replica => replica.Name)];
 
-        Assert.True(RecoveryPlanner.KeepsMajority(ClusterConfiguration.Of(voters), Lost));
-        Assert.False(RecoveryPlanner.KeepsMajority(new ClusterConfiguration(voters, voters[..2], [], []), Lost));
+        Assert.True(RecoveryPlanner.KeepsMajority(ClusterConfiguration.Of(voters), group, Lost));
+        Assert.False(RecoveryPlanner.KeepsMajority(new ClusterConfiguration(voters, voters[..2], [], []), group, Lost));
+    }
+
+    [Fact]
+    public void A_voter_counts_only_until_the_placement_has_dropped_it()
+    {
+        // This group was on 2, 3 and 4.
+        var outdated = MemberSteps.Initial(Map[1].Replicas, Map.History);
+        var moving = Map[1].Move(Map[1].Replicas[1], new NodeId(1));
+
+        Assert.True(RecoveryPlanner.KeepsMajority(outdated, moving, Lost));
+        Assert.False(RecoveryPlanner.KeepsMajority(outdated, moving.Settle(), Lost));
     }
 
     [Fact]
