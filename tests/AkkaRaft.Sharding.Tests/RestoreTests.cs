@@ -51,6 +51,25 @@ public sealed class RestoreTests
     }
 
     [Fact]
+    public async Task The_first_commands_after_a_restore_wait_for_the_rules_that_all_nodes_support()
+    {
+        await using var cluster = new RegionCluster(groups: 8);
+        await cluster.StartAsync(1, 2, 3);
+        var entities = cluster.EntityPerGroup();
+        await cluster.DepositEverywhereAsync(1, 5m);
+        RestoreOn(cluster, 4, await cluster.BackUpAsync(1));
+        await cluster.LoseAsync(1, 2, 3);
+        cluster.Entity = () => new ListedWallet { RulesOfCommands = 2 };
+        await cluster.LaunchAsync(4);
+        await cluster.LaunchAsync(5);
+        await cluster.LaunchAsync(6);
+
+        var balances = await Task.WhenAll(entities.Select(entity => cluster[4].ProposeAsync(entity, new Deposit(1m))));
+
+        Assert.All(balances, balance => Assert.Equal(ListedWallet.Bonus + 6m, balance));
+    }
+
+    [Fact]
     public async Task A_damaged_backup_leaves_nothing_behind_that_the_next_one_would_be_mixed_with()
     {
         await using var cluster = new RegionCluster();

@@ -61,6 +61,10 @@ public sealed class ListedWallet() : MigratedStateMachine<decimal, ImmutableList
 {
     public const decimal Bonus = 1000;
 
+    public int RulesOfCommands { get; init; } = 1;
+
+    public override int RulesFor(WalletCommand command) => RulesOfCommands;
+
     public override ImmutableList<decimal> Migrate(decimal state) => [state, Bonus];
 
     public override (ImmutableList<decimal> State, object? Result) Apply(ImmutableList<decimal> state, WalletCommand command) =>

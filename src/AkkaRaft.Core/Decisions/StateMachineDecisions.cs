@@ -1,5 +1,6 @@
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Replicated;
 
@@ -18,6 +19,17 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
 
     private TimeSpan _nextRulesRound;
     private LogIndex _lastActivation;
+
+    /// <summary>The members that were last asked for their versions, and the end of the first round that asked them.</summary>
+    private ClusterConfiguration? _asked;
+    private TimeSpan _answersDue;
+
+    /// <summary>
+    /// Whether an activation has not been applied yet, or may follow from answers that are on their way. A member that stays silent counts
+    /// only for one round.
+    /// </summary>
+    public bool IsActivating => state.Machine.UpTo < _lastActivation
+        || (state.Now < _answersDue && Reports.All.All(report => report.LatestRulesVersion > ActiveRules));
 
     private StateReports Reports => state.Reports;
 
@@ -101,8 +113,15 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
 
         if (!HasVotersForActivation)
         {
-            _rulesRound = null;
             return;
+        }
+
+        // A member that has just joined or caught up could not answer before, and commands may be waiting. So ask again at once.
+        if (!ReferenceEquals(_asked, state.Configuration))
+        {
+            _asked = state.Configuration;
+            _answersDue = state.Now + StateReports.Interval;
+            _rulesRound = null;
         }
 
         if (_rulesRound is null || state.Alarm.IsDueElseSet(_nextRulesRound))

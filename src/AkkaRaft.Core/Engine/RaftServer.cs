@@ -97,13 +97,13 @@ public sealed class RaftServer
     {
         get
         {
-            var heard = Role == RaftRole.Leader ? CommitIndex : _state.Fitness.LeaderCommit;
-            if (heard is not { } commit || !_state.Log.Holds(CommitIndex, CurrentTerm))
+            var isRecent = Role == RaftRole.Leader || _state.Fitness.IsLeaderCommitRecent;
+            if (!isRecent || !_state.Log.Holds(CommitIndex, CurrentTerm))
             {
                 return null;
             }
 
-            return LogIndex.Max(CommitIndex, LogIndex.Max(commit, _receiver.IncomingIndex));
+            return LogIndex.Max(CommitIndex, LogIndex.Max(_state.Fitness.LeaderCommit, _receiver.IncomingIndex));
         }
     }
 
@@ -196,6 +196,9 @@ public sealed class RaftServer
 
     /// <summary>Whether the state machine has applied the entries that were in the log when the role or the leader last changed.</summary>
     public bool IsStateCurrent => _state.Machine.IsCurrent;
+
+    /// <summary>Whether this is a leader that may activate newer rules in a moment, so that commands which need them should wait.</summary>
+    public bool IsActivatingRules => _role is LeaderState { IsActivatingRules: true };
 
     /// <summary>The entry at which the state machine has thrown and is waiting, or 0.</summary>
     public LogIndex FailedAt => _state.Failures.FailedAt;

@@ -25,8 +25,11 @@ internal sealed class ServerFitness(ServerState state)
     /// </summary>
     public bool WasToldOfRemoval { get; set; }
 
-    /// <summary>The commit index in the latest AppendEntries. Null if there has been none since the start, or since a snapshot.</summary>
-    public LogIndex? LeaderCommit { get; set; }
+    /// <summary>The commit index in the latest AppendEntries.</summary>
+    public LogIndex LeaderCommit { get; set; }
+
+    /// <summary>Whether there has been an AppendEntries since the start, and since the last snapshot was received.</summary>
+    public bool IsLeaderCommitRecent { get; set; }
 
     public Unfitness Reasons =>
         When(state.Writes.HasStalled, Unfitness.JournalStalled)
@@ -79,7 +82,7 @@ internal sealed class ServerFitness(ServerState state)
             }
 
             // When all disks are full, nothing is committed, and every follower can still serve reads.
-            return reasons == Unfitness.DiskFull && state.Commits.CommitIndex >= (LeaderCommit ?? LogIndex.Zero);
+            return reasons == Unfitness.DiskFull && state.Commits.CommitIndex >= LeaderCommit;
         }
     }
 

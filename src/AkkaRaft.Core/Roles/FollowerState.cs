@@ -128,6 +128,7 @@ internal sealed class FollowerState(
     {
         FollowLeader(request.From);
         State.Fitness.LeaderCommit = request.LeaderCommit;
+        State.Fitness.IsLeaderCommitRecent = true;
         if (State.History.IsNew && request.Initial is { } initial)
         {
             State.History.BeginLog(initial, State.History.Id);

@@ -53,6 +53,8 @@ internal sealed class LeaderState : RoleState, IOwnEntries
 
     public bool IsTransferring => _transfers.Current is not null;
 
+    public bool IsActivatingRules => _decisions.IsActivating;
+
     /// <summary>
     /// Whether this leader's removal is committed. It keeps leading until then (dissertation, section 4.2.2). A learner that was elected
     /// leaves in the same way, once it has committed its no-op.

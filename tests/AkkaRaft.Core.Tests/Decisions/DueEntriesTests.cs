@@ -62,6 +62,39 @@ public class DueEntriesTests
     }
 
     [Fact]
+    public void An_activation_is_under_way_from_the_question_until_its_entry_is_applied()
+    {
+        var scene = Leader(new StateMachineProfile { LatestRulesVersion = 2, ActivatesRules = true });
+        scene.Apply();
+        Assert.True(scene.Server.IsActivatingRules);
+
+        SupportsRules(scene, S2);
+        SupportsRules(scene, S3);
+        LeadFor(scene, seconds: 2);
+        scene.Accept(S2, 2);
+        scene.DiskCatchesUp();
+        Assert.True(scene.Server.IsActivatingRules);
+
+        scene.Step(new Applied(scene.Now, I(2)) { State = new StateSummary { RulesVersion = 2 } });
+        Assert.False(scene.Server.IsActivatingRules);
+    }
+
+    [Fact]
+    public void No_activation_is_under_way_once_a_member_lacks_the_rules_or_stays_silent()
+    {
+        var profile = new StateMachineProfile { LatestRulesVersion = 2, ActivatesRules = true };
+        var (refused, ignored) = (Leader(profile), Leader(profile));
+        refused.Apply();
+        ignored.Apply();
+
+        SupportsRules(refused, S2, version: 1);
+        LeadFor(ignored, seconds: 1);
+
+        Assert.False(refused.Server.IsActivatingRules);
+        Assert.Equal((RaftRole.Leader, false), (ignored.Server.Role, ignored.Server.IsActivatingRules));
+    }
+
+    [Fact]
     public void Handlers_are_registered_before_the_first_command()
     {
         var scene = Leader(new StateMachineProfile { EventHandlers = ["mail"] });
@@ -92,8 +125,18 @@ public class DueEntriesTests
         return scene;
     }
 
-    private static IReadOnlyList<RaftEffect> SupportsRules(Scene scene, ServerId member) =>
-        scene.Step(new ReportReceived(scene.Now, new StateReport(member, S1, 0, I(1), I(0), LatestRulesVersion: 2, WantsReply: false)));
+    private static void LeadFor(Scene scene, int seconds)
+    {
+        var end = scene.Now + TimeSpan.FromSeconds(seconds);
+        while (scene.Now < end)
+        {
+            scene.HeartbeatTimeout();
+            scene.Accept(S2, 1);
+        }
+    }
+
+    private static IReadOnlyList<RaftEffect> SupportsRules(Scene scene, ServerId member, int version = 2) =>
+        scene.Step(new ReportReceived(scene.Now, new StateReport(member, S1, 0, I(1), I(0), version, WantsReply: false)));
 
     private static IEnumerable<LogEntry> Entries(IEnumerable<RaftEffect> effects) =>
         effects.Written<EntriesAppended>().SelectMany(written => written.Entries);

@@ -279,12 +279,13 @@ internal sealed class ClientRequestHandler(
 
     private Denial? WhyRulesForbid(object command)
     {
-        // Clients must retry while a new cluster activates the latest rules, or while a new leader finds out which rules are active.
+        // Clients must retry while a leader activates the latest rules, or while a new leader finds out which rules are active.
         var required = stateMachines.RulesFor(command);
         var active = server.State.RulesVersion;
-        var isNew = server.State.LastCommand == LogIndex.Zero && server.Now - server.RoleSince < ActivationPatience;
+        var isActivating = server.Protocol.IsActivatingRules;
+        var isNew = server.State.LastCommand == LogIndex.Zero && (isActivating || server.Now - server.RoleSince < ActivationPatience);
         var awaitsActivation = isNew && _settings.ActivateRules && stateMachines.LatestRulesVersion > active;
-        if (awaitsActivation || (required > active && !server.Protocol.IsStateCurrent))
+        if (awaitsActivation || (required > active && (isActivating || !server.Protocol.IsStateCurrent)))
         {
             return new Denial(RejectionReason.LeaderNotReady);
         }
