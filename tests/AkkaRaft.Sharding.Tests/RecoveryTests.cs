@@ -69,8 +69,11 @@ public sealed class RecoveryTests
         await AwaitAllAsync(cluster, all, lost);
         await cluster.AwaitAsync(survivor, "its replica", status => status.EntityGroups.Single().Term.Value > 0);
 
+        var backup = await cluster[survivor].BackupAsync(Stream.Null, WithoutMajority.UseSurvivor);
         var recovery = await cluster[survivor].RecoverAsync(lost);
 
+        // It has applied nothing since its restart, so a backup has nothing of it. A recovery takes its whole log.
+        Assert.Equal([0], backup.LeftOut);
         Assert.Equal([0], recovery.Recovered);
         Assert.Equal([5m], await cluster.BalancesAsync(survivor));
     }
