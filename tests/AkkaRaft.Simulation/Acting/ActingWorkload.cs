@@ -46,8 +46,8 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
     private readonly HashSet<LogEntry> _shown = [];
     private readonly Rollout _rollout = new(world, random);
 
-    /// <summary>The entries that were left out, and the term of each decision. Another history may reuse an index and a term.</summary>
-    private readonly Dictionary<LogEntry, Term> _leftOut = [];
+    /// <summary>The entries that were left out, and their decisions. A restored history may have an entry without its decision.</summary>
+    private readonly Dictionary<LogEntry, List<LogEntry>> _leftOut = [];
 
     public CodeChanges Code => code;
 
@@ -166,22 +166,26 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
     public void NoteShown(SimulatedServer server, LogIndex upTo, string where)
     {
         var unshown = server.StateMachine.Unshown;
+        var ledger = server.History.Ledger;
         foreach (var index in unshown.Where(index => index <= upTo))
         {
-            var entry = server.History.Ledger.EntryAt(index.Value);
+            var entry = ledger.EntryAt(index.Value);
             _shown.Add(entry);
-            if (_leftOut.TryGetValue(entry, out var decidedIn))
+            if (_leftOut.GetValueOrDefault(entry)?.Find(IsInItsHistory) is { } decision)
             {
-                throw ShownAndLeftOut(entry, decidedIn, $"{server.Id} shows entry {entry.Index} in {where}, although it is left out");
+                throw ShownAndLeftOut(entry, decision.Term, $"{server.Id} shows entry {entry.Index} in {where}, although it is left out");
             }
         }
 
         unshown.RemoveAll(index => index <= upTo);
+
+        bool IsInItsHistory(LogEntry entry) => entry.Index.Value <= ledger.LastIndex && ledger.EntryAt(entry.Index.Value) == entry;
     }
 
     public void NoteLeftOut(LogEntry entry, LogEntry decision)
     {
-        _leftOut.TryAdd(entry, decision.Term);
+        _leftOut.TryAdd(entry, []);
+        _leftOut[entry].Add(decision);
         if (_shown.Contains(entry))
         {
             throw ShownAndLeftOut(entry, decision.Term, $"entry {entry.Index} is left out, although an event or a snapshot has shown it");

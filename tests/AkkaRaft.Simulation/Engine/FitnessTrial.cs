@@ -39,7 +39,10 @@ internal sealed class FitnessTrial(World world, IReadOnlyList<SimulatedServer> h
 
         // A follower that has applied an entry for which the leader still waits would really be faster.
         world.RunUntil(() => leader.EntriesWaitSince is null, world.Now + Bound);
-        foreach (var server in healed)
+
+        // A server that the administrator has added since the healing could take over too.
+        var members = world.Servers.Where(server => leader.Log.Configuration.IsMember(server.Id)).Union(healed).ToList();
+        foreach (var server in members)
         {
             server.HangStateMachine();
         }
@@ -47,7 +50,7 @@ internal sealed class FitnessTrial(World world, IReadOnlyList<SimulatedServer> h
         // The leader is the last to finish, a little after the limit.
         world.RunUntil(() => leader.EntriesWaitSince is not null, world.Now + Bound);
         world.RunUntil(world.Now + (limit * 11 / 10));
-        foreach (var follower in healed.Where(server => server != leader))
+        foreach (var follower in members.Where(server => server != leader))
         {
             follower.ReleaseStateMachine();
         }

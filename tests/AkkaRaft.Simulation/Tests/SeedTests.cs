@@ -29,6 +29,16 @@ public class SeedTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
+    public void A_history_that_is_restored_without_a_decision_may_apply_its_entry() =>
+        Assert.Null(Run.Of(new RunSettings { Seed = 20261229401026 }).Broken);
+
+    [Fact]
+    [Trait("Lane", "ci")]
+    public void A_member_that_is_added_after_the_healing_is_slowed_like_the_others() =>
+        Assert.Null(Run.Of(new RunSettings { Seed = 20261229400932 }).Broken);
+
+    [Fact]
     public void Seeds_reach_timers_events_and_failing_commands_together_with_other_faults()
     {
         var total = new Statistics();
