@@ -37,7 +37,8 @@ internal sealed class MatchNeverFalls : Invariant
         ref var acknowledged = ref _acknowledged[server.Index][World.IndexOf(reply.From)];
         if (reply.MatchIndex.Value >= acknowledged)
         {
-            acknowledged = reply.MatchIndex.Value;
+            // A leader that is finishing its stop may have ignored the reply.
+            acknowledged = core.StopPhase < StopPhase.Finishing ? reply.MatchIndex.Value : acknowledged;
             return;
         }
 

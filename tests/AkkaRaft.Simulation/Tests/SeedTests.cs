@@ -39,6 +39,11 @@ public class SeedTests
         Assert.Null(Run.Of(new RunSettings { Seed = 20261229400932 }).Broken);
 
     [Fact]
+    [Trait("Lane", "ci")]
+    public void A_reply_that_a_stopping_leader_ignores_is_no_acknowledgement() =>
+        Assert.Null(Run.Of(new RunSettings { Seed = 20261229501871 }).Broken);
+
+    [Fact]
     public void Seeds_reach_timers_events_and_failing_commands_together_with_other_faults()
     {
         var total = new Statistics();
