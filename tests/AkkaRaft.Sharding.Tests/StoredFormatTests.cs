@@ -57,7 +57,16 @@ public sealed class StoredFormatTests
             Assert.Equal(map.Abandoned.ToArray(), read.Abandoned.ToArray());
             Assert.Equal(map.Retired.ToArray(), read.Retired.ToArray());
             Assert.Equal(map.FirstNodes.ToArray(), read.FirstNodes.ToArray());
-            Assert.Equal((map.History, map.Version, map.IsRestored), (read.History, read.Version, read.IsRestored));
+
+            // A record compares arrays by reference. This covers all other properties, including future ones.
+            Assert.Equal(map, read with
+            {
+                Nodes = map.Nodes,
+                Groups = map.Groups,
+                Abandoned = map.Abandoned,
+                Retired = map.Retired,
+                FirstNodes = map.FirstNodes,
+            });
         });
     }
 

@@ -20,8 +20,10 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
     private TimeSpan _nextRulesRound;
     private LogIndex _lastActivation;
 
-    /// <summary>The members that were last asked for their versions, and the end of the first round that asked them.</summary>
-    private ClusterConfiguration? _asked;
+    /// <summary>The members that were last asked for their versions.</summary>
+    private ClusterConfiguration? _askedMembers;
+
+    /// <summary>The end of the first round that asked them.</summary>
     private TimeSpan _answersDue;
 
     /// <summary>
@@ -117,9 +119,9 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
         }
 
         // A member that has just joined or caught up could not answer before, and commands may be waiting. So ask again at once.
-        if (!ReferenceEquals(_asked, state.Configuration))
+        if (!ReferenceEquals(_askedMembers, state.Configuration))
         {
-            _asked = state.Configuration;
+            _askedMembers = state.Configuration;
             _answersDue = state.Now + StateReports.Interval;
             _rulesRound = null;
         }
