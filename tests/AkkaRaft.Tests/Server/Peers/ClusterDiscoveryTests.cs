@@ -75,19 +75,17 @@ public sealed class ClusterDiscoveryTests
     {
         await using var cluster = new DiscoveryCluster();
         cluster.StartNodes(1, 2, 3);
-        var node3 = new ServerId("node3");
-        var client = cluster.Client.RaftClient;
         await cluster.Client.SetAsync("before", "the move");
         await AwaitLoggedAddressesAsync(cluster);
-        await cluster.StopAsync(1, 3);
-        cluster.StartNode(3);
+
+        // Both other nodes move, because any pause of this process can change which of them leads.
+        await cluster.StopAsync(1, 2, 3);
+        cluster.StartNodes(2, 3);
         await cluster.Client.SetAsync("after", "the move");
-        await Eventually.IsTrueAsync(
-            "node3 to lead", async () => await Record.ExceptionAsync(() => client.TransferLeadershipAsync(node3)) is null);
 
         StartWithoutDiscovery(cluster);
 
-        await cluster.AwaitStatusAsync(1, "that it follows", status => status.Leader == node3 && status.LastApplied > LogIndex.Zero);
+        await cluster.AwaitStatusAsync(1, "that it follows", status => status.Leader is not null && status.LastApplied > LogIndex.Zero);
     }
 
     [Fact]
