@@ -238,6 +238,32 @@ public class SnapshotTests
             "Follower in term 2, leader s2", "apply [7/2 8/2]", "to s2: match 8, term 2");
     }
 
+    /// <summary>
+    /// The journal used to go on naming the damaged snapshot. After the next snapshot and a restart, it was taken for the older of the
+    /// two, and the real one was deleted (seed 20261229601413 of the simulation).
+    /// </summary>
+    [Fact]
+    public void A_snapshot_that_a_server_has_fallen_back_to_is_still_its_fallback_after_the_next_restart()
+    {
+        var (older, damaged, next) = (Snapshot(3, 1, Members(3)), Snapshot(6, 1, Members(3)), Snapshot(8, 1, Members(3)));
+        List<RaftEvent> journal = [new SnapshotRecorded(older, Installed: false), new SnapshotRecorded(damaged, Installed: false)];
+        var disk = Replayed(journal);
+        Assert.True(disk.FallBack());
+
+        var scene = new Scene(disk);
+        journal.AddRange(scene.Opening.OfType<Persist>().SelectMany(write => write.Events));
+        journal.Add(new SnapshotRecorded(next, Installed: false));
+
+        Assert.Equal([older, next], Replayed(journal).Snapshots);
+
+        static PersistentState Replayed(List<RaftEvent> journal)
+        {
+            var disk = Disk(Members(3), 1, null, [1, 1, 1, 1, 1, 1, 1, 1]);
+            journal.ForEach(disk.Replay);
+            return disk;
+        }
+    }
+
     [Fact]
     public void A_log_that_starts_after_a_snapshot_supports_elections_and_replication()
     {

@@ -54,7 +54,7 @@ public sealed class RaftServer
         var firstReadContext = (long)(random.Next() >> 2);
         var identity = new ServerIdentity(id, incarnation, newHistory);
         _state = new ServerState(identity, options, stateMachine ?? new StateMachineProfile(), state, random);
-        _snapshots = new SnapshotKeeper(_state, state.Snapshots);
+        _snapshots = new SnapshotKeeper(_state, state);
         _state.TrimLogTo(_snapshots.MemoryBase);
         _receiver = new SnapshotReceiver(_state, _snapshots);
         _localReads = new LocalReads(_state, firstReadContext);
@@ -470,11 +470,7 @@ public sealed class RaftServer
         _state.Require(!_started, $"started twice");
         _started = true;
         _state.Term.StartedAt = _state.Now;
-        if (_snapshots.Last is { } snapshot)
-        {
-            _state.Commits.Restore(snapshot);
-        }
-
+        _snapshots.Start();
         _state.Timer.Reset();
         _formation.Continue();
     }

@@ -43,6 +43,9 @@ public sealed class PersistentState
     /// <summary>The consecutive entries after <see cref="LastIncludedIndex"/>.</summary>
     public IReadOnlyList<LogEntry> Entries => EntriesAfter(LastIncludedIndex);
 
+    /// <summary>Whether the journal names a newer snapshot than <see cref="Snapshot"/>, which could not be read.</summary>
+    internal bool HasFallenBack { get; private set; }
+
     /// <summary>Applies the journal's next event.</summary>
     /// <exception cref="InvariantViolationException">The event cannot follow the previous ones; the journal is corrupt.</exception>
     public void Replay(RaftEvent raftEvent)
@@ -102,6 +105,7 @@ public sealed class PersistentState
         }
 
         _snapshots.RemoveAt(1);
+        HasFallenBack = true;
         return true;
     }
 

@@ -7,14 +7,15 @@ namespace AkkaRaft.Core.Snapshots;
 /// Decides when to take a snapshot and what to compact (Raft paper, section 7; dissertation, chapter 5). If a snapshot is damaged, it
 /// takes a new one. Meanwhile, followers get the previous snapshot if the log still has the entries after it.
 /// </summary>
-internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMetadata> snapshots)
+internal sealed class SnapshotKeeper(ServerState state, PersistentState persisted)
 {
     /// <summary>Replaying fewer entries takes less time than the syncs of a snapshot.</summary>
     private const int EntriesWorthASnapshot = 1000;
 
     /// <summary>The snapshots on disk, oldest first; at most two.</summary>
-    private readonly List<SnapshotMetadata> _snapshots = [.. snapshots];
+    private readonly List<SnapshotMetadata> _snapshots = [.. persisted.Snapshots];
 
+    private readonly bool _hasFallenBack = persisted.HasFallenBack;
     private readonly HashSet<SnapshotMetadata> _unreadable = [];
     private readonly LogIndex _lastIndexAtStart = state.Log.LastIndex;
     private bool _isUnderWay;
@@ -60,6 +61,21 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
         .Select(snapshot => snapshot.LastIncludedIndex)
         .Where(index => !IsEnoughFor(snapshotCount: 4, index, state.Log.LastIndex))
         .Aggregate(state.Log.LastIndex, LogIndex.Min);
+
+    public void Start()
+    {
+        if (Last is not { } snapshot)
+        {
+            return;
+        }
+
+        state.Commits.Restore(snapshot);
+        if (_hasFallenBack)
+        {
+            // This record makes a replay forget the damaged snapshot. Otherwise that one would become the fallback of the next snapshot.
+            Record(snapshot, installed: false);
+        }
+    }
 
     public void OnWanted()
     {
