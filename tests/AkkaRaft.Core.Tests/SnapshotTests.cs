@@ -245,20 +245,31 @@ public class SnapshotTests
     [Fact]
     public void A_snapshot_that_a_server_has_fallen_back_to_is_still_its_fallback_after_the_next_restart()
     {
-        var (older, damaged, next) = (Snapshot(3, 1, Members(3)), Snapshot(6, 1, Members(3)), Snapshot(8, 1, Members(3)));
+        var (older, damaged) = (Snapshot(3, 1, Members(3)), Snapshot(6, 1, Members(3)));
         List<RaftEvent> journal = [new SnapshotRecorded(older, Installed: false), new SnapshotRecorded(damaged, Installed: false)];
         var disk = Replayed(journal);
         Assert.True(disk.FallBack());
+        var scene = new Scene(disk, EachThreeEntries);
 
-        var scene = new Scene(disk);
-        journal.AddRange(scene.Opening.OfType<Persist>().SelectMany(write => write.Events));
-        journal.Add(new SnapshotRecorded(next, Installed: false));
-
+        var next = TakeAt(7);
         Assert.Equal([older, next], Replayed(journal).Snapshots);
+
+        var last = TakeAt(10);
+        Assert.Equal([next, last], Replayed(journal).Snapshots);
+
+        SnapshotMetadata TakeAt(long index)
+        {
+            var snapshot = Snapshot(index, 1, Members(3));
+            scene.Receive(scene.Append(S2, 10, 1, Nothing, commit: index));
+            scene.Apply();
+            journal.AddRange(scene.Step(new SnapshotTaken(scene.Now, snapshot)).OfType<Persist>().SelectMany(write => write.Events));
+            scene.DiskCatchesUp();
+            return snapshot;
+        }
 
         static PersistentState Replayed(List<RaftEvent> journal)
         {
-            var disk = Disk(Members(3), 1, null, [1, 1, 1, 1, 1, 1, 1, 1]);
+            var disk = Disk(Members(3), 1, null, [1, 1, 1, 1, 1, 1, 1, 1, 1, 1]);
             journal.ForEach(disk.Replay);
             return disk;
         }

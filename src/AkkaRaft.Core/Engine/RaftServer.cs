@@ -470,7 +470,11 @@ public sealed class RaftServer
         _state.Require(!_started, $"started twice");
         _started = true;
         _state.Term.StartedAt = _state.Now;
-        _snapshots.Start();
+        if (_snapshots.Last is { } snapshot)
+        {
+            _state.Commits.Restore(snapshot);
+        }
+
         _state.Timer.Reset();
         _formation.Continue();
     }

@@ -154,6 +154,12 @@ public sealed class PersistentState
             LastIncludedIndex = snapshot.LastIncludedIndex;
         }
 
+        // A trimmed journal may no longer have the record of the replaced snapshot.
+        if (recorded.ReplacesLast && _snapshots.Count > 0)
+        {
+            _snapshots.RemoveAt(_snapshots.Count - 1);
+        }
+
         AddSnapshot(_snapshots, snapshot);
     }
 

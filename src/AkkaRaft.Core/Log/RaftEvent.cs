@@ -36,4 +36,11 @@ public sealed record EntriesAppended(IReadOnlyList<LogEntry> Entries) : RaftEven
 /// (Raft paper, section 7).
 /// </param>
 [Experimental("RAFT100")]
-public sealed record SnapshotRecorded(SnapshotMetadata Snapshot, bool Installed) : RaftEvent;
+public sealed record SnapshotRecorded(SnapshotMetadata Snapshot, bool Installed) : RaftEvent
+{
+    /// <summary>
+    /// Whether the snapshot that was recorded last is given up, because the server could not read it at its start. The one before it
+    /// remains the fallback.
+    /// </summary>
+    public bool ReplacesLast { get; init; }
+}

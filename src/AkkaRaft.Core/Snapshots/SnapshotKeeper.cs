@@ -15,7 +15,6 @@ internal sealed class SnapshotKeeper(ServerState state, PersistentState persiste
     /// <summary>The snapshots on disk, oldest first; at most two.</summary>
     private readonly List<SnapshotMetadata> _snapshots = [.. persisted.Snapshots];
 
-    private readonly bool _hasFallenBack = persisted.HasFallenBack;
     private readonly HashSet<SnapshotMetadata> _unreadable = [];
     private readonly LogIndex _lastIndexAtStart = state.Log.LastIndex;
     private bool _isUnderWay;
@@ -24,6 +23,9 @@ internal sealed class SnapshotKeeper(ServerState state, PersistentState persiste
 
     /// <summary>The sequence number of the pending write that records the last snapshot, or 0.</summary>
     private long _recordSequence;
+
+    /// <summary>Whether the journal's last snapshot is one that the start could not read, and that is not among those here.</summary>
+    private bool _hasFallenBack = persisted.HasFallenBack;
 
     private TimeSpan _replacementNotBefore;
 
@@ -61,21 +63,6 @@ internal sealed class SnapshotKeeper(ServerState state, PersistentState persiste
         .Select(snapshot => snapshot.LastIncludedIndex)
         .Where(index => !IsEnoughFor(snapshotCount: 4, index, state.Log.LastIndex))
         .Aggregate(state.Log.LastIndex, LogIndex.Min);
-
-    public void Start()
-    {
-        if (Last is not { } snapshot)
-        {
-            return;
-        }
-
-        state.Commits.Restore(snapshot);
-        if (_hasFallenBack)
-        {
-            // This record makes a replay forget the damaged snapshot. Otherwise that one would become the fallback of the next snapshot.
-            Record(snapshot, installed: false);
-        }
-    }
 
     public void OnWanted()
     {
@@ -169,7 +156,8 @@ internal sealed class SnapshotKeeper(ServerState state, PersistentState persiste
     {
         PersistentState.AddSnapshot(_snapshots, snapshot);
         _unreadable.RemoveWhere(each => !_snapshots.Contains(each) && !Installing.Contains(each));
-        state.Writes.Write(new SnapshotRecorded(snapshot, installed));
+        state.Writes.Write(new SnapshotRecorded(snapshot, installed) { ReplacesLast = _hasFallenBack });
+        _hasFallenBack = false;
         state.History.IsNew = false;
         state.Writes.WriteTermAgain();
         _recordSequence = state.Writes.NextSequence;

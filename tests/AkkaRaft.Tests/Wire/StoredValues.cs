@@ -131,7 +131,9 @@ internal static class StoredValues
         from size in Counts
         from digit in Gen.Elements('0', 'f')
         from installed in Flag
-        select (object)new SnapshotRecorded(new SnapshotMetadata(index, term, members, size, new string(digit, 64)), installed),
+        from replacesLast in Flag
+        let snapshot = new SnapshotMetadata(index, term, members, size, new string(digit, 64))
+        select (object)new SnapshotRecorded(snapshot, installed) { ReplacesLast = replacesLast },
         from cluster in Text
         from server in Servers
         from numbers in Counts.ArrayOf(2)

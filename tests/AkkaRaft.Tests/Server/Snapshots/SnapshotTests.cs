@@ -133,6 +133,32 @@ public sealed class SnapshotTests : RaftTestKit
     }
 
     [Fact]
+    public async Task A_snapshot_that_one_start_could_not_read_serves_the_next_start()
+    {
+        await WriteAsync(35);
+        await AwaitConvergence();
+        await StopNode3Async();
+        var files = FilesOf(Node3);
+        using (new FileStream(files[^1], FileMode.Open, FileAccess.ReadWrite, FileShare.None))
+        {
+            // Without a leader, node3 applies nothing, so it takes no new snapshot.
+            await Crash(Node1);
+            await Crash(new ServerId("node2"));
+            await Restart(Node3);
+            await Advance(TimeSpan.FromSeconds(2));
+            Assert.Null(Status(Node3).Down);
+            await Crash(Node3);
+        }
+
+        Damage(files[0]);
+        await Restart(Node3);
+        await Advance(TimeSpan.FromSeconds(2));
+
+        Assert.Null(Status(Node3).Down);
+        Assert.Equal(files, FilesOf(Node3));
+    }
+
+    [Fact]
     public async Task A_server_without_a_good_snapshot_reports_it_and_the_others_continue()
     {
         await WriteAsync(35);
