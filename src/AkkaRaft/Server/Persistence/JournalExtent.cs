@@ -63,17 +63,18 @@ internal sealed class JournalExtent
 
         var records = 0;
         var bytes = 0L;
-        var last = 0L;
         while (records < maxRecords && bytes < maxBytes && _entries.TryPeek(out var record) && record.SequenceNr <= upTo)
         {
             _entries.Dequeue();
             records++;
             bytes += record.SizeBytes;
-            last = record.SequenceNr;
         }
 
         _snapshots.RemoveAll(recorded => recorded.SequenceNr <= upTo);
-        _deletedUpTo = _entries.TryPeek(out var next) && next.SequenceNr <= upTo ? last : upTo;
+
+        // The server may stop after any step, so what remains must begin with entries. If it began with the record of an older snapshot,
+        // a replay would start the log there, and miss the entries that were written while that snapshot was taken.
+        _deletedUpTo = _entries.TryPeek(out var next) && next.SequenceNr <= upTo ? next.SequenceNr - 1 : upTo;
         return _deletedUpTo;
     }
 

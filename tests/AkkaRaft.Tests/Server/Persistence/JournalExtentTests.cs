@@ -61,6 +61,42 @@ public sealed class JournalExtentTests
         Assert.Null(_extent.TakeStep(upTo: 7, maxRecords: 3, maxBytes: long.MaxValue));
     }
 
+    /// <summary>
+    /// A step used to end right before a snapshot's record. A replay then started the log after that snapshot, and refused the next
+    /// entries if the log had grown while the snapshot was written.
+    /// </summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_server_that_stops_between_two_steps_can_replay_its_journal(int recordsPerStep)
+    {
+        var vote = new TermAndVote(new Term(1), null);
+        RaftEvent[] journal =
+        [
+            Entries(1, 10), Entries(11, 20), vote, new SnapshotRecorded(SnapshotOf(15), Installed: false),
+            Entries(21, 30), vote, new SnapshotRecorded(SnapshotOf(22), Installed: false) { ReplacesLast = true },
+            Entries(31, 40), Entries(41, 50), vote, new SnapshotRecorded(SnapshotOf(45), Installed: false),
+            Entries(51, 60), vote, new SnapshotRecorded(SnapshotOf(55), Installed: false),
+        ];
+        Note(journal);
+        var upTo = _extent.TrimmableUpTo(new LogIndex(45), SnapshotOf(45));
+        var deleted = 0;
+
+        while (_extent.TakeStep(upTo, recordsPerStep, maxBytes: long.MaxValue) is { } step)
+        {
+            deleted = (int)step;
+            var state = new PersistentState();
+            Array.ForEach(journal[deleted..], state.Replay);
+            state.Complete();
+
+            Assert.Equal([SnapshotOf(45), SnapshotOf(55)], state.Snapshots);
+            Assert.Equal(Entries(46, 60).Entries, state.Entries);
+        }
+
+        Assert.Equal(8, deleted);
+    }
+
     private static EntriesAppended Entries(long from, long to) =>
         new([.. Enumerable.Range((int)from, (int)(to - from) + 1).Select(i => new LogEntry(new LogIndex(i), new Term(1), NoOp.Instance))]);
 
