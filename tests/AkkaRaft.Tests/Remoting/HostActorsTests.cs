@@ -55,7 +55,8 @@ public sealed class HostActorsTests
 
         await StopOthersAsync(cluster);
 
-        Assert.Throws<TimeoutException>(() => inbox.Receive(TimeSpan.FromSeconds(8)));
+        // The blocking Receive has two timers, and throws an AggregateException if the second one is faster.
+        await Assert.ThrowsAsync<TimeoutException>(() => inbox.ReceiveAsync(TimeSpan.FromSeconds(8)));
     }
 
     /// <summary>The first server is left alone and campaigns. As a follower it would send nothing to a stopped server.</summary>
