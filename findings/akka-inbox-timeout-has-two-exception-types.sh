@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Akka 1.5.75: Inbox.Receive reports a timeout with one of two exception types.
 #
-# Guess: an empty inbox always throws TimeoutException, as its asynchronous twin does.
+# Guess: an empty inbox always throws TimeoutException.
 # Seen: the caller's wait and the inbox's actor each time the same deadline. If the actor is first, its TimeoutException arrives inside an
 # AggregateException. That is rare, so this script times out 10,000 calls on 100 threads.
 # Why it matters: code that catches TimeoutException, or a test that expects silence, fails now and then. ReceiveAsync has one timer.

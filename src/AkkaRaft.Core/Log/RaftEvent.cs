@@ -39,8 +39,8 @@ public sealed record EntriesAppended(IReadOnlyList<LogEntry> Entries) : RaftEven
 public sealed record SnapshotRecorded(SnapshotMetadata Snapshot, bool Installed) : RaftEvent
 {
     /// <summary>
-    /// Whether the snapshot that was recorded last is given up, because the server could not read it at its start. The one before it
-    /// remains the fallback.
+    /// Whether this snapshot replaces the last recorded one, which was unreadable when the server started. The one before that remains
+    /// the fallback.
     /// </summary>
     public bool ReplacesLast { get; init; }
 }

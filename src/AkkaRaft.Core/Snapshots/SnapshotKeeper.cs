@@ -24,7 +24,7 @@ internal sealed class SnapshotKeeper(ServerState state, PersistentState persiste
     /// <summary>The sequence number of the pending write that records the last snapshot, or 0.</summary>
     private long _recordSequence;
 
-    /// <summary>Whether the journal's last snapshot is one that the start could not read, and that is not among those here.</summary>
+    /// <summary>Whether the journal still names a snapshot that was unreadable at the start. The next record replaces it.</summary>
     private bool _hasFallenBack = persisted.HasFallenBack;
 
     private TimeSpan _replacementNotBefore;
