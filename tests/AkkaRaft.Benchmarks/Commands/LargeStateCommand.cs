@@ -56,7 +56,7 @@ internal sealed class LargeStateCommand
         var seconds = parsed.GetValue(_seconds);
         var folder = Path.Combine(Repository.Root, "artifacts", "benchmarks");
         var output = new ReportFolder(folder);
-        var figures = new Figures(output);
+        var figures = new Figures(output, "large-state");
 
         // Find and build all programs first, so that a missing one does not end the run after an hour.
         var etcd = parts.Contains(Part.Store) ? SystemOptions.FindEtcd(parsed.GetRequiredValue(_etcd)) : null;

@@ -5,8 +5,14 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.Benchmarks.LargeState;
 
 /// <summary>One version of AkkaRaft, published as a user would publish it. Each program is built when it is first needed.</summary>
-internal sealed class Build(string label, string source, string output)
+/// <param name="label">Its name in tables.</param>
+/// <param name="source">The root of its sources.</param>
+/// <param name="output">The folder for its programs.</param>
+/// <param name="reusesPrograms">Whether the programs of earlier runs are still good, which is true for a commit.</param>
+internal sealed class Build(string label, string source, string output, bool reusesPrograms)
 {
+    private const string PublishedMark = ".published";
+    private const string RegionProject = "tests/AkkaRaft.RegionHost";
     private const string HostProject = "tests/AkkaRaft.Benchmarks.TypedHost";
     private const string BareProject = "tests/AkkaRaft.Benchmarks.BareHost";
     private const string SpecProject = "tests/AkkaRaft.Benchmarks.Spec";
@@ -33,9 +39,12 @@ internal sealed class Build(string label, string source, string output)
     /// <summary>A spec that measures the TestKit.</summary>
     public string Spec => field ??= Publish(SpecProject, "spec", "AkkaRaft.Benchmarks.Spec");
 
-    public static Build OfCheckout(string folder) => new("this", Repository.Root, Path.Combine(folder, "this"));
+    /// <summary>A user's host with a region, with default settings.</summary>
+    public string RegionHost => field ??= Publish(RegionProject, "region", "AkkaRaft.RegionHost.dll");
 
-    /// <summary>Unpacks a commit of this repository, and adds the host and the spec, which older commits lack.</summary>
+    public static Build OfCheckout(string folder) => new("this", Repository.Root, Path.Combine(folder, "this"), reusesPrograms: false);
+
+    /// <summary>Unpacks a commit of this repository, and adds the hosts and the spec, so that both sides take the same orders.</summary>
     public static Build OfCommit(string commit, string folder)
     {
         var output = Directory.CreateDirectory(Path.Combine(folder, commit)).FullName;
@@ -48,16 +57,21 @@ internal sealed class Build(string label, string source, string output)
             File.Delete(archive);
         }
 
-        foreach (var project in new[] { HostProject, SpecProject })
+        foreach (var project in new[] { HostProject, SpecProject, RegionProject })
         {
-            var copy = Directory.CreateDirectory(Path.Combine(source, project));
+            var copies = Directory.CreateDirectory(Path.Combine(source, project)).FullName;
             foreach (var file in Directory.GetFiles(Path.Combine(Repository.Root, project)))
             {
-                File.Copy(file, Path.Combine(copy.FullName, Path.GetFileName(file)), overwrite: true);
+                var copy = Path.Combine(copies, Path.GetFileName(file));
+                if (!File.Exists(copy) || File.ReadAllText(copy) != File.ReadAllText(file))
+                {
+                    Array.ForEach(Directory.GetFiles(output, $"*{PublishedMark}"), File.Delete);
+                    File.WriteAllText(copy, File.ReadAllText(file));
+                }
             }
         }
 
-        return new Build(commit, source, output);
+        return new Build(commit, source, output, reusesPrograms: true);
     }
 
     /// <summary>Runs a program to its end, and returns its standard output.</summary>
@@ -81,8 +95,14 @@ internal sealed class Build(string label, string source, string output)
     private string Publish(string project, string name, string program, params string[] options)
     {
         var folder = Path.Combine(output, name);
-        Console.WriteLine($"Publishing {project} of {label} to {folder} ...");
-        Run("dotnet", source, ["publish", project, "-c", "Release", "-o", folder, "-p:RunAnalyzers=false", .. options]);
+        var mark = $"{folder}{PublishedMark}";
+        if (!reusesPrograms || !File.Exists(mark))
+        {
+            Console.WriteLine($"Publishing {project} of {label} to {folder} ...");
+            Run("dotnet", source, ["publish", project, "-c", "Release", "-o", folder, "-p:RunAnalyzers=false", .. options]);
+            File.WriteAllText(mark, "");
+        }
+
         return Path.Combine(folder, program);
     }
 }

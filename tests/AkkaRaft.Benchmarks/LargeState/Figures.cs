@@ -8,7 +8,7 @@ internal sealed record Row(string Name, double? Target = null, bool IsHigherBett
 internal sealed record Figure(string Row, string System, double Value);
 
 /// <summary>Collects the figures of all repeats. It prints and saves each at once, so that an interrupted run leaves what it has.</summary>
-internal sealed class Figures(ReportFolder output)
+internal sealed class Figures(ReportFolder output, string reportName)
 {
     public const double Megabyte = 1e6;
 
@@ -18,7 +18,7 @@ internal sealed class Figures(ReportFolder output)
     {
         _figures.Add(new Figure(row.Name, system, value));
         Console.WriteLine($"{system,-10} {row.Name}: {TextOf(value)}");
-        output.Write("large-state", _figures);
+        output.Write(reportName, _figures);
     }
 
     /// <summary>Prints the medians. The first system is compared with the row's reference, or else with the second system.</summary>
