@@ -16,10 +16,12 @@ public sealed class HostProcess : IDisposable
     private long _lastId;
     private bool _hasEnded;
 
-    public HostProcess(HostSettings settings)
+    /// <param name="settings">How to start it.</param>
+    /// <param name="program">The assembly of another build of this program, or null.</param>
+    public HostProcess(HostSettings settings, string? program = null)
     {
         Settings = settings;
-        Process = Launcher.Start(new ProcessStartInfo("dotnet", [ProgramPath(), JsonSerializer.Serialize(settings)])
+        Process = Launcher.Start(new ProcessStartInfo("dotnet", [program ?? ProgramPath(), JsonSerializer.Serialize(settings)])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

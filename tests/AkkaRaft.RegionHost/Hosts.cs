@@ -35,6 +35,10 @@ public static class Hosts
             {
                 AddSharding(akka, settings, extractor);
             }
+            else if (settings.UsesAccounts)
+            {
+                akka.WithRaftRegion<Account>(RegionName, extractor, region => Configure(region, settings));
+            }
             else
             {
                 akka.WithRaftRegion<Counter>(RegionName, extractor, region => Configure(region, settings));

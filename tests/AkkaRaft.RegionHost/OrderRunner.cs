@@ -11,8 +11,6 @@ namespace AkkaRaft.RegionHost;
 /// <summary>Carries out the orders of a test or a benchmark inside the host, where a user's callers would be.</summary>
 internal sealed class OrderRunner(ActorSystem system, HostSettings settings)
 {
-    private const int Entities = 2000;
-
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan ShardingPatience = TimeSpan.FromMinutes(2);
 
@@ -56,8 +54,10 @@ internal sealed class OrderRunner(ActorSystem system, HostSettings settings)
                 await LeaveAsync(leave);
                 break;
             case TouchAllGroups:
-                await Parallel.ForEachAsync(
-                    EntityPerGroup(), new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (entity, _) => await AddAsync(entity));
+                await AddToEachAsync(EntityPerGroup(), callers: 64);
+                break;
+            case TouchAllEntities:
+                await AddToEachAsync(Enumerable.Range(0, settings.Entities).Select(number => $"{number}"), callers: 1024);
                 break;
             case SetApplyWait wait:
                 Counter.ApplyWaitMilliseconds = wait.Milliseconds;
@@ -78,6 +78,15 @@ internal sealed class OrderRunner(ActorSystem system, HostSettings settings)
 
     private Task<long> AddAsync(string entity) =>
         settings.UsesSharding ? AskShardAsync(entity, 1L, TimeSpan.FromSeconds(30)) : Region.ProposeAsync(entity, new Increment());
+
+    private Task AddToEachAsync(IEnumerable<string> entities, int callers) =>
+        Parallel.ForEachAsync(entities, new ParallelOptions { MaxDegreeOfParallelism = callers }, async (id, _) => await AddAsync(id));
+
+    private string RandomEntity(int? avoidedGroup)
+    {
+        var entity = $"{Random.Shared.Next(settings.Entities)}";
+        return avoidedGroup is not null && Region.GroupOf(entity) == avoidedGroup ? RandomEntity(avoidedGroup) : entity;
+    }
 
     private Task<long> AskShardAsync(string entity, object message, TimeSpan timeout) =>
         ClusterSharding.Get(system).ShardRegion(Hosts.RegionName).Ask<long>(new ShardingEnvelope(entity, message), timeout);
@@ -119,8 +128,6 @@ internal sealed class OrderRunner(ActorSystem system, HostSettings settings)
 
     private async Task<LoadResult> LoadAsync(RunLoad load)
     {
-        var entities = Enumerable.Range(0, Entities).Select(number => $"{number}")
-            .Where(entity => load.AvoidedGroup is null || Region.GroupOf(entity) != load.AvoidedGroup).ToArray();
         var watch = Stopwatch.StartNew();
         long errors = 0;
         var callers = await Task.WhenAll(Enumerable.Range(0, load.Callers).Select(_ => Task.Run(CallAsync)));
@@ -134,7 +141,7 @@ internal sealed class OrderRunner(ActorSystem system, HostSettings settings)
             {
                 try
                 {
-                    await AddAsync(entities[Random.Shared.Next(entities.Length)]);
+                    await AddAsync(RandomEntity(load.AvoidedGroup));
                     milliseconds.Add((watch.Elapsed - begun).TotalMilliseconds);
                 }
                 catch (Exception failure) when (failure is RaftRequestException or AskTimeoutException)

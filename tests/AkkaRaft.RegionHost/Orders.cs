@@ -11,6 +11,12 @@ public sealed record HostSettings(int Port, IReadOnlyList<int> Seeds, string Fol
 
     public bool UsesRaftLog { get; init; }
 
+    /// <summary>Whether the entities are <see cref="Account"/>s instead of <see cref="Counter"/>s.</summary>
+    public bool UsesAccounts { get; init; }
+
+    /// <summary>How many entities a load chooses from.</summary>
+    public int Entities { get; init; } = 2000;
+
     public Dictionary<string, string?> RegionOptions { get; init; } = [];
 
     public string Hocon { get; init; } = "";
@@ -26,7 +32,7 @@ public sealed record HostSettings(int Port, IReadOnlyList<int> Seeds, string Fol
 [JsonDerivedType(typeof(AddOne), "add"), JsonDerivedType(typeof(ReadCount), "read"), JsonDerivedType(typeof(RunLoad), "load")]
 [JsonDerivedType(typeof(SetApplyWait), "wait"), JsonDerivedType(typeof(SetHang), "hang"), JsonDerivedType(typeof(KillAndTime), "kill")]
 [JsonDerivedType(typeof(CountMessages), "messages"), JsonDerivedType(typeof(TouchAllGroups), "touch")]
-[JsonDerivedType(typeof(LeaveCluster), "leave")]
+[JsonDerivedType(typeof(LeaveCluster), "leave"), JsonDerivedType(typeof(TouchAllEntities), "fill")]
 public abstract record Order
 {
     public long Id { get; init; }
@@ -51,6 +57,9 @@ public sealed record ReadCount(string Entity) : Order;
 
 /// <summary>Sends one command to an entity of each group.</summary>
 public sealed record TouchAllGroups : Order;
+
+/// <summary>Sends one command to each of the <see cref="HostSettings.Entities"/>.</summary>
+public sealed record TouchAllEntities : Order;
 
 /// <summary>Sends commands to random entities in a closed loop, and returns a <see cref="LoadResult"/>.</summary>
 public sealed record RunLoad(int Callers, double Seconds, int? AvoidedGroup = null) : Order;

@@ -24,6 +24,7 @@ internal static class BenchmarkCommands
             KubernetesCommand.Create(),
             ShardingCommand.Create(),
             GroupsCommand.Create(),
+            RegionCostCommand.Create(),
             RecoveryCommand.Create(),
             GrowthCommand.Create(),
             LargeStateCommand.Create(),

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.RegionHost;
 using AkkaRaft.Testing;
@@ -9,24 +10,35 @@ namespace AkkaRaft.Benchmarks.Groups;
 internal sealed record TrioLoad(double PerSecond, double P99Milliseconds, double CpuMicroseconds, double BusiestThreadsMicroseconds);
 
 /// <summary>Three processes with a region, or with Sharding.</summary>
-internal sealed class HostTrio : IDisposable
+/// <param name="program">The assembly of a published host, or null for the one that is built with this program.</param>
+internal sealed class HostTrio(string? program = null) : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("akkaraft-groups-");
 
     public List<HostProcess> Hosts { get; } = [];
 
+    /// <summary>Holds a data directory for each host, named after its port.</summary>
+    public string Folder => _folder.FullName;
+
     public async Task StartAsync(int groups, bool usesSharding = false)
     {
+        Launch(groups, settings => settings with { UsesSharding = usesSharding });
+        await AllAsync(new AwaitReady());
+    }
+
+    /// <summary>Starts the hosts on the data directories in <see cref="Folder"/>, or on new ones. It does not wait for them.</summary>
+    public void Launch(int groups, Func<HostSettings, HostSettings> change)
+    {
+        var stored = _folder.GetDirectories().Select(data => int.Parse(data.Name, CultureInfo.InvariantCulture)).ToList();
+
         // The lowest address leads an Akka.Cluster. Sorting gives that job to the same host in every run.
-        var ports = Ports.Free(ClusterSettings.Nodes).Order().ToList();
+        var ports = (stored.Count > 0 ? stored : Ports.Free(ClusterSettings.Nodes)).Order().ToList();
         foreach (var port in ports)
         {
-            Hosts.Add(new HostProcess(new HostSettings(port, ports, _folder.FullName, groups) { UsesSharding = usesSharding }));
+            Hosts.Add(new HostProcess(change(new HostSettings(port, ports, Folder, groups)), program));
         }
-
-        await AllAsync(new AwaitReady());
     }
 
     public Task AllAsync(Order order) => Task.WhenAll(Hosts.Select(host => host.RunAsync(order))).WaitAsync(Patience);
@@ -49,12 +61,30 @@ internal sealed class HostTrio : IDisposable
     }
 
     /// <summary>Divides the callers among the hosts. The p99 is that of the slowest host.</summary>
-    public async Task<TrioLoad> LoadAsync(int callers, double seconds, int? avoidedGroup = null)
+    public Task<TrioLoad> LoadAsync(int callers, double seconds, int? avoidedGroup = null) =>
+        MeasureAsync(Hosts.Select((host, at) => (host, new RunLoad((callers + at) / Hosts.Count, seconds, avoidedGroup))));
+
+    /// <summary>Runs all callers on the first host.</summary>
+    public Task<TrioLoad> LoadFromOneAsync(int callers, double seconds) => MeasureAsync([(Hosts[0], new RunLoad(callers, seconds))]);
+
+    /// <summary>Ends the hosts as <c>kill -9</c> does, and keeps their data.</summary>
+    public void Kill()
+    {
+        Hosts.ForEach(host => host.Dispose());
+        Hosts.Clear();
+    }
+
+    public void Dispose()
+    {
+        Kill();
+        _folder.Delete(recursive: true);
+    }
+
+    private async Task<TrioLoad> MeasureAsync(IEnumerable<(HostProcess Host, RunLoad Order)> loads)
     {
         var processes = Hosts.ConvertAll(host => host.Process);
         var before = CpuUse.Of(processes);
-        var results = await Task.WhenAll(Hosts.Select(
-            (host, at) => host.AskAsync<LoadResult>(new RunLoad((callers + at) / Hosts.Count, seconds, avoidedGroup))));
+        var results = await Task.WhenAll(loads.Select(load => load.Host.AskAsync<LoadResult>(load.Order)));
         var after = CpuUse.Of(processes);
         if (results.Sum(result => result.Errors) is > 0 and var errors)
         {
@@ -67,11 +97,5 @@ internal sealed class HostTrio : IDisposable
             P99Milliseconds: results.Max(result => result.P99Milliseconds),
             CpuMicroseconds: 1e6 * (after.Seconds - before.Seconds) / commands,
             BusiestThreadsMicroseconds: 1e6 * after.BusiestThreadsSince(before) / commands);
-    }
-
-    public void Dispose()
-    {
-        Hosts.ForEach(host => host.Dispose());
-        _folder.Delete(recursive: true);
     }
 }
