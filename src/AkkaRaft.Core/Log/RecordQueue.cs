@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 
 namespace AkkaRaft.Core.Log;
@@ -6,7 +7,9 @@ namespace AkkaRaft.Core.Log;
 /// A queue of numbered byte records in reused chunks. It avoids allocating objects that live for a few seconds: the garbage collector would
 /// copy each one twice, and then need a full collection to free it.
 /// </summary>
-internal sealed class RecordQueue(long first)
+/// <param name="first">The number of the first record.</param>
+[Experimental("RAFT100")]
+public sealed class RecordQueue(long first)
 {
     private const int ChunkBytes = 32 * 1024;
     private const int MaxSpareChunks = 2048;
@@ -20,8 +23,10 @@ internal sealed class RecordQueue(long first)
     /// <summary>The size of the next chunk. It starts small, because a node may hold thousands of nearly empty logs.</summary>
     private int _chunkBytes = 1024;
 
+    /// <summary>The number of the oldest record.</summary>
     public long First { get; private set; } = first;
 
+    /// <summary>The number that the next record will get.</summary>
     public long Next { get; private set; } = first;
 
     /// <summary>The bytes of a record, valid until the record is removed.</summary>

@@ -2,11 +2,13 @@ using Proto = AkkaRaft.Sharding.Wire.Proto;
 
 namespace AkkaRaft.Sharding.Journal;
 
-/// <summary>A group's record. Both its stream and its batch refer to it.</summary>
-internal sealed class GroupRecord(Proto.Record content)
+/// <summary>Refers to a group's record by its place in the group's stream.</summary>
+internal readonly record struct GroupRecord(RecordStream Stream, long Place)
 {
-    /// <summary>Null once the group has deleted it.</summary>
-    public Proto.Record? Content { get; set; } = content;
+    /// <summary>False once the group has deleted it. Only a live record has a content and a size.</summary>
+    public bool IsLive => Stream.Has(Place);
 
-    public int SizeBytes { get; } = content.CalculateSize();
+    public int SizeBytes => Stream.BytesAt(Place).Length;
+
+    public Proto.Record Read() => Proto.Record.Parser.ParseFrom(Stream.BytesAt(Place));
 }

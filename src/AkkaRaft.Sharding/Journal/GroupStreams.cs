@@ -41,7 +41,7 @@ internal sealed class GroupStreams
     {
         var trimmedUpTo = batches is [.., var (_, last)] ? last.TrimmedUpTo : 0;
         var streams = new GroupStreams { LastPosition = trimmedUpTo, TrimmedUpTo = trimmedUpTo };
-        List<GroupRecord> all = [];
+        List<LoadedRecord> all = [];
         foreach (var (position, batch) in batches.Where(each => each.Position > trimmedUpTo))
         {
             RegionSerializer.RequireFormat(batch.Format, "The journal");
@@ -50,9 +50,9 @@ internal sealed class GroupStreams
                 throw new DataDamagedException($"Record {streams.LastPosition + 1} of the journal is missing.");
             }
 
-            GroupRecord[] records = [.. batch.Records.Select(record => new GroupRecord(record))];
-            streams.AddBatch(records);
-            all.AddRange(records);
+            var stored = new StoredBatch(new(batch.Records.Count), batch.Records.Sum(record => (long)record.CalculateSize()));
+            streams.AddBatch(stored);
+            all.AddRange(batch.Records.Select(record => new LoadedRecord(record, stored)));
         }
 
         if (streams.LastPosition != highest)
@@ -61,7 +61,7 @@ internal sealed class GroupStreams
                 $"The journal is truncated: records up to {highest} were written, but the last readable one is {streams.LastPosition}.");
         }
 
-        foreach (var stream in all.GroupBy(record => record.Content!.Stream).ToList())
+        foreach (var stream in all.GroupBy(record => record.Content.Stream))
         {
             streams.Restore(stream);
         }
@@ -73,15 +73,13 @@ internal sealed class GroupStreams
     public long HighestOf(string stream) => _streams.GetValueOrDefault(stream)?.Highest ?? 0;
 
     public IEnumerable<Proto.Record> RecordsOf(string stream) =>
-        _streams.GetValueOrDefault(stream)?.Records.Select(record => record.Content!) ?? [];
+        _streams.GetValueOrDefault(stream)?.Records.Select(record => record.Read()) ?? [];
 
     /// <summary>Accepts the next record of a stream. Pass the result to <see cref="NextBatch"/>.</summary>
     public GroupRecord Append(string stream, long number, string manifest, byte[] data)
     {
         var bytes = UnsafeByteOperations.UnsafeWrap(data);
-        var record = new GroupRecord(new Proto.Record { Stream = stream, Number = number, Manifest = manifest, Data = bytes });
-        Keep(record);
-        return record;
+        return Keep(new Proto.Record { Stream = stream, Number = number, Manifest = manifest, Data = bytes });
     }
 
     /// <summary>Returns the batch for the position after <see cref="LastPosition"/>, and counts it as written.</summary>
@@ -90,26 +88,18 @@ internal sealed class GroupStreams
     public Proto.Batch NextBatch(IEnumerable<GroupRecord> fresh, long trimBytes)
     {
         var copies = NeedsTrimming ? TakeOldest(trimBytes) : [];
-        GroupRecord[] records = [.. copies.Concat(fresh).Where(record => record.Content is not null)];
-        AddBatch(records);
+        var records = copies.Concat(fresh).Where(record => record.IsLive).ToList();
+        AddBatch(new StoredBatch(records, records.Sum(record => (long)record.SizeBytes)));
         return new Proto.Batch
         {
             Format = RegionSerializer.Format,
             TrimmedUpTo = TrimmedUpTo,
-            Records = { records.Select(record => record.Content) },
+            Records = { records.Select(record => record.Read()) },
         };
     }
 
     /// <summary>Forgets old records. Nothing is written, because the group has recorded the same limit in its own stream.</summary>
-    public void DeleteUpTo(string stream, long number)
-    {
-        var records = _streams.GetValueOrDefault(stream)?.Records ?? [];
-        while (records.TryPeek(out var oldest) && oldest.Content!.Number <= number)
-        {
-            LiveBytes -= oldest.SizeBytes;
-            records.Dequeue().Content = null;
-        }
-    }
+    public void DeleteUpTo(string stream, long number) => LiveBytes -= _streams.GetValueOrDefault(stream)?.DeleteUpTo(number) ?? 0;
 
     /// <summary>Forgets a stream. Parts of it may be back after a restart, until the node removes it again.</summary>
     public void Remove(string stream)
@@ -118,44 +108,36 @@ internal sealed class GroupStreams
         _streams.Remove(stream);
     }
 
-    private static long TrimPointOf(GroupRecord record) => record.Content is { Manifest: OwnerManifest } owner
+    private static long TrimPointOf(LoadedRecord record) => record.Content is { Manifest: OwnerManifest } owner
         ? ((JournalOwner)RaftMessageSerializer.Read(owner.Data.ToByteArray(), OwnerManifest)).TrimmedUpTo
         : 0;
 
     /// <summary>Sorts a stream, because copies come after newer records. The group's replay checks it for gaps.</summary>
-    private void Restore(IEnumerable<GroupRecord> stream)
+    private void Restore(IEnumerable<LoadedRecord> stream)
     {
         var deletedUpTo = stream.Max(TrimPointOf);
-        foreach (var record in stream.OrderBy(record => record.Content!.Number))
+        var live = stream.Where(record => record.Content.Number > deletedUpTo);
+        foreach (var (content, batch) in live.OrderBy(record => record.Content.Number))
         {
-            if (record.Content!.Number > deletedUpTo)
-            {
-                Keep(record);
-            }
-            else
-            {
-                record.Content = null;
-            }
+            batch.Records.Add(Keep(content));
         }
     }
 
-    private void Keep(GroupRecord record)
+    private GroupRecord Keep(Proto.Record content)
     {
-        var content = record.Content!;
         if (!_streams.TryGetValue(content.Stream, out var stream))
         {
             stream = new RecordStream();
             _streams.Add(content.Stream, stream);
         }
 
-        stream.Records.Enqueue(record);
-        stream.Highest = content.Number;
+        var record = stream.Append(content);
         LiveBytes += record.SizeBytes;
+        return record;
     }
 
-    private void AddBatch(GroupRecord[] records)
+    private void AddBatch(StoredBatch batch)
     {
-        var batch = new StoredBatch(records, records.Sum(record => (long)record.SizeBytes));
         LastPosition++;
         StoredBytes += batch.SizeBytes;
         _batches.Enqueue(batch);
@@ -175,12 +157,8 @@ internal sealed class GroupStreams
         return records;
     }
 
-    private readonly record struct StoredBatch(GroupRecord[] Records, long SizeBytes);
+    /// <summary>The size includes the records that have been deleted since.</summary>
+    private readonly record struct StoredBatch(List<GroupRecord> Records, long SizeBytes);
 
-    private sealed class RecordStream
-    {
-        public Queue<GroupRecord> Records { get; } = new();
-
-        public long Highest { get; set; }
-    }
+    private readonly record struct LoadedRecord(Proto.Record Content, StoredBatch Batch);
 }

@@ -249,7 +249,7 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
             records.Add(_streams.Append(record.PersistenceId, record.SequenceNr, manifest, _serializer.ToBinary(record.Payload)));
         }
 
-        _waiting.Enqueue(new GroupWrite(write, batch, records));
+        _waiting.Enqueue(new GroupWrite(write, batch, records, records.Sum(record => (long)record.SizeBytes)));
         QueueFlush();
     }
 
@@ -274,7 +274,7 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
         while (sizeBytes < MaxBatchBytes && _waiting.TryDequeue(out var write))
         {
             _writing.Add(write);
-            sizeBytes += write.Records.Sum(record => record.SizeBytes);
+            sizeBytes += write.SizeBytes;
         }
 
         // Up to half of what is trimmed comes back as copies, so trimming must be twice as fast as writing.
@@ -368,7 +368,7 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
         }
     }
 
-    private sealed record GroupWrite(WriteMessages Request, List<AtomicWrite> Batch, List<GroupRecord> Records);
+    private sealed record GroupWrite(WriteMessages Request, List<AtomicWrite> Batch, List<GroupRecord> Records, long SizeBytes);
 
     private sealed record Flush
     {
