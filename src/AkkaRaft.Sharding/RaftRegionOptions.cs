@@ -64,6 +64,12 @@ public sealed class RaftRegionOptions : IJournalOptions
     /// </summary>
     public long MaxEntityCopyBytes { get; set; } = 64 << 10;
 
+    /// <summary>
+    /// About how long a command may wait on its caller's node, from zero to one second. It waits only while several others from that node
+    /// are under way, so that many commands share each sync and each message. Zero sends each at once, which costs more processor time.
+    /// </summary>
+    public TimeSpan MaxCommandDelay { get; set; } = TimeSpan.FromMilliseconds(50);
+
     /// <summary>The most threads that run the state machines of a node's groups. A state machine that blocks occupies one.</summary>
     public int StateMachineThreads { get; set; } = 32;
 
@@ -112,6 +118,7 @@ public sealed class RaftRegionOptions : IJournalOptions
         Require(ReplaceAfter > TimeSpan.Zero, nameof(ReplaceAfter), ReplaceAfter, "a positive time is expected");
         Require(MoveTimeout > TimeSpan.Zero, nameof(MoveTimeout), MoveTimeout, "a positive time is expected");
         Require(BalanceLeadersAfter >= TimeSpan.Zero, nameof(BalanceLeadersAfter), BalanceLeadersAfter, "it cannot be negative");
+        Require(MaxCommandDelay.TotalSeconds is >= 0 and <= 1, nameof(MaxCommandDelay), MaxCommandDelay, "0 to 1 second is expected");
         Require(MaxMoves > 0, nameof(MaxMoves), MaxMoves, positive);
         Require(MaxSnapshotTransfers > 0, nameof(MaxSnapshotTransfers), MaxSnapshotTransfers, positive);
         Require(StateMachineThreads > 0, nameof(StateMachineThreads), StateMachineThreads, positive);

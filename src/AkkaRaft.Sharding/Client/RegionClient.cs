@@ -14,6 +14,7 @@ internal sealed class RegionClient(NodeSetup setup, PeerNodes peers, Outbox outb
 
     /// <summary>The groups that may have something to send now.</summary>
     private readonly HashSet<GroupCalls> _due = [];
+    private readonly CommandWaves _waves = new(setup.Options.MaxCommandDelay);
 
     public PeerNodes Peers => peers;
 
@@ -26,6 +27,9 @@ internal sealed class RegionClient(NodeSetup setup, PeerNodes peers, Outbox outb
 
     /// <summary>Whether a call is backing off, or has no node to go to. Call <see cref="Retry"/> soon.</summary>
     public bool NeedsRetry { get; private set; }
+
+    /// <summary>When to call <see cref="SendDue"/> at the latest, from now; null if no command is held back.</summary>
+    public TimeSpan? NextWaveIn { get; private set; }
 
     public string? WhyWaiting() => whyWaiting();
 
@@ -52,19 +56,15 @@ internal sealed class RegionClient(NodeSetup setup, PeerNodes peers, Outbox outb
 
     public void Add(Call call)
     {
-        if (!_groups.TryGetValue(call.Group, out var group))
+        // Queries write nothing, and the placement must not wait for the load that it may be about to move.
+        if (call.IsCommand && call.Group != RegionGroup.Placement)
         {
-            group = new GroupCalls(call.Group, this, setup);
-            _groups.Add(call.Group, group);
-            if (replicas.Of(call.Group) is { } replica)
-            {
-                OnReplicaChanged(replica);
-            }
+            _waves.Hold(call);
         }
-
-        group.Add(call);
-        _active.Add(group);
-        _due.Add(group);
+        else
+        {
+            PassToGroup(call);
+        }
     }
 
     public void OnAnswer(int number, object message)
@@ -107,6 +107,7 @@ internal sealed class RegionClient(NodeSetup setup, PeerNodes peers, Outbox outb
     public void OnTick()
     {
         var now = peers.Now;
+        _waves.ForgetEnded();
         _active.RemoveWhere(group => group.Calls.Count == 0);
         foreach (var group in _active)
         {
@@ -126,12 +127,18 @@ internal sealed class RegionClient(NodeSetup setup, PeerNodes peers, Outbox outb
     /// <summary>Call this after each message of the node's actor.</summary>
     public void SendDue()
     {
-        if (_due.Count == 0)
+        if (_due.Count == 0 && !_waves.IsHolding)
         {
             return;
         }
 
         var now = peers.Now;
+        if (_waves.IsHolding)
+        {
+            PassToGroups(_waves.TakeIfDue(now));
+            NextWaveIn = _waves.IsHolding ? _waves.TimeLeft(now) : null;
+        }
+
         foreach (var group in _due)
         {
             group.SendWaiting(now);
@@ -143,9 +150,35 @@ internal sealed class RegionClient(NodeSetup setup, PeerNodes peers, Outbox outb
 
     public void FailAll()
     {
+        PassToGroups(_waves.Take(peers.Now));
         foreach (var group in _active)
         {
             group.Calls.FailAll();
         }
+    }
+
+    private void PassToGroups(IReadOnlyList<Call> wave)
+    {
+        foreach (var call in wave)
+        {
+            PassToGroup(call);
+        }
+    }
+
+    private void PassToGroup(Call call)
+    {
+        if (!_groups.TryGetValue(call.Group, out var group))
+        {
+            group = new GroupCalls(call.Group, this, setup);
+            _groups.Add(call.Group, group);
+            if (replicas.Of(call.Group) is { } replica)
+            {
+                OnReplicaChanged(replica);
+            }
+        }
+
+        group.Add(call);
+        _active.Add(group);
+        _due.Add(group);
     }
 }

@@ -56,6 +56,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private readonly BoundedLog _log = BoundedLog.For(Context);
     private IActorRef? _awaitsHandOver;
     private bool _isRetrySet;
+    private bool _isWaveTimerSet;
     private bool _isClosed;
 
     public NodeActor(NodeSetup setup, CallQueue calls, HandlerGate handlers)
@@ -100,6 +101,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         // From timers and background work.
         Receive<Tick>(_ => OnTick());
         Receive<RetryCalls>(_ => OnRetry());
+        Receive<WaveDue>(_ => _isWaveTimerSet = false);
         Receive<StartReplicas>(_ => _core.StartSome());
         Receive<JournalChecked>(OnJournalChecked);
         Receive<MeasureDisk>(_ => DiskMonitor.MeasureAsync(system, setup.Settings, setup.Data, _services.IsDiskFull)?.PipeTo(self));
@@ -162,6 +164,13 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         {
             _isRetrySet = true;
             Timers.StartSingleTimer(nameof(RetryCalls), new RetryCalls(), RetryInterval);
+        }
+
+        // A timer for an earlier wave fires too soon, and is then set again. That is cheaper than a timer for each wave.
+        if (_client.NextWaveIn is { } delay && !_isWaveTimerSet)
+        {
+            _isWaveTimerSet = true;
+            Timers.StartSingleTimer(nameof(WaveDue), new WaveDue(), delay);
         }
 
         return isHandled;
@@ -582,6 +591,8 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private sealed record Tick : IDeadLetterSuppression;
 
     private sealed record RetryCalls;
+
+    private sealed record WaveDue;
 
     private sealed record StartReplicas : IDeadLetterSuppression;
 

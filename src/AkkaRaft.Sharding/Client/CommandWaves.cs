@@ -1,0 +1,56 @@
+using AkkaRaft.Client;
+
+namespace AkkaRaft.Sharding.Client;
+
+/// <summary>
+/// Sends a node's commands in waves: while many commands are under way, the next ones wait for each other. A sync or an envelope costs
+/// about the same for one command as for fifty. But the groups answer at different times, so without waves their callers would come back
+/// in ever smaller batches.
+/// </summary>
+/// <param name="maxDelay">How long after a wave the next one leaves at the latest.</param>
+internal sealed class CommandWaves(TimeSpan maxDelay)
+{
+    /// <summary>Fewer commands than this hold back no others. So a light load never waits, nor does anyone wait for a straggler.</summary>
+    public const int MinUnderWay = 4;
+
+    /// <summary>A larger wave would save little, and leave the nodes idle while it is gathered.</summary>
+    public const int MaxHeld = 256;
+
+    /// <summary>
+    /// A wave leaves once it is this many times as large as the rest of the previous one. So callers who come back with their next command
+    /// wait for three quarters of their wave, and never for its slowest groups.
+    /// </summary>
+    private const int Overtaking = 3;
+
+    private List<Call> _held = [];
+
+    /// <summary>The commands of the last wave. Those of earlier waves are slow, and must not hold back others again.</summary>
+    private List<Call> _underWay = [];
+    private TimeSpan _sentAt;
+
+    public bool IsHolding => _held.Count > 0;
+
+    public void Hold(Call command) => _held.Add(command);
+
+    /// <summary>How long the held commands may still have to wait.</summary>
+    public TimeSpan TimeLeft(TimeSpan now) => maxDelay - (now - _sentAt);
+
+    /// <summary>Returns the next wave in the order of arrival, or nothing if it must wait. It is valid until the next call.</summary>
+    public IReadOnlyList<Call> TakeIfDue(TimeSpan now)
+    {
+        ForgetEnded();
+        var mustWait = _underWay.Count >= MinUnderWay && _held.Count < Math.Min(Overtaking * _underWay.Count, MaxHeld);
+        return mustWait && TimeLeft(now) > TimeSpan.Zero ? [] : Take(now);
+    }
+
+    public IReadOnlyList<Call> Take(TimeSpan now)
+    {
+        _underWay = _held;
+        _held = [];
+        _sentAt = now;
+        return _underWay;
+    }
+
+    /// <summary>Call this now and then, so that an idle node does not keep its last commands and results in memory.</summary>
+    public void ForgetEnded() => _underWay.RemoveAll(call => call.IsDone);
+}
