@@ -4,6 +4,7 @@ using Akka.Event;
 using Akka.Persistence;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Dispatch;
 using AkkaRaft.Server.Persistence;
 using AkkaRaft.Sharding.Wire;
 using AkkaRaft.Storage;
@@ -259,7 +260,7 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
         if (!_isFlushQueued && _writingSince is null)
         {
             _isFlushQueued = true;
-            Self.Tell(Flush.Instance);
+            IdleMessage.Schedule(Context, Flush.Instance);
         }
     }
 
@@ -300,7 +301,7 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
         RetryDeferred();
         if (_waiting.Count > 0)
         {
-            BeginWrite();
+            QueueFlush();
         }
         else
         {
@@ -370,7 +371,7 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
 
     private sealed record GroupWrite(WriteMessages Request, List<AtomicWrite> Batch, List<GroupRecord> Records, long SizeBytes);
 
-    private sealed record Flush
+    private sealed record Flush : IDeadLetterSuppression
     {
         public static readonly Flush Instance = new();
     }

@@ -86,7 +86,8 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
         // From the other nodes, and from this node's callers.
         Receive<LinkMessage>(message => OnEnvelope(message.Envelope));
-        Receive<Outbox>(_ => _outbox.Flush(_peers, (group, message) => Deliver(setup.Self, group, message)));
+        Receive<Outbox>(_ => IdleMessage.Schedule(Context, new FlushOutbox()));
+        Receive<FlushOutbox>(_ => _outbox.Flush(_peers, (group, message) => Deliver(setup.Self, group, message)));
         Receive<CallQueue>(_ => _calls.MoveTo(_client.Add));
         Receive<ConnectionEnded>(OnConnectionEnded);
 
@@ -589,6 +590,8 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     }
 
     private sealed record Tick : IDeadLetterSuppression;
+
+    private sealed record FlushOutbox : IDeadLetterSuppression;
 
     private sealed record RetryCalls;
 
