@@ -18,7 +18,7 @@ public sealed record RaftOptions
 
     /// <summary>
     /// How long a leader waits for new entries before it sends the commit index in a separate message. Zero sends it immediately, which
-    /// doubles the messages for an isolated write.
+    /// doubles the messages for an isolated write. From <see cref="HeartbeatInterval"/> on, it is left to the next heartbeat.
     /// </summary>
     public TimeSpan CommitNoticeDelay { get; init; } = TimeSpan.FromMilliseconds(10);
 

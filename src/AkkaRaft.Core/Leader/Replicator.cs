@@ -13,6 +13,9 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Sn
 {
     private bool _isNoticeDue;
 
+    /// <summary>Whether the next heartbeat carries the commit index at least as soon as a notice would.</summary>
+    private bool IsHeartbeatSooner => state.Options.HeartbeatInterval <= state.Options.CommitNoticeDelay;
+
     public void SendHeartbeats()
     {
         if (keeper.LastIsUnreadable)
@@ -78,7 +81,7 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Sn
         {
             SendCommitNow(peer);
         }
-        else if (!_isNoticeDue && LacksCommit(peer))
+        else if (!_isNoticeDue && !IsHeartbeatSooner && LacksCommit(peer))
         {
             _isNoticeDue = true;
             state.Emit(new SetTimer(RaftTimer.CommitNotice, state.Options.CommitNoticeDelay));

@@ -17,10 +17,19 @@ internal sealed class ProtocolTimers(ServerContext server, RaftOptions options)
             former.Scheduled.Cancel();
         }
 
-        var tick = TickOf(timer, due: server.Now + after);
-        var scheduled = server.Scheduler.ScheduleTellOnceCancelable(after, server.Self, tick, server.Self);
+        var now = server.Now;
+        var due = timer == RaftTimer.Heartbeat && options.Sleeps ? SharedHeartbeatAfter(now, interval: after) : now + after;
+        var tick = TickOf(timer, due);
+        var scheduled = server.Scheduler.ScheduleTellOnceCancelable(due - now, server.Self, tick, server.Self);
         _running[timer] = new RunningTimer(tick, scheduled);
     }
+
+    /// <summary>
+    /// Returns a multiple of the interval, so that the heartbeats of all groups on a node share their envelopes. It skips one that is less
+    /// than a quarter of the interval away, because the leader has just sent something.
+    /// </summary>
+    public static TimeSpan SharedHeartbeatAfter(TimeSpan now, TimeSpan interval) =>
+        TimeSpan.FromTicks((((now + (interval / 4)).Ticks / interval.Ticks) + 1) * interval.Ticks);
 
     /// <summary>Returns false if the timer was set again while this tick was in the mailbox.</summary>
     public bool Accept(TimerTick tick)
