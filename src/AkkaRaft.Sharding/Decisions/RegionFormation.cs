@@ -48,7 +48,7 @@ internal sealed class RegionFormation(string name, FormingNode self, int initial
 
     /// <summary>Returns the first placement if this node is the founder, and all others agree.</summary>
     /// <param name="others">The nodes that this one has a link to.</param>
-    /// <param name="members">The addresses of the other members of the Akka.Cluster.</param>
+    /// <param name="members">The addresses of the other members of the Akka.Cluster, or of its seed nodes while it forms.</param>
     /// <param name="now">The time on a monotonic clock.</param>
     /// <param name="history">The id for a new region.</param>
     public PlacementMap? TryForm(IReadOnlyList<FormingNode> others, IEnumerable<string> members, TimeSpan now, long history)

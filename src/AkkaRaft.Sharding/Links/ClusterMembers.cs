@@ -17,5 +17,15 @@ internal sealed class ClusterMembers(ActorSystem system, string? role)
         ? []
         : [.. _cluster.State.Members.Where(member => member.Address != Self && Counts(member)).Select(member => member.Address)];
 
+    /// <summary>
+    /// The nodes that must answer before a new region is formed. Akka.Cluster takes five seconds to form, so its seed nodes stand in for
+    /// its members until this node has joined. With a role, it is unknown whether they run the region, so they must not be greeted.
+    /// </summary>
+    public IReadOnlyList<Address> Expected()
+    {
+        var isJoining = !_cluster.IsTerminated && _cluster.State.Members.IsEmpty;
+        return isJoining && role is null ? [.. _cluster.Settings.SeedNodes.Where(seed => seed != Self)] : Others();
+    }
+
     private bool Counts(Member member) => member.Status != MemberStatus.Down && (role is null || member.HasRole(role));
 }

@@ -187,7 +187,8 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
             SendBeat(peer);
         }
 
-        foreach (var address in Cluster.Others().Where(address => All.All(peer => peer.Address != address)))
+        var greeted = _map is null ? Cluster.Expected() : Cluster.Others();
+        foreach (var address in greeted.Where(address => All.All(peer => peer.Address != address)))
         {
             context.ActorSelection(address + _path).Tell(Stamp(new Proto.Envelope { Beat = new Proto.Beat() }, to: default), context.Self);
         }

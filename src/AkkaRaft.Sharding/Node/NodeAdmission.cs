@@ -57,7 +57,7 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
     {
         var others = peers.All.Where(peer => peer.IsUp).Select(
             peer => new FormingNode(peer.Id, $"{peer.Address}", peer.Beat.Groups, peer.Beat.HasBackup) { View = peer.Beat.View });
-        var members = peers.Cluster.Others().Select(address => $"{address}");
+        var members = peers.Cluster.Expected().Select(address => $"{address}");
         return _formation.TryForm([.. others], members, peers.Now, HistoryStart.NewId(utcNow, Random.Shared.NextInt64()));
     }
 }
