@@ -21,6 +21,9 @@ internal static class GroupSettings
     /// <summary>Enough for a group that is much busier than the others.</summary>
     private const int MinPendingRequests = 4096;
 
+    /// <summary>Enough for a follower of a busy group that misses a few rounds.</summary>
+    private const int MinCatchUpEntries = 500;
+
     private const double MiB = 1 << 20;
 
     /// <summary>Lowers the limits that the user has not set.</summary>
@@ -29,6 +32,9 @@ internal static class GroupSettings
         var share = options.LogMemoryBytes / options.Groups!.Value;
         var protocol = single.Protocol;
         var backlog = Math.Min(protocol.MaxUncommittedBytes, Math.Max(share / 2, 2L * protocol.MaxCommandBytes));
+
+        // The journal has the entries before the last snapshot too. A quarter of them is enough for followers that lag a little.
+        var catchUpEntries = Math.Max(share / BytesPerSnapshotEntry / 4, MinCatchUpEntries);
         return single with
         {
             EventRetentionBytes = Lower(config, "event-retention", single.EventRetentionBytes, Math.Max(share / 4, 128 << 10)),
@@ -37,6 +43,7 @@ internal static class GroupSettings
             {
                 SnapshotEntries = Lower(config, "snapshot-entries", protocol.SnapshotEntries, Math.Max(share / BytesPerSnapshotEntry, 64)),
                 SnapshotBytes = Lower(config, "snapshot-size", protocol.SnapshotBytes, Math.Max(share / 4, 16 << 10)),
+                SnapshotCatchUpEntries = (int)Math.Min(protocol.SnapshotCatchUpEntries, catchUpEntries),
                 MaxUncommittedBytes = backlog,
                 MaxUnappliedBytes = 2 * backlog,
             },
