@@ -270,6 +270,20 @@ public class ReplicationTests
     }
 
     [Fact]
+    public void A_commit_notice_that_would_be_no_sooner_than_the_next_heartbeat_is_left_to_that_heartbeat()
+    {
+        var scene = Scene.SettledLeader(members: 3, term: 2, options: Settings with { CommitNoticeDelay = Settings.HeartbeatInterval });
+        scene.CommitNoticeTimeout();
+        scene.Propose(1);
+        scene.DiskCatchesUp();
+
+        scene.Accept(S2, 2).ShouldBe("apply [2/2] #1");
+        scene.Accept(S3, 2).ShouldBe();
+        scene.HeartbeatTimeout().ShouldBe(
+            "timer Heartbeat", "to s2: append [] behind 2/2, commit 2, term 2", "to s3: append [] behind 2/2, commit 2, term 2");
+    }
+
+    [Fact]
     public void Under_load_the_commit_index_travels_with_the_entries()
     {
         var scene = Scene.SettledLeader(members: 3, term: 2);

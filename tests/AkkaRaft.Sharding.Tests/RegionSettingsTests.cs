@@ -25,6 +25,7 @@ public sealed partial class RegionSettingsTests
         Assert.Equal((8 * MiB, 2 * MiB), (group.MaxEventBacklogBytes, group.EventRetentionBytes));
         Assert.InRange(group.Protocol.SnapshotEntries, 8192 * 3 / 4, 8192);
         Assert.InRange(group.Protocol.SnapshotBytes, 2 * MiB * 3 / 4, 2 * MiB);
+        Assert.Equal(8192 / 4, group.Protocol.SnapshotCatchUpEntries);
         Assert.Contains(cluster.Log, line => line.Contains("max-event-backlog = 8MiB, event-retention = 2MiB"));
     }
 

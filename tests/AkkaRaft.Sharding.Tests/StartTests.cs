@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Cluster;
 using Akka.Cluster.Sharding;
 using Akka.Persistence;
 using AkkaRaft.Hosting;
@@ -33,6 +34,43 @@ public sealed class StartTests
         var failure = await Assert.ThrowsAsync<ProposalRejectedException>(() => cluster[1].ProposeAsync("ann", new Deposit(1m)));
 
         Assert.Contains("the region 'wallets' is not formed yet", failure.Message);
+    }
+
+    [Fact]
+    public async Task Seed_nodes_form_a_region_before_their_Akka_Cluster_but_only_when_all_have_answered()
+    {
+        await using var cluster = new RegionCluster { Joins = false };
+        cluster.Hocon = SeedsWithoutCluster(cluster, 1, 2, 3, 4);
+        foreach (var node in new[] { 1, 2, 3 })
+        {
+            await cluster.LaunchAsync(node);
+        }
+
+        var silent = $"there is no answer from {AddressOf(cluster, 4)}.";
+        await cluster.AwaitAsync(1, "only node 4 to be missing", status => status.WhyWaiting!.Contains(silent));
+        await cluster.StartAsync(4);
+
+        Assert.All(await cluster.DepositEverywhereAsync(1), balance => Assert.Equal(1m, balance));
+        Assert.Empty(Cluster.Get(cluster.SystemOf(1)).State.Members);
+    }
+
+    [Fact]
+    public async Task A_seed_node_with_data_keeps_the_empty_ones_from_forming_a_second_region()
+    {
+        await using var cluster = new RegionCluster();
+        await cluster.StartAsync(1, 2, 3);
+        var history = (await cluster[3].StatusAsync()).History;
+        await cluster.KillAsync(1, 2, 3);
+        cluster.Joins = false;
+        cluster.Hocon = SeedsWithoutCluster(cluster, 4, 5, 6, 3);
+
+        foreach (var node in new[] { 4, 5, 6, 3 })
+        {
+            await cluster.LaunchAsync(node);
+        }
+
+        var status = await cluster.AwaitAsync(4, "the placement", status => status.WhyWaiting is null);
+        Assert.Equal(history, status.History);
     }
 
     [Fact]
@@ -115,6 +153,7 @@ public sealed class StartTests
     [Theory]
     [InlineData(nameof(RaftRegionOptions.InitialNodes), "InitialNodes is 2, but each group needs 3 nodes")]
     [InlineData(nameof(RaftRegionOptions.Role), "Role is 'wallets', but this node does not have that role")]
+    [InlineData(nameof(RaftRegionOptions.MaxCommandDelay), "MaxCommandDelay is 00:01:00, but 0 to 1 second is expected")]
     [InlineData(nameof(RaftRegionOptions.RestoreFrom), "it cannot be restored")]
     public async Task A_wrong_option_is_named(string option, string error)
     {
@@ -123,6 +162,7 @@ public sealed class StartTests
         {
             region.InitialNodes = option == nameof(region.InitialNodes) ? 2 : 3;
             region.Role = option == nameof(region.Role) ? "wallets" : null;
+            region.MaxCommandDelay = TimeSpan.FromMinutes(option == nameof(region.MaxCommandDelay) ? 1 : 0);
             region.RestoreFrom = option == nameof(region.RestoreFrom) ? cluster.PathOf("missing.zip") : null;
         };
 
@@ -159,6 +199,16 @@ public sealed class StartTests
         await cluster.StartAsync(5);
         Assert.All(await cluster.BalancesAsync(5), balance => Assert.Equal(7m, balance));
     }
+
+    /// <summary>The first seed node waits an hour before it forms the Akka.Cluster.</summary>
+    private static string SeedsWithoutCluster(RegionCluster cluster, params int[] nodes)
+    {
+        var seeds = string.Join(", ", nodes.Select(node => $"\"{AddressOf(cluster, node)}\""));
+        return $"akka.cluster {{ seed-nodes = [{seeds}], seed-node-timeout = 1h }}";
+    }
+
+    private static string AddressOf(RegionCluster cluster, int node) =>
+        $"akka.tcp://app@127.0.0.1:{cluster.Hosts.PortOf(node)}";
 
     /// <summary>Holds a recovery permit of the groups' journal until the gate opens.</summary>
     private sealed class SlowRecovery : ReceivePersistentActor

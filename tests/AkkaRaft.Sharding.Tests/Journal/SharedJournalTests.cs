@@ -161,6 +161,21 @@ public sealed class SharedJournalTests() : Akka.TestKit.Xunit2.TestKit(Settings)
         }
     }
 
+    [Fact]
+    public void A_stream_that_is_removed_and_begun_again_gets_none_of_its_former_records_back()
+    {
+        var streams = new GroupStreams();
+        var unwritten = streams.Append("0", 1, "je", [1]);
+        streams.Remove("0");
+        var fresh = streams.Append("0", 1, "je", [2]);
+
+        var batch = streams.NextBatch([unwritten, fresh], trimBytes: 0);
+
+        Assert.Equal([2], Assert.Single(batch.Records).Data.ToByteArray());
+        Assert.Equal(batch.Records, streams.RecordsOf("0"));
+        Assert.Equal(fresh.SizeBytes, streams.LiveBytes);
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

@@ -5,6 +5,7 @@ using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Server.Host;
+using AkkaRaft.Server.Protocol;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Hosting;
 using AkkaRaft.Sharding.Placement;
@@ -135,6 +136,34 @@ public sealed class NodeLimitTests() : Akka.TestKit.Xunit2.TestKit(
 
         Assert.Equal(place, ReceiveN(waiting + 1).ToList().IndexOf("urgent"));
     }
+
+    [Theory]
+    [InlineData(5, 5)]
+    [InlineData(1000, RunQueue.MaxBeforeIdle)]
+    public void An_idle_message_lets_later_work_pass_but_not_without_end(int later, int place)
+    {
+        var thread = Sys.Dispatchers.Lookup("thread");
+        var probe = TestActor;
+
+        thread.Schedule(() =>
+        {
+            thread.Schedule(new IdleMessage(probe, "idle"));
+            for (var other = 0; other < later; other++)
+            {
+                thread.Schedule(() => probe.Tell("other", ActorRefs.NoSender));
+            }
+        });
+
+        Assert.Equal(place, ReceiveN(later + 1).ToList().IndexOf("idle"));
+    }
+
+    [Theory]
+    [InlineData(1000, 1100)]
+    [InlineData(1013, 1100)]
+    [InlineData(1074, 1100)]
+    [InlineData(1075, 1200)]
+    public void Groups_that_wake_at_different_times_send_their_heartbeats_together(int now, int due) => Assert.Equal(
+        TimeSpan.FromMilliseconds(due), ProtocolTimers.SharedHeartbeatAfter(TimeSpan.FromMilliseconds(now), Second / 10));
 
     [Fact]
     public async Task Background_work_stays_off_the_thread_pool()

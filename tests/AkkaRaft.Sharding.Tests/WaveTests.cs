@@ -1,0 +1,56 @@
+using AkkaRaft.Testing;
+
+namespace AkkaRaft.Sharding.Tests;
+
+/// <summary>A command that waits for the next wave is not forgotten.</summary>
+[Trait("Lane", "ci")]
+public sealed class WaveTests
+{
+    [Fact]
+    public async Task A_command_behind_a_wave_that_hangs_is_sent_all_the_same()
+    {
+        using var gate = new ManualResetEventSlim();
+        await using var cluster = new RegionCluster(groups: 2) { Hocon = "akka-raft.max-apply-delay = 1h" };
+        cluster.Entity = () => new Wallet { Gate = gate };
+        await cluster.StartAsync(1, 2, 3);
+        var entities = cluster.EntityPerGroup();
+        await cluster.DepositEverywhereAsync(1);
+
+        var hanging = SendAsOneWave(cluster, () => cluster[1].ProposeAsync(entities[0], new Block()));
+        await cluster[1].StatusAsync();
+        var balance = await cluster[1].ProposeAsync(entities[1], new Deposit(1m));
+
+        Assert.Equal(2m, balance);
+        Assert.DoesNotContain(hanging, command => command.IsCompleted);
+        gate.Set();
+        await Task.WhenAll(hanging);
+    }
+
+    [Fact]
+    public async Task A_command_that_still_waits_for_its_wave_ends_when_its_node_stops()
+    {
+        await using var cluster = new RegionCluster(groups: 1);
+        cluster.Configure = (region, _) => region.MaxCommandDelay = TimeSpan.FromSeconds(1);
+        await cluster.LaunchAsync(1);
+        var region = cluster[1];
+
+        // A single node forms no region, so the first wave never ends.
+        var commands = SendAsOneWave(cluster, () => region.ProposeAsync("ann", new Deposit(1m)));
+        await region.StatusAsync();
+        commands.Add(region.ProposeAsync("bob", new Deposit(1m)));
+        await cluster.KillAsync(1);
+
+        await Eventually.IsTrueAsync("all commands to end", () => commands.All(command => command.IsCompleted));
+        Assert.DoesNotContain(commands, command => command.IsCompletedSuccessfully);
+    }
+
+    private static List<Task> SendAsOneWave(RegionCluster cluster, Func<Task> propose)
+    {
+        // The node's thread may still be waiting for this when the method returns, so it is not disposed of.
+        var thawed = new ManualResetEventSlim();
+        cluster.Freeze(1, thawed);
+        var commands = Enumerable.Range(0, 20).Select(_ => propose()).ToList();
+        thawed.Set();
+        return commands;
+    }
+}
