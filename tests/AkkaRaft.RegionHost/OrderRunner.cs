@@ -57,7 +57,7 @@ internal sealed class OrderRunner(ActorSystem system, HostSettings settings)
                 await AddToEachAsync(EntityPerGroup(), callers: 64);
                 break;
             case TouchAllEntities:
-                await AddToEachAsync(Enumerable.Range(0, settings.Entities).Select(number => $"{number}"), callers: 1024);
+                await AddToEachAsync(Enumerable.Range(0, settings.Entities).Select(number => $"{number}"), callers: 256);
                 break;
             case SetApplyWait wait:
                 Counter.ApplyWaitMilliseconds = wait.Milliseconds;

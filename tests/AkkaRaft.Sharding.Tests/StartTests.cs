@@ -51,7 +51,7 @@ public sealed class StartTests
         await cluster.StartAsync(4);
 
         Assert.All(await cluster.DepositEverywhereAsync(1), balance => Assert.Equal(1m, balance));
-        Assert.Empty(Cluster.Get(cluster.SystemOf(1)).State.Members);
+        Assert.Empty(Cluster.Get(cluster.SystemOf(2)).State.Members);
     }
 
     [Fact]
@@ -200,7 +200,7 @@ public sealed class StartTests
         Assert.All(await cluster.BalancesAsync(5), balance => Assert.Equal(7m, balance));
     }
 
-    /// <summary>The first seed node waits an hour before it forms the Akka.Cluster.</summary>
+    /// <summary>A node whose first attempt to join the Akka.Cluster fails waits an hour before the next.</summary>
     private static string SeedsWithoutCluster(RegionCluster cluster, params int[] nodes)
     {
         var seeds = string.Join(", ", nodes.Select(node => $"\"{AddressOf(cluster, node)}\""));

@@ -260,7 +260,7 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
         if (!_isFlushQueued && _writingSince is null)
         {
             _isFlushQueued = true;
-            IdleMessage.Schedule(Context, Flush.Instance);
+            EndOfTurn.Tell(Context, Flush.Instance);
         }
     }
 

@@ -10,7 +10,7 @@ namespace AkkaRaft.Sharding.Links;
 
 /// <summary>
 /// Collects the messages of all groups, so that each node gets them in one envelope. Any thread may add to it. Only the node's actor
-/// empties it, once the groups have run out of work.
+/// empties it, after the groups that were ready to run have had their turn.
 /// </summary>
 internal sealed class Outbox(IActorRef node, NodeSetup setup, RaftMessageSerializer serializer) : IDeadLetterSuppression
 {

@@ -86,7 +86,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
         // From the other nodes, and from this node's callers.
         Receive<LinkMessage>(message => OnEnvelope(message.Envelope));
-        Receive<Outbox>(_ => IdleMessage.Schedule(Context, new FlushOutbox()));
+        Receive<Outbox>(_ => EndOfTurn.Tell(Context, new FlushOutbox()));
         Receive<FlushOutbox>(_ => _outbox.Flush(_peers, (group, message) => Deliver(setup.Self, group, message)));
         Receive<CallQueue>(_ => _calls.MoveTo(_client.Add));
         Receive<ConnectionEnded>(OnConnectionEnded);
@@ -497,8 +497,8 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
                 _replicas.Start(replica);
                 break;
             case ContinueStarting:
-                // The next batch waits until all actors that have work now have had their turn. So a busy node starts its replicas slowly.
-                Context.Dispatcher.Schedule(() => self.Tell(new StartReplicas(), self));
+                // The next batch lets the other actors go first, so a busy node starts its replicas slowly.
+                EndOfTurn.Tell(Context, new StartReplicas());
                 break;
             case StopReplica(var replica):
                 _replicas.Stop(replica);

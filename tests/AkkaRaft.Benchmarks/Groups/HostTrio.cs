@@ -7,7 +7,8 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.Benchmarks.Groups;
 
 /// <summary>The result of a load. The CPU times are per command, and are sums over the three hosts.</summary>
-internal sealed record TrioLoad(double PerSecond, double P99Milliseconds, double CpuMicroseconds, double BusiestThreadsMicroseconds);
+internal sealed record TrioLoad(
+    long Commands, double PerSecond, double P99Milliseconds, double CpuMicroseconds, double BusiestThreadsMicroseconds);
 
 /// <summary>Three processes with a region, or with Sharding.</summary>
 /// <param name="program">The assembly of a published host, or null for the one that is built with this program.</param>
@@ -93,6 +94,7 @@ internal sealed class HostTrio(string? program = null) : IDisposable
 
         var commands = results.Sum(result => result.Commands);
         return new TrioLoad(
+            commands,
             PerSecond: commands / results.Max(result => result.Seconds),
             P99Milliseconds: results.Max(result => result.P99Milliseconds),
             CpuMicroseconds: 1e6 * (after.Seconds - before.Seconds) / commands,

@@ -18,13 +18,13 @@ internal sealed class RegionCosts(IReadOnlyList<Build> builds, Figures figures, 
     /// <summary>On two busy cores, the JIT needs about this long to optimize three hosts.</summary>
     private const double WarmUpSeconds = 40;
 
-    /// <summary>Long enough for most groups to take a snapshot.</summary>
-    private const int MemorySeconds = 60;
+    /// <summary>Enough for most groups to take a snapshot. In the same time, a faster build would leave more garbage.</summary>
+    private const int MemoryCommands = 300_000;
 
     private static readonly int[] Callers = [1, 64, 256];
     private static readonly Row Start = new("Empty nodes: start to the first write, s", 0.6);
+    private static readonly Row PrecompiledStart = new("  the same with hosts that are published as ReadyToRun, s");
     private static readonly Row Memory = new("1,000,000 entities: memory of a node under load, MB", 0.8);
-    private static readonly Row MemoryRate = new("  commands/s of that load", IsHigherBetter: true);
 
     public async Task MeasureCommandsAsync(double seconds)
     {
@@ -64,11 +64,8 @@ internal sealed class RegionCosts(IReadOnlyList<Build> builds, Figures figures, 
         {
             foreach (var build in builds)
             {
-                using var trio = new HostTrio(build.RegionHost);
-                var watch = Stopwatch.StartNew();
-                trio.Launch(Groups, AccountsOf(FewEntities));
-                await WriteOnceAsync(trio.Hosts[0]);
-                figures.Add(Start, build.Label, watch.Elapsed.TotalSeconds);
+                figures.Add(Start, build.Label, await SecondsToWriteAsync(build.RegionHost));
+                figures.Add(PrecompiledStart, build.Label, await SecondsToWriteAsync(build.PrecompiledRegionHost));
             }
         }
     }
@@ -88,24 +85,24 @@ internal sealed class RegionCosts(IReadOnlyList<Build> builds, Figures figures, 
             using var trio = new HostTrio(build.RegionHost);
             Folders.Copy(filled, trio.Folder);
             await StartAsync(trio, ManyEntities);
-            var load = trio.LoadFromOneAsync(callers: 256, MemorySeconds);
 
             // Memory rises and falls with each collection, so one sample would say little.
             List<double> samples = [];
-            while (!load.IsCompleted)
+            var commands = 0L;
+            while (commands < MemoryCommands)
             {
+                cancellation.ThrowIfCancellationRequested();
+                commands += (await trio.LoadFromOneAsync(callers: 256, seconds: 2)).Commands;
                 samples.Add(trio.Hosts.Average(host => ProcessFigures.Of(host.Process.Id).ResidentBytes));
-                await Task.Delay(TimeSpan.FromSeconds(1), cancellation);
             }
 
-            figures.Add(MemoryRate, build.Label, (await load).PerSecond);
             figures.Add(Memory, build.Label, samples.Skip(samples.Count / 2).Average() / Figures.Megabyte);
         }
     }
 
     public void Print() => figures.Print(
         $"A region of {Groups} groups on three hosts: medians of {repeats}, and one run for the memory",
-        [.. Callers.SelectMany(callers => new[] { RateOf(callers), CpuOf(callers) }), Start, Memory, MemoryRate],
+        [.. Callers.SelectMany(callers => new[] { RateOf(callers), CpuOf(callers) }), Start, PrecompiledStart, Memory],
         [.. builds.Select(build => build.Label)]);
 
     private static Row RateOf(int callers) => new($"20,000 entities: commands/s, callers: {callers}", 1.5, IsHigherBetter: true);
@@ -122,17 +119,22 @@ internal sealed class RegionCosts(IReadOnlyList<Build> builds, Figures figures, 
         await trio.AwaitEvenLeadersAsync();
     }
 
-    /// <summary>A command waits for the region until it times out, which can be before a slow start has ended.</summary>
-    private static async Task WriteOnceAsync(HostProcess host)
+    private static async Task<double> SecondsToWriteAsync(string program)
     {
-        var waited = Stopwatch.StartNew();
-        while (await host.SendAsync(new AddOne("first")) is { Error: { } error })
+        using var trio = new HostTrio(program);
+        var watch = Stopwatch.StartNew();
+        trio.Launch(Groups, AccountsOf(FewEntities));
+
+        // A command waits for the region until it times out, which can be before a slow start has ended.
+        while (await trio.Hosts[0].SendAsync(new AddOne("first")) is { Error: { } error })
         {
-            if (host.Process.HasExited || waited.Elapsed > Answers.Patience)
+            if (trio.Hosts[0].Process.HasExited || watch.Elapsed > Answers.Patience)
             {
                 throw new BenchmarkException($"The first write has failed: {error}");
             }
         }
+
+        return watch.Elapsed.TotalSeconds;
     }
 
     private async Task FillAsync(string filled)

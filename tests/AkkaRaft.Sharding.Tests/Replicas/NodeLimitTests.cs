@@ -137,24 +137,22 @@ public sealed class NodeLimitTests() : Akka.TestKit.Xunit2.TestKit(
         Assert.Equal(place, ReceiveN(waiting + 1).ToList().IndexOf("urgent"));
     }
 
-    [Theory]
-    [InlineData(5, 5)]
-    [InlineData(1000, RunQueue.MaxBeforeIdle)]
-    public void An_idle_message_lets_later_work_pass_but_not_without_end(int later, int place)
+    [Fact]
+    public void A_message_for_the_end_of_the_turn_lets_the_waiting_actors_go_first()
     {
         var thread = Sys.Dispatchers.Lookup("thread");
+        var actor = Sys.ActorOf(Props.Create(() => new Flusher(TestActor)).WithDispatcher("thread"));
+        actor.Tell("flush");
+        ExpectMsg("flush");
         var probe = TestActor;
 
         thread.Schedule(() =>
         {
-            thread.Schedule(new IdleMessage(probe, "idle"));
-            for (var other = 0; other < later; other++)
-            {
-                thread.Schedule(() => probe.Tell("other", ActorRefs.NoSender));
-            }
+            actor.Tell("add", probe);
+            thread.Schedule(() => probe.Tell("other", ActorRefs.NoSender));
         });
 
-        Assert.Equal(place, ReceiveN(later + 1).ToList().IndexOf("idle"));
+        Assert.Equal(["other", "flush"], ReceiveN(2));
     }
 
     [Theory]
@@ -189,6 +187,21 @@ public sealed class NodeLimitTests() : Akka.TestKit.Xunit2.TestKit(
         protected override void PreStart() => GuardedMessageQueue.MakeUrgent(Context);
 
         protected override void OnReceive(object message) => Sender.Tell(message);
+    }
+
+    private sealed class Flusher(IActorRef observer) : UntypedActor
+    {
+        protected override void OnReceive(object message)
+        {
+            if (message is "add")
+            {
+                EndOfTurn.Tell(Context, "flush");
+            }
+            else
+            {
+                observer.Tell(message);
+            }
+        }
     }
 
     private sealed class Blocker(ManualResetEventSlim gate) : UntypedActor
