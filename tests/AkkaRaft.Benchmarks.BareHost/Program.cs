@@ -1,16 +1,11 @@
-// Takes the arguments of the typed host, `ping PATH`, or `read FILE RECORDS`.
-using System.Globalization;
+// Takes the arguments of the typed host, or `ping PATH`.
 using AkkaRaft.Benchmarks.BareHost;
 
-switch (args)
+if (args is ["ping", var path])
 {
-    case ["ping", var path]:
-        await Ping.RunAsync(path);
-        break;
-    case ["read", var file, var records]:
-        SnapshotRead.Run(file, int.Parse(records, CultureInfo.InvariantCulture));
-        break;
-    default:
-        await Node.RunAsync(args);
-        break;
+    await Ping.RunAsync(path);
+}
+else
+{
+    await Node.RunAsync(args);
 }

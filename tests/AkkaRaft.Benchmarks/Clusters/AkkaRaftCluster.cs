@@ -16,7 +16,7 @@ internal sealed class AkkaRaftCluster : BenchmarkCluster
     public AkkaRaftCluster(SystemUnderTest system, ClusterSettings settings)
         : base(system, settings)
     {
-        var free = Ports.Free(3 * ClusterSettings.Nodes).Chunk(ClusterSettings.Nodes).ToList();
+        var free = (settings.Ports ?? Ports.Free(ClusterSettings.PortCount)).Chunk(ClusterSettings.Nodes).ToList();
         var ports = free[0];
         Contacts = [.. ports.Select(port => ContactPoint.Parse($"127.0.0.1:{port}"))];
         HttpPorts = system.IsScraped || settings.ServesMetrics ? free[1] : [];

@@ -13,6 +13,9 @@ internal sealed record NodeState(bool IsLeader, ulong Applied, ulong Term);
 /// <summary>Three nodes of a system as processes of this machine, with data in a temporary folder.</summary>
 internal abstract class BenchmarkCluster : IAsyncDisposable
 {
+    /// <summary>The key that <see cref="SecondsToWriteAsync"/> sets.</summary>
+    public const string FirstKey = "first";
+
     private const int TerminateSignal = 15;
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(60);
@@ -73,6 +76,22 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
         }
     }
 
+    /// <summary>Starts all nodes, and returns the time until a write is acknowledged.</summary>
+    public async Task<double> SecondsToWriteAsync(CancellationToken cancellation)
+    {
+        await using var client = await ConnectAsync();
+        var started = Stopwatch.GetTimestamp();
+        StartNodes();
+        await WaitAsync($"a first write to {System.Label}", WriteAsync, cancellation);
+        return Stopwatch.GetElapsedTime(started).TotalSeconds;
+
+        async Task<bool> WriteAsync()
+        {
+            await client.SetAsync(FirstKey, "value"u8.ToArray(), cancellation);
+            return true;
+        }
+    }
+
     /// <summary>Starts a node on the data that it has.</summary>
     public void StartNode(int node)
     {
@@ -90,6 +109,9 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
         process.Dispose();
         _processes[node] = null;
     }
+
+    /// <summary>Ends all nodes as <c>kill -9</c> does, and waits until they are gone.</summary>
+    public Task KillAllAsync() => Task.WhenAll(Enumerable.Range(0, ClusterSettings.Nodes).Select(KillAsync));
 
     /// <summary>Asks all nodes to stop (SIGTERM), and waits until they have.</summary>
     public async Task StopAsync()

@@ -11,12 +11,13 @@ internal sealed class EtcdCluster : BenchmarkCluster
 {
     private const string WalSyncs = "etcd_disk_wal_fsync_duration_seconds_count ";
     private static readonly TimeSpan StatusPatience = TimeSpan.FromSeconds(2);
-    private readonly IReadOnlyList<int> _ports = Ports.Free(2 * ClusterSettings.Nodes);
+    private readonly IReadOnlyList<int> _ports;
     private readonly IReadOnlyList<EtcdClient> _clients;
 
     public EtcdCluster(SystemUnderTest system, ClusterSettings settings)
         : base(system, settings)
     {
+        _ports = settings.Ports ?? Ports.Free(2 * ClusterSettings.Nodes);
         Contacts = [.. _ports.Take(ClusterSettings.Nodes).Select(port => $"http://127.0.0.1:{port}")];
         _clients = [.. Contacts.Select(contact => EtcdStore.Open(contact))];
     }

@@ -28,6 +28,7 @@ internal static class BenchmarkCommands
             RecoveryCommand.Create(),
             GrowthCommand.Create(),
             LargeStateCommand.Create(),
+            RestartCommand.Create(),
             IdleCommand.Create(),
             WatchesCommand.Create(),
             TypedCommand.Create(),

@@ -22,6 +22,9 @@ internal sealed class Build(string label, string source, string output, bool reu
     /// <summary>The program <c>akkaraft</c>.</summary>
     public string Node => field ??= Publish("src/AkkaRaft.Node", "node", "AkkaRaft.Node");
 
+    /// <summary>The same program as <c>run-cluster.sh</c> of this version builds it.</summary>
+    public string BuiltNode => field ??= BuildLikeTheScript();
+
     /// <summary>The typed host, with default settings.</summary>
     public string Host => field ??= Publish(HostProject, "host", "AkkaRaft.Benchmarks.TypedHost");
 
@@ -94,6 +97,21 @@ internal sealed class Build(string label, string source, string output, bool reu
         return process.ExitCode == 0
             ? printed
             : throw new BenchmarkException($"{program} {string.Join(' ', arguments)} failed with exit code {process.ExitCode}. {printed}");
+    }
+
+    private string BuildLikeTheScript()
+    {
+        var mark = Path.Combine(Directory.CreateDirectory(output).FullName, $"built{PublishedMark}");
+        if (!reusesPrograms || !File.Exists(mark))
+        {
+            Console.WriteLine($"Building src/AkkaRaft.Node of {label} ...");
+            var command = File.ReadLines(Path.Combine(source, "run-cluster.sh")).Single(line => line.Contains("dotnet build"));
+            var properties = command.Split(' ').Where(word => word.StartsWith("-p:", StringComparison.Ordinal));
+            Run("dotnet", source, ["build", "src/AkkaRaft.Node", "-c", "Release", .. properties]);
+            File.WriteAllText(mark, "");
+        }
+
+        return Path.Combine(source, "src", "AkkaRaft.Node", "bin", "Release", "net10.0", "akkaraft");
     }
 
     private string Publish(string project, string name, string program, params string[] options)

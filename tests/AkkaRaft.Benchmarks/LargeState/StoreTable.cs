@@ -12,17 +12,14 @@ internal sealed class StoreTable(IReadOnlyList<SystemUnderTest> systems, string 
 {
     public const string EtcdLabel = "etcd";
 
-    private const int ManyKeys = 1_000_000;
     private const int FewKeys = 20_000;
     private const int ValueBytes = 256;
     private const int GetsPerRepeat = 9;
-    private const string Key = "first";
+    private const string Key = BenchmarkCluster.FirstKey;
 
-    private static readonly Row Restart = new("1,000,000 keys: kill -9 of all to the next write, s", 0.5, Reference: EtcdLabel);
-    private static readonly Row RestartEmpty = new("  the same with one key, s");
-    private static readonly Row ReadSnapshot = new("  three programs only read and hash the snapshot, s");
     private static readonly Row Start = new("Empty cluster: start to the first write, s", 0.5);
     private static readonly Row StartAtOnce = new("  the same with listen-before-forming = 1ms, s");
+    private static readonly Row Restart = new("One key: kill -9 of all to the next write, s");
     private static readonly Row Memory = new("20,000 keys: memory of the leader under load, MB", 1, Reference: EtcdLabel);
     private static readonly Row IdleMemory = new("  an idle node with one key, MB");
     private static readonly Row Get = new("get, whole process, s", 0.4);
@@ -34,7 +31,7 @@ internal sealed class StoreTable(IReadOnlyList<SystemUnderTest> systems, string 
         foreach (var system in systems.DistinctBy(system => system.Kind))
         {
             await using var cluster = BenchmarkCluster.Create(system, new ClusterSettings());
-            await SecondsToWriteAsync(cluster, cancellation);
+            await cluster.SecondsToWriteAsync(cancellation);
         }
 
         for (var repeat = 0; repeat < repeats; repeat++)
@@ -42,36 +39,19 @@ internal sealed class StoreTable(IReadOnlyList<SystemUnderTest> systems, string 
             await WithClustersAsync(clusters => MeasureEmptyAsync(clusters, cancellation));
             var settings = new ClusterSettings { Hocon = "akka-raft.listen-before-forming = 1ms" };
             await using var cluster = BenchmarkCluster.Create(systems[0], settings);
-            figures.Add(StartAtOnce, systems[0].Label, await SecondsToWriteAsync(cluster, cancellation));
+            figures.Add(StartAtOnce, systems[0].Label, await cluster.SecondsToWriteAsync(cancellation));
         }
 
         foreach (var system in systems)
         {
             await MeasureMemoryAsync(system, cancellation);
         }
-
-        await WithClustersAsync(clusters => MeasureRestartsAsync(clusters, cancellation));
     }
 
     public void Print() => figures.Print(
         $"akkaraft, three nodes: medians of {repeats}",
-        [Restart, RestartEmpty, ReadSnapshot, Start, StartAtOnce, Memory, IdleMemory, Get, Ping],
+        [Start, StartAtOnce, Restart, Memory, IdleMemory, Get, Ping],
         [.. systems.Select(system => system.Label)]);
-
-    private static async Task<double> SecondsToWriteAsync(BenchmarkCluster cluster, CancellationToken cancellation)
-    {
-        await using var client = await cluster.ConnectAsync();
-        var started = Stopwatch.GetTimestamp();
-        cluster.StartNodes();
-        await cluster.WaitAsync($"a first write to {cluster.System.Label}", WriteAsync, cancellation);
-        return Stopwatch.GetElapsedTime(started).TotalSeconds;
-
-        async Task<bool> WriteAsync()
-        {
-            await client.SetAsync(Key, "value"u8.ToArray(), cancellation);
-            return true;
-        }
-    }
 
     private static double SecondsToGet(BenchmarkCluster cluster)
     {
@@ -84,18 +64,6 @@ internal sealed class StoreTable(IReadOnlyList<SystemUnderTest> systems, string 
             ? watch.Elapsed.TotalSeconds
             : throw new BenchmarkException($"{cluster.System.Label} printed '{printed}' instead of the value.");
     }
-
-    private static async Task RunAsync(LoadProcess load, LoadOrder order, CancellationToken cancellation)
-    {
-        var result = await load.RunAsync(order, () => { }, () => { }, cancellation);
-        if (result.Errors > 0)
-        {
-            throw new BenchmarkException($"{result.Errors} writes failed: {result.FirstErrors[0]}");
-        }
-    }
-
-    private static Task KillAsync(BenchmarkCluster cluster) =>
-        Task.WhenAll(Enumerable.Range(0, ClusterSettings.Nodes).Select(cluster.KillAsync));
 
     /// <summary>Creates a cluster of each system. They take turns, because the speed of a shared machine changes within minutes.</summary>
     private async Task WithClustersAsync(Func<List<BenchmarkCluster>, Task> measure)
@@ -118,13 +86,13 @@ internal sealed class StoreTable(IReadOnlyList<SystemUnderTest> systems, string 
     {
         foreach (var cluster in clusters)
         {
-            figures.Add(Start, cluster.System.Label, await SecondsToWriteAsync(cluster, cancellation));
-            await KillAsync(cluster);
+            figures.Add(Start, cluster.System.Label, await cluster.SecondsToWriteAsync(cancellation));
+            await cluster.KillAllAsync();
         }
 
         foreach (var cluster in clusters)
         {
-            figures.Add(RestartEmpty, cluster.System.Label, await SecondsToWriteAsync(cluster, cancellation));
+            figures.Add(Restart, cluster.System.Label, await cluster.SecondsToWriteAsync(cancellation));
 
             // New nodes go on compiling for a few seconds, which would slow down the next measurement.
             await Task.Delay(TimeSpan.FromSeconds(3), cancellation);
@@ -149,19 +117,6 @@ internal sealed class StoreTable(IReadOnlyList<SystemUnderTest> systems, string 
         return watch.Elapsed.TotalSeconds;
     }
 
-    private double SecondsToReadSnapshot(BenchmarkCluster cluster)
-    {
-        var snapshot = new DirectoryInfo(cluster.Folder).GetFiles("*.snapshot", SearchOption.AllDirectories).MaxBy(file => file.Length)
-            ?? throw new BenchmarkException($"{cluster.System.Label} has taken no snapshot.");
-        var watch = Stopwatch.StartNew();
-        var readers = Enumerable.Range(0, ClusterSettings.Nodes)
-            .Select(_ => Task.Factory.StartNew(Read, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
-        Task.WaitAll(readers);
-        return watch.Elapsed.TotalSeconds;
-
-        void Read() => Build.Run(bareHost, cluster.Folder, ["read", snapshot.FullName, $"{ManyKeys}"]);
-    }
-
     /// <summary>The repeats follow each other in one cluster, so the median is the memory after more than one period of load.</summary>
     private async Task MeasureMemoryAsync(SystemUnderTest system, CancellationToken cancellation)
     {
@@ -169,31 +124,9 @@ internal sealed class StoreTable(IReadOnlyList<SystemUnderTest> systems, string 
         await using var load = await LoadProcess.StartAsync(cluster, FewKeys, ValueBytes, cancellation);
         for (var repeat = 0; repeat < repeats; repeat++)
         {
-            await RunAsync(load, new LoadOrder(Workload.Sets, 64, WarmUpSeconds: 0, loadSeconds), cancellation);
+            await load.RunWithoutErrorsAsync(new LoadOrder(Workload.Sets, 64, WarmUpSeconds: 0, loadSeconds), cancellation);
             var leader = cluster.ProcessIds[await cluster.LeaderAsync(cancellation)];
             figures.Add(Memory, system.Label, ProcessFigures.Of(leader).ResidentBytes / Figures.Megabyte);
-        }
-    }
-
-    private async Task MeasureRestartsAsync(List<BenchmarkCluster> clusters, CancellationToken cancellation)
-    {
-        foreach (var cluster in clusters)
-        {
-            await SecondsToWriteAsync(cluster, cancellation);
-            await using var load = await LoadProcess.StartAsync(cluster, ManyKeys, ValueBytes, cancellation);
-            await RunAsync(load, new LoadOrder(Workload.Fill, 512, WarmUpSeconds: 0, Seconds: 0, ManyKeys), cancellation);
-            await KillAsync(cluster);
-        }
-
-        for (var repeat = 0; repeat < repeats; repeat++)
-        {
-            foreach (var cluster in clusters)
-            {
-                figures.Add(Restart, cluster.System.Label, await SecondsToWriteAsync(cluster, cancellation));
-                await KillAsync(cluster);
-            }
-
-            figures.Add(ReadSnapshot, systems[0].Label, SecondsToReadSnapshot(clusters[0]));
         }
     }
 }

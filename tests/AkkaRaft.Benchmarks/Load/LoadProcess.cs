@@ -48,6 +48,16 @@ internal sealed class LoadProcess : IAsyncDisposable
         return (await ExpectAsync(LoadEvent.State, cancellation)).State!;
     }
 
+    /// <summary>Runs an order, and throws if any of its operations fails.</summary>
+    public async Task RunWithoutErrorsAsync(LoadOrder order, CancellationToken cancellation)
+    {
+        var result = await RunAsync(order, () => { }, () => { }, cancellation);
+        if (result.Errors > 0)
+        {
+            throw new BenchmarkException($"{result.Errors} operations failed: {result.FirstErrors[0]}");
+        }
+    }
+
     /// <summary>Runs an order.</summary>
     /// <param name="order">The order.</param>
     /// <param name="begin">Is called when the measured time begins.</param>
