@@ -2,7 +2,7 @@ namespace AkkaRaft.KeyValue.Store;
 
 /// <summary>
 /// A B+ tree of records (<see cref="KeyRecord"/>) that can be captured (copied for reading) in constant time. Nodes change in place, and
-/// are copied on their first change after a capture.
+/// are copied on their first change after a capture. A leaf from a snapshot is a <see cref="RecordPage"/> until its first change.
 /// </summary>
 internal sealed class RecordTree
 {
@@ -15,6 +15,9 @@ internal sealed class RecordTree
     /// <summary>A merged node has room left, so that the next insert does not split it again.</summary>
     private const int JoinUpTo = Capacity * 3 / 4;
 
+    /// <summary>How full a node is left when keys arrive in ascending order.</summary>
+    private const int FillInOrder = Capacity - 2;
+
     /// <summary>Nodes with this owner are not shared with a capture. Each capture replaces the owner.</summary>
     private object _owner = new();
     private Node _root;
@@ -25,7 +28,7 @@ internal sealed class RecordTree
 
     public int Count { get; private set; }
 
-    public byte[]? this[ReadOnlySpan<byte> key]
+    public KeyRecord? this[ReadOnlySpan<byte> key]
     {
         get
         {
@@ -36,7 +39,7 @@ internal sealed class RecordTree
             }
 
             var at = node.Find(key);
-            return at < 0 ? null : node.Records[at];
+            return at < 0 ? null : node.RecordAt(at);
         }
     }
 
@@ -79,13 +82,13 @@ internal sealed class RecordTree
 
     public byte[]? Remove(ReadOnlySpan<byte> key)
     {
-        if (this[key] is not { } removed)
+        if (this[key] is null)
         {
             return null;
         }
 
         _root = Own(_root);
-        RemoveFrom(_root, key);
+        var removed = RemoveFrom(_root, key);
         while (_root is { Children: { } children, Count: 1 })
         {
             _root = children[0];
@@ -96,7 +99,7 @@ internal sealed class RecordTree
     }
 
     /// <summary>Enumerates records in key order, starting at a key. The tree must not change during the enumeration.</summary>
-    public IEnumerable<byte[]> From(ReadOnlyMemory<byte> first)
+    public IEnumerable<KeyRecord> From(ReadOnlyMemory<byte> first)
     {
         foreach (var leaf in _root.LeavesFrom(first))
         {
@@ -104,7 +107,7 @@ internal sealed class RecordTree
             var start = found < 0 ? ~found : found;
             for (var at = start; at < leaf.Count; at++)
             {
-                yield return leaf.Records[at]!;
+                yield return leaf.RecordAt(at);
             }
         }
     }
@@ -116,7 +119,7 @@ internal sealed class RecordTree
         return new(_root) { Count = Count };
     }
 
-    /// <summary>Returns a node that may be changed: the node itself, or a copy if a capture shares it.</summary>
+    /// <summary>Returns a node that may be changed: the node itself, or a copy if it is a page or a capture shares it.</summary>
     private Node Own(Node node) => node.Owner == _owner ? node : node.CopyFrom(0, _owner);
 
     /// <summary>Splits a full child in half. For ascending keys, the left node stays almost full instead.</summary>
@@ -124,22 +127,24 @@ internal sealed class RecordTree
     {
         var left = parent.Children![at];
         var inOrder = at == parent.Count - 1 && key.SequenceCompareTo(KeyRecord.KeyOf(left.Records[left.Count - 1])) > 0;
-        var right = left.CopyFrom(inOrder ? Capacity - 2 : Capacity / 2, _owner);
+        var right = left.CopyFrom(inOrder ? FillInOrder : Capacity / 2, _owner);
         left.Truncate(Capacity - right.Count);
         parent.Insert(at + 1, new KeyRecord(right.Records[0]).KeyOnly.ToArray(), right);
     }
 
-    private void RemoveFrom(Node node, ReadOnlySpan<byte> key)
+    private byte[] RemoveFrom(Node node, ReadOnlySpan<byte> key)
     {
         if (node.Children is not { } children)
         {
-            node.RemoveAt(node.Find(key));
-            return;
+            var position = node.Find(key);
+            var record = node.Records[position]!;
+            node.RemoveAt(position);
+            return record;
         }
 
         var at = node.ChildFor(key);
         children[at] = Own(children[at]);
-        RemoveFrom(children[at], key);
+        var removed = RemoveFrom(children[at], key);
 
         // The first child merges with its right neighbor, and every other child with its left one.
         var left = Math.Max(at - 1, 0);
@@ -149,18 +154,96 @@ internal sealed class RecordTree
             children[left].Append(children[left + 1], node.Records[left + 1]);
             node.RemoveAt(left + 1);
         }
+
+        return removed;
+    }
+
+    /// <summary>Builds a tree from the bottom up, from records in ascending order. That needs no search and no split.</summary>
+    public sealed class Builder
+    {
+        private readonly RecordPage.Writer _page = new(FillInOrder);
+        private readonly List<Node> _leaves = [];
+        private KeyRecord _last;
+        private int _count;
+
+        /// <summary>Adds a copy of a record.</summary>
+        /// <exception cref="InvalidDataException">Its key is not greater than the previous one. No search would find it.</exception>
+        public void Add(KeyRecord record)
+        {
+            if (_count > 0 && record.Key.SequenceCompareTo(_last.Key) <= 0)
+            {
+                throw new InvalidDataException($"The keys are not in ascending order after {_count} keys.");
+            }
+
+            _last = _page.Add(record.Bytes.Span);
+            _count++;
+            if (_page.Count == FillInOrder)
+            {
+                _leaves.Add(new Node(_page.Finish()));
+            }
+        }
+
+        public RecordTree Build()
+        {
+            if (_page.Count > 0)
+            {
+                _leaves.Add(new Node(_page.Finish()));
+            }
+
+            var tree = new RecordTree { Count = _count };
+            var level = _leaves;
+            while (level.Count > 1)
+            {
+                level = [.. level.Chunk(FillInOrder).Select(children => ParentOf(children, tree._owner))];
+            }
+
+            tree._root = level.SingleOrDefault(tree._root);
+            return tree;
+        }
+
+        private static Node ParentOf(Node[] children, object owner)
+        {
+            var parent = new Node(owner, isLeaf: false);
+            foreach (var child in children)
+            {
+                // The first child gets its key too, because the next level takes it from there.
+                parent.Insert(parent.Count, child.RecordAt(0).KeyOnly.ToArray(), child);
+            }
+
+            return parent;
+        }
     }
 
     /// <summary>A leaf has records. An inner node has children, plus the smallest key under every child but the first.</summary>
-    private sealed class Node(object owner, bool isLeaf)
+    private sealed class Node
     {
-        public object Owner { get; } = owner;
+        private readonly RecordPage? _page;
+
+        public Node(object owner, bool isLeaf)
+        {
+            Owner = owner;
+            Records = new byte[Capacity][];
+            Children = isLeaf ? null : new Node[Capacity];
+        }
+
+        /// <summary>A leaf without an owner. It is copied before any change, and the copy has an array for each record.</summary>
+        public Node(RecordPage page)
+        {
+            _page = page;
+            Records = [];
+            Count = page.Count;
+        }
+
+        public object? Owner { get; }
 
         public int Count { get; private set; }
 
-        public byte[]?[] Records { get; } = new byte[Capacity][];
+        /// <summary>Empty for a page. Use <see cref="RecordAt"/> to read a node that may be one.</summary>
+        public byte[]?[] Records { get; }
 
-        public Node[]? Children { get; } = isLeaf ? null : new Node[Capacity];
+        public Node[]? Children { get; }
+
+        public KeyRecord RecordAt(int at) => _page is null ? new KeyRecord(Records[at]) : _page[at];
 
         /// <summary>The position of a key, or the complement of its insertion position.</summary>
         public int Find(ReadOnlySpan<byte> key, int low = 0)
@@ -169,7 +252,7 @@ internal sealed class RecordTree
             while (low <= high)
             {
                 var middle = (low + high) >>> 1;
-                var order = KeyRecord.KeyOf(Records[middle]).SequenceCompareTo(key);
+                var order = KeyAt(middle).SequenceCompareTo(key);
                 if (order == 0)
                 {
                     return middle;
@@ -236,8 +319,20 @@ internal sealed class RecordTree
             Count = count;
         }
 
+        private ReadOnlySpan<byte> KeyAt(int at) => _page is null ? KeyRecord.KeyOf(Records[at]) : _page[at].Key;
+
         private void CopyTail(int start, Node target, int at)
         {
+            if (_page is not null)
+            {
+                for (var position = start; position < Count; position++)
+                {
+                    target.Records[at + position - start] = _page.Unpack(position);
+                }
+
+                return;
+            }
+
             Records.AsSpan(start..Count).CopyTo(target.Records.AsSpan(at));
             Children?.AsSpan(start..Count).CopyTo(target.Children.AsSpan(at));
         }

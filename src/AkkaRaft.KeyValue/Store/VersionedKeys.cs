@@ -21,10 +21,10 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
     private int _openCaptures;
     private VersionedKeys? _capturedFrom;
 
-    public RecordTree Tree { get; private init; } = new();
+    public RecordTree Tree { get; private set; } = new();
 
     /// <summary>Deleted keys that are not compacted yet. A separate tree lets reads of the newest revision skip them.</summary>
-    public RecordTree Tombstones { get; private init; } = new();
+    public RecordTree Tombstones { get; private set; } = new();
 
     public UndoLog Changes { get; private init; } = new(firstChange);
 
@@ -42,14 +42,12 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
     /// <summary>The sum of the hashes of all versions. It ignores order, so a write updates it in constant time.</summary>
     public UInt128 Hash { get; private set; }
 
-    /// <summary>
-    /// The latest revision of any key that <see cref="Load"/> has added. Only an import, which has no history, may rely on it.
-    /// </summary>
+    /// <summary>The latest revision of any key that was loaded. Only an import, which has no history, may rely on it.</summary>
     public long LatestLoadedRevision { get; private set; }
 
     private bool IsCaptured => Volatile.Read(ref _openCaptures) > 0;
 
-    public KeyRecord? Find(ReadOnlySpan<byte> key) => Tree[key] is { } newest ? new KeyRecord(newest) : null;
+    public KeyRecord? Find(ReadOnlySpan<byte> key) => Tree[key];
 
     /// <summary>The keys of a range at a revision, in order. A revision of 0 or less means the newest.</summary>
     public IEnumerable<KeyRecord> In(KeyRange range, long revision = 0)
@@ -95,14 +93,30 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
         return before;
     }
 
-    /// <summary>Adds a key from a snapshot or an import, without recording a change.</summary>
+    /// <summary>Adds a key from an import, without recording a change.</summary>
     public void Load(byte[] record)
     {
         var head = new KeyRecord(record).Head;
         var tree = head.IsLive ? Tree : Tombstones;
         tree.Slot(KeyRecord.KeyOf(record)) = record;
-        LatestLoadedRevision = Math.Max(LatestLoadedRevision, head.ModRevision);
-        Include(record, head);
+        IncludeLoaded(record, head);
+    }
+
+    /// <summary>Fills the empty trees from a snapshot, which has the records of each in key order. It copies the records.</summary>
+    public void LoadInOrder(IEnumerable<KeyRecord> records)
+    {
+        var live = new RecordTree.Builder();
+        var deleted = new RecordTree.Builder();
+        foreach (var record in records)
+        {
+            var head = record.Head;
+            var builder = head.IsLive ? live : deleted;
+            builder.Add(record);
+            IncludeLoaded(record.Bytes.Span, head);
+        }
+
+        Tree = live.Build();
+        Tombstones = deleted.Build();
     }
 
     /// <summary>Adds a change from a snapshot.</summary>
@@ -149,7 +163,7 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
         }
 
         var tree = change.Kind == KeyEventKind.Set ? Tree : Tombstones;
-        return new KeyRecord(tree[change.Previous.Key]);
+        return tree[change.Previous.Key].GetValueOrDefault();
     }
 
     /// <summary>The position of the first change at or after a revision.</summary>
@@ -209,10 +223,10 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
     {
         if (range.End.IsEmpty)
         {
-            return tree[range.Key.Span] is { } only ? [new KeyRecord(only)] : [];
+            return tree[range.Key.Span] is { } only ? [only] : [];
         }
 
-        return tree.From(range.Key.Memory).Select(bytes => new KeyRecord(bytes)).TakeWhile(record => range.Contains(record.Key));
+        return tree.From(range.Key.Memory).TakeWhile(record => range.Contains(record.Key));
     }
 
     private IEnumerable<KeyRecord> ScanAt(KeyRange range, long revision) =>
@@ -250,8 +264,14 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
         return record;
     }
 
+    private void IncludeLoaded(ReadOnlySpan<byte> record, KeyHead head)
+    {
+        LatestLoadedRevision = Math.Max(LatestLoadedRevision, head.ModRevision);
+        Include(record, head);
+    }
+
     /// <summary>Adds a record that has entered a tree to the size and the hash.</summary>
-    private void Include(byte[] record, KeyHead head)
+    private void Include(ReadOnlySpan<byte> record, KeyHead head)
     {
         Hash += XxHash128.HashToUInt128(record);
         if (head.IsLive)

@@ -30,7 +30,7 @@ internal sealed record StoreSnapshot(
         Numbers(Keys.Tree.Count + Keys.Tombstones.Count);
         foreach (var record in Keys.Tree.From(default).Concat(Keys.Tombstones.From(default)))
         {
-            Bytes(record);
+            Bytes(record.Bytes.Span);
         }
 
         Numbers(Keys.Changes.Count);
@@ -83,25 +83,27 @@ internal sealed record StoreSnapshot(
         }
     }
 
-    /// <summary>Grows the buffer gradually, because a damaged length may be huge.</summary>
-    private static byte[] ReadBytes(BinaryReader reader)
+    /// <summary>Reads a length, and that many bytes. They are valid until the buffer is used again.</summary>
+    private static ReadOnlyMemory<byte> ReadBytes(BinaryReader reader, ref byte[] buffer)
     {
         var length = reader.Read7BitEncodedInt();
-        var bytes = GC.AllocateUninitializedArray<byte>(Math.Clamp(length, 0, BufferBytes));
-        reader.BaseStream.ReadExactly(bytes);
-        while (bytes.Length < length)
+        reader.BaseStream.ReadExactly(buffer.AsSpan(0, Math.Min(length, buffer.Length)));
+
+        // The buffer grows gradually, because a damaged length may be huge.
+        while (buffer.Length < length)
         {
-            var filled = bytes.Length;
-            Array.Resize(ref bytes, (int)Math.Min(length, 2L * filled));
-            reader.BaseStream.ReadExactly(bytes.AsSpan(filled));
+            var filled = buffer.Length;
+            Array.Resize(ref buffer, (int)Math.Min(length, 2L * filled));
+            reader.BaseStream.ReadExactly(buffer.AsSpan(filled));
         }
 
-        return bytes;
+        return buffer.AsMemory(0, length);
     }
 
     private static void Read(BinaryReader reader, StoreState state)
     {
-        var metadata = StoreMetadata.Parser.ParseFrom(ReadBytes(reader));
+        var buffer = new byte[BufferBytes];
+        var metadata = StoreMetadata.Parser.ParseFrom(Bytes().Span);
         var keys = new VersionedKeys(firstChange: Number());
         keys.Revision = Number();
         keys.CompactedRevision = Number();
@@ -114,27 +116,33 @@ internal sealed record StoreSnapshot(
             leases.Put(id, new StoredLease(timeToLive, expiresAt));
         }
 
-        for (var left = Number(); left > 0; left--)
-        {
-            var record = ReadBytes(reader);
-            keys.Load(record);
-            leases.Move(KeyRecord.KeyOf(record), from: 0, to: new KeyRecord(record).Head.Lease);
-        }
-
+        keys.LoadInOrder(Records());
         for (var left = Number(); left > 0; left--)
         {
             var revision = Number();
             var kind = (KeyEventKind)Number();
-            keys.LoadChange(revision, kind, new KeyRecord(ReadBytes(reader)));
+            keys.LoadChange(revision, kind, new KeyRecord(Bytes()));
         }
 
         state.Reset(metadata, keys, leases);
-        var digest = Encoding.ASCII.GetString(ReadBytes(reader));
+        var digest = Encoding.ASCII.GetString(Bytes().Span);
         if (digest != state.Digest)
         {
             throw new InvalidDataException($"The restored state has the digest {state.Digest}, but was written with {digest}.");
         }
 
         long Number() => reader.Read7BitEncodedInt64();
+
+        ReadOnlyMemory<byte> Bytes() => ReadBytes(reader, ref buffer);
+
+        IEnumerable<KeyRecord> Records()
+        {
+            for (var left = Number(); left > 0; left--)
+            {
+                var record = new KeyRecord(Bytes());
+                leases.Move(record.Key, from: 0, to: record.Head.Lease);
+                yield return record;
+            }
+        }
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text;
 using AkkaRaft.KeyValue.Store;
 using static AkkaRaft.KeyValue.Tests.TestStore;
@@ -72,6 +73,90 @@ public sealed class RecordTreeTests
         AssertEqual(model, tree.Count, Pairs(tree, ""));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(30)]
+    [InlineData(31)]
+    [InlineData(901)]
+    [InlineData(27_001)]
+    public void A_tree_that_was_built_from_pages_changes_like_any_other_and_its_capture_does_not(int count)
+    {
+        var random = new Random(count);
+        var model = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        for (var number = 0; number < count; number++)
+        {
+            // The gaps leave room for new keys inside the pages. Some records are too large to be packed.
+            model[KeyOf(2 * number)] = $"{number}".PadLeft(random.Next(8) == 0 ? RecordPage.MaxPackedBytes : 1);
+        }
+
+        var tree = Built(model);
+        var captured = tree.Capture();
+        var before = new SortedDictionary<string, string>(model, StringComparer.Ordinal);
+        Assert.All(model, pair => Assert.Equal(pair.Value, ValueOf(tree[Bytes(pair.Key).Span])));
+
+        for (var step = 0; step < 10_000; step++)
+        {
+            Change(random, keys: (2 * count) + 10, removes: 6, tree, model);
+        }
+
+        AssertEqual(model, tree.Count, Pairs(tree, ""));
+        AssertEqual(before, captured.Count, Pairs(captured, ""));
+    }
+
+    [Fact]
+    public void A_leaf_that_has_become_small_takes_in_the_page_next_to_it()
+    {
+        var model = new SortedDictionary<string, string>(Enumerable.Range(0, 33).ToDictionary(KeyOf, KeyOf), StringComparer.Ordinal);
+        var tree = Built(model);
+
+        foreach (var key in model.Keys.Take(29).ToList())
+        {
+            model.Remove(key);
+            tree.Remove(Bytes(key).Span);
+        }
+
+        AssertEqual(model, tree.Count, Pairs(tree, ""));
+        Assert.Equal(model.Count, ArraysIn(tree));
+    }
+
+    [Fact]
+    public void Loaded_records_share_an_array_until_their_leaf_changes()
+    {
+        var tree = Built(Enumerable.Range(0, 300).Select(KeyOf).Select(key => KeyValuePair.Create(key, key)));
+        Assert.NotNull(tree[Bytes(KeyOf(100)).Span]);
+        Assert.Equal(10, ArraysIn(tree));
+
+        tree.Slot(Bytes(KeyOf(100)).Span) = RecordOf(KeyOf(100), "changed");
+
+        Assert.Equal(9 + 30, ArraysIn(tree));
+    }
+
+    [Theory]
+    [InlineData(5, 4)]
+    [InlineData(5, 3)]
+    [InlineData(30, 29)]
+    public void A_builder_refuses_a_key_that_is_not_greater_than_the_last(int count, int next)
+    {
+        var numbers = Enumerable.Range(0, count).Append(next);
+
+        Assert.Throws<InvalidDataException>(() => Built(numbers.Select(number => KeyValuePair.Create(KeyOf(number), "value"))));
+    }
+
+    private static RecordTree Built(IEnumerable<KeyValuePair<string, string>> pairs)
+    {
+        var builder = new RecordTree.Builder();
+        foreach (var (key, value) in pairs)
+        {
+            builder.Add(new KeyRecord(RecordOf(key, value)));
+        }
+
+        return builder.Build();
+    }
+
+    private static int ArraysIn(RecordTree tree) =>
+        tree.From(default).Select(record => MemoryMarshal.TryGetArray(record.Bytes, out var part) ? part.Array : null).Distinct().Count();
+
     private static void Change(Random random, int keys, int removes, RecordTree tree, SortedDictionary<string, string> model)
     {
         var key = KeyOf(random.Next(keys));
@@ -97,10 +182,12 @@ public sealed class RecordTreeTests
     private static byte[] RecordOf(ValueBytes key, ValueBytes value) =>
         KeyRecord.Fill(new byte[KeyRecord.SizeOf(key.Span, value.Span)], key.Span, default, value.Span);
 
-    private static string? ValueOf(byte[]? record) => record is null ? null : Encoding.UTF8.GetString(new KeyRecord(record).Value);
+    private static string? ValueOf(byte[]? record) => record is null ? null : ValueOf(new KeyRecord(record));
+
+    private static string? ValueOf(KeyRecord? record) => record is { } found ? Encoding.UTF8.GetString(found.Value) : null;
 
     private static IEnumerable<KeyValuePair<string, string>> Pairs(RecordTree tree, ValueBytes from) =>
-        tree.From(from.Memory).Select(record => KeyValuePair.Create(Encoding.UTF8.GetString(KeyRecord.KeyOf(record)), ValueOf(record)!));
+        tree.From(from.Memory).Select(record => KeyValuePair.Create(Encoding.UTF8.GetString(record.Key), ValueOf(record)!));
 
     private static string KeyOf(int number) => $"key-{number:000000}";
 }

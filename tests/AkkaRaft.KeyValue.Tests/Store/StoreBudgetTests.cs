@@ -48,6 +48,19 @@ public sealed class StoreBudgetTests
     }
 
     [Fact]
+    public void A_prefix_delete_after_a_restore_does_not_copy_large_values()
+    {
+        Fill(2_000, valueBytes: 10_000);
+        var restored = Restored(_store.Snapshot());
+
+        var allocated = GC.GetAllocatedBytesForCurrentThread();
+        restored.Apply(Txn(KeyOperation.Delete("k", "l"))).OrThrow();
+        allocated = GC.GetAllocatedBytesForCurrentThread() - allocated;
+
+        Assert.InRange(allocated, 0, 2_000_000);
+    }
+
+    [Fact]
     public void A_prefix_delete_makes_no_second_copy_of_the_values()
     {
         Fill(2_000, valueBytes: 10_000);

@@ -1,4 +1,5 @@
 using AkkaRaft.KeyValue.Proto;
+using AkkaRaft.KeyValue.Store;
 using static AkkaRaft.KeyValue.Tests.TestStore;
 
 namespace AkkaRaft.KeyValue.Tests.Wire;
@@ -109,6 +110,37 @@ public sealed class SnapshotTests
         Assert.Throws<InvalidDataException>(() => Restored(bytes[..^1]));
         Assert.Contains("newer", Assert.Throws<InvalidDataException>(() => Restored([99, .. bytes[1..]])).Message);
         Assert.Contains("An unreleased version", Assert.Throws<InvalidDataException>(() => Restored([1, .. bytes[1..]])).Message);
+    }
+
+    [Fact]
+    public void A_state_with_keys_out_of_order_is_refused_although_its_digest_matches()
+    {
+        const int recordBytes = sizeof(int) + 2 + KeyHead.Size + 1;
+        var store = new TestStore();
+        store.Set("k1", "v");
+        store.Set("k2", "v");
+        var bytes = store.Snapshot();
+        var first = bytes.AsSpan().IndexOf("k1"u8) - sizeof(int) - 1;
+        var second = first + 1 + recordBytes;
+        var end = second + 1 + recordBytes;
+
+        byte[] swapped = [.. bytes[..first], .. bytes[second..end], .. bytes[first..second], .. bytes[end..]];
+
+        Assert.Contains("ascending order", Assert.Throws<InvalidDataException>(() => Restored(swapped)).Message);
+    }
+
+    [Fact]
+    public void Values_of_any_size_are_restored()
+    {
+        var store = new TestStore();
+        foreach (var size in (int[])[0, 900, 1_100, 70_000, 1, 300_000, 2])
+        {
+            store.Set($"k{size % 997}", $"{size}".PadLeft(size));
+        }
+
+        var bytes = store.Snapshot();
+
+        Assert.Equal(bytes, Restored(bytes).Snapshot());
     }
 
     private static bool IsRefused(byte[] bytes)
