@@ -16,6 +16,9 @@ internal sealed class SnapshotFolder(string directory, FileStream lockFile) : ID
     private const string ReceivedEnding = ".part";
     private const string LockName = "lock";
 
+    /// <summary>SHA256.HashData reads only 4 KiB at a time. Without a buffer, the system calls take longer than the hashing.</summary>
+    private const int HashBufferBytes = 64 * 1024;
+
     public static SnapshotFolder Open(string path)
     {
         var fullPath = Path.GetFullPath(path);
@@ -88,7 +91,8 @@ internal sealed class SnapshotFolder(string directory, FileStream lockFile) : ID
                 return $"{path} has {file.Length} bytes instead of {snapshot.SizeBytes}";
             }
 
-            var checksum = Convert.ToHexStringLower(SHA256.HashData(file));
+            using var buffered = new BufferedStream(file, HashBufferBytes);
+            var checksum = Convert.ToHexStringLower(SHA256.HashData(buffered));
             return checksum == snapshot.Checksum ? null : $"{path} is damaged: its SHA-256 is {checksum} instead of {snapshot.Checksum}";
         }
         catch (FileNotFoundException)
