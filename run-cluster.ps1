@@ -17,8 +17,8 @@ try {
     }
 
     if ($stale) {
-        [Console]::Error.WriteLine('Building akkaraft ...')
-        dotnet build src/AkkaRaft.Node -c Release -nologo -v minimal -p:RunAnalyzers=false
+        [Console]::Error.WriteLine('Building akkaraft. The first build takes a few minutes ...')
+        dotnet build src/AkkaRaft.Node -c Release -nologo -v minimal -p:RunAnalyzers=false -p:CompileAhead=true
         if ($LASTEXITCODE -ne 0) { exit $LASTEXITCODE }
         (Get-Item $program).LastWriteTimeUtc = [DateTime]::UtcNow
     }

@@ -11,8 +11,8 @@ if [ ! -x "$program" ] || [ -n "$(find src Directory.Build.props Directory.Build
     \( -name '*.cs' -o -name '*.csproj' -o -name '*.props' -o -name '*.targets' -o -name '*.proto' -o -name '*.conf' \
     -o -name '*.js' -o -name '*.css' -o -name '*.html' \) \
     -newer "$program" -print | head -n 1)" ]; then
-    echo "Building akkaraft ..." >&2
-    dotnet build src/AkkaRaft.Node -c Release -nologo -v minimal -p:RunAnalyzers=false >&2
+    echo "Building akkaraft. The first build takes a few minutes ..." >&2
+    dotnet build src/AkkaRaft.Node -c Release -nologo -v minimal -p:RunAnalyzers=false -p:CompileAhead=true >&2
     touch "$program"
 fi
 
