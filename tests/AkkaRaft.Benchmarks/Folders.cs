@@ -3,17 +3,13 @@ namespace AkkaRaft.Benchmarks;
 /// <summary>Copies filled data directories, so that each run starts from the same data.</summary>
 internal static class Folders
 {
-    public static void Copy(string source, string target)
+    public static void Copy(string source, string target, Action<string, string> copyFile)
     {
-        Directory.CreateDirectory(target);
-        foreach (var file in Directory.GetFiles(source))
+        foreach (var file in Directory.GetFiles(source, "*", SearchOption.AllDirectories))
         {
-            File.Copy(file, Path.Combine(target, Path.GetFileName(file)));
-        }
-
-        foreach (var folder in Directory.GetDirectories(source))
-        {
-            Copy(folder, Path.Combine(target, Path.GetFileName(folder)));
+            var copy = Path.Combine(target, Path.GetRelativePath(source, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            copyFile(file, copy);
         }
     }
 }

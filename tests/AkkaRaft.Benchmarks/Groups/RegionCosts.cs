@@ -83,7 +83,7 @@ internal sealed class RegionCosts(IReadOnlyList<Build> builds, Figures figures, 
         foreach (var build in builds)
         {
             using var trio = new HostTrio(build.RegionHost);
-            Folders.Copy(filled, trio.Folder);
+            Folders.Copy(filled, trio.Folder, File.Copy);
             await StartAsync(trio, ManyEntities);
 
             // Memory rises and falls with each collection, so one sample would say little.
@@ -147,7 +147,7 @@ internal sealed class RegionCosts(IReadOnlyList<Build> builds, Figures figures, 
 
         // An interrupted copy must not look like a filled region.
         var partial = $"{filled}.{Guid.NewGuid():n}";
-        Folders.Copy(trio.Folder, partial);
+        Folders.Copy(trio.Folder, partial, File.Copy);
         Directory.Move(partial, filled);
     }
 }

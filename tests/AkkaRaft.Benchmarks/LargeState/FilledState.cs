@@ -54,10 +54,7 @@ internal sealed class FilledState(SystemUnderTest system, string folder)
     public BenchmarkCluster Copy()
     {
         var cluster = Create(ReadFacts().Ports);
-        foreach (var file in Directory.GetFiles(folder, "*", SearchOption.AllDirectories))
-        {
-            CopyFile(file, Path.Combine(cluster.Folder, Path.GetRelativePath(folder, file)));
-        }
+        Folders.Copy(folder, cluster.Folder, CopyFile);
 
         // Otherwise the first syncs of the nodes would wait for the copy to reach the disk.
         Build.Run("sync", folder, ["--file-system", cluster.Folder]);
@@ -67,10 +64,9 @@ internal sealed class FilledState(SystemUnderTest system, string folder)
     /// <summary>A node never changes a snapshot file, so a link is as good as a copy, and saves most of the time.</summary>
     private static void CopyFile(string file, string copy)
     {
-        var parent = Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
         if (Path.GetExtension(file) == ".snapshot")
         {
-            Build.Run("ln", parent.FullName, [file, copy]);
+            Build.Run("ln", Path.GetDirectoryName(copy)!, [file, copy]);
         }
         else
         {
