@@ -8,11 +8,11 @@ namespace AkkaRaft.Core.Log;
 /// copy each one twice, and then need a full collection to free it.
 /// </summary>
 /// <param name="first">The number of the first record.</param>
+/// <param name="maxSpareChunks">How many emptied chunks of 32 KiB it keeps for reuse.</param>
 [Experimental("RAFT100")]
-public sealed class RecordQueue(long first)
+public sealed class RecordQueue(long first, int maxSpareChunks = 2048)
 {
     private const int ChunkBytes = 32 * 1024;
-    private const int MaxSpareChunks = 2048;
 
     private readonly Stack<byte[]> _spare = [];
 
@@ -46,7 +46,9 @@ public sealed class RecordQueue(long first)
     {
         if (!HasRoomFor(length))
         {
-            AddChunk(Math.Max(_chunkBytes, length + sizeof(int)));
+            // A few large records would leave much of an ordinary chunk empty.
+            var needed = length + sizeof(int);
+            AddChunk(needed > ChunkBytes / 4 ? needed : Math.Max(_chunkBytes, needed));
             _chunkBytes = Math.Min(2 * _chunkBytes, ChunkBytes);
         }
 
@@ -65,7 +67,7 @@ public sealed class RecordQueue(long first)
         var count = 0;
         for (; count < _chunks.Count && EndOf(count) <= number; count++)
         {
-            if (_spare.Count < MaxSpareChunks && _chunks[count].Bytes.Length == ChunkBytes)
+            if (_spare.Count < maxSpareChunks && _chunks[count].Bytes.Length == ChunkBytes)
             {
                 _spare.Push(_chunks[count].Bytes);
             }

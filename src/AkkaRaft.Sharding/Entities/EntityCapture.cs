@@ -15,6 +15,9 @@ internal sealed class EntityCapture(KeyValuePair<string, object?>[] entities, Ty
     private const int Format = 1;
     private const int FormatWithHistory = 2;
 
+    /// <summary>Room for further entities is made only as they are read, because a damaged count may be huge.</summary>
+    private const int MaxReserved = 1_000_000;
+
     /// <summary>The group's last restore or recovery, or null.</summary>
     public HistoryStart? History { get; init; }
 
@@ -24,12 +27,14 @@ internal sealed class EntityCapture(KeyValuePair<string, object?>[] entities, Ty
     public static Dictionary<string, object?> Read(Stream source, Type stateType, out HistoryStart? history)
     {
         Dictionary<string, object?> entities = [];
-        history = ReadEach(source, stateType, entities.Add);
+
+        // A table that grows step by step leaves as much garbage as it has entries, on a heap that is never compacted.
+        history = ReadEach(source, stateType, count => entities.EnsureCapacity(Math.Clamp(count, 0, MaxReserved)), entities.Add);
         return entities;
     }
 
     /// <summary>Holds only one entity in memory at a time.</summary>
-    public void ReadBack(Stream source) => ReadEach(source, stateType, (_, _) => { });
+    public void ReadBack(Stream source) => ReadEach(source, stateType, onCount: _ => { }, onEntity: (_, _) => { });
 
     public void WriteTo(Stream target) => DeepStack.Run(() =>
     {
@@ -53,7 +58,8 @@ internal sealed class EntityCapture(KeyValuePair<string, object?>[] entities, Ty
     /// <summary>Returns why a state would not come back from a snapshot as it is, or null.</summary>
     public string? FirstProblem() => DeepStack.Run(() => entities.Select(ProblemOf).FirstOrDefault(problem => problem is not null));
 
-    private static HistoryStart? ReadEach(Stream source, Type stateType, Action<string, object?> onEntity) => DeepStack.Run(() =>
+    private static HistoryStart? ReadEach(
+        Stream source, Type stateType, Action<int> onCount, Action<string, object?> onEntity) => DeepStack.Run(() =>
     {
         using var reader = new BinaryReader(new BufferedStream(source), Encoding.UTF8, leaveOpen: true);
         var format = reader.ReadInt32();
@@ -64,7 +70,9 @@ internal sealed class EntityCapture(KeyValuePair<string, object?>[] entities, Ty
         }
 
         HistoryStart? history = format == FormatWithHistory ? new HistoryStart(reader.ReadInt64()) : null;
-        for (var left = reader.ReadInt32(); left > 0; left--)
+        var count = reader.ReadInt32();
+        onCount(count);
+        for (var left = count; left > 0; left--)
         {
             var id = reader.ReadString();
             var json = reader.ReadBytes(reader.ReadInt32());

@@ -10,7 +10,8 @@ namespace AkkaRaft.Sharding.Journal;
 /// </summary>
 internal sealed class RecordStream
 {
-    private RecordQueue _packed = new(first: 0);
+    /// <summary>With spare chunks, each group would keep the most memory that it has ever needed, also after its removal.</summary>
+    private readonly RecordQueue _packed = new(first: 0, maxSpareChunks: 0);
 
     /// <summary>The number of the last record, even if it has been deleted.</summary>
     public long Highest { get; private set; }
@@ -44,13 +45,6 @@ internal sealed class RecordStream
         var deleted = Records.TakeWhile(record => record.Read().Number <= number).ToList();
         var sizeBytes = deleted.Sum(record => (long)record.SizeBytes);
         _packed.RemoveBefore(_packed.First + deleted.Count);
-
-        // Old batches may refer to a removed stream for a long time, so it must not keep its arrays for reuse.
-        if (_packed.First == _packed.Next)
-        {
-            _packed = new RecordQueue(_packed.Next);
-        }
-
         return sizeBytes;
     }
 }
