@@ -31,6 +31,35 @@ public sealed class RecordQueueTests
     }
 
     [Fact]
+    public void A_queue_without_spare_chunks_lets_go_of_removed_records()
+    {
+        var queue = new RecordQueue(0, maxSpareChunks: 0);
+        for (var chunk = 0; chunk < 5; chunk++)
+        {
+            queue.Append(20_000);
+        }
+
+        var removed = queue.Append(10);
+        queue.RemoveBefore(queue.Next);
+
+        Assert.False(queue.Append(10).Overlaps(removed));
+    }
+
+    [Fact]
+    public void Records_of_over_half_a_chunk_take_little_more_than_their_size()
+    {
+        var queue = new RecordQueue(0);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        for (var record = 0; record < 100; record++)
+        {
+            queue.Append(17_000);
+        }
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 100 * 17_000, 100 * 18_000);
+    }
+
+    [Fact]
     public void Removing_past_the_end_skips_numbers_and_reuses_memory()
     {
         var queue = new RecordQueue(0);
