@@ -3,6 +3,7 @@ using Akka.Cluster;
 using Akka.Cluster.Sharding;
 using Akka.Persistence;
 using AkkaRaft.Hosting;
+using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.Sharding.Tests;
@@ -54,23 +55,44 @@ public sealed class StartTests
         Assert.Empty(Cluster.Get(cluster.SystemOf(2)).State.Members);
     }
 
-    [Fact]
-    public async Task A_seed_node_with_data_keeps_the_empty_ones_from_forming_a_second_region()
+    [Theory]
+    [InlineData(4, 5, 6, 3)]
+    [InlineData(4, 5, 6)]
+    public async Task A_node_with_data_keeps_empty_seed_nodes_from_forming_a_second_region(params int[] seeds)
     {
         await using var cluster = new RegionCluster();
         await cluster.StartAsync(1, 2, 3);
         var history = (await cluster[3].StatusAsync()).History;
         await cluster.KillAsync(1, 2, 3);
         cluster.Joins = false;
-        cluster.Hocon = SeedsWithoutCluster(cluster, 4, 5, 6, 3);
+        cluster.Hocon = SeedsWithoutCluster(cluster, seeds);
 
-        foreach (var node in new[] { 4, 5, 6, 3 })
+        foreach (var node in new[] { 4, 5, 3 })
         {
             await cluster.LaunchAsync(node);
         }
 
         var status = await cluster.AwaitAsync(4, "the placement", status => status.WhyWaiting is null);
         Assert.Equal(history, status.History);
+    }
+
+    [Fact]
+    public async Task A_node_that_cannot_open_its_data_yet_tells_empty_seed_nodes_that_there_is_a_region()
+    {
+        await using var cluster = new RegionCluster();
+        await cluster.StartAsync(1, 2, 3);
+        await cluster.KillAsync(1, 2, 3);
+        cluster.Joins = false;
+        cluster.Hocon = SeedsWithoutCluster(cluster, 4, 5, 6);
+        await cluster.LaunchAsync(4);
+
+        // Node 3 waits for a repair, which needs the nodes that are down.
+        File.Delete(MapFormat.PathIn(cluster.DirectoryOf(3)));
+        var opening = cluster.LaunchAsync(3);
+        await cluster.AwaitAsync(4, "the notice", status => status.WhyWaiting!.Contains($"{AddressOf(cluster, 3)} has a region"));
+
+        await cluster.LastStarted.Terminate();
+        await Assert.ThrowsAsync<RaftStartException>(() => opening);
     }
 
     [Fact]

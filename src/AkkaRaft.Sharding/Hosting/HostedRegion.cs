@@ -94,6 +94,7 @@ internal sealed class HostedRegion(
     private async Task<NodeSetup> OpenAsync(ActorSystem system, NodeSetup setup)
     {
         using var over = CancellationTokenSource.CreateLinkedTokenSource(new HostFailures(system).Stopping);
+        var notice = OpeningNotice.Start(system, setup);
         var opening = RegionData.OpenAsync(system, setup, Health, over.Token);
         try
         {
@@ -109,6 +110,10 @@ internal sealed class HostedRegion(
         catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
         {
             throw new RaftJournalException($"The host has stopped before the node could start. Its last status: {Health.WhyAbsent}", end);
+        }
+        finally
+        {
+            notice?.Cancel();
         }
     }
 

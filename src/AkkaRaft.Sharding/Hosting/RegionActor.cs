@@ -24,6 +24,9 @@ namespace AkkaRaft.Sharding.Hosting;
 /// </remarks>
 internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
 {
+    /// <summary>The name of the child that is the node's actor.</summary>
+    public const string NodeName = "node";
+
     private readonly RaftRegion _region;
     private readonly EntityRequests _requests;
     private readonly IActorRef _node;
@@ -42,7 +45,7 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
         _region = region;
         _requests = new EntityRequests(region, extractor, queryType, setup.Codec);
         _shares = [.. Enumerable.Range(0, setup.Groups).Select(group => new EntityShares(group, setup.ClientSettings.MaxPendingRequests))];
-        _node = Context.ActorOf(node, "node");
+        _node = Context.ActorOf(node, NodeName);
         started.SetResult(_node);
         _downloads = Context.ActorOf(Props.Create(() => new RegionDownloads(setup)).WithMailbox(GuardedMailbox.Id), "downloads");
         Receive<RegionStarted>(_ =>

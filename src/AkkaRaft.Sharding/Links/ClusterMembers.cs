@@ -18,14 +18,17 @@ internal sealed class ClusterMembers(ActorSystem system, string? role)
         : [.. _cluster.State.Members.Where(member => member.Address != Self && Counts(member)).Select(member => member.Address)];
 
     /// <summary>
-    /// The nodes that must answer before a new region is formed. Akka.Cluster takes five seconds to form, so its seed nodes stand in for
-    /// its members until this node has joined. With a role, it is unknown whether they run the region, so they must not be greeted.
+    /// The other seed nodes, until this node has joined the Akka.Cluster. That can take five seconds, and they stand in for its members
+    /// meanwhile. With a role there are none, because it is unknown whether they run the region.
     /// </summary>
-    public IReadOnlyList<Address> Expected()
+    public IReadOnlyList<Address> SeedsWhileJoining()
     {
         var isJoining = !_cluster.IsTerminated && _cluster.State.Members.IsEmpty;
-        return isJoining && role is null ? [.. _cluster.Settings.SeedNodes.Where(seed => seed != Self)] : Others();
+        return isJoining && role is null ? [.. _cluster.Settings.SeedNodes.Where(seed => seed != Self)] : [];
     }
+
+    /// <summary>The nodes that this one greets. All of them must answer before it forms a new region.</summary>
+    public IReadOnlyList<Address> Expected() => SeedsWhileJoining() is [_, ..] seeds ? seeds : Others();
 
     private bool Counts(Member member) => member.Status != MemberStatus.Down && (role is null || member.HasRole(role));
 }

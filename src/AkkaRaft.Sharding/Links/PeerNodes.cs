@@ -187,8 +187,8 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
             SendBeat(peer);
         }
 
-        var greeted = _map is null ? Cluster.Expected() : Cluster.Others();
-        foreach (var address in greeted.Where(address => All.All(peer => peer.Address != address)))
+        // A node with data greets the seed nodes too. If they are empty, they would otherwise form a second region.
+        foreach (var address in Cluster.Expected().Where(address => All.All(peer => peer.Address != address)))
         {
             context.ActorSelection(address + _path).Tell(Stamp(new Proto.Envelope { Beat = new Proto.Beat() }, to: default), context.Self);
         }
