@@ -1,3 +1,4 @@
+using AkkaRaft.Sharding.Client;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.Sharding.Tests;
@@ -6,19 +7,22 @@ namespace AkkaRaft.Sharding.Tests;
 [Trait("Lane", "ci")]
 public sealed class WaveTests
 {
+    private const int Groups = CommandWaves.MinGroups + 1;
+
     [Fact]
     public async Task A_command_behind_a_wave_that_hangs_is_sent_all_the_same()
     {
         using var gate = new ManualResetEventSlim();
-        await using var cluster = new RegionCluster(groups: 2) { Hocon = "akka-raft.max-apply-delay = 1h" };
+        await using var cluster = new RegionCluster(Groups) { Hocon = "akka-raft.max-apply-delay = 1h" };
         cluster.Entity = () => new Wallet { Gate = gate };
+        cluster.Configure = (region, _) => region.MaxCommandDelay = TimeSpan.FromSeconds(1);
         await cluster.StartAsync(1, 2, 3);
         var entities = cluster.EntityPerGroup();
         await cluster.DepositEverywhereAsync(1);
 
-        var hanging = SendAsOneWave(cluster, () => cluster[1].ProposeAsync(entities[0], new Block()));
+        var hanging = SendAsOneWave(cluster, entities[1..], new Block());
         await cluster[1].StatusAsync();
-        var balance = await cluster[1].ProposeAsync(entities[1], new Deposit(1m));
+        var balance = await cluster[1].ProposeAsync(entities[0], new Deposit(1m));
 
         Assert.Equal(2m, balance);
         Assert.DoesNotContain(hanging, command => command.IsCompleted);
@@ -29,27 +33,26 @@ public sealed class WaveTests
     [Fact]
     public async Task A_command_that_still_waits_for_its_wave_ends_when_its_node_stops()
     {
-        await using var cluster = new RegionCluster(groups: 1);
+        await using var cluster = new RegionCluster(Groups);
         cluster.Configure = (region, _) => region.MaxCommandDelay = TimeSpan.FromSeconds(1);
         await cluster.LaunchAsync(1);
-        var region = cluster[1];
 
         // A single node forms no region, so the first wave never ends.
-        var commands = SendAsOneWave(cluster, () => region.ProposeAsync("ann", new Deposit(1m)));
-        await region.StatusAsync();
-        commands.Add(region.ProposeAsync("bob", new Deposit(1m)));
+        var commands = SendAsOneWave(cluster, cluster.EntityPerGroup(), new Deposit(1m));
+        await cluster[1].StatusAsync();
+        commands.Add(cluster[1].ProposeAsync("bob", new Deposit(1m)));
         await cluster.KillAsync(1);
 
         await Eventually.IsTrueAsync("all commands to end", () => commands.All(command => command.IsCompleted));
         Assert.DoesNotContain(commands, command => command.IsCompletedSuccessfully);
     }
 
-    private static List<Task> SendAsOneWave(RegionCluster cluster, Func<Task> propose)
+    private static List<Task> SendAsOneWave(RegionCluster cluster, string[] entities, WalletCommand command)
     {
         // The node's thread may still be waiting for this when the method returns, so it is not disposed of.
         var thawed = new ManualResetEventSlim();
         cluster.Freeze(1, thawed);
-        var commands = Enumerable.Range(0, 20).Select(_ => propose()).ToList();
+        List<Task> commands = [.. entities.Select(entity => cluster[1].ProposeAsync(entity, command))];
         thawed.Set();
         return commands;
     }

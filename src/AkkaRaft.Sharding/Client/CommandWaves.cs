@@ -10,18 +10,20 @@ namespace AkkaRaft.Sharding.Client;
 /// <param name="maxDelay">How long after a wave the next one leaves at the latest.</param>
 internal sealed class CommandWaves(TimeSpan maxDelay)
 {
-    /// <summary>Fewer commands than this hold back no others. So a light load never waits, nor does anyone wait for a straggler.</summary>
-    public const int MinUnderWay = 4;
+    /// <summary>Fewer groups than this hold back no command. So a light load never waits, nor does anyone wait for a slow group.</summary>
+    public const int MinGroups = 4;
 
     /// <summary>A larger wave would save little, and leave the nodes idle while it is gathered.</summary>
     public const int MaxHeld = 256;
 
     /// <summary>
     /// A wave leaves once it is this many times as large as the rest of the previous one. So callers who come back with their next command
-    /// wait for three quarters of their wave, and never for its slowest groups.
+    /// wait for three quarters of their wave, and not for all of it.
     /// </summary>
     private const int Overtaking = 3;
 
+    /// <summary>For each group that has held back a wave for the whole delay, a command that it has not answered since.</summary>
+    private readonly Dictionary<int, Call> _overdue = [];
     private List<Call> _held = [];
 
     /// <summary>The commands of the last wave. Those of earlier waves are slow, and must not hold back others again.</summary>
@@ -35,22 +37,46 @@ internal sealed class CommandWaves(TimeSpan maxDelay)
     /// <summary>How long the held commands may still have to wait.</summary>
     public TimeSpan TimeLeft(TimeSpan now) => maxDelay - (now - _sentAt);
 
-    /// <summary>Returns the next wave in the order of arrival, or nothing if it must wait. It is valid until the next call.</summary>
+    /// <summary>Returns the next wave in the order of arrival, or nothing if it must wait.</summary>
     public IReadOnlyList<Call> TakeIfDue(TimeSpan now)
     {
         ForgetEnded();
-        var mustWait = _underWay.Count >= MinUnderWay && _held.Count < Math.Min(Overtaking * _underWay.Count, MaxHeld);
-        return mustWait && TimeLeft(now) > TimeSpan.Zero ? [] : Take(now);
+        if (IsWorthWaiting())
+        {
+            if (TimeLeft(now) > TimeSpan.Zero)
+            {
+                return [];
+            }
+
+            // These groups may be stuck, or have no majority. Their next commands would make each wave wait for the whole delay.
+            _underWay.ForEach(command => _overdue[command.Group] = command);
+        }
+
+        return Take(now);
     }
 
     public IReadOnlyList<Call> Take(TimeSpan now)
     {
-        _underWay = _held;
+        var wave = _held;
         _held = [];
+        _underWay = wave.FindAll(command => !_overdue.ContainsKey(command.Group));
         _sentAt = now;
-        return _underWay;
+        return wave;
     }
 
     /// <summary>Call this now and then, so that an idle node does not keep its last commands and results in memory.</summary>
-    public void ForgetEnded() => _underWay.RemoveAll(call => call.IsDone);
+    public void ForgetEnded()
+    {
+        _underWay.RemoveAll(command => command.IsDone);
+        foreach (var (group, command) in _overdue)
+        {
+            if (command.IsDone)
+            {
+                _overdue.Remove(group);
+            }
+        }
+    }
+
+    private bool IsWorthWaiting() => _held.Count < Math.Min(Overtaking * _underWay.Count, MaxHeld)
+        && _underWay.DistinctBy(command => command.Group).Take(MinGroups).Count() == MinGroups;
 }

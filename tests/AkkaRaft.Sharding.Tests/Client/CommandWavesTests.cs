@@ -15,7 +15,7 @@ public sealed class CommandWavesTests
     [Fact]
     public void A_few_commands_under_way_hold_back_no_other()
     {
-        Send(CommandWaves.MinUnderWay - 1);
+        Send(CommandWaves.MinGroups - 1);
 
         Assert.Equal(Hold(1), _waves.TakeIfDue(Start));
     }
@@ -40,7 +40,7 @@ public sealed class CommandWavesTests
         var wave = Send(64);
         var next = Hold(1);
 
-        End(wave[CommandWaves.MinUnderWay..]);
+        End(wave[CommandWaves.MinGroups..]);
         Assert.Empty(_waves.TakeIfDue(Start));
 
         End(wave[..1]);
@@ -57,6 +57,29 @@ public sealed class CommandWavesTests
         Assert.Equal(MaxDelay / 2, _waves.TimeLeft(Start + (MaxDelay / 2)));
         Assert.Equal(next, _waves.TakeIfDue(Start + MaxDelay));
         Assert.Equal(Hold(1), _waves.TakeIfDue(Start + MaxDelay));
+    }
+
+    [Fact]
+    public void Many_commands_in_a_few_slow_groups_hold_back_no_other()
+    {
+        Hold(100, groups: CommandWaves.MinGroups - 1);
+        Assert.Equal(100, _waves.TakeIfDue(Start).Count);
+
+        Assert.Equal(Hold(1), _waves.TakeIfDue(Start));
+    }
+
+    [Fact]
+    public void Groups_that_are_stuck_hold_back_no_further_wave_until_they_answer()
+    {
+        var later = Start + MaxDelay;
+        var stuck = Send(10);
+        Assert.Equal(Hold(10), _waves.TakeIfDue(later));
+        Assert.Equal(Hold(1), _waves.TakeIfDue(later));
+
+        End(stuck);
+        Assert.Equal(Hold(10), _waves.TakeIfDue(later));
+        Hold(1);
+        Assert.Empty(_waves.TakeIfDue(later));
     }
 
     [Fact]
@@ -79,10 +102,10 @@ public sealed class CommandWavesTests
         return wave;
     }
 
-    private List<Call> Hold(int count)
+    private List<Call> Hold(int count, int groups = 64)
     {
         var request = new ProposeRequest(new Command(1, "", Array.Empty<byte>()));
-        var commands = Enumerable.Range(0, count).Select(_ => new Call(request)).ToList();
+        var commands = Enumerable.Range(0, count).Select(number => new Call(request) { Group = number % groups }).ToList();
         commands.ForEach(_waves.Hold);
         return commands;
     }
