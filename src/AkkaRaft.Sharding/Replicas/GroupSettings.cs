@@ -32,16 +32,17 @@ internal static class GroupSettings
         var share = options.LogMemoryBytes / options.Groups!.Value;
         var protocol = single.Protocol;
         var backlog = Math.Min(protocol.MaxUncommittedBytes, Math.Max(share / 2, 2L * protocol.MaxCommandBytes));
+        var snapshotEntries = Lower(config, "snapshot-entries", protocol.SnapshotEntries, Math.Max(share / BytesPerSnapshotEntry, 64));
 
         // The journal has the entries before the last snapshot too. A quarter of them is enough for followers that lag a little.
-        var catchUpEntries = Math.Max(share / BytesPerSnapshotEntry / 4, MinCatchUpEntries);
+        var catchUpEntries = snapshotEntries == 0 ? protocol.SnapshotCatchUpEntries : Math.Max(snapshotEntries / 4, MinCatchUpEntries);
         return single with
         {
             EventRetentionBytes = Lower(config, "event-retention", single.EventRetentionBytes, Math.Max(share / 4, 128 << 10)),
             MaxEventBacklogBytes = Lower(config, "max-event-backlog", single.MaxEventBacklogBytes, Math.Max(share, 1 << 20)),
             Protocol = protocol with
             {
-                SnapshotEntries = Lower(config, "snapshot-entries", protocol.SnapshotEntries, Math.Max(share / BytesPerSnapshotEntry, 64)),
+                SnapshotEntries = snapshotEntries,
                 SnapshotBytes = Lower(config, "snapshot-size", protocol.SnapshotBytes, Math.Max(share / 4, 16 << 10)),
                 SnapshotCatchUpEntries = (int)Math.Min(protocol.SnapshotCatchUpEntries, catchUpEntries),
                 MaxUncommittedBytes = backlog,
