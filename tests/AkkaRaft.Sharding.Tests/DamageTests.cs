@@ -55,6 +55,7 @@ public sealed class DamageTests
         var starting = Task.Run(() => cluster.LaunchAsync(3));
 
         await AwaitLogAsync(cluster, "the other nodes have formed or restored another region");
+        Assert.All(await cluster.DepositEverywhereAsync(1), balance => Assert.Equal(1m, balance));
         Assert.Empty(Directory.GetFiles(cluster.DirectoryOf(3), "*.damaged-*"));
         await cluster.LastStarted.Terminate();
         await Assert.ThrowsAsync<RaftStartException>(() => starting);

@@ -35,7 +35,8 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
             return false;
         }
 
-        if (OlderNode is not null)
+        // A node that is still opening its data names no sender. That data may be damaged, so it must not stop a running region.
+        if (OlderNode is not null || envelope.From == 0)
         {
             return false;
         }
