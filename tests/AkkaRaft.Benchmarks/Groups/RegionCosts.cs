@@ -12,6 +12,7 @@ namespace AkkaRaft.Benchmarks.Groups;
 internal sealed class RegionCosts(IReadOnlyList<Build> builds, Figures figures, int repeats)
 {
     private const int Groups = 64;
+    private const int Turns = 4;
     private const int FewEntities = 20_000;
     private const int ManyEntities = 1_000_000;
 
@@ -38,17 +39,14 @@ internal sealed class RegionCosts(IReadOnlyList<Build> builds, Figures figures, 
                 await trio.LoadFromOneAsync(callers: 64, WarmUpSeconds);
             }
 
-            for (var repeat = 0; repeat < repeats; repeat++)
+            // A heavy load leaves work behind, such as snapshots. So the light loads come first, and no build always follows the other.
+            var sides = builds.Zip(trios).ToList();
+            foreach (var callers in Callers)
             {
-                foreach (var callers in Callers)
+                for (var repeat = 0; repeat < repeats; repeat++)
                 {
-                    foreach (var (build, trio) in builds.Zip(trios))
-                    {
-                        await trio.AwaitEvenLeadersAsync();
-                        var load = await trio.LoadFromOneAsync(callers, seconds);
-                        figures.Add(RateOf(callers), build.Label, load.PerSecond);
-                        figures.Add(CpuOf(callers), build.Label, load.CpuMicroseconds);
-                    }
+                    await Task.WhenAll(trios.Select(trio => trio.AwaitEvenLeadersAsync()));
+                    await MeasureLoadAsync(sides, callers, seconds);
                 }
             }
         }
@@ -135,6 +133,27 @@ internal sealed class RegionCosts(IReadOnlyList<Build> builds, Figures figures, 
         }
 
         return watch.Elapsed.TotalSeconds;
+    }
+
+    /// <summary>Divides the time into short turns, so that the builds meet the same noise.</summary>
+    private async Task MeasureLoadAsync(List<(Build Build, HostTrio Trio)> sides, int callers, double seconds)
+    {
+        var loads = builds.ToDictionary(build => build, _ => new List<TrioLoad>());
+        for (var turn = 0; turn < Turns; turn++)
+        {
+            sides.Reverse();
+            foreach (var (build, trio) in sides)
+            {
+                loads[build].Add(await trio.LoadFromOneAsync(callers, seconds / Turns));
+            }
+        }
+
+        foreach (var (build, turns) in loads)
+        {
+            figures.Add(RateOf(callers), build.Label, turns.Average(load => load.PerSecond));
+            var cpu = turns.Sum(load => load.CpuMicroseconds * load.Commands) / turns.Sum(load => load.Commands);
+            figures.Add(CpuOf(callers), build.Label, cpu);
+        }
     }
 
     private async Task FillAsync(string filled)
