@@ -24,7 +24,6 @@ internal sealed class RegionCosts(IReadOnlyList<Build> builds, Figures figures, 
 
     private static readonly int[] Callers = [1, 64, 256];
     private static readonly Row Start = new("Empty nodes: start to the first write, s", 0.6);
-    private static readonly Row PrecompiledStart = new("  the same with hosts that are published as ReadyToRun, s");
     private static readonly Row Memory = new("1,000,000 entities: memory of a node under load, MB", 0.8);
 
     public async Task MeasureCommandsAsync(double seconds)
@@ -63,7 +62,6 @@ internal sealed class RegionCosts(IReadOnlyList<Build> builds, Figures figures, 
             foreach (var build in builds)
             {
                 figures.Add(Start, build.Label, await SecondsToWriteAsync(build.RegionHost));
-                figures.Add(PrecompiledStart, build.Label, await SecondsToWriteAsync(build.PrecompiledRegionHost));
             }
         }
     }
@@ -100,7 +98,7 @@ internal sealed class RegionCosts(IReadOnlyList<Build> builds, Figures figures, 
 
     public void Print() => figures.Print(
         $"A region of {Groups} groups on three hosts: medians of {repeats}, and one run for the memory",
-        [.. Callers.SelectMany(callers => new[] { RateOf(callers), CpuOf(callers) }), Start, PrecompiledStart, Memory],
+        [.. Callers.SelectMany(callers => new[] { RateOf(callers), CpuOf(callers) }), Start, Memory],
         [.. builds.Select(build => build.Label)]);
 
     private static Row RateOf(int callers) => new($"20,000 entities: commands/s, callers: {callers}", 1.5, IsHigherBetter: true);

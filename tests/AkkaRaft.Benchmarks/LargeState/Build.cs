@@ -45,10 +45,6 @@ internal sealed class Build(string label, string source, string output, bool reu
     /// <summary>A user's host with a region, with default settings.</summary>
     public string RegionHost => field ??= Publish(RegionProject, "region", "AkkaRaft.RegionHost.dll");
 
-    /// <summary>The same program, precompiled like <see cref="Node"/>.</summary>
-    public string PrecompiledRegionHost => field ??= Publish(
-        RegionProject, "region-precompiled", "AkkaRaft.RegionHost.dll", "-p:PublishReadyToRun=true", "--use-current-runtime");
-
     public static Build OfCheckout(string folder) => new("this", Repository.Root, Path.Combine(folder, "this"), reusesPrograms: false);
 
     /// <summary>Unpacks a commit of this repository, and adds the hosts and the spec, so that both sides take the same orders.</summary>
