@@ -2,6 +2,7 @@ using System.Diagnostics;
 using AkkaRaft.Benchmarks.LargeState;
 using AkkaRaft.Benchmarks.Machine;
 using AkkaRaft.RegionHost;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.Benchmarks.Groups;
 
@@ -79,7 +80,7 @@ internal sealed class RegionCosts(IReadOnlyList<Build> builds, Figures figures, 
         foreach (var build in builds)
         {
             using var trio = new HostTrio(build.RegionHost);
-            Folders.Copy(filled, trio.Folder, File.Copy);
+            Folders.Copy(filled, trio.Folder);
             await StartAsync(trio, ManyEntities);
 
             // Memory rises and falls with each collection, so one sample would say little.
@@ -164,7 +165,7 @@ internal sealed class RegionCosts(IReadOnlyList<Build> builds, Figures figures, 
 
         // An interrupted copy must not look like a filled region.
         var partial = $"{filled}.{Guid.NewGuid():n}";
-        Folders.Copy(trio.Folder, partial, File.Copy);
+        Folders.Copy(trio.Folder, partial);
         Directory.Move(partial, filled);
     }
 }
