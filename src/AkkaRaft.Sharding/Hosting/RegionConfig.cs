@@ -146,7 +146,7 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
                 ForwardToLeader = false,
                 Priority = 0,
 
-                // Each group gets only a part of the commands. With the usual delay, most would be followed by a message of their own.
+                // This leaves the commit index to the heartbeats. A group gets few commands, so most would need a notice of their own.
                 CommitNoticeDelay = single.Protocol.HeartbeatInterval,
             },
         };
