@@ -7,8 +7,9 @@ namespace AkkaRaft.Core.Decisions;
 
 /// <summary>
 /// Tracks the entry at which this server's state machine has thrown, in any role. One of three things follows. The leader leaves the entry
-/// out (<see cref="FailedCommands"/>). Or a majority has applied it, so the fault is local and this server stops. Or the state machine
-/// halts: the server keeps voting and replicating until fixed code is deployed or an operator skips the entry.
+/// out (<see cref="FailedCommands"/>). Or a majority has applied it, including a member with this server's code, so the fault is local and
+/// this server stops. Or the state machine halts: the server keeps voting and replicating until fixed code is deployed or an operator skips
+/// the entry.
 /// </summary>
 /// <remarks>Time alone never halts it. While members are down or slow, it waits for them, as it would for a commit.</remarks>
 internal sealed class PoisonedEntry(ServerState state)
@@ -130,10 +131,9 @@ internal sealed class PoisonedEntry(ServerState state)
         var applied = reports.Where(report => HasApplied(report, rule)).Select(report => report.From).Order().ToList();
         IsAppliedElsewhere = applied.Count > 0;
 
-        // The last server with an old build can fail at a fixed command while its host is shutting down. Give it time to stop.
-        var mayBeReplacedSoon = state.Now - Since < state.Options.MaxApplyDelay
-            && reports.Exists(report => applied.Contains(report.From) && state.Machine.IsOtherCode(report.Code));
-        if (Quorum.IsMajority(state.Configuration, applied) && !mayBeReplacedSoon)
+        // If only other builds have applied the entry, a restart would not help. The last server with an old build halts until its turn.
+        var hasOwnCodeApplied = reports.Exists(report => applied.Contains(report.From) && !state.Machine.IsOtherCode(report.Code));
+        if (Quorum.IsMajority(state.Configuration, applied) && hasOwnCodeApplied)
         {
             state.Emit(new FaultIsLocal(failure, [.. applied.Where(state.Configuration.IsVoter)]));
             return;

@@ -15,6 +15,9 @@ internal sealed class LeadershipTransfer(ServerState state, ServerId target, Req
 
     public TimeSpan Deadline { get; } = state.Now + state.Options.ElectionTimeoutMax;
 
+    /// <inheritdoc cref="TransferLeadership.IsOptional" />
+    public bool IsOptional { get; init; }
+
     public bool IsAsked { get; set; }
 
     public IReadOnlyList<Proposal> HeldBack => _heldBack;

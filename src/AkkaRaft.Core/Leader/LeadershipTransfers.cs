@@ -55,15 +55,15 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
         }
         else
         {
-            Begin(id, transfer.Request);
+            Begin(id, transfer.Request, transfer.IsOptional);
         }
 
         void Refuse(string why) => state.Reject(transfer.Request, RejectionReason.TransferFailed, why);
     }
 
-    public void Begin(ServerId target, RequestId? request)
+    public void Begin(ServerId target, RequestId? request, bool isOptional = false)
     {
-        Current = new LeadershipTransfer(state, target, request);
+        Current = new LeadershipTransfer(state, target, request) { IsOptional = isOptional };
         _since = state.Now;
         if (progress.Of(target) is { } peer)
         {
@@ -72,10 +72,10 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
         }
     }
 
-    /// <summary>Aborts the transfer if it has timed out, and returns the proposals that were held back during it.</summary>
-    public Propose? GiveUpIfLate()
+    /// <summary>Aborts the transfer if it has timed out or is unwanted, and returns the proposals that were held back during it.</summary>
+    public Propose? GiveUpIfDue()
     {
-        if (Current is not { } transfer || state.Now < transfer.Deadline)
+        if (Current is not { } transfer || (state.Now < transfer.Deadline && !IsUnwanted(transfer)))
         {
             return null;
         }
@@ -87,7 +87,7 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
 
     public void AskTargetIfCaughtUp(LeadershipTransfer transfer, Progress peer)
     {
-        if (!transfer.IsAsked && transfer.Target == peer.Id && peer.MatchIndex == state.Log.LastIndex)
+        if (!transfer.IsAsked && transfer.Target == peer.Id && peer.MatchIndex == state.Log.LastIndex && !IsUnwanted(transfer))
         {
             transfer.IsAsked = true;
             AskToCampaign(peer.Id);
@@ -102,6 +102,13 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
             state.Post(new TimeoutNow(state.Id, id, state.CurrentTerm));
         }
     }
+
+    /// <summary>
+    /// Whether an optional transfer has turned out to go to other code. A new leader learns the code of a follower only from its first
+    /// reply, and a region asks it to pass the leadership on before that.
+    /// </summary>
+    private bool IsUnwanted(LeadershipTransfer transfer) =>
+        transfer is { IsOptional: true, IsAsked: false } && progress.Of(transfer.Target) is { Contact.HasOtherCode: true };
 
     private Progress? PreferredTarget() => PossibleLeaders()
         .OrderBy(peer => peer.Contact.HasOtherCode)

@@ -270,7 +270,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         }
 
         State.Emit(new SetTimer(RaftTimer.Heartbeat, State.Options.HeartbeatInterval));
-        if (_transfers.GiveUpIfLate() is { Proposals.Count: > 0 } heldBack)
+        if (_transfers.GiveUpIfDue() is { Proposals.Count: > 0 } heldBack)
         {
             OnPropose(heldBack);
         }

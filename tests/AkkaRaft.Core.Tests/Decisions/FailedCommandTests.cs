@@ -222,6 +222,28 @@ public class FailedCommandTests
         Assert.Contains(LeaderOfMixedBuilds().Transfer(1, S2), effect => effect is Send { Message: TimeoutNow });
     }
 
+    [Theory]
+    [InlineData(Ours, true)]
+    [InlineData(Other, false)]
+    public void A_new_leader_that_spreads_the_load_first_learns_the_code_of_its_target(long code, bool handsOver)
+    {
+        var scene = new Scene(Disk(Members(3), term: 2), Settings with { PreVote = false }, stateMachine: Profile);
+        scene.ElectionTimeout();
+        scene.DiskCatchesUp();
+        scene.Receive(new RequestVoteReply(S3, S1, T(3), Granted: true));
+        scene.DiskCatchesUp();
+        Accept(scene, S3, Ours);
+        scene.Step(new TransferLeadership(scene.Now, R(1), S2, Forwarded: false) { IsOptional = true });
+        scene.Propose(2);
+
+        List<RaftEffect> effects = [.. Accept(scene, S2, code), .. scene.HeartbeatTimeout()];
+
+        Assert.Equal(handsOver, effects.Any(effect => effect is Send { Message: TimeoutNow }));
+
+        // A leader that stays appends the command that it has held back.
+        Assert.Equal(handsOver ? I(1) : I(2), scene.Server.LastLogIndex);
+    }
+
     [Fact]
     public void A_decision_may_be_larger_than_a_command()
     {
@@ -259,19 +281,30 @@ public class FailedCommandTests
     }
 
     [Fact]
-    public void The_last_server_with_an_old_build_gets_time_to_stop_in_order_before_it_blames_itself()
+    public void The_last_server_with_an_old_build_halts_until_its_turn_and_never_blames_itself()
     {
         var scene = FailedLeader();
         scene.Receive(new AppendEntries(S2, S1, T(4), I(4), T(3), [], I(4), HeartbeatSequence: 1));
         scene.DiskCatchesUp();
         Send(scene, PastTheEntry(S2) with { Code = Other });
-
-        Assert.Empty(Send(scene, PastTheEntry(S3) with { Code = Other }).OfType<FaultIsLocal>());
-        scene.Step(new Stopping(scene.Now));
-        Assert.Equal(StopPhase.Finished, scene.Server.StopPhase);
+        Send(scene, PastTheEntry(S3) with { Code = Other });
 
         scene.Pass(Settings.MaxApplyDelay.TotalMilliseconds);
-        Assert.NotEmpty(Send(scene, PastTheEntry(S3) with { Code = Other }).OfType<FaultIsLocal>());
+
+        Assert.Empty(Send(scene, PastTheEntry(S3) with { Code = Other }).OfType<FaultIsLocal>());
+        Assert.Equal(HaltReason.WasApplied, scene.Server.Halt!.Reason);
+        scene.Step(new Stopping(scene.Now));
+        Assert.Equal(StopPhase.Finished, scene.Server.StopPhase);
+    }
+
+    [Fact]
+    public void One_member_with_the_same_build_in_the_majority_shows_that_the_fault_is_local()
+    {
+        var scene = FailedLeader();
+        scene.Receive(new AppendEntries(S2, S1, T(4), I(4), T(3), [], I(4), HeartbeatSequence: 1));
+        Send(scene, PastTheEntry(S2) with { Code = Other });
+
+        Assert.Single(Send(scene, PastTheEntry(S3)).OfType<FaultIsLocal>());
     }
 
     [Fact]
