@@ -21,6 +21,12 @@ internal sealed class DueEntries(ServerState state, IOwnEntries log)
     private LogIndex _lastTimerEntry;
     private LogIndex _lastSessionEntry;
 
+    /// <summary>The end of the log before the last round of timers.</summary>
+    private LogIndex _beforeTimerRound;
+
+    /// <summary>The most timers that the last round could have.</summary>
+    private int _timerLimit = StateSummary.MaxDueTimers;
+
     private LogIndex _lastClockEntry;
 
     /// <summary>How far the state machine's clock has been advanced; null while it has no deadline.</summary>
@@ -73,11 +79,18 @@ internal sealed class DueEntries(ServerState state, IOwnEntries log)
             return;
         }
 
+        // A failure wastes the remaining entries of its round. So the next round has one timer, and each later one twice as many.
+        var hasFailed = Machine.Summary.LastFailedTimer > _beforeTimerRound;
+        var limit = hasFailed ? 1 : Math.Min(2 * _timerLimit, StateSummary.MaxDueTimers);
+
         // The state counts only the timers that were due at its own time. These entries bring that time up to date for the next round.
-        var count = Math.Max(1, Machine.Summary.DueTimers);
+        var count = Math.Clamp(Machine.Summary.DueTimers, 1, limit);
+        var end = state.Log.LastIndex;
         if (state.Alarm.HasElapsedElseSet(due - Machine.EntryTime) && log.TryAppend(FireTimer.Instance, count))
         {
+            _beforeTimerRound = end;
             _lastTimerEntry = state.Log.LastIndex;
+            _timerLimit = limit;
         }
     }
 

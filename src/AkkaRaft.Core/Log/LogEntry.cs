@@ -149,7 +149,7 @@ public enum TimedPart
 
 /// <summary>
 /// Applies the command of the earliest timer, if that timer is due at the time of this entry. The entry names no timer, so a duplicate from
-/// another leader cannot fire one twice.
+/// another leader cannot fire one twice. It does nothing between a timer that has failed and the <see cref="SkipEntry"/> for that.
 /// </summary>
 [Experimental("RAFT100")]
 public sealed record FireTimer : EntryPayload

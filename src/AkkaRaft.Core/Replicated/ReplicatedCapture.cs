@@ -26,6 +26,9 @@ public sealed record ReplicatedCapture<TAnswer>(
     /// <summary>The highest entry whose decision has been applied, or 0.</summary>
     public LogIndex LastDecided { get; init; }
 
+    /// <summary>See <see cref="StateSummary.LastFailedTimer"/>.</summary>
+    public LogIndex LastFailedTimer { get; init; }
+
     /// <summary>The no-op of the leader that appended the last applied entry.</summary>
     public NoOp Leader { get; init; } = NoOp.Instance;
 

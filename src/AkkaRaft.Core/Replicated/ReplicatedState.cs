@@ -15,11 +15,6 @@ namespace AkkaRaft.Core.Replicated;
 public sealed class ReplicatedState<TAnswer>
     where TAnswer : class
 {
-    /// <summary>
-    /// How many timers the leader fires at once. It is below the limit on uncommitted entries, to leave room for commands.
-    /// </summary>
-    private const int MaxTimersAtOnce = 512;
-
     private readonly IStateMachineCode<TAnswer> _code;
     private readonly long _eventRetentionBytes;
 
@@ -31,6 +26,7 @@ public sealed class ReplicatedState<TAnswer>
     private LogIndex _lastCommand;
     private LogIndex _lastCompared;
     private LogIndex _lastDecided;
+    private LogIndex _lastFailedTimer;
     private Term _lastTerm;
     private NoOp _leader = NoOp.Instance;
     private ImmutableList<PresumedFailure> _presumed = [];
@@ -94,7 +90,8 @@ public sealed class ReplicatedState<TAnswer>
         Now = Context.Now,
         Timers = Context.Timers.Count,
         FirstDue = Context.Timers.First?.Due,
-        DueTimers = Context.Timers.CountDue(Context.Now, MaxTimersAtOnce),
+        DueTimers = Context.Timers.CountDue(Context.Now, StateSummary.MaxDueTimers),
+        LastFailedTimer = _lastFailedTimer,
         LastEvent = Context.Events.Last,
         Handlers = Context.Events.Handlers,
     };
@@ -102,6 +99,12 @@ public sealed class ReplicatedState<TAnswer>
     internal FaultHooks Hooks { get; }
 
     internal int SessionCount => _sessions.Count;
+
+    /// <summary>
+    /// The timer that a <see cref="FireTimer"/> entry fires, or null. None fires between a failed timer and the decision about it. The
+    /// leader logged those entries before it knew of the failure, and each of them could cost a rebuild while later commands wait.
+    /// </summary>
+    private ReplicatedTimer? TimerToFire => _leftOut.Contains(_lastFailedTimer) ? null : Context.DueTimer;
 
     /// <summary>Returns an immutable copy.</summary>
     public ReplicatedCapture<TAnswer> Capture()
@@ -113,6 +116,7 @@ public sealed class ReplicatedState<TAnswer>
             StateMachineTime = _stateMachineTime,
             LeftOut = [.. _leftOut],
             LastDecided = _lastDecided,
+            LastFailedTimer = _lastFailedTimer,
             Leader = Hooks.CapturesLeaderCode ? _leader : NoOp.Instance,
             Presumed = _presumed,
             Context = Context.Capture(),
@@ -129,6 +133,7 @@ public sealed class ReplicatedState<TAnswer>
         _leftOut.Clear();
         _leftOut.UnionWith(capture.LeftOut);
         _lastDecided = capture.LastDecided;
+        _lastFailedTimer = capture.LastFailedTimer;
         _leader = capture.Leader;
         _presumed = [.. capture.Presumed];
         _lastCommand = capture.LastIncludedIndex;
@@ -163,7 +168,7 @@ public sealed class ReplicatedState<TAnswer>
         Context.AdvanceTo(entry.Time);
         if (entry.Payload is FireTimer or LeftOutPayload { Original: FireTimer })
         {
-            OnTimerEntry?.Invoke(entry.Index, Context.DueTimer);
+            OnTimerEntry?.Invoke(entry.Index, TimerToFire);
         }
 
         try
@@ -198,7 +203,7 @@ public sealed class ReplicatedState<TAnswer>
                 return request is null ? default : new Outcome<TAnswer>(_code.AnswerOf(entry.Index, _command!, result));
             case SessionCommand command:
                 return ApplyOnce(entry.Index, command, request);
-            case FireTimer when Context.DueTimer is { } timer:
+            case FireTimer when TimerToFire is { } timer:
                 Run(entry.Index, timer.Command, request: null, timer);
                 break;
             case LeftOutPayload failed:
@@ -251,8 +256,10 @@ public sealed class ReplicatedState<TAnswer>
     private Outcome<TAnswer> LeaveOut(LogEntry entry, LeftOutPayload failed)
     {
         _leftOut.Add(entry.Index);
-        if (failed.Original is FireTimer && Context.DueTimer is { } timer)
+        if (failed.Original is FireTimer && TimerToFire is { } timer)
         {
+            _lastFailedTimer = entry.Index;
+
             // Timers did not back off before leaders had marks, and a replay must fire them as they fired then.
             Context.Timers.OnFired(timer, Context.Now, backsOff: _leader.LeaderMark != 0);
         }

@@ -7,6 +7,11 @@ namespace AkkaRaft.Core.Replicated;
 [Experimental("RAFT100")]
 public sealed record StateSummary
 {
+    /// <summary>
+    /// How many timers the leader fires at once. It is below the limit on uncommitted entries, to leave room for commands.
+    /// </summary>
+    internal const int MaxDueTimers = 512;
+
     /// <summary>The state before the first entry.</summary>
     public static readonly StateSummary Initial = new();
 
@@ -48,6 +53,9 @@ public sealed record StateSummary
 
     /// <summary>The number of timers that are due at <see cref="Now"/>, up to the number that a leader fires at once.</summary>
     public int DueTimers { get; init; }
+
+    /// <summary>The last entry whose timer was left out, or 0.</summary>
+    public LogIndex LastFailedTimer { get; init; }
 
     /// <summary>The position of the last event, or 0.</summary>
     public long LastEvent { get; init; }

@@ -64,6 +64,7 @@ internal sealed class SnapshotFileReader : ForwardStream
             StateMachineTime = header.HasStateMachineTime ? ProtoReader.Time(header.StateMachineTime) : null,
             LeftOut = header.LeftOut.Count == 0 ? [] : header.LeftOut.Select(ProtoReader.Index).ToArray(),
             LastDecided = header.HasLastDecided ? ProtoReader.Index(header.LastDecided) : null,
+            LastFailedTimer = ProtoReader.Index(header.LastFailedTimer),
             Leader = new NoOp { LeaderCode = ProtoReader.Number(header.LeaderCode), LeaderMark = ProtoReader.Number(header.LeaderMark) },
             Presumed = header.Presumed.Count == 0 ? [] : header.Presumed.Select(ProtoReader.Read).ToArray(),
             Context = context with { Now = ProtoReader.Utc(header.Now) },

@@ -33,6 +33,7 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
             IsRestored = header.IsRestored,
             Now = header.Context.Now.Ticks,
             LeftOut = { header.LeftOut.Select(index => index.Value) },
+            LastFailedTimer = header.LastFailedTimer.Value,
             LeaderCode = header.Leader.LeaderCode,
             LeaderMark = header.Leader.LeaderMark,
             Presumed = { header.Presumed.Select(ProtoWriter.Write) },

@@ -26,6 +26,9 @@ internal sealed record SnapshotHeader(
     /// <summary>The highest entry whose decision the snapshot includes. Null if it is unknown.</summary>
     public LogIndex? LastDecided { get; init; }
 
+    /// <summary>The last entry whose timer was left out, or 0.</summary>
+    public LogIndex LastFailedTimer { get; init; }
+
     /// <summary>The no-op of the leader of the last included term.</summary>
     public NoOp Leader { get; init; } = NoOp.Instance;
 

@@ -72,6 +72,7 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>
             StateMachineTime = capture.StateMachineTime,
             LeftOut = capture.LeftOut,
             LastDecided = capture.LastDecided,
+            LastFailedTimer = capture.LastFailedTimer,
             Leader = capture.Leader,
             Presumed = capture.Presumed,
             Context = capture.Context,
@@ -99,6 +100,7 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>
 
             // An older snapshot does not say which decisions it has seen, so any decision about one of its entries may be a repeat.
             LastDecided = header.LastDecided ?? header.LastIncludedIndex,
+            LastFailedTimer = header.LastFailedTimer,
             Leader = header.Leader,
             Presumed = header.Presumed,
             Context = header.Context,

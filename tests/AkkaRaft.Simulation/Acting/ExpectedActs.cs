@@ -1,3 +1,4 @@
+using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
 
@@ -23,6 +24,9 @@ internal sealed class ExpectedActs
     private DateTime _now;
     private ulong _tally;
     private long? _handled;
+
+    /// <summary>The entry of a timer that has failed, until the entry with the decision about it.</summary>
+    private LogIndex? _undecidedTimer;
 
     /// <param name="world">Knows the commands.</param>
     /// <param name="ledger">The committed entries and decisions.</param>
@@ -69,8 +73,11 @@ internal sealed class ExpectedActs
     {
         switch (entry.Payload)
         {
-            case FireTimer:
+            case FireTimer when _undecidedTimer is null:
                 Fire(entry, isLeftOut);
+                break;
+            case SkipEntry decision when decision.Skipped == _undecidedTimer:
+                _undecidedTimer = null;
                 break;
             case HandlerChange { Action: HandlerAction.Register }:
                 _handled ??= Events.Count;
@@ -97,6 +104,7 @@ internal sealed class ExpectedActs
 
         var act = first.StartedBy.Act!;
         _timers.Remove(first);
+        _undecidedTimer = isLeftOut ? entry.Index : null;
         if (act.Timer == TimerUse.Periodic && isLeftOut)
         {
             var failures = first.Failures + 1;

@@ -17,6 +17,7 @@ internal static class SnapshotFormat
         writer.Write7BitEncodedInt64(capture.StateMachineTime.Ticks);
         WriteAll(writer, capture.LeftOut, index => writer.Write(index.Value));
         writer.Write7BitEncodedInt64(capture.LastDecided.Value);
+        writer.Write7BitEncodedInt64(capture.LastFailedTimer.Value);
         writer.Write7BitEncodedInt64(capture.Leader.LeaderCode);
         writer.Write7BitEncodedInt64(capture.Leader.LeaderMark);
         WriteAll(writer, capture.Presumed, presumed =>
@@ -36,6 +37,7 @@ internal static class SnapshotFormat
             StateMachineTime = new TimeSpan(reader.Read7BitEncodedInt64()),
             LeftOut = ReadAll(reader, () => new LogIndex(reader.ReadInt64())),
             LastDecided = new LogIndex(reader.Read7BitEncodedInt64()),
+            LastFailedTimer = new LogIndex(reader.Read7BitEncodedInt64()),
             Leader = new NoOp { LeaderCode = reader.Read7BitEncodedInt64(), LeaderMark = reader.Read7BitEncodedInt64() },
             Presumed = ReadAll(reader, ReadPresumed),
             Context = ReadContext(reader),

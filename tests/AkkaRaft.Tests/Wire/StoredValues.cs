@@ -195,6 +195,7 @@ internal static class StoredValues
             StateMachineTime = flags[1] ? time : null,
             LeftOut = leftOut,
             LastDecided = flags[2] ? decided : null,
+            LastFailedTimer = index,
             Leader = new NoOp { LeaderCode = code, LeaderMark = code / 2 },
             Presumed = [.. presumed.Select(command => new PresumedFailure(decided, term, command) { IsLost = flags[0] })],
             Context = context,
