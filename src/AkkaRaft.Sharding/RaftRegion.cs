@@ -50,6 +50,8 @@ public sealed class RaftRegion
     /// <summary>How long a call may take.</summary>
     internal TimeSpan Timeout => _hosted.Running.Setup.ClientSettings.Timeout;
 
+    internal IReadOnlyList<int> SampleGroups => _hosted.Running.Setup.SampleGroups;
+
     /// <summary>Returns a region that <c>WithRaftRegion</c> has added to the system.</summary>
     /// <param name="system">The host's actor system.</param>
     /// <param name="name">The region's name; null if the host has only one.</param>

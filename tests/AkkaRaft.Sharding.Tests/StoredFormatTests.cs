@@ -41,6 +41,7 @@ public sealed class StoredFormatTests
                 Abandoned = [.. nodes.Skip(2).Select(node => node.Id)],
                 Retired = [.. nodes.Skip(1).Select(node => node.Id)],
                 FirstNodes = [.. nodes.Reverse().Select(node => node.Id)],
+                SampleGroups = [-1, groups.Length],
             };
         using var folder = new TemporaryFolder();
 
@@ -57,6 +58,7 @@ public sealed class StoredFormatTests
             Assert.Equal(map.Abandoned.ToArray(), read.Abandoned.ToArray());
             Assert.Equal(map.Retired.ToArray(), read.Retired.ToArray());
             Assert.Equal(map.FirstNodes.ToArray(), read.FirstNodes.ToArray());
+            Assert.Equal(map.SampleGroups.ToArray(), read.SampleGroups.ToArray());
 
             // A record compares arrays by reference. This covers all other properties, including future ones.
             Assert.Equal(map, read with
@@ -66,6 +68,7 @@ public sealed class StoredFormatTests
                 Abandoned = map.Abandoned,
                 Retired = map.Retired,
                 FirstNodes = map.FirstNodes,
+                SampleGroups = map.SampleGroups,
             });
         });
     }

@@ -81,7 +81,7 @@ internal sealed class PlacementLeader(NodeContext node, Func<Beat> ownBeat)
         {
             DownFor = peer.IsUp ? TimeSpan.Zero : node.Now - peer.Since,
 
-            // A node that has accepted a map has the right number of groups.
+            // A node that has accepted a map has the right extractor.
             IsClusterMember = inCluster.Contains(peer.Id) && peer.Beat.MapVersion > 0,
         });
         facts[node.Self] = NodeFacts.Of(node.Peers.OwnLocation, isUp: true, own);

@@ -75,7 +75,7 @@ internal sealed class RegionFormation(string name, FormingNode self, int initial
         }
 
         List<PlacedNode> placed = [.. nodes.Select(node => new PlacedNode(node.Id, node.Address, RegionNodeState.Active))];
-        return PlacementMap.First(history, placed, self.Groups, restorer?.Id);
+        return PlacementMap.First(history, placed, self.Groups, restorer?.Id) with { SampleGroups = [.. self.SampleGroups] };
     }
 
     private string? WhyNot(List<FormingNode> nodes, List<string> silent, TimeSpan now)
@@ -110,6 +110,14 @@ internal sealed class RegionFormation(string name, FormingNode self, int initial
             return $"{other.Address} has {other.Groups} groups, and this node {self.Groups}. Give all nodes the same extractor";
         }
 
+        foreach (var node in nodes)
+        {
+            if (SampleIds.Difference(node.SampleGroups, self.SampleGroups) is { } difference)
+            {
+                return $"the extractor of {node.Address} {difference}. Give all nodes the same extractor. {SampleIds.Advice}";
+            }
+        }
+
         if (nodes.Count < initialNodes)
         {
             return $"it needs {initialNodes} nodes of the Akka.Cluster ({Options}.InitialNodes), and has {nodes.Count}";
@@ -124,4 +132,7 @@ internal sealed record FormingNode(NodeId Id, string Address, int Groups, bool H
 {
     /// <inheritdoc cref="RegionFormation.View" />
     public ulong View { get; init; }
+
+    /// <summary>The groups of the <see cref="SampleIds"/>, by its extractor.</summary>
+    public IReadOnlyList<int> SampleGroups { get; init; } = [];
 }

@@ -17,6 +17,7 @@ using AkkaRaft.Server.Events;
 using AkkaRaft.Sharding.Entities;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Node;
+using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.Sharding.Hosting;
@@ -149,6 +150,7 @@ internal sealed class HostedRegion(
             Background = Config.BackgroundOf(system),
             Codec = codec,
             CreateEntities = CreateEntities,
+            SampleGroups = SampleIds.GroupsBy(new RaftRegion(this).GroupOf),
             RulesVersion = sample.LatestRulesVersion,
             Build = CodeFingerprint.ToText(CodeFingerprint.Of(sample.GetType())),
             Journal = Akka.Persistence.Persistence.Instance.Apply(system).JournalFor(Config.SharedJournalId),

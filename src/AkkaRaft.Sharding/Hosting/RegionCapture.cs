@@ -117,7 +117,7 @@ internal sealed class RegionCapture(RaftRegion region)
             groups.Add(new SavedGroup(part.Source, summary.Checksum));
         }
 
-        return new SavedRegion(region.Name, groups);
+        return new SavedRegion(region.Name, groups) { SampleGroups = region.SampleGroups };
     }
 
     /// <summary>Tells the servers that their files are still wanted. Another backup would delete those that have waited too long.</summary>

@@ -123,6 +123,11 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
             throw Refusal(path, $"it has {region.Groups.Count} groups, and this region {setup.Groups}. They must be equal");
         }
 
+        if (SampleIds.Difference(setup.SampleGroups, region.SampleGroups) is { } difference)
+        {
+            throw Refusal(path, $"it was taken with another extractor. This one {difference}. {SampleIds.Advice}");
+        }
+
         var others = backup.Regions.Where(saved => saved != region).Select(saved => hosted.GetValueOrDefault(saved.Name));
         var unmatched = others.OfType<HostedRegion>().Select(other => WhyNotRestored(other, path, backup.Checksum)).OfType<string>();
         if ((region.WhyIncomplete() ?? unmatched.FirstOrDefault()) is { } lacking && !setup.Options.AllowPartialRestore)

@@ -28,6 +28,9 @@ internal sealed record NodeSetup
 
     public required Func<IStateMachine> CreateEntities { get; init; }
 
+    /// <summary>The groups of the <see cref="SampleIds"/>, by this node's extractor.</summary>
+    public IReadOnlyList<int> SampleGroups { get; init; } = [];
+
     public required int RulesVersion { get; init; }
 
     /// <summary>See <see cref="RaftStatus.Build"/>.</summary>
@@ -57,7 +60,7 @@ internal sealed record NodeSetup
 
     public string GroupsDirectory => GroupsIn(Directory);
 
-    /// <exception cref="RaftConfigurationException">The region has another number of groups than this node's extractor.</exception>
+    /// <exception cref="RaftConfigurationException">This node's extractor is not the one that the region was formed with.</exception>
     public void RequireGroups(PlacementMap map)
     {
         if (map.GroupCount != Groups)
@@ -67,6 +70,15 @@ internal sealed record NodeSetup
                 $"{Groups}",
                 $"the region was formed with {map.GroupCount}. It can never change, because entities would look for their state in other"
                 + $" groups. Use an extractor with {map.GroupCount} shards, or copy the entities into a new region");
+        }
+
+        if (SampleIds.Difference(SampleGroups, map.SampleGroups) is { } difference)
+        {
+            throw new RaftConfigurationException(
+                $"The extractor of '{Name}'",
+                "not the one that the region was formed with",
+                $"it can never change. This one {difference}. {SampleIds.Advice}. Use the region's extractor, or copy the entities into"
+                + " a new region");
         }
     }
 

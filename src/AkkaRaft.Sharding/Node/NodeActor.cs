@@ -253,9 +253,13 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private void AddNews(Proto.Beat beat)
     {
         _core.AddNews(beat);
-        beat.View = _core.Maps.Latest is null ? _admission.View : 0;
-        beat.HasBackup = _setup.HasBackup && _core.Maps.Latest is null;
         beat.OlderNode = _admission.OlderNode ?? "";
+        if (_core.Maps.Latest is null)
+        {
+            beat.View = _admission.View;
+            beat.HasBackup = _setup.HasBackup;
+            beat.SampleGroups.AddRange(_setup.SampleGroups);
+        }
     }
 
     private void OnConnectionEnded(ConnectionEnded ended)
@@ -544,6 +548,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
             peer => new PeerRequest(peer.Speaker, _peers.Stamp(new Proto.Envelope { ReportRequest = request }, peer.Id)));
 
         var others = linked.Where(peer => !peer.Beat.HasBackup && peer.Beat.Groups == _setup.Groups)
+            .Where(peer => SampleIds.Difference(peer.Beat.SampleGroups, _setup.SampleGroups) is null)
             .Select(peer => Placed(peer.Id, peer.Address));
         return new NodeView(_setup.Self, Serving, WhyWaiting(), Report(request), [.. requests], _paths)
         {

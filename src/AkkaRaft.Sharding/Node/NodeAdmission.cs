@@ -11,7 +11,7 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
 {
     private readonly RegionFormation _formation = new(
         setup.Name,
-        new FormingNode(setup.Self, $"{peers.Cluster.Self}", setup.Groups, setup.HasBackup),
+        new FormingNode(setup.Self, $"{peers.Cluster.Self}", setup.Groups, setup.HasBackup) { SampleGroups = setup.SampleGroups },
         setup.Options.InitialNodes,
         setup.Joins,
         listensUntil: peers.Now + setup.Settings.Protocol.ListenBeforeForming);
@@ -57,7 +57,11 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
     public PlacementMap? TryForm(DateTimeOffset utcNow)
     {
         var others = peers.All.Where(peer => peer.IsUp).Select(
-            peer => new FormingNode(peer.Id, $"{peer.Address}", peer.Beat.Groups, peer.Beat.HasBackup) { View = peer.Beat.View });
+            peer => new FormingNode(peer.Id, $"{peer.Address}", peer.Beat.Groups, peer.Beat.HasBackup)
+            {
+                View = peer.Beat.View,
+                SampleGroups = peer.Beat.SampleGroups,
+            });
         var members = peers.Cluster.Expected().Select(address => $"{address}");
         return _formation.TryForm([.. others], members, peers.Now, HistoryStart.NewId(utcNow, Random.Shared.NextInt64()));
     }

@@ -29,6 +29,7 @@ internal static class MapFormat
             Abandoned = { map.Abandoned.Select(node => node.Value) },
             Retired = { map.Retired.Select(node => node.Value) },
             FirstNodes = { map.FirstNodes.Select(node => node.Value) },
+            SampleGroups = { map.SampleGroups },
         };
 
         Proto.Group WriteGroup(GroupPlacement group) => new()
@@ -65,6 +66,7 @@ internal static class MapFormat
             Abandoned = [.. map.Abandoned.Select(node => new NodeId(node))],
             Retired = [.. map.Retired.Select(node => new NodeId(node))],
             FirstNodes = [.. map.FirstNodes.Select(node => new NodeId(node))],
+            SampleGroups = [.. map.SampleGroups],
         };
     }
 

@@ -32,6 +32,9 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
     /// <summary>The nodes of the first placement, in its order. Empty if an earlier build has formed the region.</summary>
     public ImmutableArray<NodeId> FirstNodes { get; init; } = [];
 
+    /// <summary>The groups of the <see cref="SampleIds"/>, by the extractor that the region was formed with.</summary>
+    public ImmutableArray<int> SampleGroups { get; init; } = [];
+
     /// <summary>The nodes that an operator has declared lost. Groups have gone on without them, so they must never return.</summary>
     public ImmutableArray<NodeId> Abandoned { get; init; } = [];
 

@@ -147,6 +147,9 @@ internal sealed class RegionBackupFile : IDisposable
 /// <summary>A region in a backup, with its groups in order.</summary>
 internal sealed record SavedRegion(string Name, IReadOnlyList<SavedGroup> Groups)
 {
+    /// <summary>The groups to which the region's extractor maps some fixed ids. A restore needs the same extractor.</summary>
+    public IReadOnlyList<int> SampleGroups { get; init; } = [];
+
     public IReadOnlyList<int> From(GroupSource source) =>
         [.. Groups.Index().Where(group => group.Item.Source == source).Select(group => group.Index)];
 
