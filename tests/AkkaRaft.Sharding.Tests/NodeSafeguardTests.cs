@@ -96,6 +96,36 @@ public sealed class NodeSafeguardTests
     }
 
     [Fact]
+    [Trait("Lane", "nightly-repairs")]
+    public async Task A_removed_node_on_a_left_over_directory_stops_only_itself()
+    {
+        await using var cluster = new RegionCluster(groups: 2);
+        cluster.Configure = (region, _) => region.InitialNodes = 4;
+        await cluster.StartAsync(1, 2, 3, 4);
+        var removed = await cluster.IdOfAsync(4);
+        await cluster[1].RemoveNodeAsync(removed);
+        await cluster.AwaitAsync(4, "the moves", status => status.GroupsUsing(removed) == 0);
+        var groups = Path.Combine(cluster.DirectoryOf(4), "groups");
+        await Eventually.IsTrueAsync("the deletions", () => Directory.GetDirectories(groups).Length == 0);
+        await cluster.KillAsync(4);
+        await cluster.LoseAsync(1, 2, 3);
+        cluster.Configure = (_, _) => { };
+        await cluster.StartAsync(1, 2, 3);
+        await cluster.DepositEverywhereAsync(1);
+
+        await cluster.LaunchAsync(4);
+
+        await cluster.AwaitLogAsync("it is left over from another region");
+        Assert.Equal(1, await cluster.ExitCode.Task.WaitAsync(Eventually.Patience));
+        Assert.All(await cluster.DepositEverywhereAsync(1), balance => Assert.Equal(2m, balance));
+
+        // This is what the error advises.
+        await cluster.LoseAsync(4);
+        await cluster.StartAsync(4);
+        Assert.All(await cluster.DepositEverywhereAsync(4), balance => Assert.Equal(3m, balance));
+    }
+
+    [Fact]
     [Trait("Lane", "nightly-regions")]
     public async Task A_restored_region_goes_on_when_it_meets_the_older_one()
     {

@@ -17,8 +17,22 @@ internal static class SecondRegion
     public static bool IsShownBy(PlacementMap map, long otherHistory, bool isFromOwnAddress) =>
         otherHistory != 0 && otherHistory < map.History && !map.IsRestored && !isFromOwnAddress;
 
+    /// <summary>
+    /// Whether a node's word counts outside its region. Any other node may be left over from a region that is gone. If that region still
+    /// exists, the nodes with its data speak for it.
+    /// </summary>
+    public static bool HoldsData(PlacementMap map, NodeId node) => !map.IsRemoved(node) && map.Holders().Contains(node);
+
+    /// <summary>Whether a node that has met another region can stop without any loss.</summary>
+    public static bool IsLeftOver(PlacementMap map, NodeId node) => map.IsRemoved(node) && !map.Holders().Contains(node);
+
     public static string WhyStopped(string name, string older) =>
-        $"the region '{name}' has stopped, because {older} belongs to an older region of that name. This one was formed by empty nodes"
-        + " while the older one was down. Stop all its nodes, move their data directories aside, and start them with"
-        + $" {nameof(RaftRegionOptions)}.Join. To keep this one instead, stop the nodes of both, and start only those of this one";
+        $"the region '{name}' has stopped, because {older} has data of an older region of that name. Keep all data directories until you"
+        + " know which region you need. To keep this one, stop the nodes of both, and start only those of this one. If empty nodes formed"
+        + " this one by mistake, stop them, move their data directories aside, and start them with"
+        + $" {nameof(RaftRegionOptions)}.Join";
+
+    public static string WhyLeftOver(string name, string other) =>
+        $"it is left over from another region: {other} runs a different '{name}'. This node was removed from its own, and has no replicas."
+        + " Empty the directory, and start the node again. The other nodes need no change";
 }

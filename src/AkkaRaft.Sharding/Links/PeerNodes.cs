@@ -33,6 +33,7 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
     private readonly string _path = context.Self.Path.ToStringWithoutAddress();
     private volatile Dictionary<NodeId, Address> _addresses = [];
     private PlacementMap? _map;
+    private bool _holdsData;
     private TimeSpan _nextComplaint;
     private long _sent;
 
@@ -82,6 +83,7 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
         }
 
         _map = map;
+        _holdsData = SecondRegion.HoldsData(map, setup.Self);
         PublishAddresses();
     }
 
@@ -97,7 +99,8 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
 
         if (History != 0 && envelope.History != 0 && envelope.History != History)
         {
-            Complain(sender, "it belongs to a region of the same name that was formed separately. Both keep their data; stop one of them");
+            var advice = envelope.HoldsData ? "Both keep their data; stop one of them" : "It was removed there, or has no replicas; stop it";
+            Complain(sender, $"it belongs to a region of the same name that was formed separately. {advice}");
             return false;
         }
 
@@ -240,6 +243,7 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
         envelope.From = setup.Self.Value;
         envelope.To = to.Value;
         envelope.History = History;
+        envelope.HoldsData = _holdsData;
         envelope.Start = StartCheck.Start;
         envelope.Written = setup.Data.Journal.LastConfirmed;
         return new LinkMessage(envelope);

@@ -201,6 +201,9 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
                 case { Map: not null } when _setup.HasBackup && _core.Maps.Latest is null:
                     _peers.Complain(Sender, RegionFormation.WhyNotJoin($"{Sender.Path.Address}"));
                     break;
+                case { Map: not null, HoldsData: false } when _core.Maps.Latest is null:
+                    // The sender may be left over from a region that is gone. This node must not join that one.
+                    break;
                 case { Map: { } map }:
                     Offer(MapFormat.Read(map), isNews: false);
                     break;

@@ -26,6 +26,7 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
     public string WhyWaiting => OlderNode is { } older ? SecondRegion.WhyStopped(setup.Name, older) : _formation.WhyWaiting;
 
     /// <summary>Call this for each envelope, also for those of other regions. Returns true if it stops this region.</summary>
+    /// <exception cref="RaftConfigurationException">This node is left over from another region than the sender's.</exception>
     public bool OnEnvelope(Proto.Envelope envelope, Address sender, PlacementMap? map)
     {
         if (map is null)
@@ -45,7 +46,12 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
         {
             OlderNode = envelope.Beat is { OlderNode: { Length: > 0 } older } ? older : null;
         }
-        else if (SecondRegion.IsShownBy(map, envelope.History, isFromOwnAddress: peers.IsPlacedAt(sender)))
+        else if (envelope.HoldsData && SecondRegion.IsLeftOver(map, setup.Self))
+        {
+            var why = SecondRegion.WhyLeftOver(setup.Name, $"{sender}");
+            throw new RaftConfigurationException("The data directory", $"'{setup.Directory}'", why);
+        }
+        else if (envelope.HoldsData && SecondRegion.IsShownBy(map, envelope.History, isFromOwnAddress: peers.IsPlacedAt(sender)))
         {
             OlderNode = $"{sender}";
         }
