@@ -62,8 +62,9 @@ public static class RaftRegionExtensions
 
     /// <summary>
     /// Sets up Akka.Cluster as recommended for regions. Call it on every member, also on those without a region. The split-brain resolver
-    /// then removes dead members by itself, and a host that it downs keeps running while one of its groups has a majority. Any other downed
-    /// host ends with exit code 255, so that its service manager starts it again and it rejoins.
+    /// then removes dead members by itself, and a downed host with a region or a Raft server keeps running. It reports
+    /// <see cref="ProblemKind.Downed"/> until you restart it. Any other downed host ends with exit code 255, so that its service manager
+    /// starts it again and it rejoins.
     /// </summary>
     /// <param name="akka">The system's builder. It also needs <c>WithClustering</c>.</param>
     /// <param name="role">

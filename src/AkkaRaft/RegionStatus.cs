@@ -46,7 +46,7 @@ public sealed record RegionNode(string Id, string Address, RegionNodeState State
     /// <summary>See <see cref="RaftStatus.Build"/>. Empty if the node is unreachable.</summary>
     public string Build { get; init; } = "";
 
-    /// <summary>Why it cannot store replicas, such as a full disk; otherwise null.</summary>
+    /// <summary>Why it cannot store replicas, such as a full disk, or that Akka.Cluster has downed it; otherwise null.</summary>
     public string? Problem { get; init; }
 }
 

@@ -120,4 +120,7 @@ public enum ProblemKind
 
     /// <summary>The state needs an operator (<see cref="IAlarmStateMachine"/>). The key-value store raises this over its quota.</summary>
     Alarm,
+
+    /// <summary>Akka.Cluster has downed the node. Its servers keep working, but only a restart makes it a member again.</summary>
+    Downed,
 }

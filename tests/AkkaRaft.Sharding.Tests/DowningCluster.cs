@@ -6,7 +6,11 @@ using Akka.Cluster.Sharding;
 using Akka.Event;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
+using AkkaRaft.Hosting;
+using AkkaRaft.Sharding.Hosting;
 using AkkaRaft.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Sharding.Tests;
 
@@ -18,7 +22,7 @@ internal sealed class DowningCluster : IAsyncDisposable
 
     public const string Role = "data";
 
-    private const int Groups = 10;
+    public const int Groups = 10;
 
     private const string Quick =
         """
@@ -48,6 +52,8 @@ internal sealed class DowningCluster : IAsyncDisposable
 
     public string? RegionRole { get; set; } = Role;
 
+    public bool FrontEndHasServer { get; set; }
+
     public RaftRegion this[int node] => RaftRegion.Get(_systems[node]);
 
     public Cluster ClusterOf(int node) => Cluster.Get(_systems[node]);
@@ -60,7 +66,8 @@ internal sealed class DowningCluster : IAsyncDisposable
     {
         foreach (var node in nodes)
         {
-            _systems[node] = (await Hosts.StartAsync(node, akka => Configure(akka, node))).System;
+            var host = await Hosts.StartAsync(node, akka => Configure(akka, node), services => services.AddHealthChecks().AddRaft());
+            _systems[node] = host.System;
         }
     }
 
@@ -85,6 +92,33 @@ internal sealed class DowningCluster : IAsyncDisposable
 
     public Task AwaitDownedAsync(int node) => AwaitAsync(() => $"node {node} to be downed", () => ClusterOf(node).IsTerminated);
 
+    /// <summary>Waits until a node is downed, and then for twice the time after which a host without replicas would have ended.</summary>
+    public async Task AssertOutlivesDowningAsync(int node)
+    {
+        await AwaitDownedAsync(node);
+        var patience = 2 * DowningSettings.StableAfter(_systems[node]);
+        await Assert.ThrowsAsync<TimeoutException>(() => _systems[node].WhenTerminated.WaitAsync(patience));
+    }
+
+    public Task AwaitHealthAsync(int node, HealthStatus status, string words = "")
+    {
+        (HealthStatus Status, string Words) health = default;
+        return Eventually.IsTrueAsync(
+            () => $"node {node} to be {status}: {words}. It is {health}. The log ends with: {LastLines()}",
+            async () =>
+            {
+                health = await Hosts[node].HealthAsync("ready");
+                return health.Status == status && health.Words.Contains(words);
+            });
+    }
+
+    /// <summary>Kills nodes, and deletes their directories.</summary>
+    public async Task LoseAsync(params int[] nodes)
+    {
+        await Hosts.KillAsync(nodes);
+        Array.ForEach(nodes, node => Directory.Delete(Hosts.PathOf($"node{node}"), recursive: true));
+    }
+
     /// <summary>Sends a command to each group.</summary>
     public Task DepositEverywhereAsync(int node) => Task.WhenAll(
         Enumerable.Range(0, int.MaxValue).Select(number => $"e{number}").DistinctBy(this[node].GroupOf).Take(Groups)
@@ -98,7 +132,9 @@ internal sealed class DowningCluster : IAsyncDisposable
     public ValueTask DisposeAsync() => Hosts.DisposeAsync();
 
     private Task AwaitAsync(Func<string> what, Func<bool> condition) => Eventually.IsTrueAsync(
-        () => $"{what()}. The log ends with: {string.Join('\n', _log.Distinct().TakeLast(30))}", () => Task.FromResult(condition()));
+        () => $"{what()}. The log ends with: {LastLines()}", () => Task.FromResult(condition()));
+
+    private string LastLines() => string.Join('\n', _log.Distinct().TakeLast(30));
 
     private string ViewOf(int node) => ClusterOf(node).IsTerminated
         ? "nothing, being downed"
@@ -118,6 +154,14 @@ internal sealed class DowningCluster : IAsyncDisposable
         {
             var extractor = HashCodeMessageExtractor.Create(Groups, _ => null);
             akka.WithRaftRegion<Wallet>("wallets", extractor, region => region.UseSqlite(Hosts.PathOf($"node{node}")).Role = RegionRole);
+        }
+        else if (FrontEndHasServer)
+        {
+            akka.WithRaft<Wallet>(raft =>
+            {
+                raft.ServerId = "front";
+                raft.AddMembers($"front=127.0.0.1:{Hosts.PortOf(node)}").UseSqlite(Hosts.PathOf("front"));
+            });
         }
     }
 }

@@ -1,13 +1,16 @@
 using AkkaRaft.Hosting;
 using AkkaRaft.Testing;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using static AkkaRaft.Sharding.Tests.DowningCluster;
 
 namespace AkkaRaft.Sharding.Tests;
 
-/// <summary>With <c>WithRaftDowning</c>, nobody calls <c>Cluster.Down</c>, and no host ends while its groups have a majority.</summary>
+/// <summary>With <c>WithRaftDowning</c>, nobody calls <c>Cluster.Down</c>, and no host with replicas ends.</summary>
 [Trait("Lane", "nightly-repairs")]
 public sealed class DowningTests : IAsyncLifetime
 {
+    private const string Advice = "Restart it once all nodes are ready";
+
     private DowningCluster Nodes { get; } = new();
 
     private TestHosts Hosts => Nodes.Hosts;
@@ -96,21 +99,84 @@ public sealed class DowningTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_minority_without_such_a_group_ends_and_is_admitted_when_it_starts_again()
+    public async Task A_minority_without_such_a_group_keeps_running_and_is_admitted_after_the_restart_that_it_asks_for()
     {
         Nodes.DowningRole = null;
         Nodes.RegionRole = null;
         await Nodes.StartAsync(1, 2, 3);
+        var id = await IdOfAsync(3);
+        using var meter = new RegionMeter(id);
 
         Nodes.Isolate(3);
         await Nodes.AwaitMembersAsync(1, 2);
-
-        await Nodes.AwaitEndAsync(3);
-        await Hosts.KillAsync(3);
-        await Nodes.LaunchAsync(3);
+        await Nodes.AssertOutlivesDowningAsync(3);
         Nodes.Heal();
-        await Nodes.AwaitMembersAsync(1, 2, 3);
+
         await Nodes.DepositEverywhereAsync(3);
+        await Nodes.AwaitHealthAsync(3, HealthStatus.Degraded, Advice);
+        Assert.Equal(1, meter.Sum("raft.region.problems_by_kind", "downed"));
+        await Eventually.IsTrueAsync(
+            "only node 3 to have the problem",
+            async () => (await Nodes[1].StatusAsync()).Nodes.All(node => $"{node.Problem}".Contains(Advice) == (node.Id == id)));
+
+        await Hosts.StopAsync(3);
+        await Nodes.StartAsync(3);
+        await Nodes.AwaitHealthAsync(3, HealthStatus.Healthy);
+    }
+
+    [Fact]
+    public async Task The_survivor_of_two_lost_disks_has_all_groups_in_its_backup_and_recovers_them()
+    {
+        await Nodes.StartAsync(1, 2, 3);
+        await Nodes.DepositEverywhereAsync(3);
+        await Nodes.AwaitHealthAsync(3, HealthStatus.Healthy);
+        string[] lost = [await IdOfAsync(1), await IdOfAsync(2)];
+        await Nodes.LoseAsync(1, 2);
+        await Nodes.AssertOutlivesDowningAsync(3);
+
+        var backup = await Nodes[3].BackupAsync(Stream.Null, WithoutMajority.UseSurvivor);
+
+        Assert.Equal(Enumerable.Range(0, Groups), backup.FromSurvivor);
+        await Nodes.LaunchAsync(1, 2);
+        await Eventually.IsTrueAsync("the new nodes", async () => (await Nodes[3].ViewAsync(default)).Reachable.Count == 3);
+        await Nodes[3].RecoverAsync(lost);
+        await Nodes.DepositEverywhereAsync(1);
+    }
+
+    [Fact]
+    public async Task The_survivor_refuses_a_node_that_returns_with_an_old_disk()
+    {
+        await Nodes.StartAsync(1, 2, 3);
+        await Nodes.DepositEverywhereAsync(1);
+        await Hosts.StopAsync(3);
+        Folders.Copy(Hosts.PathOf("node3"), Hosts.PathOf("old"));
+        await Nodes.StartAsync(3);
+
+        // Node 3 must write these deposits, and its request for the status tells node 2 that it has.
+        await Hosts.KillAsync(1);
+        await Nodes.DepositEverywhereAsync(3);
+        await Nodes[3].StatusAsync();
+        await Nodes.LoseAsync(3);
+        await Nodes.AssertOutlivesDowningAsync(2);
+
+        Directory.Move(Hosts.PathOf("old"), Hosts.PathOf("node3"));
+        await Nodes.LaunchAsync(3);
+
+        Assert.Equal(1, await Hosts[3].ExitCode);
+        Assert.Contains("it is an outdated copy", File.ReadAllText(Path.Combine(Hosts.PathOf("node3"), "banned")));
+    }
+
+    [Fact]
+    public async Task A_front_end_with_a_single_group_keeps_running_too_and_reports_the_problem()
+    {
+        Nodes.FrontEndHasServer = true;
+        await Nodes.StartAsync(1, 2, 3, FrontEnd);
+
+        Nodes.Isolate(FrontEnd);
+        await Nodes.AssertOutlivesDowningAsync(FrontEnd);
+
+        await Nodes.AwaitHealthAsync(FrontEnd, HealthStatus.Degraded, Advice);
+        Assert.Equal(1m, await Hosts[FrontEnd].Client.ProposeAsync(new Deposit(1m)));
     }
 
     [Fact]

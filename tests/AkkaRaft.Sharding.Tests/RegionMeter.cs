@@ -10,7 +10,8 @@ internal sealed class RegionMeter : IDisposable
     private readonly ConcurrentDictionary<Series, long> _values = new();
     private readonly string[] _nodes;
 
-    private RegionMeter(string[] nodes)
+    /// <param name="nodes">The ids of the nodes.</param>
+    public RegionMeter(params string[] nodes)
     {
         _nodes = nodes;
         _listener.InstrumentPublished = (instrument, listener) => listener.EnableMeasurementEvents(instrument);

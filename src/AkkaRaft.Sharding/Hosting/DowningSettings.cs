@@ -2,6 +2,8 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Cluster.SBR;
 using Akka.Configuration;
+using Akka.Event;
+using AkkaRaft.Diagnostics;
 
 namespace AkkaRaft.Sharding.Hosting;
 
@@ -22,11 +24,24 @@ internal static class DowningSettings
           down-all-when-unstable = off
         }
 
-        # DowningWatch decides when a downed host ends.
+        # DowningWatch ends only the downed hosts that have no replicas.
         {{ShutdownKey}} = off
         """);
 
     public static TimeSpan StableAfter(ActorSystem system) => system.Settings.Config.GetTimeSpan(StableAfterKey);
+
+    /// <summary>Warns if the host of a region lacks these settings, so that Akka.Cluster may end it.</summary>
+    public static void WarnIfMissing(ActorSystem system, string region)
+    {
+        var settings = Cluster.Get(system).Settings;
+        if (settings.RunCoordinatedShutdownWhenDown && settings.DowningProviderType != typeof(NoDowning))
+        {
+            BoundedLog.For(system).Warning(
+                "{Region}: Akka.Cluster ends this host if most nodes die, although it may then have the only copy of the data."
+                + " Call WithRaftDowning on all members",
+                region);
+        }
+    }
 
     /// <exception cref="RaftConfigurationException">The host's own settings would defeat these.</exception>
     public static void Check(ActorSystem system, string? role)

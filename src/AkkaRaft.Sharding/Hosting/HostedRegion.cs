@@ -122,6 +122,7 @@ internal sealed class HostedRegion(
     {
         options.Check();
         RequireCluster(system);
+        DowningSettings.WarnIfMissing(system, name);
         Raft.Prepare(system);
 
         // The other nodes connect while this one reads its journal, and those connections must be known later.

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Cluster;
+using AkkaRaft.Remoting;
 
 namespace AkkaRaft.Sharding.Links;
 
@@ -10,7 +11,7 @@ internal sealed class ClusterMembers(ActorSystem system, string? role)
 
     public Address Self => _cluster.SelfAddress;
 
-    public bool IsDowned => _cluster.IsTerminated;
+    public bool IsDowned => DownedNode.Is(system);
 
     /// <summary>The other members, reachable or not. A node that has been downed keeps its last view, which no longer counts.</summary>
     public IReadOnlyList<Address> Others() => _cluster.IsTerminated

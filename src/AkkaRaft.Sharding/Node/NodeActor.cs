@@ -574,6 +574,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         }
 
         var report = RegionSurvey.ReportOf(_core, _condition.JournalFailure, _setup.Build);
+        report.IsDowned = _peers.Cluster.IsDowned;
         report.IsPaused = _handlers.OnRequest(request, _peers.Now);
         return report;
     }

@@ -1,6 +1,7 @@
 using Akka.Event;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Remoting;
 using AkkaRaft.Server.Health;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Links;
@@ -60,6 +61,7 @@ internal sealed class NodeCondition(
         }
 
         Problems.Update(ProblemKind.CertificateExpires, CertificateInUse.ProblemOf(certificates, setup.Self.Name, now)?.Description);
+        Problems.Update(ProblemKind.Downed, peers.Cluster.IsDowned ? DownedNode.Description : null);
         _log.Update([.. Problems.All]);
     }
 

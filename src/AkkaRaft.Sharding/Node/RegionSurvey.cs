@@ -1,6 +1,7 @@
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Remoting;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Replicas;
@@ -200,7 +201,12 @@ internal static class RegionSurvey
 
         public string Build => report.Build;
 
-        public string? Problem => NodeFacts.IsGrave(report.Trouble) ? NodeFacts.Describe(report.Trouble) : null;
+        public string? Problem => report switch
+        {
+            _ when NodeFacts.IsGrave(report.Trouble) => NodeFacts.Describe(report.Trouble),
+            { IsDowned: true } => DownedNode.Description,
+            _ => null,
+        };
 
         public Proto.ReplicaReport? Of(int group) => _byGroup[group].FirstOrDefault();
 

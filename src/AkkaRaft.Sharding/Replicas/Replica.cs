@@ -140,6 +140,9 @@ internal sealed class Replica(LocalReplica local, ReplicaServices node) : IServe
         // The node closes the file of the marks, once for all its replicas.
     }
 
+    /// <summary>The node reports it, or each group would repeat the warning.</summary>
+    public bool IsDowned(ActorSystem system) => false;
+
     public bool TryDefer(ElectionTimeout timeout)
     {
         node.Actor.Tell(new TurnWanted(local, timeout), ActorRefs.NoSender);

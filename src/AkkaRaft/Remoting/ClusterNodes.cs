@@ -12,6 +12,8 @@ internal sealed class ClusterNodes(ActorSystem system, string role) : IServerNod
     public string WhyNone =>
         $"{_cluster.SelfAddress} sees no node with the role '{role}' in the Akka.Cluster. Check that this node has joined it";
 
+    public static bool HasEnded(ActorSystem system) => Cluster.Get(system).IsTerminated;
+
     public IReadOnlyList<ServerNode> Current()
     {
         var state = _cluster.State;

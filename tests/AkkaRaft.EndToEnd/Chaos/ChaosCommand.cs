@@ -4,6 +4,7 @@ using AkkaRaft.EndToEnd.Compatibility;
 using AkkaRaft.EndToEnd.Effects;
 using AkkaRaft.EndToEnd.Links;
 using AkkaRaft.EndToEnd.PowerLoss;
+using AkkaRaft.EndToEnd.Regions;
 using AkkaRaft.EndToEnd.Replacement;
 using AkkaRaft.EndToEnd.Throwing;
 using AkkaRaft.Node.Configuration;
@@ -40,7 +41,7 @@ internal static class ChaosCommand
         {
             minutes, seed, nodes, clients, journal, folder, ReplaceCommand.Create(), LinksCommand.Create(),
             PowerLossCommand.Create(), RecordCommand.Create(), AlarmHostCommand.Create(), ThrowingCommand.Create(),
-            LedgerHostCommand.Create(),
+            LedgerHostCommand.Create(), WebHostCommand.Create(),
         };
         command.SetAction(async parsed => await RunAsync(new ChaosOptions
         {

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Remoting;
 using AkkaRaft.Rules;
 using AkkaRaft.Server.Applying;
 using AkkaRaft.Server.Host;
@@ -15,7 +16,7 @@ namespace AkkaRaft.Server.Health;
 /// </summary>
 internal sealed class ProblemMonitor(
     IServerHost host, ServerContext server, IPeerDirectory directory, FrameSizes frameSizes, StateMachineDriver stateMachine,
-    ServerAvailability availability, ITimeProvider clock)
+    ServerAvailability availability, ActorSystem system)
 {
     private const int MaxLossesListed = 20;
     private const int MaxOtherContacts = 2;
@@ -168,9 +169,14 @@ internal sealed class ProblemMonitor(
             yield return problem;
         }
 
-        if (CertificateInUse.ProblemOf(host.Certificates, Id, clock.Now) is { } expiry)
+        if (CertificateInUse.ProblemOf(host.Certificates, Id, system.Scheduler.Now) is { } expiry)
         {
             yield return expiry;
+        }
+
+        if (host.IsDowned(system))
+        {
+            yield return new(ProblemKind.Downed, DownedNode.Description);
         }
 
         if (server.Protocol.ClockLag is var lag && lag > MaxClockLag)

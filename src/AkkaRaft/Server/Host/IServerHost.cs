@@ -83,6 +83,9 @@ internal interface IServerHost
     /// <summary>The certificates to warn about before they expire.</summary>
     IReadOnlyList<CertificateInUse> Certificates { get; }
 
+    /// <summary>Whether the server should report that Akka.Cluster has downed its node.</summary>
+    bool IsDowned(ActorSystem system);
+
     // Turns.
 
     /// <summary>Whether a leader holds back a few proposals while earlier ones are under way.</summary>

@@ -5,6 +5,7 @@ using AkkaRaft.Core.Membership;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
 using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Protocol;
 using AkkaRaft.Storage;
@@ -95,6 +96,8 @@ internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
 
     public OperatorCommands CommandsAt(Address address, ActorPath supervisor) =>
         OperatorCommands.At(supervisor.ToStringWithAddress(address));
+
+    public bool IsDowned(ActorSystem system) => DownedNode.Is(system);
 
     public bool TryDefer(ElectionTimeout timeout) => false;
 

@@ -1,0 +1,85 @@
+using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Testing;
+using static AkkaRaft.EndToEnd.Regions.WebHostCommand;
+
+namespace AkkaRaft.EndToEnd.Regions;
+
+/// <summary>Real processes of ASP.NET Core hosts with TLS, which Akka.Cluster downs.</summary>
+[Trait("Lane", "nightly-repairs")]
+public sealed class DownedHostTests : IDisposable
+{
+    private const string Advice = "Restart it once all nodes are ready";
+
+    private readonly TemporaryFolder _folder = new();
+    private readonly TestTls _tls = new(new TestAuthority("Downing"));
+    private readonly HttpClient _http = new();
+    private readonly int _firstPort = Ports.Row(2 * FrontEnd);
+    private readonly Dictionary<int, RunningProgram> _hosts = [];
+
+    public void Dispose()
+    {
+        Kill([.. _hosts.Keys]);
+        _http.Dispose();
+        _tls.Dispose();
+        _folder.Dispose();
+    }
+
+    [Fact]
+    public async Task After_two_of_three_nodes_die_a_front_end_exits_and_the_survivor_runs_until_it_is_told_to_stop()
+    {
+        Start(1, 2, 3, FrontEnd);
+        await AwaitAnswerAsync(FrontEnd, "members", "4");
+        await AwaitAnswerAsync(3, "members", "4");
+        await AwaitAnswerAsync(3, "health", "Healthy");
+
+        Kill(1, 2);
+
+        Assert.Equal(255, await _hosts[FrontEnd].ExitCodeAsync());
+        await _hosts[3].PrintsAsync(Advice);
+        Assert.Contains(Advice, (await GroupsAsync()).Output);
+        await AwaitAnswerAsync(3, "health", Advice);
+
+        Start(1, 2);
+        await AwaitAnswerAsync(3, "health", "Degraded");
+        await Eventually.IsTrueAsync("all nodes to be ready", async () => (await GroupsAsync()).ExitCode == 0);
+        Assert.Equal(0, await _hosts[3].TerminateAsync());
+        Kill(3);
+        Start(3);
+        await AwaitAnswerAsync(3, "members", "3");
+        await AwaitAnswerAsync(3, "health", "Healthy");
+    }
+
+    private void Start(params int[] nodes)
+    {
+        foreach (var node in nodes)
+        {
+            string[] command = ["dotnet", typeof(WebHostCommand).Assembly.Location, Name, $"{node}", $"{_firstPort}", _tls.Folder];
+            _hosts[node] = new RunningProgram(_folder.Path, command);
+        }
+    }
+
+    private void Kill(params int[] nodes)
+    {
+        foreach (var node in nodes)
+        {
+            _hosts[node].Dispose();
+            _hosts.Remove(node);
+        }
+    }
+
+    private Task<CommandLineRun> GroupsAsync() => CommandLineRun.RunAsync(
+        ["groups", "counters", "--contact", $"web@127.0.0.1:{_firstPort + 2}", "--timeout", "45", .. _tls.Options()]);
+
+    private Task AwaitAnswerAsync(int node, string path, string words) => _hosts[node].UntilAsync($"/{path} to say {words}", async () =>
+    {
+        try
+        {
+            return (await _http.GetStringAsync($"{UrlOf(node, _firstPort)}/{path}")).Contains(words);
+        }
+        catch (HttpRequestException)
+        {
+            // The host does not listen yet.
+            return false;
+        }
+    });
+}
