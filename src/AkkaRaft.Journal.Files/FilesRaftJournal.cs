@@ -1,5 +1,6 @@
 using AkkaRaft.Core;
 using AkkaRaft.Settings;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Journal.Files;
 
@@ -23,7 +24,7 @@ internal sealed class FilesRaftJournal : RaftJournal
         var folder = LogFolder.Of(_files.Location, server.Value);
         try
         {
-            SegmentedLog.MakeFolder(folder);
+            DiskSync.CreateDirectory(folder);
             using var held = SegmentedLog.Lock(folder);
             if (_files.Exists(server.Value))
             {

@@ -1,4 +1,4 @@
-using System.Runtime.InteropServices;
+using AkkaRaft.Storage;
 using Microsoft.Win32.SafeHandles;
 
 namespace AkkaRaft.Journal.Files;
@@ -6,8 +6,6 @@ namespace AkkaRaft.Journal.Files;
 /// <summary>The last segment of a log, open for appending at <c>end</c>.</summary>
 internal sealed class Segment(string path, SegmentHeader header, long end) : IDisposable
 {
-    /// <summary>EINTR: a signal arrived, and the call must be repeated.</summary>
-    private const int Interrupted = 4;
     private readonly long _sizeBytes = new FileInfo(path).Length;
     private readonly SafeFileHandle _file = File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.Read);
 
@@ -20,32 +18,10 @@ internal sealed class Segment(string path, SegmentHeader header, long end) : IDi
     /// <summary>Appends and syncs a frame. After a failure the frame may or may not be on disk, and the segment must be reopened.</summary>
     public void Append(ReadOnlySpan<byte> frame)
     {
-        WriteAndSync(_file, frame, end);
+        RandomAccess.Write(_file, frame, end);
+        DiskSync.SyncFile(_file, path);
         end += frame.Length;
     }
 
     public void Dispose() => _file.Dispose();
-
-    /// <summary>Writes bytes and syncs them. On Linux it uses fdatasync, to avoid a second disk write for the modification time.</summary>
-    public static void WriteAndSync(SafeFileHandle file, ReadOnlySpan<byte> bytes, long offset)
-    {
-        RandomAccess.Write(file, bytes, offset);
-        if (!OperatingSystem.IsLinux())
-        {
-            RandomAccess.FlushToDisk(file);
-            return;
-        }
-
-        while (Sync(file) != 0)
-        {
-            var error = Marshal.GetLastPInvokeError();
-            if (error != Interrupted)
-            {
-                throw new IOException($"fdatasync failed: {Marshal.GetPInvokeErrorMessage(error)}");
-            }
-        }
-    }
-
-    [DllImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
-    private static extern int Sync(SafeFileHandle file);
 }

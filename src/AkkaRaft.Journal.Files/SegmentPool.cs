@@ -1,6 +1,5 @@
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Storage;
-using Microsoft.Win32.SafeHandles;
 
 namespace AkkaRaft.Journal.Files;
 
@@ -42,15 +41,16 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
         using (var stream = PrivateFiles.Open(spare, FileMode.OpenOrCreate, FileShare.Read))
         {
             var file = stream.SafeFileHandle;
-            Fill(file, length);
+            Fill(stream, length);
             RandomAccess.Write(file, (header with { FileLength = length }).ToBytes(), 0);
-            Segment.WriteAndSync(file, frames, header.Length);
+            RandomAccess.Write(file, frames, header.Length);
+            DiskSync.SyncFile(stream);
         }
 
         CrashPoint.Reached(CrashPoint.AfterWrite);
         File.Move(spare, path, overwrite: true);
         CrashPoint.Reached(CrashPoint.AfterRename);
-        DirectorySync.Flush(folder);
+        DiskSync.SyncDirectory(folder);
     }
 
     /// <summary>Starts to fill a spare file in the background, unless there is one or the disk is nearly full.</summary>
@@ -63,11 +63,7 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
 
         var path = NextPath();
         _spares.Enqueue(path);
-        _filling = Task.Run(() =>
-        {
-            using var file = PrivateFiles.Open(path, FileMode.OpenOrCreate, FileShare.Read);
-            Fill(file.SafeFileHandle, segmentSize);
-        });
+        _filling = Task.Run(() => FillSpare(path));
     }
 
     /// <summary>
@@ -94,7 +90,7 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
 
         if (paths.Count > 0)
         {
-            DirectorySync.Flush(folder);
+            DiskSync.SyncDirectory(folder);
         }
     }
 
@@ -116,16 +112,32 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
         return Path.Combine(folder, $"{_made}{Ending}");
     }
 
-    /// <summary>Waits for preallocation to end. Errors are ignored here, because they recur when the file is used.</summary>
+    /// <summary>Waits for preallocation to end. After a failure, <see cref="Make"/> writes the file again, and may fail too.</summary>
     private void EndFilling() => _filling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
 
+    private void FillSpare(string path)
+    {
+        try
+        {
+            using var file = PrivateFiles.Open(path, FileMode.OpenOrCreate, FileShare.Read);
+            Fill(file, segmentSize);
+        }
+        catch (IOException)
+        {
+            // The file's length would count bytes that the disk does not have.
+            File.Delete(path);
+            throw;
+        }
+    }
+
     /// <summary>Extends a file with zeros. It syncs in small steps, so that concurrent appends do not wait long.</summary>
-    private void Fill(SafeFileHandle file, long length)
+    private void Fill(FileStream file, long length)
     {
         var zeros = new byte[FillAtATime];
-        for (var at = RandomAccess.GetLength(file); at < length && !Volatile.Read(ref _isDisposed); at += FillAtATime)
+        for (var at = file.Length; at < length && !Volatile.Read(ref _isDisposed); at += FillAtATime)
         {
-            Segment.WriteAndSync(file, zeros.AsSpan(0, (int)Math.Min(length - at, FillAtATime)), at);
+            RandomAccess.Write(file.SafeFileHandle, zeros.AsSpan(0, (int)Math.Min(length - at, FillAtATime)), at);
+            DiskSync.SyncFile(file);
         }
     }
 }

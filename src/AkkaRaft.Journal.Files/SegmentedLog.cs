@@ -28,7 +28,7 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
     public static SegmentedLog Open(RaftLogJournalSettings settings, string persistenceId)
     {
         var folder = LogFolder.Of(settings.Directory, persistenceId);
-        MakeFolder(folder);
+        DiskSync.CreateDirectory(folder);
         var log = new SegmentedLog(folder, persistenceId, new SegmentPool(folder, settings.SegmentSize), Lock(folder));
         try
         {
@@ -87,17 +87,6 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
         lockFile.Dispose();
     }
 
-    /// <summary>Creates missing folders one by one. A new folder survives a power cut only after its parent is synced.</summary>
-    public static void MakeFolder(string folder)
-    {
-        if (!Directory.Exists(folder) && Path.GetDirectoryName(folder) is { } parent)
-        {
-            MakeFolder(parent);
-            PrivateFiles.CreateDirectory(folder);
-            DirectorySync.Flush(parent);
-        }
-    }
-
     /// <summary>Locks the folder against other processes. The operating system releases the lock even if the process crashes.</summary>
     public static FileStream Lock(string folder)
     {
@@ -126,8 +115,7 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
             Begin(segment: 1, room: 0);
 
             // A killed process may have created these folders without syncing them.
-            DirectorySync.Flush(Path.GetFullPath(Path.Combine(folder, "..")));
-            DirectorySync.Flush(Path.GetFullPath(Path.Combine(folder, "..", "..")));
+            DiskSync.SyncDirectoryAndParent(DiskSync.ParentOf(folder));
             return;
         }
 

@@ -26,9 +26,9 @@ internal static class OtherUsers
         var other = InFile(connectionString, serverId);
         if (other is not null && JournalCopy.SizeOf(note) == 0)
         {
-            using var stream = PrivateFiles.Open(note, FileMode.Create, FileShare.ReadWrite);
-            stream.Write(Encoding.UTF8.GetBytes(other));
-            stream.Flush(flushToDisk: true);
+            using var file = new DurableFile($"{note}.tmp");
+            file.Write(Encoding.UTF8.GetBytes(other));
+            file.Keep(note);
         }
 
         return other is not null;

@@ -67,6 +67,8 @@ internal static class SqliteFile
 
         try
         {
+            // This comes first, so that the checks and SQLite read only what is on disk.
+            WriteAheadLog.Sync(WriteAheadLog.PathOf(file));
             if (new FileInfo(file) is { Exists: true, Length: > 0 })
             {
                 Check(connectionString, serverId);
@@ -81,7 +83,9 @@ internal static class SqliteFile
             PrivateFiles.Restrict([file, log, $"{file}-shm", EndMarkOf(file)]);
             using var connection = Open(connectionString);
             Initialize(connection, file);
-            WriteAheadLog.Sync(log);
+
+            // SQLite ignores a failed sync of its directory, which need not be the data directory.
+            DiskSync.SyncDirectory(DiskSync.ParentOf(log));
             if (!OtherUsers.Note(connectionString, serverId))
             {
                 File.Delete(OtherUsers.NoteOf(file));

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Journal.Sqlite;
 
@@ -42,18 +43,19 @@ internal static class WriteAheadLog
     /// <summary>Syncs the log. A killed process may have left a commit in the page cache only, and SQLite treats it as durable.</summary>
     public static void Sync(string path)
     {
-        if (HasFrames(path))
+        // Only Windows needs write access for a sync. Elsewhere, a later step explains a read-only journal.
+        using var file = TryOpen(path, OperatingSystem.IsWindows() ? FileAccess.ReadWrite : FileAccess.Read);
+        if (file is not null)
         {
-            using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
-            RandomAccess.FlushToDisk(file);
+            DiskSync.SyncInheritedFile(file);
         }
     }
 
-    private static FileStream? TryOpen(string path)
+    private static FileStream? TryOpen(string path, FileAccess access)
     {
         try
         {
-            return HasFrames(path) ? new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete) : null;
+            return HasFrames(path) ? new FileStream(path, FileMode.Open, access, FileShare.ReadWrite | FileShare.Delete) : null;
         }
         catch (FileNotFoundException)
         {
@@ -64,7 +66,7 @@ internal static class WriteAheadLog
 
     private static string? Scan(string path)
     {
-        using var file = TryOpen(path);
+        using var file = TryOpen(path, FileAccess.Read);
         var header = new byte[HeaderLength];
         if (file is null || file.ReadAtLeast(header, HeaderLength, throwOnEndOfStream: false) < HeaderLength)
         {

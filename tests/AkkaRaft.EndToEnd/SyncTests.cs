@@ -64,7 +64,11 @@ public sealed class SyncTests
             Output = (_, line) => log.Enqueue(line),
         });
         await cluster.SetAsync("colour", "blue");
-        await using (await SyscallTrace.StartAsync(cluster.ProcessId(0), "error=EIO"))
+
+        // Each start of the file journal writes its segment again, under the name of a spare.
+        var spare = Path.Combine(cluster.DataFolder(0), "raft-log", "node1", "1.spare");
+        string[] files = journal == "sqlite" ? [$"{cluster.JournalFile(0)}-wal"] : [cluster.Segments(0)[0], spare];
+        await using (await SyscallTrace.StartAsync(cluster.ProcessId(0), "error=EIO", files))
         {
             await using var hasty = ClusterConnection.Start(cluster.Contacts, TimeSpan.FromSeconds(2));
             await Assert.ThrowsAnyAsync<RaftRequestException>(() => hasty.KeyValue.SetAsync("colour", "red"));

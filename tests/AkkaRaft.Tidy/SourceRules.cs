@@ -45,6 +45,13 @@ internal static partial class SourceRules
         where Regex.IsMatch(line.Item, pattern)
         select $"{path}:{line.Index + 1}: {line.Item.Trim()}";
 
+    /// <summary>Ways to sync a file: .NET's calls, which hide a failure, and imports of the operating system's.</summary>
+    public static IEnumerable<string> Syncs(string path, string text) => Matching(
+        path,
+        text,
+        @"[fF]lushToDisk|\.Flush\(true\)|WriteThrough|\b(FlushFileBuffers|F_FULLFSYNC)\b|"
+        + @"(EntryPoint = ""|extern \w+ )(f?sync|fdatasync|syncfs|msync|sync_file_range|fcntl)\b");
+
     /// <summary>The names of members that are not public, with where they are declared.</summary>
     public static IEnumerable<(string Name, string Where)> HiddenMembers(string path, string text) =>
         from member in Members<MemberDeclarationSyntax>(text)

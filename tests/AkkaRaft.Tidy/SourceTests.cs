@@ -35,6 +35,21 @@ public class SourceTests
             .SelectMany(path => SourceRules.Matching(path, Repository.Read(path), @"GetLogger\(|[sS]ystem\.Log\b")));
 
     [Fact]
+    public void Only_DiskSync_syncs_files() => Findings.AssertNone(
+        Repository.Sources("src")
+            .Where(path => path != "src/AkkaRaft/Storage/DiskSync.cs")
+            .SelectMany(path => SourceRules.Syncs(path, Repository.Read(path))));
+
+    [Theory]
+    [InlineData("file.Flush(true);")]
+    [InlineData("file.Flush(flushToDisk: isLast);")]
+    [InlineData("RandomAccess.FlushToDisk(file);")]
+    [InlineData("File.Create(path, 0, FileOptions.WriteThrough);")]
+    [InlineData("""[DllImport("libc", EntryPoint = "fdatasync")]""")]
+    [InlineData("private static extern int fsync(int file);")]
+    public void Another_way_to_sync_is_found(string code) => Assert.Single(SourceRules.Syncs("bad.cs", code));
+
+    [Fact]
     public void Only_the_launcher_starts_processes() => Findings.AssertNone(
         Repository.Sources("tests")
             .Where(path => path is not ("tests/AkkaRaft.Testing/Launcher.cs" or "tests/AkkaRaft.Testing/Reaper.cs"))

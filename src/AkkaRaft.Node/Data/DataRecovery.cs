@@ -75,6 +75,10 @@ internal sealed class DataRecovery(NodeSettings node, WorkProgress progress)
         {
             throw new NodeException($"The journal cannot be written: {failure.Message}.", ExitCodes.Failure, failure);
         }
+        catch (IOException failure)
+        {
+            throw new NodeException($"The snapshot cannot be copied: {failure.Message.TrimEnd('.')}.", ExitCodes.Failure, failure);
+        }
 
         directory.WriteIdentity();
         return directory.Path;

@@ -125,7 +125,7 @@ internal static class RegionData
         }
 
         PrivateFiles.CreateDirectory(setup.GroupsDirectory);
-        DirectorySync.Flush(setup.Directory);
+        DiskSync.SyncDirectory(setup.Directory);
         var folders = Directory.EnumerateDirectories(setup.GroupsDirectory).Select(folder => Path.GetFileName(folder));
         return setup with { Stored = [.. streams.Union(folders).Except([IdentityStream])] };
     }

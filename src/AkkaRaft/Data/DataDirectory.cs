@@ -113,7 +113,7 @@ internal sealed class DataDirectory : IDisposable
         Journal.Prepare(new ServerId(Owner.Server));
 
         // Nothing may be acknowledged while a power cut could still take the new files out of their folders.
-        Writing(Path, () => DirectorySync.FlushWithParent(Path));
+        Writing(Path, () => DiskSync.SyncDirectoryAndParent(Path));
         if (PrivateFiles.RestrictDataDirectory(Path) is { } warning)
         {
             _warn(warning);
@@ -227,6 +227,9 @@ internal sealed class DataDirectory : IDisposable
             try
             {
                 Directory.Move(path, path + suffix);
+
+                // The files may be in several directories. A power cut must not keep a later rename and undo this one.
+                DiskSync.SyncDirectory(DiskSync.ParentOf(path));
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {

@@ -22,6 +22,9 @@ internal sealed class SnapshotFolder(string directory, FileStream lockFile) : ID
     public static SnapshotFolder Open(string path)
     {
         var fullPath = Path.GetFullPath(path);
+
+        // Each snapshot makes the folder's own name durable. Doing it here would cost a region a sync for each of its groups.
+        DiskSync.CreateDirectory(DiskSync.ParentOf(fullPath));
         PrivateFiles.CreateDirectory(fullPath);
         PrivateFiles.Restrict([fullPath, .. Directory.GetFiles(fullPath, $"*{Ending}")]);
         try

@@ -70,17 +70,17 @@ internal sealed record DirectoryIdentity(int Format, string Cluster, string Serv
         var file = Path.Combine(directory, FileName);
 
         // Readers of the identity file assume that a journal exists, so make the journal's directory entry durable first.
-        DirectorySync.FlushWithParent(directory);
+        DiskSync.SyncDirectoryAndParent(directory);
         CrashPoint.Reached(CrashPoint.BeforeWrite);
         using (var stream = PrivateFiles.Open(file + ".tmp", FileMode.Create, FileShare.Read))
         {
             stream.Write(JsonSerializer.SerializeToUtf8Bytes(this));
-            stream.Flush(flushToDisk: true);
+            DiskSync.SyncFile(stream);
         }
 
         CrashPoint.Reached(CrashPoint.AfterWrite);
         File.Move(file + ".tmp", file, overwrite: true);
         CrashPoint.Reached(CrashPoint.AfterRename);
-        DirectorySync.Flush(directory);
+        DiskSync.SyncDirectory(directory);
     }
 }

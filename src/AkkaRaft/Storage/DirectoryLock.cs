@@ -17,7 +17,7 @@ internal static class DirectoryLock
     /// <exception cref="IOException">Another process has the lock, or the file cannot be written.</exception>
     public static FileStream Take(string directory)
     {
-        PrivateFiles.CreateDirectory(directory);
+        DiskSync.CreateDirectory(directory);
         var file = PrivateFiles.Open(Path.Combine(directory, FileName), FileMode.OpenOrCreate, FileShare.None);
         try
         {

@@ -15,6 +15,9 @@ internal sealed class DurableFile : ForwardStream
     private long _synced;
     private bool _isKept;
 
+    /// <summary>The user's code, which writes snapshots, may catch this and go on. A later sync would succeed without the data.</summary>
+    private IOException? _syncFailure;
+
     public DurableFile(string temporaryPath)
     {
         _temporaryPath = temporaryPath;
@@ -35,7 +38,7 @@ internal sealed class DurableFile : ForwardStream
         CrashPoint.Reached(CrashPoint.InSnapshotWrite);
         if (SizeBytes - _synced >= SyncEachBytes)
         {
-            _file.Flush(flushToDisk: true);
+            Sync();
             _synced = SizeBytes;
         }
     }
@@ -44,27 +47,28 @@ internal sealed class DurableFile : ForwardStream
     public string Checksum() => Convert.ToHexStringLower(_hash.GetHashAndReset());
 
     /// <summary>Opens what has been written so far. Close the stream before <c>Keep</c>.</summary>
-    public FileStream OpenToRead()
-    {
-        _file.Flush();
-        return new FileStream(_temporaryPath, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
-    }
+    public FileStream OpenToRead() => new(_temporaryPath, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
 
+    /// <exception cref="IOException">The file is not durable. It stays under <c>path</c> only if it has replaced another.</exception>
     public void Keep(string path)
     {
         CrashPoint.Reached(CrashPoint.AfterSnapshotWrite);
-        _file.Flush(flushToDisk: true);
+        Sync();
         _file.Dispose();
         CrashPoint.Reached(CrashPoint.BeforeSnapshotRename);
+        var isNew = !File.Exists(path);
         File.Move(_temporaryPath, path, overwrite: true);
         _isKept = true;
         CrashPoint.Reached(CrashPoint.AfterSnapshotRename);
-        var folder = Path.GetDirectoryName(path)!;
-        DirectorySync.Flush(folder);
-        if (Path.GetDirectoryName(folder) is { } parent)
+        try
         {
-            // The folder's own directory entry is durable only after its parent is synced.
-            DirectorySync.Flush(parent);
+            DiskSync.SyncDirectoryAndParent(DiskSync.ParentOf(path));
+        }
+        catch (IOException) when (isNew)
+        {
+            // The next attempt would find the file, and take it for durable.
+            File.Delete(path);
+            throw;
         }
 
         CrashPoint.Reached(CrashPoint.AfterSnapshotSync);
@@ -81,5 +85,23 @@ internal sealed class DurableFile : ForwardStream
         }
 
         base.Dispose(disposing);
+    }
+
+    private void Sync()
+    {
+        if (_syncFailure is not null)
+        {
+            throw new IOException(_syncFailure.Message, _syncFailure);
+        }
+
+        try
+        {
+            DiskSync.SyncFile(_file);
+        }
+        catch (IOException failure)
+        {
+            _syncFailure = failure;
+            throw;
+        }
     }
 }

@@ -31,6 +31,7 @@ internal sealed class MarkFile : IDisposable
 
     /// <param name="directory">A directory that this process has locked.</param>
     /// <param name="boot">See <see cref="CurrentBoot"/>.</param>
+    /// <exception cref="IOException">The file cannot be synced. It is then deleted.</exception>
     public MarkFile(string directory, long boot)
     {
         _file = PrivateFiles.Open(Path.Combine(directory, Name), FileMode.OpenOrCreate, FileShare.ReadWrite | FileShare.Delete);
@@ -39,10 +40,16 @@ internal sealed class MarkFile : IDisposable
         var wasClosed = header is [_, Closed];
         Epoch = wasClosed || header?[1] == boot ? header![0] : Random.Shared.NextInt64();
         Write(Header, [Epoch, boot]);
-        if (wasClosed && !_isAbandoned)
+        try
         {
-            // Otherwise a loss of power could bring back the closed file, and its old marks would count as complete.
-            _file.Flush(flushToDisk: true);
+            // Otherwise a loss of power could bring back a closed file, and its old marks would count as complete. That holds even if
+            // the file was found open: its last process may have been killed before this sync.
+            Sync();
+        }
+        catch
+        {
+            _file.Dispose();
+            throw;
         }
     }
 
@@ -93,24 +100,48 @@ internal sealed class MarkFile : IDisposable
         }
         catch (IOException)
         {
-            // A server with a full disk must keep running, and reports that problem elsewhere. A file that has missed a write would deny
-            // a success at the next start. A missing file only means that the server does not know, so delete it durably.
-            File.Delete(_file.Name);
-            DirectorySync.Flush(Path.GetDirectoryName(_file.Name)!);
-            _isAbandoned = true;
+            // A server with a full disk must keep running, and reports that problem elsewhere.
+            Abandon();
         }
     }
 
     /// <summary>Call this once all state machines have ended.</summary>
-    /// <exception cref="IOException">The file cannot be synced. It then stays valid until the next boot.</exception>
+    /// <exception cref="IOException">The file cannot be synced. It is then deleted.</exception>
     public void Dispose()
     {
         using (_file)
         {
-            _file.Flush(flushToDisk: !_isAbandoned);
+            Sync();
             Write(Header, [Epoch, Closed]);
         }
     }
 
     private static long OffsetOf(int slot) => (long)(slot - Header) * RecordBytes;
+
+    private void Sync()
+    {
+        if (_isAbandoned)
+        {
+            return;
+        }
+
+        try
+        {
+            DiskSync.SyncFile(_file);
+        }
+        catch (IOException)
+        {
+            // The next run's sync would succeed, and vouch for marks that the disk does not have.
+            Abandon();
+            throw;
+        }
+    }
+
+    /// <summary>A file that has missed a write would deny a success at the next start. A missing file denies nothing.</summary>
+    private void Abandon()
+    {
+        File.Delete(_file.Name);
+        DiskSync.SyncDirectory(Path.GetDirectoryName(_file.Name)!);
+        _isAbandoned = true;
+    }
 }

@@ -20,9 +20,9 @@ internal sealed partial class SyscallTrace : IAsyncDisposable
     private readonly TemporaryFolder _folder = new();
     private readonly Process _strace;
 
-    private SyscallTrace(int process, string inject)
+    private SyscallTrace(int process, string inject, IEnumerable<string> paths)
     {
-        var start = new ProcessStartInfo("strace") { RedirectStandardError = true };
+        var start = new ProcessStartInfo("strace", Only(paths)) { RedirectStandardError = true };
         foreach (var argument in new[]
         {
             "-f", "-y", "-ttt", "-T", "-s", "5000", "-e", "trace=fsync,fdatasync,pwrite64", "-e", $"inject=fsync,fdatasync:{inject}",
@@ -47,14 +47,23 @@ internal sealed partial class SyscallTrace : IAsyncDisposable
     /// <summary>Begins to trace a process.</summary>
     /// <param name="process">The process.</param>
     /// <param name="inject">The fault to inject into its syncs, in strace's syntax.</param>
-    public static async Task<SyscallTrace> StartAsync(int process, string inject)
+    /// <param name="paths">The files and directories to trace, which need not exist yet. Without any, it traces all.</param>
+    public static async Task<SyscallTrace> StartAsync(int process, string inject, params IEnumerable<string> paths)
     {
-        var trace = new SyscallTrace(process, inject);
+        var trace = new SyscallTrace(process, inject, paths);
         var first = await trace._strace.StandardError.ReadLineAsync();
         Assert.True(first?.Contains("attached", StringComparison.Ordinal) == true, $"strace says: {first}");
         _ = trace._strace.StandardError.ReadToEndAsync();
         return trace;
     }
+
+    /// <summary>Returns a command line that runs a program while each sync of these files and directories fails with EIO.</summary>
+    /// <remarks>With -D, strace detaches from its parent. So the process that the caller starts, and may kill, is the program.</remarks>
+    public static string[] WithFailingSyncs(IEnumerable<string> paths, params string[] command) =>
+    [
+        "strace", "-D", "-f", "-qq", "-o", "/dev/null", "-e", "trace=fsync,fdatasync", "-e", "inject=fsync,fdatasync:error=EIO",
+        .. Only(paths), .. command,
+    ];
 
     /// <summary>Stops tracing. The process keeps running.</summary>
     /// <returns>The calls, in the order in which they began.</returns>
@@ -87,6 +96,8 @@ internal sealed partial class SyscallTrace : IAsyncDisposable
         _strace.Dispose();
         _folder.Dispose();
     }
+
+    private static IEnumerable<string> Only(IEnumerable<string> paths) => paths.SelectMany(path => new[] { "-P", path });
 
     // SIGINT makes strace detach. SIGKILL might kill the traced process too.
     private async Task DetachAsync()

@@ -87,6 +87,23 @@ public sealed class MarkFileTests : IDisposable
     }
 
     [Fact]
+    public void A_file_that_cannot_be_synced_is_deleted_so_that_no_later_run_trusts_it()
+    {
+        if (!OperatingSystem.IsLinux())
+        {
+            return;
+        }
+
+        // This device accepts writes, and refuses syncs.
+        File.CreateSymbolicLink(FilePath, "/dev/null");
+
+        var failure = Assert.Throws<IOException>(() => new MarkFile(_folder.Path, Boot));
+
+        Assert.Contains($"{FilePath} cannot be synced to disk", failure.Message);
+        Assert.Empty(Directory.GetFileSystemEntries(_folder.Path));
+    }
+
+    [Fact]
     public void Each_server_has_its_own_slot()
     {
         using var file = new MarkFile(_folder.Path, MarkFile.CurrentBoot());

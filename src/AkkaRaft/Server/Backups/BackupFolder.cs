@@ -26,7 +26,7 @@ internal sealed class BackupFolder(RaftSettings settings, string owner)
 
     public DurableFile Begin()
     {
-        PrivateFiles.CreateDirectory(_directory);
+        DiskSync.CreateDirectory(_directory);
         return new DurableFile(Path.Combine(_directory, $"{settings.ClusterId}@{settings.ServerId}@unfinished"));
     }
 
