@@ -121,6 +121,9 @@ public abstract class JournalProbe : Akka.TestKit.Xunit2.TestKit
     protected override void AfterAll()
     {
         base.AfterAll();
+
+        // The TestKit would do this only afterwards, and the journal may still be creating a spare segment.
+        Shutdown();
         Directory.Delete(_folder, recursive: true);
     }
 }
