@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Akka.Hosting.Logging;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Storage;
 using Microsoft.Extensions.Logging;
 using LogLevel = Microsoft.Extensions.Logging.LogLevel;
 
@@ -51,7 +52,7 @@ internal sealed class RaftLogger : LoggerFactoryLogger
         || $"{log.Message}".StartsWith("Remoting error: [Startup failed]", StringComparison.Ordinal);
 
     /// <summary>Whether the message says all that an operator needs, so that a stack trace would only bury it.</summary>
-    private static bool IsRefusal(Exception? cause) => cause is DataDamagedException or RulesUnsupportedException;
+    private static bool IsRefusal(Exception? cause) => cause is DataDamagedException or FileGoneException or RulesUnsupportedException;
 
     private static LogLevel LevelOf(LogEvent log) => log.LogLevel() switch
     {

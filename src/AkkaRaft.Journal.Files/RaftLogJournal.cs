@@ -25,6 +25,9 @@ public sealed class RaftLogJournal(Config config) : WriteJournalBase
 
     /// <summary>Persistence ids whose last write failed. To avoid a gap in the log, their writes fail until the next replay.</summary>
     private readonly Dictionary<string, Exception> _failed = [];
+
+    /// <summary>The last record of each log that a failure has closed. Its files may be gone or older when it is opened again.</summary>
+    private readonly Dictionary<string, long> _closedAt = [];
     private readonly ArrayBufferWriter<byte> _records = new(SegmentedLog.UsualBatchBytes);
 
     /// <summary>The plugin's defaults. Add them as a fallback to the system's configuration.</summary>
@@ -50,6 +53,9 @@ public sealed class RaftLogJournal(Config config) : WriteJournalBase
                 return true;
             case CloseFiles close:
                 Close(close.PersistenceId);
+
+                // A repair is about to set the log aside.
+                _closedAt.Remove(close.PersistenceId);
                 Sender.Tell(Done.Instance);
                 return true;
             default:
@@ -191,6 +197,7 @@ public sealed class RaftLogJournal(Config config) : WriteJournalBase
     {
         if (!_logs.TryGetValue(persistenceId, out var log))
         {
+            RequireEarlierRecords(persistenceId);
             log = SegmentedLog.Open(_settings, persistenceId);
             _logs.Add(persistenceId, log);
         }
@@ -198,11 +205,23 @@ public sealed class RaftLogJournal(Config config) : WriteJournalBase
         return log;
     }
 
+    /// <summary>Opening a log creates it if it is missing. The end mark cannot prevent that, because it is gone with its folder.</summary>
+    private void RequireEarlierRecords(string persistenceId)
+    {
+        if (_closedAt.TryGetValue(persistenceId, out var written))
+        {
+            var folder = LogFolder.Of(_settings.Directory, persistenceId);
+            var found = LogFolder.Files(folder).Length == 0 ? 0 : LogFolder.ScanTail(folder, persistenceId).LastRecord;
+            LogFolder.CheckEnd(folder, written, found);
+        }
+    }
+
     /// <summary>Closes a log. The next request reopens it and recovers its state from disk.</summary>
     private void Close(string persistenceId)
     {
         if (_logs.Remove(persistenceId, out var log))
         {
+            _closedAt[persistenceId] = log.LastRecord;
             log.Dispose();
         }
     }

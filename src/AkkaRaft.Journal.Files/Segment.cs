@@ -8,6 +8,7 @@ internal sealed class Segment(string path, SegmentHeader header, long end) : IDi
 {
     private readonly long _sizeBytes = new FileInfo(path).Length;
     private readonly SafeFileHandle _file = File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.Read);
+    private readonly FileInUse _inUse = new(path);
 
     public SegmentHeader Header => header;
 
@@ -20,8 +21,12 @@ internal sealed class Segment(string path, SegmentHeader header, long end) : IDi
     {
         RandomAccess.Write(_file, frame, end);
         DiskSync.SyncFile(_file, path);
+        RequireInPlace();
         end += frame.Length;
     }
+
+    /// <inheritdoc cref="FileInUse.RequireInPlace" />
+    public void RequireInPlace() => _inUse.RequireInPlace();
 
     public void Dispose() => _file.Dispose();
 }

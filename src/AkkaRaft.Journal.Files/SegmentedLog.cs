@@ -143,6 +143,8 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
         var bytes = _buffer.GetSpan(frame.Length)[..frame.Length];
         if (!_segment.HasRoom(bytes.Length))
         {
+            // The next segment would pass its own check, even in another folder of the same name.
+            _segment.RequireInPlace();
             Begin(_segment.Header.Segment + 1, room: bytes.Length);
         }
 

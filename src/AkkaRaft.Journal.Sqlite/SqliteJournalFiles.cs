@@ -23,6 +23,9 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
     private EndMark? _mark;
     private long _marked;
 
+    /// <summary>Null until the first transaction after the check has ended.</summary>
+    private OpenDatabase? _open;
+
     /// <summary>Null until the journal has been checked. An earlier write must not change the mark, which may prove damage.</summary>
     private string? _serverId;
 
@@ -46,11 +49,31 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
         }
     }
 
+    /// <summary>
+    /// Call this before a connection is opened. A new one would combine the index of a deleted log with a new log, and could damage the
+    /// database.
+    /// </summary>
+    /// <exception cref="FileGoneException">The database or its log is gone.</exception>
+    public void RequireInPlace()
+    {
+        lock (_gate)
+        {
+            _open?.RequireInPlace();
+        }
+    }
+
     /// <summary>Marks the server's last row. Rows of other persistent actors do not count, because they may be deleted.</summary>
+    /// <exception cref="FileGoneException">The transaction may have gone into a deleted file. The mark does not count it.</exception>
     public void MarkEnd(SqliteConnection connection)
     {
         lock (_gate)
         {
+            if (_serverId is not null)
+            {
+                _open ??= new OpenDatabase(connectionString);
+                _open.RequireInPlace();
+            }
+
             var last = _serverId is null ? 0 : new JournalRows(connection, _serverId).LastOrdering();
             if (last < _marked)
             {
@@ -110,6 +133,9 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
         using var scope = _maintenance.EnterScope();
         lock (_gate)
         {
+            // The pool's connections close after this one, so that the last of them merges the log, even a deleted one.
+            _open?.Dispose();
+            _open = null;
             _mark?.Dispose();
             _mark = null;
             _marked = 0;
@@ -132,6 +158,7 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
 
         try
         {
+            RequireInPlace();
             return step(serverId);
         }
         catch (Exception failure) when (failure is RaftJournalException or SqliteException or IOException or UnauthorizedAccessException)

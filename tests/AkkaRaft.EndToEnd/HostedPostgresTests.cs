@@ -2,6 +2,7 @@ using Akka.Hosting;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.EndToEnd.Journals;
 using AkkaRaft.Hosting;
 using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
@@ -57,6 +58,20 @@ public sealed class HostedPostgresTests
 
         await second.Services.GetRequiredService<IRequiredActor<Raft>>().GetAsync().WaitAsync(TimeSpan.FromMinutes(1));
         Assert.Equal(10, await second.Client.QueryAsync<long>("sum"));
+    }
+
+    [FactWith(SystemPackage.PostgreSql)]
+    public async Task A_server_whose_directory_is_deleted_acknowledges_nothing_more()
+    {
+        await using var database = await PostgresServer.StartNewAsync();
+        await database.ExecuteAsync("CREATE DATABASE akkaraft_only");
+        await using var host = new CountingHost((raft, directory) => raft.UsePostgreSql(database.JournalOf("only"), directory));
+        await host.StartAsync();
+        await host.AddAsync(1);
+
+        Directory.Delete(host.Directory, recursive: true);
+
+        await host.AssertNextWriteStopsAsync($"{Path.Combine(host.Directory, "lock")} was deleted");
     }
 
     [FactWith(SystemPackage.PostgreSql)]

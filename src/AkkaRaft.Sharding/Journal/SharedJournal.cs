@@ -73,8 +73,7 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
                 break;
             case WriteMessages or ReplayMessages or DeleteMessagesTo or ListStreams or RemoveStream:
                 Stash.Stash();
-                _storage.Tell(new ReplayMessages(1, long.MaxValue, long.MaxValue, PersistenceId, Self));
-                Become(Loading);
+                BeginLoad();
                 break;
             case CheckJournal:
                 Sender.Tell(new JournalChecked(Waited: TimeSpan.Zero, _failure, _trimFailure));
@@ -201,6 +200,31 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
         }
     }
 
+    private void BeginLoad()
+    {
+        if (FaultOfDirectory() is { } fault)
+        {
+            FailLoad(fault);
+            return;
+        }
+
+        _storage.Tell(new ReplayMessages(1, long.MaxValue, long.MaxValue, PersistenceId, Self));
+        Become(Loading);
+    }
+
+    private IOException? FaultOfDirectory()
+    {
+        try
+        {
+            _directory?.RequireInPlace();
+            return null;
+        }
+        catch (IOException fault)
+        {
+            return fault;
+        }
+    }
+
     private void EndLoad(long highest)
     {
         try
@@ -287,6 +311,12 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
 
     private void OnWritten()
     {
+        if (FaultOfDirectory() is { } fault)
+        {
+            OnWriteFailed(fault);
+            return;
+        }
+
         _failure = null;
         _directory?.OnWritten(_streams.LastPosition);
         Reply(_writing, failure: null);

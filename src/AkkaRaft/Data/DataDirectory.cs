@@ -19,6 +19,7 @@ internal sealed class DataDirectory : IDisposable
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
     private readonly FileStream _lock;
+    private readonly FileInUse _lockInUse;
     private readonly Action<string> _warn;
 
     /// <summary>A check or a repair may be running when the owner stops. It must end before the directory is unlocked.</summary>
@@ -31,6 +32,7 @@ internal sealed class DataDirectory : IDisposable
         Journal = journal;
         Owner = owner;
         _lock = held;
+        _lockInUse = new FileInUse(held.Name);
         _warn = warn;
 
         // A journal of the user's may keep its files under any name.
@@ -106,7 +108,7 @@ internal sealed class DataDirectory : IDisposable
     public void OpenJournal()
     {
         using var scope = _gate.EnterScope();
-        ObjectDisposedException.ThrowIf(_isDisposed, this);
+        RequireLocked();
         RefuseOtherJournal();
         RequireJournal();
         Journal.LastConfirmed = 0;
@@ -168,6 +170,13 @@ internal sealed class DataDirectory : IDisposable
     public void OnWritten(long record) => Journal.LastConfirmed = record;
 
     /// <summary>
+    /// Call this before a write of the journal is acknowledged. Even a journal in a database server needs the snapshots here. It takes no
+    /// lock, so it never waits for the disk.
+    /// </summary>
+    /// <exception cref="FileGoneException">The path no longer names the directory that was locked.</exception>
+    public void RequireInPlace() => _lockInUse.RequireInPlace();
+
+    /// <summary>
     /// Names the owner. Call it once the journal has its first record: from then on, a missing journal is damage. Until then, the operator
     /// can still correct a name, or ask for a restore.
     /// </summary>
@@ -203,10 +212,11 @@ internal sealed class DataDirectory : IDisposable
 
     /// <summary>Changes files from a background thread, which must not write after the directory has changed hands.</summary>
     /// <exception cref="ObjectDisposedException">The directory is no longer locked.</exception>
+    /// <exception cref="FileGoneException">The directory is gone.</exception>
     public void WhileLocked(Action change)
     {
         using var scope = _gate.EnterScope();
-        ObjectDisposedException.ThrowIf(_isDisposed, this);
+        RequireLocked();
         change();
     }
 
@@ -218,7 +228,7 @@ internal sealed class DataDirectory : IDisposable
     public void SetAside(IEnumerable<string> otherFiles, DateTimeOffset now)
     {
         using var scope = _gate.EnterScope();
-        ObjectDisposedException.ThrowIf(_isDisposed, this);
+        RequireLocked();
         Journal.Files?.ClosePool();
         string[] candidates = [Combine(Path, DirectoryIdentity.FileName), .. otherFiles, .. OwnJournal()];
         var suffix = $"{SetAsideMark}{now.UtcDateTime:yyyyMMdd-HHmmss}";
@@ -312,6 +322,13 @@ internal sealed class DataDirectory : IDisposable
             throw new RaftJournalException(
                 $"The data directory {path} cannot be {(Directory.Exists(path) ? "written" : "created")}: {failure.Message}", failure);
         }
+    }
+
+    /// <summary>Another directory at the same path is not locked, and may have another owner.</summary>
+    private void RequireLocked()
+    {
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
+        RequireInPlace();
     }
 
     private IEnumerable<string> OwnJournal() => Journal.Files?.PathsOf(Owner.Server) ?? [];

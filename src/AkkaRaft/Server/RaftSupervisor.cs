@@ -16,6 +16,7 @@ using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Persistence;
 using AkkaRaft.Server.Protocol;
 using AkkaRaft.Server.Requests;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Server;
 
@@ -468,7 +469,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         SetDown(cause is DataDamagedException ? $"{cause.Message} {DataDamagedException.Advice}" : cause.Message);
 
         // A new process replays the journal, or repairs it. It would meet wrong settings, older code or damage at startup again.
-        if (cause is InvariantViolationException || (cause is DataDamagedException && _startOutcome is ServerStarted))
+        if (cause is InvariantViolationException or FileGoneException || (cause is DataDamagedException && _startOutcome is ServerStarted))
         {
             _down = _down with { Problems = [new ServerProblem(ProblemKind.Halted, $"{_settings.ServerId} is down: {_down.Down}")] };
         }

@@ -49,6 +49,19 @@ internal sealed class CountingHost(Action<RaftServerOptions, string> useJournal)
         }
     }
 
+    /// <summary>Sends a command, which must stop the server instead of being acknowledged.</summary>
+    public async Task AssertNextWriteStopsAsync(string why)
+    {
+        using var giveUp = new CancellationTokenSource();
+        var write = _hosts[0].Client.ProposeAsync(new Increase(1), cancellationToken: giveUp.Token);
+        await Eventually.IsTrueAsync("an answer or a stop", async () => write.IsCompleted || (await StatusAsync()).Down is not null);
+        await giveUp.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<Exception>(() => write);
+        Assert.Contains(why, (await StatusAsync()).Down);
+        Assert.Equal(HealthStatus.Unhealthy, (await _hosts[0].HealthAsync("live")).Status);
+    }
+
     public Task AwaitHealthAsync(HealthStatus status, string words = "") => Eventually.IsTrueAsync(
         $"the host to be {status} with '{words}'",
         async () => await _hosts[0].HealthAsync("ready") is var health && health.Status == status && health.Words.Contains(words));

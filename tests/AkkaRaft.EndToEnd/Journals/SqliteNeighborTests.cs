@@ -181,6 +181,25 @@ public sealed class SqliteNeighborTests
         Assert.False(File.Exists($"{SqliteFile.PathIn(host.Directory)}-wal"));
     }
 
+    [Fact]
+    [Trait("Lane", "ci")]
+    public async Task Nothing_is_acknowledged_into_a_log_that_a_tool_has_merged_and_deleted()
+    {
+        await using var host = OnSqlite();
+        var file = SqliteFile.PathIn(host.Directory);
+        await host.StartAsync();
+        await host.AddAsync(100);
+
+        // Debian 12's sqlite3 does this when it exits, if the host has lost its locks by copying the file.
+        Hold(host.Directory, "PRAGMA wal_checkpoint(FULL)").Dispose();
+        File.Delete($"{file}-shm");
+        File.Delete($"{file}-wal");
+
+        await host.AssertNextWriteStopsAsync("raft.db-wal was deleted");
+        await host.StartAsync();
+        Assert.Equal(100, await host.AddAsync(0));
+    }
+
     private static CountingHost OnSqlite() => new((raft, directory) => raft.UseSqlite(directory));
 
     private static string CartsIn(string directory) => Cart.JournalOn(SqliteFile.Provider, $"Data Source={SqliteFile.PathIn(directory)}");

@@ -121,6 +121,44 @@ public sealed class SafeguardTests
         Assert.Equal(["ann"], await nodes.ReadAsync(0));
     }
 
+    [Theory]
+    [Trait("Lane", "nightly-safeguards")]
+    [InlineData(NodeKind.Program, HostCluster.Sqlite)]
+    [InlineData(NodeKind.Program, HostCluster.RaftLog)]
+    [InlineData(NodeKind.Host, HostCluster.Sqlite)]
+    [InlineData(NodeKind.Host, HostCluster.RaftLog)]
+    [InlineData(NodeKind.Region, HostCluster.Sqlite)]
+    [InlineData(NodeKind.Region, HostCluster.RaftLog)]
+    public async Task A_directory_that_is_moved_while_in_use_takes_its_node_out_until_it_is_put_back(NodeKind kind, string journal)
+    {
+        await using var nodes = Of(kind);
+        nodes.Journal = journal;
+        await FillAsync(nodes);
+
+        Directory.Move(nodes.DirectoryOf(0), nodes.PathOf("moved"));
+
+        await AssertTakenOutAsync(nodes);
+        await nodes.KillAsync(0);
+        Directory.Move(nodes.PathOf("moved"), nodes.DirectoryOf(0));
+        await nodes.StartAsync(0);
+        Assert.Equal(["ann", "bob"], await nodes.ReadAsync(0));
+        Assert.Empty(SetAsideIn(nodes));
+    }
+
+    /// <summary>The journal stays where it is, as it does in a database server.</summary>
+    [Theory]
+    [Trait("Lane", "nightly-safeguards")]
+    [MemberData(nameof(Kinds))]
+    public async Task A_directory_that_has_lost_its_lock_while_in_use_takes_its_node_out(NodeKind kind)
+    {
+        await using var nodes = Of(kind);
+        await FillAsync(nodes);
+
+        File.Delete(Path.Combine(nodes.DirectoryOf(0), "lock"));
+
+        await AssertTakenOutAsync(nodes);
+    }
+
     // Damage.
 
     [Theory]
@@ -303,6 +341,12 @@ public sealed class SafeguardTests
     {
         await nodes.StartAsync(All);
         await nodes.AddAsync(0, "ann");
+    }
+
+    private static async Task AssertTakenOutAsync(ThreeNodes nodes)
+    {
+        await nodes.AddAsync(1, "bob");
+        await nodes.AwaitNotReadyAsync(0, "was deleted, moved or replaced while in use");
     }
 
     private static string IdentityOf(ThreeNodes nodes) => Path.Combine(nodes.DirectoryOf(0), DirectoryIdentity.FileName);

@@ -45,6 +45,52 @@ public sealed class FailedWriteTests : JournalProbe
         Assert.Equal(2, Replay("node2").Highest);
     }
 
+    [Theory]
+    [InlineData(false, 10)]
+    [InlineData(true, 10)]
+    [InlineData(true, 100_000)]
+    public void No_write_is_confirmed_after_its_segment_was_deleted_or_replaced(bool isReplaced, int length)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            return;
+        }
+
+        WriteTexts(Id, 1, 1);
+        var segment = Segments(Id)[0];
+        File.Move(segment, $"{segment}.away");
+        if (isReplaced)
+        {
+            File.Copy($"{segment}.away", segment);
+        }
+
+        Send(Id, 2, [Text(2, length)]);
+
+        var failed = Writer.ExpectMsg<Akka.Persistence.WriteMessagesFailed>();
+        Assert.Contains($"{segment} was deleted, moved or replaced", failed.Cause.Message);
+    }
+
+    [Fact]
+    public void A_log_that_is_deleted_while_in_use_does_not_begin_again_after_a_failed_deletion()
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            return;
+        }
+
+        WriteTexts(Id, 1, 2);
+        Directory.Delete(LogFolder(Id), recursive: true);
+        Journal.Tell(new Akka.Persistence.DeleteMessagesTo(Id, 1, Writer), Writer);
+        Writer.ExpectMsg<Akka.Persistence.DeleteMessagesFailure>();
+
+        Send(Id, 3, [Text(3)]);
+
+        Writer.ExpectMsg<Akka.Persistence.WriteMessagesFailed>();
+        Writer.ExpectMsg<Akka.Persistence.WriteMessageFailure>();
+        Assert.Contains("records up to 2 were written", Assert.Throws<JournalDamagedException>(() => Replay(Id)).Message);
+        Assert.False(Directory.Exists(LogFolder(Id)));
+    }
+
     [Fact]
     public void An_oversized_frame_is_refused_and_the_log_stays_usable()
     {

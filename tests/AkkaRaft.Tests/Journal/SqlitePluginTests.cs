@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Data.Common;
 using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Actor.Setup;
@@ -12,6 +13,7 @@ using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Storage;
 using AkkaRaft.Wire;
 using LinqToDB;
+using LinqToDB.Interceptors;
 using Microsoft.Data.Sqlite;
 using Proto = AkkaRaft.Wire.Proto;
 
@@ -216,6 +218,65 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
         Assert.IsType<DataDamagedException>(ExpectMsg<ReplayMessagesFailure>().Cause);
     }
 
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("", true)]
+    [InlineData("-wal", false)]
+    [InlineData("-wal", true)]
+    public void No_write_goes_into_a_file_that_was_deleted_or_replaced(string ending, bool isReplaced)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            return;
+        }
+
+        Write(1);
+        File.Move(Database + ending, $"{Database}.away");
+        if (isReplaced)
+        {
+            File.Copy($"{Database}.away", Database + ending);
+        }
+
+        _journal.Tell(new WriteMessages([WriteOf(2)], TestActor, actorInstanceId: 1));
+
+        Assert.Contains($"{Database}{ending} was deleted, moved or replaced", ExpectMsg<WriteMessagesFailed>().Cause.Message);
+        Assert.Equal(1, EndMark.Read(SqliteFile.EndMarkOf(Database)));
+    }
+
+    [Fact]
+    public void A_log_that_is_deleted_during_a_transaction_fails_it_and_closing_saves_the_earlier_writes()
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            return;
+        }
+
+        Write(1, 2);
+        var files = (SqliteJournalFiles)_sqlite.Files!;
+        using (var connection = new SqliteConnection(files.PooledConnectionString))
+        {
+            connection.Open();
+            File.Delete($"{Database}-wal");
+
+            Assert.Contains("-wal was deleted", Assert.ThrowsAny<IOException>(() => files.MarkEnd(connection)).Message);
+        }
+
+        files.ClosePool();
+        Prepare();
+        Assert.Equal(2L, Execute("SELECT count(*) FROM journal"));
+    }
+
+    [Fact]
+    public void A_pool_that_closes_its_idle_connections_does_not_make_the_log_look_deleted()
+    {
+        Write(1);
+        using var pooled = new SqliteConnection(((SqliteJournalFiles)_sqlite.Files!).PooledConnectionString);
+
+        SqliteConnection.ClearPool(pooled);
+
+        Write(2);
+    }
+
     [Fact]
     public void Failed_trims_do_not_fail_a_write()
     {
@@ -311,7 +372,7 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
     {
         var connections = (MultiDataOptionsSetup)journal.SetupFor([]);
         connections.TryGetDataOptionsFor(journal.Plugin, out var options);
-        connections.AddDataOptions(journal.Plugin, options!.UseBeforeConnectionOpened(_ => connectingThreads.Add(Thread.CurrentThread)));
+        connections.AddDataOptions(journal.Plugin, options!.UseInterceptor(new ThreadRecorder(connectingThreads)));
 
         // The first write of a process compiles the plugin. Next to other tests, that can exceed the breaker's usual timeout.
         var config = ConfigurationFactory
@@ -354,5 +415,18 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
         using var connection = new SqliteConnection(ConnectionString);
         connection.Open();
         return SqliteFile.Scalar(connection, statement);
+    }
+
+    /// <summary><c>UseBeforeConnectionOpened</c> would replace the journal's own callback.</summary>
+    private sealed class ThreadRecorder(ConcurrentBag<Thread> threads) : ConnectionInterceptor
+    {
+        public override Task ConnectionOpeningAsync(
+            ConnectionEventData eventData, DbConnection connection, CancellationToken cancellationToken)
+        {
+            ConnectionOpening(eventData, connection);
+            return Task.CompletedTask;
+        }
+
+        public override void ConnectionOpening(ConnectionEventData eventData, DbConnection connection) => threads.Add(Thread.CurrentThread);
     }
 }

@@ -69,6 +69,7 @@ internal sealed class ServerJournal(RaftSettings settings, ServerContext server,
             return;
         }
 
+        RequireDirectory();
         PendingWrites--;
         _progressAt = MeasuredNow();
         if (write.BegunAt is { } since && _progressAt is { } now)
@@ -94,6 +95,7 @@ internal sealed class ServerJournal(RaftSettings settings, ServerContext server,
 
     public void OnOwnerWritten(long sequenceNr, JournalOwner owner)
     {
+        RequireDirectory();
         PendingWrites--;
         OnConfirmed(sequenceNr, owner);
     }
@@ -141,6 +143,20 @@ internal sealed class ServerJournal(RaftSettings settings, ServerContext server,
         Extent.Note(sequenceNr, record);
         data?.OnWritten(sequenceNr);
         server.Problems.Clear(ProblemKind.JournalFails);
+    }
+
+    /// <summary>The exception stops the server before it acts on the write.</summary>
+    private void RequireDirectory()
+    {
+        try
+        {
+            data?.RequireInPlace();
+        }
+        catch (IOException cause)
+        {
+            server.ReportFailure($"its data directory is unusable: {FailureText.Of(cause)}", cause, ofJournal: true);
+            throw;
+        }
     }
 
     private void Schedule(DeletionDue? deletion)

@@ -5,6 +5,7 @@ using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Server.Protocol;
 
@@ -95,7 +96,8 @@ internal sealed class ServerContext(IActorContext context, ServerId id, ITimerSc
     public void ReportFailure(string why, Exception cause, bool ofJournal = false)
     {
         Logger.Stops(CurrentTerm, why, cause);
-        var isFinal = cause is InvariantViolationException or DataDamagedException or SerializationException or RulesUnsupportedException;
+        var isFinal = cause is InvariantViolationException or DataDamagedException or FileGoneException or SerializationException
+            or RulesUnsupportedException;
         _supervisor.Tell(isFinal ? new ServerRefused(cause) : new ServerFailed(why, ofJournal));
     }
 

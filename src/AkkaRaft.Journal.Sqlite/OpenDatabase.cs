@@ -1,0 +1,44 @@
+using AkkaRaft.Storage;
+using Microsoft.Data.Sqlite;
+
+namespace AkkaRaft.Journal.Sqlite;
+
+/// <summary>Keeps a database and its write-ahead log open, and notices when either is gone. SQLite would go on writing to it.</summary>
+/// <remarks>
+/// On Unix, a process loses its locks on a file when it closes any handle to that file, for example after copying it. The next tool that
+/// reads the database may then take itself for the last user, merge the log, and delete it.
+/// </remarks>
+internal sealed class OpenDatabase : IDisposable
+{
+    /// <summary>The pool closes idle connections. Without this one, SQLite would then be right to delete the log.</summary>
+    private readonly SqliteConnection _connection;
+    private readonly FileInUse _database;
+    private readonly FileInUse _log;
+
+    public OpenDatabase(string connectionString)
+    {
+        var file = SqliteFile.NameOf(connectionString);
+        _connection = SqliteFile.OpenExisting(connectionString);
+        try
+        {
+            // SQLite opens the log at the first read.
+            SqliteFile.Scalar(_connection, "PRAGMA schema_version");
+            _database = new FileInUse(file);
+            _log = new FileInUse(WriteAheadLog.PathOf(file));
+        }
+        catch
+        {
+            _connection.Dispose();
+            throw;
+        }
+    }
+
+    /// <inheritdoc cref="FileInUse.RequireInPlace" />
+    public void RequireInPlace()
+    {
+        _database.RequireInPlace();
+        _log.RequireInPlace();
+    }
+
+    public void Dispose() => _connection.Dispose();
+}
