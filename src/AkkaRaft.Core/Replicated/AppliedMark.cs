@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Core.Replicated;
 
@@ -13,4 +14,8 @@ namespace AkkaRaft.Core.Replicated;
 /// <param name="Applied">The last entry that it has applied or left out.</param>
 /// <param name="LeftOut">The last entry that it has left out. It has applied all entries after this one, up to the other index.</param>
 [Experimental("RAFT100")]
-public readonly record struct AppliedMark(long Id, LogIndex Applied, LogIndex LeftOut);
+public readonly record struct AppliedMark(long Id, LogIndex Applied, LogIndex LeftOut)
+{
+    /// <summary>The commands that it has applied and the others have left out, until the log records their loss; or null.</summary>
+    public CommandsLost? UnrecordedLoss { get; init; }
+}

@@ -20,7 +20,7 @@ namespace AkkaRaft.Core.Replicated;
 public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShell<TAnswer> shell, AppliedMark mark)
     where TAnswer : class
 {
-    private readonly MarkKeeper _mark = new(mark);
+    private readonly MarkKeeper _keeper = new(mark);
 
     /// <summary>Batches and readers. The server limits its unapplied entries, and rejects reads once the wait has become long.</summary>
     private readonly LinkedList<IApplierWork> _work = [];
@@ -215,12 +215,12 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
     private StateSummary StoreMark()
     {
         var summary = state.Summary;
-        if (_mark.Update(state.LastApplied, summary.LastLeftOut, summary.Presumed) && state.Hooks.StoresMark)
+        if (_keeper.Update(state.LastApplied, summary.LastLeftOut, summary.Presumed) && state.Hooks.StoresMark)
         {
-            shell.Store(_mark.ToStore);
+            shell.Store(_keeper.Mark);
         }
 
-        return _mark.UnrecordedLoss is { } loss ? summary with { UnrecordedLoss = loss } : summary;
+        return _keeper.Mark.UnrecordedLoss is { } loss ? summary with { UnrecordedLoss = loss } : summary;
     }
 
     private EntryFailure? ApplyUntilFailure(EntryBatch batch)

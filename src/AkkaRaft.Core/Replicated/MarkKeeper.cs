@@ -3,31 +3,30 @@ using AkkaRaft.Core.Log;
 namespace AkkaRaft.Core.Replicated;
 
 /// <summary>Updates a server's <see cref="AppliedMark"/>, and finds commands that it has applied but the others have left out.</summary>
-internal sealed class MarkKeeper(AppliedMark mark)
+internal sealed class MarkKeeper(AppliedMark atStart)
 {
-    private readonly SortedSet<LogIndex> _losses = [];
+    public AppliedMark Mark { get; private set; } = atStart;
 
-    /// <summary>The lost commands that the replicated state does not show as lost yet, or null.</summary>
-    public CommandsLost? UnrecordedLoss => _losses.Count == 0 ? null : new CommandsLost(_losses.Min, _losses.Max);
-
-    /// <summary>The mark to store. It keeps the evidence of a loss until the log has it, so that a restart finds the loss again.</summary>
-    public AppliedMark ToStore => _losses.Count == 0 ? mark : mark with { LeftOut = _losses.Min.Previous };
-
-    /// <summary>Returns whether the mark to store has changed.</summary>
+    /// <summary>Returns whether the mark has changed.</summary>
     public bool Update(LogIndex applied, LogIndex leftOut, IReadOnlyList<PresumedFailure> presumed)
     {
-        var before = ToStore;
-        if (leftOut > mark.LeftOut)
-        {
-            _losses.UnionWith(presumed.Select(each => each.Index).Where(index => index > mark.LeftOut && index <= mark.Applied));
-        }
+        var before = Mark;
 
-        if (_losses.Count > 0)
+        // A replay that has not reached the last decision yet does not have the lost commands. That must not clear the loss.
+        var mayHaveChanged = leftOut > before.LeftOut || (leftOut == before.LeftOut && before.UnrecordedLoss is not null);
+        Mark = new AppliedMark(before.Id, LogIndex.Max(before.Applied, applied), LogIndex.Max(before.LeftOut, leftOut))
         {
-            _losses.IntersectWith(presumed.Where(each => !each.IsLost).Select(each => each.Index));
-        }
-
-        mark = new AppliedMark(mark.Id, LogIndex.Max(mark.Applied, applied), LogIndex.Max(mark.LeftOut, leftOut));
-        return ToStore != before;
+            UnrecordedLoss = mayHaveChanged ? UnrecordedLossIn(presumed) : before.UnrecordedLoss,
+        };
+        return Mark != before;
     }
+
+    private CommandsLost? UnrecordedLossIn(IReadOnlyList<PresumedFailure> presumed)
+    {
+        var lost = presumed.Where(each => !each.IsLost).Select(each => each.Index).Where(HasApplied).ToList();
+        return lost.Count == 0 ? null : new CommandsLost(lost[0], lost[^1]);
+    }
+
+    private bool HasApplied(LogIndex index) =>
+        (index > Mark.LeftOut && index <= Mark.Applied) || Mark.UnrecordedLoss?.Covers(index) == true;
 }

@@ -263,7 +263,8 @@ internal sealed class ServerStart(
         }
 
         var founders = FoundersFor(state);
-        var mark = host.Mark.Open(journal.Incarnation, settings.PersistenceId, host.Hooks.NewId);
+        RefuseIfFails(() => host.Mark.Open(journal.Incarnation, settings.PersistenceId, host.Hooks.NewId));
+        var mark = host.Mark.Current;
         stateMachine.Tell(new MarkOpened(mark));
         if (state.IsEmpty)
         {

@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
 
 namespace AkkaRaft.Storage;
@@ -10,6 +11,11 @@ namespace AkkaRaft.Storage;
 /// <param name="slot">The position in the file.</param>
 internal sealed class MarkSlot(Func<MarkFile>? file = null, int slot = 0)
 {
+    private const long Format = 1;
+
+    /// <summary>The numbers fill a record of the file, so the checksum of any other format is in the same place.</summary>
+    private const int Numbers = 7;
+
     private MarkFile? _file;
     private long _owner;
     private long _id;
@@ -23,6 +29,7 @@ internal sealed class MarkSlot(Func<MarkFile>? file = null, int slot = 0)
     /// <param name="incarnation">The id of the server's data.</param>
     /// <param name="persistenceId">Its stream in the journal. A region's replicas have the incarnation of their node.</param>
     /// <param name="newId">Draws a random number.</param>
+    /// <exception cref="RaftJournalException">The mark has another format.</exception>
     public AppliedMark Open(long incarnation, string persistenceId, Func<long> newId)
     {
         var owner = MarkFile.NumberOf($"{incarnation} {persistenceId}");
@@ -32,20 +39,31 @@ internal sealed class MarkSlot(Func<MarkFile>? file = null, int slot = 0)
         }
 
         _file = file?.Invoke();
-        var stored = _file?.Read(slot, count: 4) is { } numbers && numbers[0] == owner ? numbers : [owner, newId(), 0, 0];
-        _id = stored[1];
+        var found = _file?.Read(slot, Numbers);
+        if (found is [not Format and var format, ..])
+        {
+            throw new RaftJournalException(
+                $"The file '{MarkFile.Name}' has format {format}; this program supports format {Format}. Use the version that wrote it.");
+        }
+
+        var stored = found is not null && found[1] == owner ? found : [Format, owner, newId(), 0, 0, 0, 0];
+        _id = stored[2];
 
         // Messages carry only numbers up to half of the range, and 0 means none.
         var id = (long)((ulong)(_id ^ (_file?.Epoch ?? 0)) >> 2) | 1;
         _file?.Write(slot, stored);
         _owner = owner;
-        Current = new AppliedMark(id, new LogIndex(stored[2]), new LogIndex(stored[3]));
+        Current = new AppliedMark(id, new LogIndex(stored[3]), new LogIndex(stored[4]))
+        {
+            UnrecordedLoss = stored[5] == 0 ? null : new CommandsLost(new LogIndex(stored[5]), new LogIndex(stored[6])),
+        };
         return Current;
     }
 
     public void Store(AppliedMark mark)
     {
-        _file?.Write(slot, [_owner, _id, mark.Applied.Value, mark.LeftOut.Value]);
+        var loss = mark.UnrecordedLoss;
+        _file?.Write(slot, [Format, _owner, _id, mark.Applied.Value, mark.LeftOut.Value, loss?.First.Value ?? 0, loss?.Last.Value ?? 0]);
         Current = mark;
     }
 }

@@ -168,16 +168,35 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
     }
 
     [Fact]
-    public void The_stored_mark_keeps_the_evidence_of_a_loss_until_the_log_has_it()
+    public void The_stored_mark_keeps_a_loss_until_the_log_has_it()
     {
         _applier = new Applier<string>(_state, this, new AppliedMark(5, I(2), I(0)));
 
         Commit(Put("a"), new LeftOutPayload(Put("bad"), "it threw") { IsPresumed = true }, Decision);
-        Assert.Equal(new AppliedMark(5, I(3), I(1)), _stored);
+        Assert.Equal(new AppliedMark(5, I(3), I(2)) { UnrecordedLoss = new CommandsLost(I(2), I(2)) }, _stored);
 
         Commit(new CommandsLost(I(2), I(2)));
         Assert.Equal(new AppliedMark(5, I(4), I(2)), _stored);
         Assert.True(_state.Summary.Presumed.Single().IsLost);
+    }
+
+    [Fact]
+    public void After_a_restart_a_server_reports_its_loss_again_but_not_a_later_command_that_really_failed()
+    {
+        var presumed = new LeftOutPayload(Put("bad"), "it threw") { IsPresumed = true };
+        EntryPayload[] payloads = [Put("a"), presumed, Decision, presumed];
+        _applier = new Applier<string>(_state, this, new AppliedMark(5, I(2), I(0)));
+        Commit(payloads);
+
+        _log.Clear();
+        _state.Restore(_initial);
+        _applier = new Applier<string>(_state, this, _stored);
+        foreach (var payload in payloads)
+        {
+            Commit(payload);
+        }
+
+        Assert.Equal(new CommandsLost(I(2), I(2)), _reports.OfType<Applied>().Last().State.UnrecordedLoss);
     }
 
     [Fact]

@@ -44,6 +44,11 @@ public class SeedTests
         Assert.Null(Run.Of(new RunSettings { Seed = 20261229501871 }).Broken);
 
     [Fact]
+    [Trait("Lane", "ci")]
+    public void A_server_that_restarts_before_the_log_has_its_loss_reports_no_other_command() =>
+        Assert.Null(Run.Of(new RunSettings { Seed = 20261229700015 }).Broken);
+
+    [Fact]
     public void Seeds_reach_timers_events_and_failing_commands_together_with_other_faults()
     {
         var total = new Statistics();

@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Storage;
 using AkkaRaft.Testing;
@@ -117,6 +118,34 @@ public sealed class MarkFileTests : IDisposable
         Assert.Equal([1, 2, 1001, 0], used.Append(2).Select(AppliedIn));
 
         long AppliedIn(int slot) => new MarkSlot(() => file, slot).Open(incarnation: 5, "stream", NewId).Applied.Value;
+    }
+
+    [Fact]
+    public void A_loss_is_read_back_until_it_is_cleared()
+    {
+        using var file = new MarkFile(_folder.Path, Boot);
+        var slot = new MarkSlot(() => file);
+        var loss = new CommandsLost(new LogIndex(3), new LogIndex(5));
+
+        slot.Store(slot.Open(incarnation: 5, "stream", NewId) with { UnrecordedLoss = loss });
+        Assert.Equal(loss, StoredLoss());
+
+        slot.Store(slot.Current with { UnrecordedLoss = null });
+        Assert.Null(StoredLoss());
+
+        CommandsLost? StoredLoss() => new MarkSlot(() => file).Open(incarnation: 5, "stream", NewId).UnrecordedLoss;
+    }
+
+    [Fact]
+    public void A_mark_of_another_format_is_refused_and_left_as_it_is()
+    {
+        using var file = new MarkFile(_folder.Path, Boot);
+        long[] newer = [2, 0, 0, 0, 0, 0, 0];
+        file.Write(slot: 0, newer);
+
+        Assert.Throws<RaftJournalException>(() => new MarkSlot(() => file).Open(incarnation: 5, "stream", NewId));
+
+        Assert.Equal(newer, file.Read(slot: 0, newer.Length));
     }
 
     public void Dispose() => _folder.Dispose();
