@@ -19,6 +19,7 @@ internal sealed class Campaign(CommandLine line, TextWriter output)
     private TimeSpan _nextProgress = ProgressEvery;
     private long _simulated;
     private int _done;
+    private int _lostCommand;
     private int _endedEarly;
     private int _twice;
 
@@ -47,8 +48,9 @@ internal sealed class Campaign(CommandLine line, TextWriter output)
             output.WriteLine($"Failed seeds: {string.Join(", ", _failed)}.");
         }
 
+        var clean = _done - _lostCommand - _endedEarly - _failed.Count;
         output.WriteLine(
-            $"{_done} seeds from {line.First} on: {_done - _endedEarly - _failed.Count} clean, {_endedEarly} ended early,"
+            $"{_done} seeds from {line.First} on: {clean} clean, {_lostCommand} lost a command, {_endedEarly} ended early,"
             + $" {_failed.Count} failed; {_twice} of them run twice.");
         return _failed.Count == 0;
     }
@@ -93,6 +95,11 @@ internal sealed class Campaign(CommandLine line, TextWriter output)
             {
                 _firstFailure = report;
             }
+        }
+        else if (report.Statistics.Lost > 0)
+        {
+            _lostCommand++;
+            output.WriteLine($"Seed {seed} lost a command: it was not deterministic, and the leader that had answered was away.");
         }
         else if (report.Statistics.EndedAtKnownLimit > 0)
         {

@@ -52,7 +52,7 @@ internal sealed class FailedCommandRule(ServerState state, EntryFailure failure)
         return areOnlySlow ? FailureVerdict.Undecided : FailureVerdict.LeaderUnheard;
     }
 
-    public bool WasApplied() => Index <= state.LeaderApplied || state.Reports.All.Any(HasEverApplied);
+    public bool WasApplied() => (Index <= state.LeaderApplied && state.Hooks.HeedsLeadersProgress) || state.Reports.All.Any(HasEverApplied);
 
     /// <summary>Whether a member has thrown too, or has other code and waits for the leader's outcome.</summary>
     public bool Agrees(StateReport report) => Threw(report) || state.Reports.IsHeldBefore(Index, report);

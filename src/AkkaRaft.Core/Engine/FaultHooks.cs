@@ -56,6 +56,8 @@ internal class FaultHooks
 
     public virtual bool ProtectsSuccesses => true;
 
+    public virtual bool HeedsLeadersProgress => true;
+
     public virtual bool AsksFormerLeaders => true;
 
     public virtual bool StoresMark => true;

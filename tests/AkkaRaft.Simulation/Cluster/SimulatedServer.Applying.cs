@@ -256,7 +256,7 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
 
         if (attempt.First.Act is not null)
         {
-            History.Invariants.Successes.OnAnswered(this, attempt.First);
+            History.Invariants.Successes.OnAnswered(this, attempt.First, entry);
             _world.Acting!.OnSucceeded(this, attempt.First.Act);
             return new Answer(default, null, entry.Index.Value);
         }

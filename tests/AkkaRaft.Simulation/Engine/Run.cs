@@ -177,7 +177,7 @@ internal sealed class Run
     {
         RaftFault.LeaveOutOnMajority or RaftFault.IgnoreFormerLeaders or RaftFault.ForgetMarkAtRestart => CodeChanges.WithBuilds,
         RaftFault.ApplyBeforeTheLeader => CodeChanges.InOrder,
-        RaftFault.ForgetPresumedFailures => CodeChanges.AtRandom,
+        RaftFault.ForgetPresumedFailures or RaftFault.IgnoreLeadersProgress => CodeChanges.AtRandom,
         >= RaftFault.TimeGoesBack => CodeChanges.Never,
         RaftFault.None when settings.Seed % 3 == 1 => CodeOf(settings.Seed),
         _ => settings.Acts ? CodeOf(settings.Seed) : null,

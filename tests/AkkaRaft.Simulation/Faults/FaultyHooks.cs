@@ -51,6 +51,8 @@ internal sealed class FaultyHooks(RaftFault faults) : FaultHooks
 
     public override bool ProtectsSuccesses => !Has(RaftFault.LeaveOutOnMajority);
 
+    public override bool HeedsLeadersProgress => !Has(RaftFault.IgnoreLeadersProgress);
+
     public override bool AsksFormerLeaders => !Has(RaftFault.IgnoreFormerLeaders);
 
     public override bool StoresMark => !Has(RaftFault.ForgetMarkAtRestart);

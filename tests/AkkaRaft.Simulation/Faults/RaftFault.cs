@@ -151,4 +151,7 @@ internal enum RaftFault : long
 
     /// <summary>The state does not keep a command that was presumed to fail, so its loss goes unnoticed.</summary>
     ForgetPresumedFailures = 1L << 49,
+
+    /// <summary>A leader leaves out a command that an earlier leader has recorded as applied.</summary>
+    IgnoreLeadersProgress = 1L << 50,
 }

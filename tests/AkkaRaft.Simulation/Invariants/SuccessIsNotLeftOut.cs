@@ -7,7 +7,7 @@ namespace AkkaRaft.Simulation;
 /// <summary>
 /// The servers never leave out a command whose client has seen it succeed, whichever of the two happens first. The guide names one limit:
 /// the command is not deterministic, and the server that answered is away, is stuck or has forgotten. If that server still knows, it must
-/// report the loss.
+/// report the loss. The limit covers only a leader's last commands: a success is safe once that leader's next entry is committed.
 /// </summary>
 internal sealed class SuccessIsNotLeftOut : Invariant
 {
@@ -23,8 +23,20 @@ internal sealed class SuccessIsNotLeftOut : Invariant
     private readonly List<CommandsLost> _recorded = [];
     private readonly HashSet<LogIndex> _applied = [];
 
-    public void OnAnswered(SimulatedServer server, Attempt attempt) =>
+    /// <summary>Successes of commands that are not deterministic, until their leaders append another entry.</summary>
+    private readonly List<LatestSuccess> _latest = [];
+
+    /// <summary>For each of those commands, that next entry. It must record the success (<see cref="LogEntry.LeaderApplied"/>).</summary>
+    private readonly Dictionary<Attempt, LogEntry> _nextEntries = [];
+
+    public void OnAnswered(SimulatedServer server, Attempt attempt, LogEntry entry)
+    {
         _answered.TryAdd(attempt, new Success(server, server.MarkId, Ledger.LastCommittedIn));
+        if (attempt.Act!.Bug == Bug.InSomeRuns)
+        {
+            _latest.Add(new LatestSuccess(server.Core!, attempt, entry.Index));
+        }
+    }
 
     public void OnSeen(Attempt attempt)
     {
@@ -48,6 +60,11 @@ internal sealed class SuccessIsNotLeftOut : Invariant
             {
                 _careless.Add(server.Log[index]);
             }
+        }
+
+        if (_latest.Count > 0 && server.IsLeader && server.Change.FirstWritten <= server.Log.LastIndex)
+        {
+            NoteNextEntry(server.Core!, server.Log[server.Change.FirstWritten]);
         }
 
         if (input is Applied applied && _losses.Count > 0)
@@ -89,6 +106,19 @@ internal sealed class SuccessIsNotLeftOut : Invariant
         World.Acting!.NoteLeftOut(failed, entry);
     }
 
+    private void NoteNextEntry(RaftServer leader, LogEntry next)
+    {
+        // The answer leaves the state machine before the protocol hears that the entry is applied.
+        foreach (var success in _latest.FindAll(each => each.Leader == leader && each.Index <= leader.LastApplied))
+        {
+            _nextEntries.TryAdd(success.Attempt, next);
+            _latest.Remove(success);
+        }
+    }
+
+    private bool IsRecordedBefore(LogEntry decision, Attempt attempt) =>
+        _nextEntries.TryGetValue(attempt, out var next) && next.Index < decision.Index && Ledger.EntryAt(next.Index.Value) == next;
+
     /// <summary>Whether the answer came before this leader's term, from a server that remembers it and answers heartbeats.</summary>
     private bool IsAnswererThere(SimulatedServer leader, SkipEntry decision)
     {
@@ -115,6 +145,12 @@ internal sealed class SuccessIsNotLeftOut : Invariant
             throw new InvariantBrokenException(nameof(SuccessIsNotLeftOut), $"{attempt} has succeeded, and is left out");
         }
 
+        if (IsRecordedBefore(decision, attempt))
+        {
+            var facts = $"{attempt} is left out, although its leader has appended entry {_nextEntries[attempt].Index} after its success";
+            throw new InvariantBrokenException(nameof(SuccessIsNotLeftOut), facts);
+        }
+
         World.Statistics.Lost++;
         _losses.Add(new Loss(_answered[attempt], ((SkipEntry)decision.Payload).Skipped, decision.Index));
     }
@@ -133,6 +169,8 @@ internal sealed class SuccessIsNotLeftOut : Invariant
     {
         public bool IsRemembered => Server.MarkId == MarkId;
     }
+
+    private sealed record LatestSuccess(RaftServer Leader, Attempt Attempt, LogIndex Index);
 
     private sealed record Loss(Success Success, LogIndex Index, LogIndex Decision);
 }

@@ -62,7 +62,7 @@ public sealed class ProgramTests : IDisposable
     }
 
     [Fact]
-    public void A_campaign_goes_on_after_a_failure_and_counts_early_ends_apart()
+    public void A_campaign_goes_on_after_a_failure_and_counts_lost_commands_and_early_ends_apart()
     {
         var campaign = new Campaign(CommandLine.Parse(["--seeds", "6", "--seconds", "0.5"]), _output) { RunSeed = WithOutcomes };
 
@@ -70,12 +70,13 @@ public sealed class ProgramTests : IDisposable
 
         var lines = _output.ToString().TrimEnd().Split(_output.NewLine);
         Assert.Equal("Failed seeds: 2, 5.", lines[^2]);
-        Assert.Equal("6 seeds from 1 on: 3 clean, 1 ended early, 2 failed; 0 of them run twice.", lines[^1]);
+        Assert.Equal("6 seeds from 1 on: 1 clean, 2 lost a command, 1 ended early, 2 failed; 0 of them run twice.", lines[^1]);
 
         static RunReport WithOutcomes(RunSettings settings, Trace? trace)
         {
             var report = Run.Of(settings, trace);
-            report.Statistics.EndedAtKnownLimit = settings.Seed == 3 ? 1 : 0;
+            report.Statistics.EndedAtKnownLimit = settings.Seed is 3 or 4 ? 1 : 0;
+            report.Statistics.Lost = settings.Seed is 4 or 5 or 6 ? 3 : 0;
             return settings.Seed is 2 or 5 ? report with { Broken = new InvariantBrokenException("Liveness", "on purpose") } : report;
         }
     }
