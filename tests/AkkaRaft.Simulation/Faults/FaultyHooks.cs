@@ -64,10 +64,14 @@ internal sealed class FaultyHooks(RaftFault faults) : FaultHooks
     public override bool AsksAllForRules => !Has(RaftFault.ActivateWithoutAll);
 
     public override ServerId Voter(
-        ServerId from, bool granted, IReadOnlyDictionary<ServerId, bool> votes, ClusterConfiguration configuration) =>
-        Has(RaftFault.CountVoteTwice) && granted && votes.ContainsKey(from)
-            ? configuration.Voters.FirstOrDefault(other => !votes.ContainsKey(other), from)
-            : from;
+        ServerId from, bool granted, IReadOnlyDictionary<ServerId, bool> votes, ClusterConfiguration configuration)
+    {
+        var countsAgain = Has(RaftFault.CountVoteTwice) && granted && votes.ContainsKey(from);
+
+        // A candidate asks only voters, so a learner's vote is its own.
+        var countsLearner = Has(RaftFault.LearnerCountsOwnVote) && configuration.Learners.Contains(from);
+        return countsAgain || countsLearner ? configuration.Voters.FirstOrDefault(other => !votes.ContainsKey(other), from) : from;
+    }
 
     public override LogIndex Acknowledged(LogIndex covered, LogIndex durableIndex) =>
         Has(RaftFault.AcknowledgeBeyondRequest) ? durableIndex : covered;

@@ -56,6 +56,9 @@ internal enum RaftFault : long
     /// <summary>Learners count as voters.</summary>
     CountLearners = 1 << 16,
 
+    /// <summary>A learner that campaigns counts its own vote. No other server counts it.</summary>
+    LearnerCountsOwnVote = 1 << 13,
+
     /// <summary>A leader's lease has no end.</summary>
     LeaseWithoutBound = 1 << 17,
 
