@@ -18,6 +18,9 @@ internal enum CodeChanges
 
     /// <summary>Some commands are not deterministic. New builds come only from an operator who fixes one.</summary>
     AtRandom,
+
+    /// <summary>Both: servers get new builds with new bugs, and some commands are not deterministic.</summary>
+    AtRandomWithBuilds,
 }
 
 /// <summary>
@@ -63,7 +66,8 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
     {
         CodeChanges.Never or CodeChanges.InOrder => [Bug.Everywhere],
         CodeChanges.WithBuilds => [Bug.Everywhere, Bug.InSomeBuilds, Bug.InLaterBuilds],
-        _ => [Bug.Everywhere, Bug.InSomeRuns],
+        CodeChanges.AtRandom => [Bug.Everywhere, Bug.InSomeRuns],
+        _ => [Bug.Everywhere, Bug.InSomeBuilds, Bug.InLaterBuilds, Bug.InSomeRuns],
     };
 
     public void Begin()
@@ -210,7 +214,7 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
 
     /// <summary>The limit takes a command that is not deterministic, or a new leader with other code.</summary>
     private Exception ShownAndLeftOut(LogEntry entry, Term decidedIn, string facts) =>
-        code == CodeChanges.AtRandom || (code == CodeChanges.WithBuilds && decidedIn != entry.Term)
+        code >= CodeChanges.AtRandom || (code == CodeChanges.WithBuilds && decidedIn != entry.Term)
             ? new KnownLimitException(facts)
             : new InvariantBrokenException("FailureIsNotShown", facts);
 
@@ -242,7 +246,7 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
             SetClock(server);
         }
 
-        if (code == CodeChanges.WithBuilds && random.Chance(0.005))
+        if (code is CodeChanges.WithBuilds or CodeChanges.AtRandomWithBuilds && random.Chance(0.005))
         {
             Release([]);
         }

@@ -172,7 +172,7 @@ internal sealed class Run
     private static bool IsOfDecisions(RaftFault coreFaults) =>
         coreFaults is RaftFault.ApplyBeforeSkip or RaftFault.SnapshotWithoutRules or RaftFault.ActivateWithoutAll;
 
-    /// <summary>A third of the seeds have acts, and each kind of change of code has a quarter of those.</summary>
+    /// <summary>A third of the seeds have acts, and the kinds of change of code share those.</summary>
     private static CodeChanges? ActsOf(RunSettings settings) => settings.CoreFaults switch
     {
         RaftFault.LeaveOutOnMajority or RaftFault.IgnoreFormerLeaders or RaftFault.ForgetMarkAtRestart => CodeChanges.WithBuilds,
@@ -183,11 +183,12 @@ internal sealed class Run
         _ => settings.Acts ? CodeOf(settings.Seed) : null,
     };
 
-    private static CodeChanges CodeOf(ulong seed) => (seed % 4) switch
+    private static CodeChanges CodeOf(ulong seed) => (seed % 8) switch
     {
-        1 => CodeChanges.InOrder,
-        2 => CodeChanges.WithBuilds,
-        3 => CodeChanges.AtRandom,
+        1 or 5 => CodeChanges.InOrder,
+        2 or 6 => CodeChanges.WithBuilds,
+        3 => CodeChanges.AtRandomWithBuilds,
+        7 => CodeChanges.AtRandom,
         _ => CodeChanges.Never,
     };
 
