@@ -10,7 +10,7 @@ internal enum CodeChanges
     /// <summary>All servers run one deterministic build. Its bugs stay, and no operator helps.</summary>
     Never,
 
-    /// <summary>New builds fix bugs, and are deployed with orderly stops. There are no other faults, and no operator helps.</summary>
+    /// <summary>New builds fix bugs, and are deployed with orderly stops. There are only mild faults, and no operator helps.</summary>
     InOrder,
 
     /// <summary>Servers get new builds when they start. Each build is deterministic.</summary>
@@ -53,6 +53,9 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
     private readonly Dictionary<LogEntry, List<LogEntry>> _leftOut = [];
 
     public CodeChanges Code => code;
+
+    /// <summary>The entries that any server has ever applied, in any history.</summary>
+    public HashSet<LogEntry> Applied { get; } = [];
 
     /// <summary>Whether a command that throws leaves the state changed.</summary>
     public bool HasMutableState { get; } = random.Chance(0.5);

@@ -10,15 +10,15 @@ internal sealed class Rollout(World world, SimulationRandom random)
     public void Begin()
     {
         world.Statistics.Rollouts++;
+        _waiting.AddRange(world.Servers);
         if (random.Chance(0.7))
         {
-            _waiting.AddRange(world.Servers);
             return;
         }
 
         foreach (var server in world.Servers)
         {
-            Restart(server);
+            RestartIfRunning(server);
         }
     }
 
@@ -27,16 +27,19 @@ internal sealed class Rollout(World world, SimulationRandom random)
     {
         if (_waiting.Count > 0 && world.Servers.Except(_waiting).All(IsReady) && random.Chance(0.2))
         {
-            var next = random.Pick(_waiting);
-            if (next is { Process: ProcessState.Running, IsAsking: false })
-            {
-                _waiting.Remove(next);
-                Restart(next);
-            }
+            RestartIfRunning(random.Pick(_waiting));
         }
     }
 
-    private void Restart(SimulatedServer server) => server.BeginStop(restartAfter: random.Between(1, 300) * Duration.Millisecond);
+    /// <summary>A server that is paused, down or starting gets its turn later.</summary>
+    private void RestartIfRunning(SimulatedServer server)
+    {
+        if (server is { Process: ProcessState.Running, IsAsking: false })
+        {
+            _waiting.Remove(server);
+            server.BeginStop(restartAfter: random.Between(1, 300) * Duration.Millisecond);
+        }
+    }
 
     private bool IsReady(SimulatedServer server) =>
         server.Build == world.LatestBuild && server.Core is { Leader: not null, IsStateCurrent: true, Halt: null };

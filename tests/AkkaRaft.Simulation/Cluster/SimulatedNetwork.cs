@@ -19,6 +19,9 @@ internal sealed class Link
 
     /// <summary>When the last message that kept its order arrives.</summary>
     public long LastArrival;
+
+    /// <summary>When it last lost a message, or when the last message arrives that was late.</summary>
+    public long TroubledUntil = long.MinValue;
 }
 
 /// <summary>A message on its way, and what its sender says of itself.</summary>
@@ -111,6 +114,7 @@ internal sealed class SimulatedNetwork(World world, int servers, SimulationRando
         if (link.Cuts > 0 || random.Chance(link.Loss))
         {
             world.Statistics.MessagesLost++;
+            link.TroubledUntil = Math.Max(link.TroubledUntil, world.Now);
             return;
         }
 
@@ -123,6 +127,11 @@ internal sealed class SimulatedNetwork(World world, int servers, SimulationRando
         {
             at = Math.Max(at, link.LastArrival);
             link.LastArrival = at;
+        }
+
+        if (at - world.Now > SimulatedServer.Late)
+        {
+            link.TroubledUntil = Math.Max(link.TroubledUntil, at);
         }
 
         world.Schedule(at, arrival);

@@ -113,6 +113,7 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
         _forStateMachine.Enqueue(effect);
         if (_forStateMachine.Count == 1)
         {
+            _workWaitsSince = _world.Now;
             ScheduleStateMachine();
         }
     }
@@ -125,6 +126,11 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
         if (StateMachineHangs)
         {
             return;
+        }
+
+        if (IsStateMachineLate)
+        {
+            _backAt = _world.Now;
         }
 
         EntriesWaitSince = null;

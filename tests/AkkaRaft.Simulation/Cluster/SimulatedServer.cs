@@ -160,6 +160,7 @@ internal sealed partial class SimulatedServer
     private void TakePart()
     {
         IsAsking = false;
+        _backAt = _world.Now;
         Step(new Started(LocalTime));
         if (Absent.Count > 0 && Core is { History: 0 })
         {
@@ -298,6 +299,7 @@ internal sealed partial class SimulatedServer
         }
 
         Process = ProcessState.Running;
+        _backAt = _world.Now;
         StartSync();
         HandleBacklog();
     }

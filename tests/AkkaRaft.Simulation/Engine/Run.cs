@@ -50,7 +50,12 @@ internal sealed class Run
             planned = FaultPlan.WithTransfers(planned, _random.Fork(), settings.SafetyTime);
         }
 
-        _plan = acts == CodeChanges.InOrder ? [] : [.. planned.Where(fault => settings.OnlyFaults?.Contains(fault.Number) != false)];
+        if (acts == CodeChanges.InOrder)
+        {
+            planned = FaultPlan.DrawMild(_random.Fork(), settings.SafetyTime);
+        }
+
+        _plan = [.. planned.Where(fault => settings.OnlyFaults?.Contains(fault.Number) != false)];
         var spares = _plan.Any(fault => fault.Kind is FaultKind.ChangeMembers or FaultKind.Grow) ? 1 + _random.Below(2) : 0;
         _world = new World(new WorldSettings
         {

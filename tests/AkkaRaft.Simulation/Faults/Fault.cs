@@ -115,4 +115,8 @@ internal enum FaultKind
 /// <param name="At">When it begins.</param>
 /// <param name="Length">How long it lasts.</param>
 /// <param name="Salt">The seed of its stream.</param>
-internal sealed record Fault(int Number, FaultKind Kind, long At, long Length, ulong Salt);
+internal sealed record Fault(int Number, FaultKind Kind, long At, long Length, ulong Salt)
+{
+    /// <summary>Whether it hits only a server that does not lead.</summary>
+    public bool SparesLeader { get; init; }
+}

@@ -72,6 +72,11 @@ internal sealed class FaultInjector
         var random = new SimulationRandom(fault.Salt);
         _fates.Repair(random);
         var target = Target(random);
+        if (fault.SparesLeader && target.IsLeader)
+        {
+            return;
+        }
+
         _world.Statistics.Faults++;
         _world.Trace?.Note(
             $"fault {fault.Number} begins: {fault.Kind}, at {target.Id} if it is one server's, for {Duration.Text(fault.Length)} s");

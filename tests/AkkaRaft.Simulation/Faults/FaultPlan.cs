@@ -56,6 +56,22 @@ internal static class FaultPlan
         return faults;
     }
 
+    /// <summary>What an orderly deployment must get through without an operator: lost messages, pauses, and killed followers.</summary>
+    public static IReadOnlyList<Fault> DrawMild(SimulationRandom random, long until)
+    {
+        FaultKind[] kinds = [FaultKind.BadLinks, FaultKind.Pause, FaultKind.Crash];
+        var faults = new List<Fault>();
+        var meanPause = random.Between(500 * Duration.Millisecond, 5 * Duration.Second);
+        for (var at = random.Exponential(meanPause); at < until; at += random.Exponential(meanPause))
+        {
+            var kind = random.Pick(kinds);
+            var length = random.Exponential(500 * Duration.Millisecond);
+            faults.Add(new Fault(faults.Count, kind, at, length, random.NextULong()) { SparesLeader = kind == FaultKind.Crash });
+        }
+
+        return faults;
+    }
+
     /// <summary>The cluster grows whenever it can, and now and then its founders lose their disks.</summary>
     public static IReadOnlyList<Fault> WithGrowth(IReadOnlyList<Fault> plan, SimulationRandom random, long until)
     {

@@ -62,6 +62,7 @@ internal sealed class InvariantSet
             Acts,
             Events,
             Successes,
+            Halts,
         ];
     }
 

@@ -1,30 +1,87 @@
+using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// If all servers run the same deterministic code, or get new builds in order, a command that throws neither halts a state machine nor
-/// stops a server, not even for a moment. The guide names one limit: a server may have to wait for a build that its leader already has.
-/// Nobody helps such a cluster, so <c>Liveness</c> also requires that it decides about every failed command.
+/// A command that throws halts a state machine or stops a server only for a reason that the guide names. Either the entry has been applied
+/// before, or a former leader with another build cannot say what it did. So nothing halts if all servers run the same deterministic code,
+/// not even for a moment. In an orderly deployment, only an old build can fail at an entry that has been applied.
 /// </summary>
 internal sealed class NothingHalts : Invariant
 {
+    /// <summary>The servers ask each other at least once a second, and a report counts for two such rounds.</summary>
+    private const long ReportLifetime = 2 * Duration.Second;
+
+    private readonly Dictionary<SimulatedServer, long> _lastHalted = [];
+
+    public override void AfterStep(SimulatedServer server, RaftInput input)
+    {
+        if (server.HaltedAt is not null)
+        {
+            _lastHalted[server] = World.Now;
+        }
+    }
+
     public void OnHalted(SimulatedServer server, StateMachineHalted halt)
     {
         World.Statistics.MayHaveSucceeded += halt.Reason == HaltReason.CannotLeaveOut ? 0 : 1;
-        Require(MayHalt(server, halt.Reason == HaltReason.WasApplied), server, $"it halts at entry {halt.Failure.Index} ({halt.Reason})");
+
+        // A server that has halted announces each change in the members' reports, also those that are about to end its halt.
+        var isAnnouncedAgain = server.HaltedAt is not null;
+        Require(isAnnouncedAgain || MayHalt(server, halt), server, $"it halts at entry {halt.Failure.Index} ({halt.Reason})");
     }
 
     public void OnLocalFault(SimulatedServer server, FaultIsLocal fault)
     {
         World.Statistics.LocalFaults++;
-        Require(MayHalt(server, wasApplied: true), server, $"it takes its failure at entry {fault.Failure.Index} for a fault of its own");
+        var mayStop = World.Acting is null || MayFailAtApplied(server, fault.Failure.Index);
+        Require(mayStop, server, $"it takes its failure at entry {fault.Failure.Index} for a fault of its own");
     }
 
-    private bool MayHalt(SimulatedServer server, bool wasApplied) => World.Acting?.Code switch
+    /// <summary>Without acts, the servers are set to halt at each exception.</summary>
+    private bool MayHalt(SimulatedServer server, StateMachineHalted halt) => World.Acting is null || halt.Reason switch
+    {
+        HaltReason.WasApplied => MayFailAtApplied(server, halt.Failure.Index),
+        HaltReason.LeaderUnheard => LeadersSince(server, halt.Failure.Index).Any(leader => CannotTell(server, leader)),
+        _ => WaitsForHaltedMember(server),
+    };
+
+    private bool MayFailAtApplied(SimulatedServer server, LogIndex index) => World.Acting!.Code switch
     {
         CodeChanges.Never => false,
-        CodeChanges.InOrder => wasApplied && server.Build != World.LatestBuild,
-        _ => true,
+        CodeChanges.InOrder when server.Build == World.LatestBuild => false,
+        _ => World.Acting.Applied.Contains(Ledger.EntryAt(index.Value)),
     };
+
+    /// <summary>Whether a former leader ran another build, and has forgotten what it did, was removed, or is away.</summary>
+    private bool CannotTell(SimulatedServer server, NoOp leader)
+    {
+        if (leader.LeaderCode == server.Build.Number)
+        {
+            return false;
+        }
+
+        var former = World.Servers.FirstOrDefault(each => each.MarkId == leader.LeaderMark);
+        return former is null
+            || !server.Log.Configuration.IsMember(former.Id)
+            || former.HasBeenAway(from: server, since: World.Now - ReportLifetime);
+    }
+
+    /// <summary>A halt that was excused can take away the majority that a decision needs.</summary>
+    private bool WaitsForHaltedMember(SimulatedServer server) =>
+        _lastHalted.Any(other => other.Key != server && other.Value >= World.Now - ReportLifetime);
+
+    /// <summary>The no-ops of the entry's term and of all later ones. A snapshot may have removed the first from the server's log.</summary>
+    private IEnumerable<NoOp> LeadersSince(SimulatedServer server, LogIndex index)
+    {
+        var first = Ledger.EntryAt(index.Value);
+        while (first.Index.Value > 1 && Ledger.EntryAt(first.Index.Value - 1).Term == first.Term)
+        {
+            first = Ledger.EntryAt(first.Index.Value - 1);
+        }
+
+        return server.Log.Entries.Where(entry => entry.Index > index).Prepend(first).Select(entry => entry.Payload).OfType<NoOp>();
+    }
 }

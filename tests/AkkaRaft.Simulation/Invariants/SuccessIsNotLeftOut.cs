@@ -21,7 +21,6 @@ internal sealed class SuccessIsNotLeftOut : Invariant
     private readonly HashSet<LogEntry> _careless = [];
     private readonly List<Loss> _losses = [];
     private readonly List<CommandsLost> _recorded = [];
-    private readonly HashSet<LogIndex> _applied = [];
 
     /// <summary>Successes of commands that are not deterministic, until their leaders append another entry.</summary>
     private readonly List<LatestSuccess> _latest = [];
@@ -48,7 +47,7 @@ internal sealed class SuccessIsNotLeftOut : Invariant
     {
         if (World.Acting is not null && entry.Payload is not LeftOutPayload)
         {
-            _applied.Add(entry.Index);
+            World.Acting.Applied.Add(Ledger.EntryAt(entry.Index.Value));
         }
     }
 
@@ -79,7 +78,8 @@ internal sealed class SuccessIsNotLeftOut : Invariant
         {
             World.Statistics.LossesRecorded++;
             _recorded.Add(lost);
-            var isTrue = _leftOut.Values.Select(each => ((SkipEntry)each.Payload).Skipped).Where(lost.Covers).Any(_applied.Contains);
+            var covered = _leftOut.Values.Select(each => ((SkipEntry)each.Payload).Skipped).Where(lost.Covers);
+            var isTrue = covered.Any(index => World.Acting!.Applied.Contains(Ledger.EntryAt(index.Value)));
             Require(isTrue, server, $"it commits {lost}, but no server has applied one of those commands");
         }
 
