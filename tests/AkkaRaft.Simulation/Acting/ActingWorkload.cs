@@ -153,7 +153,9 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
     {
         if (code > CodeChanges.InOrder && act.Bug != Bug.None && !IsOver && random.Chance(act.Bug == Bug.InSomeRuns ? 0.8 : 0.2))
         {
-            server.EffectsUntilCrash = 0;
+            // A leader that lives a little longer records the success with its next entry.
+            var mayDieLater = code == CodeChanges.AtRandomWithBuilds || world.CoreFaults == RaftFault.IgnoreLeadersProgress;
+            server.EffectsUntilCrash = mayDieLater ? random.Pick([0, 15, 30, 60]) : 0;
             server.DownTimeAfterCrash = random.Pick([1, 300, 1500, 3000]) * Duration.Millisecond;
         }
     }
