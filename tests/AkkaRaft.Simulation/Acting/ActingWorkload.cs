@@ -46,13 +46,11 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
     private readonly long _operatorDelay = random.Pick([300, 2000]) * Duration.Millisecond;
     private readonly Dictionary<SimulatedServer, SimulatedHandler> _handlers = [];
     private readonly List<Act> _buggy = [];
-    private readonly HashSet<LogEntry> _shown = [];
     private readonly Rollout _rollout = new(world, random);
 
-    /// <summary>The entries that were left out, and their decisions. A restored history may have an entry without its decision.</summary>
-    private readonly Dictionary<LogEntry, List<LogEntry>> _leftOut = [];
-
     public CodeChanges Code => code;
+
+    public FailureIsNotShown Shown { get; } = new(code);
 
     /// <summary>The entries that any server has ever applied, in any history.</summary>
     public HashSet<LogEntry> Applied { get; } = [];
@@ -162,45 +160,6 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
 
     public bool HandlerFails(SimulationRandom source) => !IsOver && source.Chance(_handlerFailures);
 
-    /// <summary>A server hands out events.</summary>
-    public void NoteShown(SimulatedServer server, IReadOnlyList<StoredEvent>? events)
-    {
-        if (events is [.., var last])
-        {
-            NoteShown(server, last.Index, "an event");
-        }
-    }
-
-    /// <summary>The effect of a server's entries up to an index leaves its state machine, so a restore can no longer undo it.</summary>
-    public void NoteShown(SimulatedServer server, LogIndex upTo, string where)
-    {
-        var unshown = server.StateMachine.Unshown;
-        var ledger = server.History.Ledger;
-        foreach (var index in unshown.Where(index => index <= upTo))
-        {
-            var entry = ledger.EntryAt(index.Value);
-            _shown.Add(entry);
-            if (_leftOut.GetValueOrDefault(entry)?.Find(IsInItsHistory) is { } decision)
-            {
-                throw ShownAndLeftOut(entry, decision.Term, $"{server.Id} shows entry {entry.Index} in {where}, although it is left out");
-            }
-        }
-
-        unshown.RemoveAll(index => index <= upTo);
-
-        bool IsInItsHistory(LogEntry entry) => entry.Index.Value <= ledger.LastIndex && ledger.EntryAt(entry.Index.Value) == entry;
-    }
-
-    public void NoteLeftOut(LogEntry entry, LogEntry decision)
-    {
-        _leftOut.TryAdd(entry, []);
-        _leftOut[entry].Add(decision);
-        if (_shown.Contains(entry))
-        {
-            throw ShownAndLeftOut(entry, decision.Term, $"entry {entry.Index} is left out, although an event or a snapshot has shown it");
-        }
-    }
-
     /// <summary>After healing, each timer fires unless it backs off for long, and the handler and a subscriber get each event.</summary>
     public void RequireProgress()
     {
@@ -216,12 +175,6 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
 
         CommandContext Leading() => world.Leader is { IsReadable: true } leader ? leader.StateMachine.State.Context : state;
     }
-
-    /// <summary>The limit takes a command that is not deterministic, or a new leader with other code.</summary>
-    private Exception ShownAndLeftOut(LogEntry entry, Term decidedIn, string facts) =>
-        code >= CodeChanges.AtRandom || (code == CodeChanges.WithBuilds && decidedIn != entry.Term)
-            ? new KnownLimitException(facts)
-            : new InvariantBrokenException("FailureIsNotShown", facts);
 
     private void Await(Func<bool> condition, string otherwise)
     {

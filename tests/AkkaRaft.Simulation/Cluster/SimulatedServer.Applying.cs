@@ -289,8 +289,8 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
 
         var log = StateMachine.State.Context.Events;
         var events = log.After(position, PageBytes);
-        _world.Acting!.NoteShown(this, new LogIndex(events is null ? StateMachine.LastIndex : 0), "a position");
-        _world.Acting.NoteShown(this, events);
+        _world.Acting!.Shown.OnShown(this, new LogIndex(events is null ? StateMachine.LastIndex : 0), "a position");
+        _world.Acting.Shown.OnShown(this, events);
         return new EventPage(events, log.DiscardedUpTo, log.Last);
     }
 }

@@ -35,7 +35,7 @@ internal sealed partial class SimulatedServer
 
         var (snapshot, content) = StateMachine.Capture();
         History.Invariants.Snapshots.OnTaken(this, snapshot);
-        _world.Acting?.NoteShown(this, snapshot.LastIncludedIndex, "a snapshot");
+        _world.Acting?.Shown.OnShown(this, snapshot.LastIncludedIndex, "a snapshot");
         Disk.BeginSnapshot(snapshot, content);
         Schedule(EventKind.SnapshotWritten, Duration.Millisecond + _random.Exponential(MeanSnapshotTime), snapshot);
     }

@@ -43,7 +43,7 @@ internal sealed class StateMachine : IStateMachineCode<StoredAnswer>
     public ulong Lineage { get; private set; }
 
     /// <summary>The risky entries that have run since the state was last shown to anybody.</summary>
-    public List<LogIndex> Unshown { get; } = [];
+    public List<RiskyEntry> Unshown { get; } = [];
 
     public int Rules { get; private set; } = 1;
 
@@ -221,12 +221,15 @@ internal sealed class StateMachine : IStateMachineCode<StoredAnswer>
 
         if (act.Bug != Bug.None)
         {
-            Unshown.Add(index);
+            Unshown.Add(new RiskyEntry(index, act.Bug));
         }
     }
 
     private sealed record ActCommand(Act Act, long Attempt);
 }
+
+/// <summary>An entry that a server has applied, although its command has a bug.</summary>
+internal readonly record struct RiskyEntry(LogIndex Index, Bug Bug);
 
 /// <summary>A bug in the simulated user's code.</summary>
 internal sealed class SimulatedBugException : Exception;

@@ -1,4 +1,3 @@
-using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Simulation;
@@ -33,7 +32,7 @@ internal sealed class ActsFollowTheLog : Invariant
         // A server may apply a command before it learns that it is left out, but it must have undone that by the time of the decision.
         if (entry.Payload is SkipEntry { Skipped.Value: var skipped } && Ledger.Skips[skipped] == entry.Index)
         {
-            var isUndone = !machine.Unshown.Contains(new LogIndex(skipped));
+            var isUndone = !machine.Unshown.Exists(each => each.Index.Value == skipped);
             Require(isUndone, server, $"it applies the decision {entry.Index}, and has not left out entry {skipped}");
         }
     }

@@ -73,7 +73,7 @@ internal sealed class NothingHalts : Invariant
     private bool WaitsForHaltedMember(SimulatedServer server) =>
         _lastHalted.Any(other => other.Key != server && other.Value >= World.Now - ReportLifetime);
 
-    /// <summary>The no-ops of the entry's term and of all later ones. A snapshot may have removed the first from the server's log.</summary>
+    /// <summary>The no-ops of the entry's term and of all later ones. The first may no longer be in the server's log.</summary>
     private IEnumerable<NoOp> LeadersSince(SimulatedServer server, LogIndex index)
     {
         var first = Ledger.EntryAt(index.Value);

@@ -55,7 +55,13 @@ internal sealed class SuccessIsNotLeftOut : Invariant
     {
         for (var index = server.Change.FirstWritten; server.IsLeader && index <= server.Log.LastIndex; index++)
         {
-            if (server.Log[index].Payload is SkipEntry { Error: not null } decision && IsAnswererThere(server, decision))
+            if (server.Log[index].Payload is not SkipEntry { Error: not null } decision)
+            {
+                continue;
+            }
+
+            World.Acting!.Shown.OnDecided(server, server.Log[index], World.Now);
+            if (IsAnswererThere(server, decision))
             {
                 _careless.Add(server.Log[index]);
             }
@@ -103,7 +109,7 @@ internal sealed class SuccessIsNotLeftOut : Invariant
             Check(attempt);
         }
 
-        World.Acting!.NoteLeftOut(failed, entry);
+        World.Acting!.Shown.OnLeftOut(failed, entry);
     }
 
     private void NoteNextEntry(RaftServer leader, LogEntry next)
