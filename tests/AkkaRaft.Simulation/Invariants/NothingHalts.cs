@@ -14,23 +14,23 @@ internal sealed class NothingHalts : Invariant
     /// <summary>The servers ask each other at least once a second, and a report counts for two such rounds.</summary>
     private const long ReportLifetime = 2 * Duration.Second;
 
-    private readonly Dictionary<SimulatedServer, long> _lastHalted = [];
+    /// <summary>When a server was last in a halt that can take away the majority for a decision.</summary>
+    private long _lastBlockingHalt = long.MinValue;
 
     public override void AfterStep(SimulatedServer server, RaftInput input)
     {
-        if (server.HaltedAt is not null)
+        // In an orderly deployment, an old build that waits for its fix must not hold up the others.
+        var mayBlock = World.Acting?.Code != CodeChanges.InOrder || server.Core!.Halt?.Reason == HaltReason.LeaderUnheard;
+        if (server.HaltedAt is not null && mayBlock)
         {
-            _lastHalted[server] = World.Now;
+            _lastBlockingHalt = World.Now;
         }
     }
 
     public void OnHalted(SimulatedServer server, StateMachineHalted halt)
     {
         World.Statistics.MayHaveSucceeded += halt.Reason == HaltReason.CannotLeaveOut ? 0 : 1;
-
-        // A server that has halted announces each change in the members' reports, also those that are about to end its halt.
-        var isAnnouncedAgain = server.HaltedAt is not null;
-        Require(isAnnouncedAgain || MayHalt(server, halt), server, $"it halts at entry {halt.Failure.Index} ({halt.Reason})");
+        Require(MayHalt(server, halt), server, $"it halts at entry {halt.Failure.Index} ({halt.Reason})");
     }
 
     public void OnLocalFault(SimulatedServer server, FaultIsLocal fault)
@@ -45,7 +45,9 @@ internal sealed class NothingHalts : Invariant
     {
         HaltReason.WasApplied => MayFailAtApplied(server, halt.Failure.Index),
         HaltReason.LeaderUnheard => LeadersSince(server, halt.Failure.Index).Any(leader => CannotTell(server, leader)),
-        _ => WaitsForHaltedMember(server),
+
+        // The server waits for a member whose own halt was excused.
+        _ => _lastBlockingHalt >= World.Now - ReportLifetime,
     };
 
     private bool MayFailAtApplied(SimulatedServer server, LogIndex index) => World.Acting!.Code switch
@@ -68,10 +70,6 @@ internal sealed class NothingHalts : Invariant
             || !server.Log.Configuration.IsMember(former.Id)
             || former.HasBeenAway(from: server, since: World.Now - ReportLifetime);
     }
-
-    /// <summary>A halt that was excused can take away the majority that a decision needs.</summary>
-    private bool WaitsForHaltedMember(SimulatedServer server) =>
-        _lastHalted.Any(other => other.Key != server && other.Value >= World.Now - ReportLifetime);
 
     /// <summary>The no-ops of the entry's term and of all later ones. The first may no longer be in the server's log.</summary>
     private IEnumerable<NoOp> LeadersSince(SimulatedServer server, LogIndex index)
