@@ -149,8 +149,10 @@ internal sealed class PoisonedEntry(ServerState state)
     }
 
     /// <summary>Whether a member's state has the entry now. It may have skipped it by a decision that is not committed here yet.</summary>
+    /// <remarks>A later leader may also have given it a decision beyond its commit index.</remarks>
     private bool HasApplied(StateReport report, FailedCommandRule rule) =>
-        report.LastApplied >= FailedAt && report.CommitIndex <= state.Commits.CommitIndex && rule.HasEverApplied(report);
+        report.LastApplied >= FailedAt && report.CommitIndex <= state.Commits.CommitIndex && report.Term <= state.CurrentTerm
+        && rule.HasEverApplied(report);
 
     private bool MustHalt(FailureVerdict verdict, bool haveAllFailed)
     {

@@ -14,6 +14,9 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     /// <summary>The index of the snapshot that the state machine started from.</summary>
     private LogIndex _applyBase = commitIndex;
 
+    /// <summary>The decisions up to here are carried out. Only a follower with other code can be past its commit index.</summary>
+    private LogIndex _decidedUpTo = commitIndex;
+
     public LogIndex CommitIndex { get; private set; } = commitIndex;
 
     /// <summary>The last entry passed to the state machine. It trails the commit index while a SkipEntry is uncommitted.</summary>
@@ -46,14 +49,19 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         }
 
         state.Require(index <= state.Log.LastIndex, $"entry {index} cannot be committed: it is beyond the end of the log");
-        var decisions = state.Skips.Between(CommitIndex, index);
-        for (var i = 0; i < decisions.Count; i++)
-        {
-            OnDecided(decisions[i]);
-        }
-
+        CarryOutDecisions(index);
         CommitIndex = index;
         Issue(proposers);
+    }
+
+    /// <summary>Carries out the decisions up to an index that the leader has committed, without committing any further entry.</summary>
+    public void DecideUpTo(LogIndex index)
+    {
+        if (index > _decidedUpTo)
+        {
+            CarryOutDecisions(index);
+            Issue(proposers: null);
+        }
     }
 
     /// <summary>Gives the state machine the last snapshot and the entries after it again, with all decisions that are committed.</summary>
@@ -83,6 +91,22 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         snapshots.ShortenNextRebuild();
     }
 
+    private void CarryOutDecisions(LogIndex upTo)
+    {
+        if (upTo <= _decidedUpTo)
+        {
+            return;
+        }
+
+        var decisions = state.Skips.Between(_decidedUpTo, upTo);
+        for (var i = 0; i < decisions.Count; i++)
+        {
+            OnDecided(decisions[i]);
+        }
+
+        _decidedUpTo = upTo;
+    }
+
     private void OnDecided(SkipDecision decision)
     {
         // This server has applied the entry, and may have to stop because of that. The leader must learn of the loss first.
@@ -99,7 +123,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
 
     private void Issue(IProposers? proposers)
     {
-        var end = state.Rules.LastToApply(state.Skips, CommitIndex, CommitIndex);
+        var end = state.Rules.LastToApply(state.Skips, CommitIndex, _decidedUpTo);
         var next = state.Rules.NextToApply(LastIssued);
         while (next <= end)
         {
@@ -123,6 +147,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         CommitIndex = snapshot.LastIncludedIndex;
         LastIssued = CommitIndex;
         _applyBase = CommitIndex;
+        _decidedUpTo = LogIndex.Max(_decidedUpTo, CommitIndex);
         Restore(snapshot);
         ServeReads();
     }
@@ -198,7 +223,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         return new Apply(entries, requests);
     }
 
-    private LogEntry ToApply(LogEntry entry) => state.Skips.About(entry.Index) is { } decision && decision.At <= CommitIndex
+    private LogEntry ToApply(LogEntry entry) => state.Skips.About(entry.Index) is { } decision && decision.At <= _decidedUpTo
         ? entry with { Payload = LeftOutPayload.InPlaceOf(entry.Payload, EffectOf(decision)) }
         : entry;
 

@@ -157,7 +157,7 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Sn
         peer.IsIdle && peer.SentCommit < LogIndex.Min(CommitFor(peer, peer.MatchIndex), peer.MatchIndex);
 
     /// <summary>
-    /// The commit index to send to a follower. If an entry is skipped, the index stays below that entry until the follower also has the
+    /// The commit index that a follower can use. If an entry is skipped, the index stays below that entry until the follower also has the
     /// SkipEntry. Otherwise the follower would apply the skipped entry.
     /// </summary>
     private LogIndex CommitFor(Progress peer, LogIndex held)
@@ -172,8 +172,12 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Sn
     {
         var previous = peer.Installing?.LastIncludedIndex ?? LogIndex.Max(peer.NextIndex.Previous, state.Log.LastIncludedIndex);
         var term = peer.Installing?.LastIncludedTerm ?? state.Log.TermAt(previous);
-        var commit = CommitFor(peer, previous + entries.Count);
-        state.Post(new AppendEntries(state.Id, peer.Id, state.CurrentTerm, previous, term, entries, commit, progress.Sequence)
+        var last = previous + entries.Count;
+        var commit = CommitFor(peer, last);
+
+        // A follower that can tell our code from its own holds itself back. It needs the full index for the decisions.
+        var announced = state.Machine.Profile.Code == 0 ? commit : state.Rules.LastToApply(state.Skips, state.Commits.CommitIndex, last);
+        state.Post(new AppendEntries(state.Id, peer.Id, state.CurrentTerm, previous, term, entries, announced, progress.Sequence)
         {
             Initial = previous == LogIndex.Zero ? state.Configurations.At(LogIndex.Zero) : null,
             LeaderCode = state.Machine.Profile.Code,
@@ -181,7 +185,7 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Sn
         });
         if (peer.Installing is null)
         {
-            peer.Sent(entries.Count, state.Log.BytesBetween(previous, previous + entries.Count), commit);
+            peer.Sent(entries.Count, state.Log.BytesBetween(previous, last), commit);
         }
     }
 }

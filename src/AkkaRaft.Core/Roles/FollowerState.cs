@@ -127,7 +127,7 @@ internal sealed class FollowerState(
     private void OnAppendEntries(AppendEntries request)
     {
         FollowLeader(request.From);
-        State.Fitness.LeaderCommit = request.LeaderCommit;
+        State.Fitness.LeaderCommit = CommitIn(request);
         State.Fitness.IsLeaderCommitRecent = true;
         if (State.History.IsNew && request.Initial is { } initial)
         {
@@ -156,6 +156,9 @@ internal sealed class FollowerState(
         AppendNewEntries(request.Entries);
         var lastCovered = request.PrevLogIndex + request.Entries.Count;
         State.Commits.CommitTo(LogIndex.Min(CommitIn(request), lastCovered));
+
+        // A leader with other code may be stuck before a decision, and need our word on a later entry that we have already committed.
+        State.Commits.DecideUpTo(LogIndex.Min(request.LeaderCommit, lastCovered));
         Acknowledge(request, lastCovered);
     }
 
@@ -179,7 +182,7 @@ internal sealed class FollowerState(
     /// even when its disk is full.
     /// </summary>
     private bool LetsANewLeaderServe(AppendEntries request) => request.Entries.All(
-        entry => entry.Index > request.LeaderCommit && (entry.Term < request.Term || entry.Payload is NoOp));
+        entry => entry.Index > CommitIn(request) && (entry.Term < request.Term || entry.Payload is NoOp));
 
     private void FollowLeader(ServerId leader)
     {

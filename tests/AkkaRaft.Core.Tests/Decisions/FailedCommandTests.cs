@@ -189,6 +189,35 @@ public class FailedCommandTests
     }
 
     [Fact]
+    public void A_follower_with_other_code_carries_out_a_decision_while_its_leader_is_stuck_at_the_next_command()
+    {
+        var scene = new Scene(Disk(Members(3), term: 1), Settings, stateMachine: Profile);
+        LogEntry[] log = [new(I(1), T(1), NoOp.Instance), new(I(2), T(1), Bad), new(I(3), T(1), Bad)];
+        scene.Receive(scene.Append(S2, 0, 0, log) with { LeaderCommit = I(3), LeaderCode = Ours });
+        LogEntry[] next = [new(I(4), T(2), NoOp.Instance), new(I(5), T(2), Decision)];
+        var append = new AppendEntries(S3, S1, T(2), I(3), T(1), next, I(4), 1) { LeaderCode = Other, LeaderApplied = I(1) };
+        Assert.Empty(scene.Receive(append).OfType<LeaveOutEntry>());
+
+        var effects = scene.Receive(append with { LeaderCommit = I(5), LeaderApplied = I(2) });
+
+        Assert.Equal([new LeaveOutEntry(I(2), Decision.Error)], effects.OfType<LeaveOutEntry>());
+        Assert.Equal(I(3), scene.Server.CommitIndex);
+    }
+
+    [Fact]
+    public void A_heartbeat_tells_a_follower_with_other_code_what_is_committed_and_what_is_applied()
+    {
+        var scene = LeaderOfMixedBuilds();
+        scene.Propose(1);
+        scene.DiskCatchesUp();
+        Accept(scene, S2, Other);
+
+        var heartbeat = scene.HeartbeatTimeout().Sent<AppendEntries>().Single(append => append.To == S2);
+
+        Assert.Equal((I(5), I(4)), (heartbeat.LeaderCommit, heartbeat.LeaderApplied));
+    }
+
+    [Fact]
     public void A_follower_with_other_code_gets_one_notice_of_a_commit_like_any_other_but_later()
     {
         var scene = LeaderOfMixedBuilds();

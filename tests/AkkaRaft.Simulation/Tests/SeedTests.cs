@@ -49,6 +49,11 @@ public class SeedTests
         Assert.Null(Run.Of(new RunSettings { Seed = 20261229700015 }).Broken);
 
     [Fact]
+    [Trait("Lane", "ci")]
+    public void A_former_leader_with_the_old_build_gets_past_two_failed_commands_in_a_row() =>
+        Assert.Null(Run.Of(new RunSettings { Seed = 20261230000301, Acts = true }).Broken);
+
+    [Fact]
     public void Seeds_reach_timers_events_and_failing_commands_together_with_other_faults()
     {
         var total = new Statistics();
