@@ -36,7 +36,9 @@ internal sealed class NothingHalts : Invariant
     public void OnLocalFault(SimulatedServer server, FaultIsLocal fault)
     {
         World.Statistics.LocalFaults++;
-        var mayStop = World.Acting is null || MayFailAtApplied(server, fault.Failure.Index);
+
+        // An orderly deployment stops nothing.
+        var mayStop = World.Acting is null || (World.Acting.Code != CodeChanges.InOrder && MayFailAtApplied(server, fault.Failure.Index));
         Require(mayStop, server, $"it takes its failure at entry {fault.Failure.Index} for a fault of its own");
     }
 
