@@ -21,6 +21,8 @@ internal sealed class OpenDatabase : IDisposable
         _connection = SqliteFile.OpenExisting(connectionString);
         try
         {
+            SqliteFile.Scalar(_connection, SqliteFile.SyncPragmas);
+
             // SQLite opens the log at the first read.
             SqliteFile.Scalar(_connection, "PRAGMA schema_version");
             _database = new FileInUse(file);
@@ -37,7 +39,16 @@ internal sealed class OpenDatabase : IDisposable
     public void RequireInPlace()
     {
         _database.RequireInPlace();
-        _log.RequireInPlace();
+        try
+        {
+            _log.RequireInPlace();
+        }
+        catch (FileGoneException)
+        {
+            // Writes that were acknowledged between the tool's merge and its deletion exist only while this process has the log open.
+            SqliteFile.Scalar(_connection, "PRAGMA wal_checkpoint(PASSIVE)");
+            throw;
+        }
     }
 
     public void Dispose() => _connection.Dispose();

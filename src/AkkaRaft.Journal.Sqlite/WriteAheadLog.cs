@@ -27,8 +27,14 @@ internal static class WriteAheadLog
     /// <summary>Returns the path of a database's log. SQLite keeps it next to the target of a symbolic link.</summary>
     public static string PathOf(string database)
     {
-        var target = File.Exists(database) ? File.ResolveLinkTarget(database, returnFinalTarget: true) : null;
-        return $"{target?.FullName ?? database}-wal";
+        if (!File.Exists(database) || File.ResolveLinkTarget(database, returnFinalTarget: true) is not { } target)
+        {
+            return $"{database}-wal";
+        }
+
+        // .NET resolves ".." in a link as text, which is wrong if the link's own folder is a link.
+        var real = OperatingSystem.IsWindows() ? null : RealPath(database, buffer: 0);
+        return $"{real ?? target.FullName}-wal";
     }
 
     public static bool HasFrames(string path) => new FileInfo(path) is { Exists: true, Length: > HeaderLength };
@@ -50,6 +56,11 @@ internal static class WriteAheadLog
             DiskSync.SyncInheritedFile(file);
         }
     }
+
+    /// <summary>Returns null if the path names no file. The marshaller frees the result.</summary>
+    [DllImport("libc", EntryPoint = "realpath")]
+    [return: MarshalAs(UnmanagedType.LPUTF8Str)]
+    private static extern string? RealPath([MarshalAs(UnmanagedType.LPUTF8Str)] string path, nint buffer);
 
     private static FileStream? TryOpen(string path, FileAccess access)
     {

@@ -267,6 +267,43 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
+    public void The_writes_in_a_deleted_log_are_saved_as_soon_as_that_is_noticed_so_that_a_kill_loses_none()
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            return;
+        }
+
+        Write(1, 2);
+        File.Delete($"{Database}-wal");
+
+        Assert.Contains("-wal was deleted", _sqlite.Files!.Maintain());
+
+        // A kill would leave just this file.
+        File.Copy(Database, $"{Database}.left");
+        using var left = new SqliteConnection($"Data Source={Database}.left;Pooling=False");
+        left.Open();
+        Assert.Equal(2L, SqliteFile.Scalar(left, "SELECT count(*) FROM journal"));
+    }
+
+    [Fact]
+    public void The_log_of_a_relative_link_in_a_linked_folder_is_where_SQLite_keeps_it()
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            return;
+        }
+
+        Write(1);
+        var folder = Path.GetDirectoryName(Database)!;
+        var real = Directory.CreateDirectory(Path.Combine(folder, "volume", "node")).FullName;
+        File.CreateSymbolicLink(Path.Combine(real, "linked.db"), Path.Combine("..", "..", Path.GetFileName(Database)));
+        var linked = Directory.CreateSymbolicLink(Path.Combine(folder, "node"), real).FullName;
+
+        Assert.True(WriteAheadLog.HasFrames(WriteAheadLog.PathOf(Path.Combine(linked, "linked.db"))));
+    }
+
+    [Fact]
     public void A_pool_that_closes_its_idle_connections_does_not_make_the_log_look_deleted()
     {
         Write(1);
