@@ -6,6 +6,7 @@ using AkkaRaft.TestKit;
 namespace AkkaRaft.Tests.Server.Effects;
 
 /// <summary>Many timers are due at once, and throw. The state is mutable, so each failure costs a rebuild.</summary>
+[Trait("Lane", "ci")]
 public sealed class FailingTimersTests : RaftTestKit
 {
     private const int Count = 20;
