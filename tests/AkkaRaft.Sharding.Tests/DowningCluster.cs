@@ -52,6 +52,8 @@ internal sealed class DowningCluster : IAsyncDisposable
 
     public string? RegionRole { get; set; } = Role;
 
+    public TimeSpan BalanceLeadersAfter { get; set; } = new RaftRegionOptions().BalanceLeadersAfter;
+
     public bool FrontEndHasServer { get; set; }
 
     public RaftRegion this[int node] => RaftRegion.Get(_systems[node]);
@@ -153,7 +155,12 @@ internal sealed class DowningCluster : IAsyncDisposable
         if (node != FrontEnd)
         {
             var extractor = HashCodeMessageExtractor.Create(Groups, _ => null);
-            akka.WithRaftRegion<Wallet>("wallets", extractor, region => region.UseSqlite(Hosts.PathOf($"node{node}")).Role = RegionRole);
+            akka.WithRaftRegion<Wallet>("wallets", extractor, region =>
+            {
+                region.UseSqlite(Hosts.PathOf($"node{node}"));
+                region.Role = RegionRole;
+                region.BalanceLeadersAfter = BalanceLeadersAfter;
+            });
         }
         else if (FrontEndHasServer)
         {

@@ -1,3 +1,4 @@
+using AkkaRaft.Core;
 using AkkaRaft.Hosting;
 using AkkaRaft.Testing;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -167,6 +168,26 @@ public sealed class DowningTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_new_node_gets_replicas_although_no_Akka_Cluster_can_form_without_the_downed_first_seed()
+    {
+        Nodes.BalanceLeadersAfter = TimeSpan.FromHours(1);
+        await Nodes.StartAsync(1, 2, 3);
+        await Hosts.KillAsync(3);
+        await Nodes.LoseAsync(2);
+        await Nodes.AwaitDownedAsync(1);
+        await Nodes.LaunchAsync(3);
+
+        // The planner must be the node that is waiting to join.
+        await Nodes[3].WhenReadyAsync().WaitAsync(Eventually.Patience);
+        await Nodes[3].CreateClient(RegionGroup.Placement).TransferLeadershipAsync(await PlacementReplicaOfAsync(3));
+        await Nodes.LaunchAsync(2);
+
+        await Nodes[2].WhenReadyAsync().WaitAsync(Eventually.Patience);
+        Assert.Empty(Nodes.ClusterOf(2).State.Members);
+        await Nodes.DepositEverywhereAsync(2);
+    }
+
+    [Fact]
     public async Task A_front_end_with_a_single_group_keeps_running_too_and_reports_the_problem()
     {
         Nodes.FrontEndHasServer = true;
@@ -211,6 +232,12 @@ public sealed class DowningTests : IAsyncLifetime
         var refusal = await Assert.ThrowsAsync<RaftStartException>(() => Nodes.LaunchAsync(node));
 
         Assert.Contains(words, refusal.Message);
+    }
+
+    private async Task<ServerId> PlacementReplicaOfAsync(int node)
+    {
+        var view = await Nodes[node].ViewAsync(default);
+        return view.Map![RegionGroup.Placement].On(view.Self)!.Value.Name;
     }
 
     private async Task<string> IdOfAsync(int node) => (await Nodes[node].StatusAsync()).Node;

@@ -40,7 +40,8 @@ internal sealed class RecoveryPlanner(IReadOnlySet<NodeId> lost, IReadOnlyList<P
 
         var remaining = Receivers(map).Count;
         return remaining < PlacementMap.ReplicasPerGroup
-            ? $"each group needs {PlacementMap.ReplicasPerGroup} nodes, and only {remaining} would remain. Start empty nodes first"
+            ? $"each group needs {PlacementMap.ReplicasPerGroup} nodes, and only {remaining} would remain. Start empty nodes first."
+                + " If they run, but cannot find a node that Akka.Cluster has downed, take a backup from that node and restart it"
             : null;
     }
 

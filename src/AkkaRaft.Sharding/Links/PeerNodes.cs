@@ -61,9 +61,11 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
 
     public override IReadOnlySet<NodeId> InCluster()
     {
-        // A downed node knows no members, but may still lead the placement group. It trusts the nodes that have passed on the placement.
+        // A downed node knows no members, but may still lead the placement group. If it is the first seed node, no other node can join
+        // either. Such a planner trusts the nodes that have passed on the placement.
         var members = Cluster.Others();
-        return All.Where(peer => Cluster.IsDowned || members.Contains(peer.Address)).Select(peer => peer.Id).ToHashSet();
+        var cannotKnow = members.Count == 0 && (Cluster.IsDowned || All.Any(peer => peer is { IsUp: true, Beat.IsDowned: true }));
+        return All.Where(peer => cannotKnow || members.Contains(peer.Address)).Select(peer => peer.Id).ToHashSet();
     }
 
     /// <summary>Where a node was last seen. Without a majority, the placement cannot follow a move. Any thread may call this.</summary>
@@ -225,6 +227,7 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
             beat.SeenStart = seen.Start;
             beat.SeenWritten = seen.WrittenBefore;
             beat.ReadsMarkedCommands = true;
+            beat.IsDowned = Cluster.IsDowned;
             addNews(beat);
             Send(peer, new Proto.Envelope { Beat = beat });
         }
