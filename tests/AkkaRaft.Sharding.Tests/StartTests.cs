@@ -139,6 +139,21 @@ public sealed class StartTests
     }
 
     [Fact]
+    public async Task A_region_warns_if_Akka_Cluster_would_end_its_host()
+    {
+        await using var cluster = new RegionCluster(groups: 1);
+        cluster.Hocon =
+            """
+            akka.cluster.downing-provider-class = "Akka.Cluster.SBR.SplitBrainResolverProvider, Akka.Cluster"
+            akka.cluster.run-coordinated-shutdown-when-down = on
+            """;
+
+        await cluster.LaunchAsync(1);
+
+        await cluster.AwaitLogAsync("Call WithRaftDowning on all members");
+    }
+
+    [Fact]
     public async Task Another_number_of_groups_is_refused_by_an_old_node_and_by_a_new_one()
     {
         await using var cluster = new RegionCluster();
