@@ -112,7 +112,7 @@ public sealed class PoisonedEntryTests() : LedgerKit("akka-raft.on-exception = h
     }
 
     [Fact]
-    public async Task A_leader_that_fails_alone_stops_and_its_client_gets_the_result_from_the_others()
+    public async Task A_leader_with_the_last_old_build_halts_but_votes_and_its_client_gets_the_result_from_the_others()
     {
         await Deposit(5);
         var faulty = await AwaitLeader();
@@ -123,11 +123,14 @@ public sealed class PoisonedEntryTests() : LedgerKit("akka-raft.on-exception = h
         }
 
         var proposal = Client.ProposeAsync(Poison);
-        await Await(() => Status(faulty).Down is not null, "the server to stop");
+        await Await(() => Status(faulty).StateMachineFailure is not null, "the state machine to halt");
 
-        Assert.EndsWith("applied it, so the fault is local to this server", Status(faulty).Down);
         await Await(proposal);
         Assert.Equal(6, await Deposit(1));
+        await Advance(TimeSpan.FromSeconds(10));
+        Assert.Null(Status(faulty).Down);
+        await Crash(await AwaitLeader());
+        Assert.Equal(7, await Deposit(1));
     }
 
     [Fact]
