@@ -62,7 +62,8 @@ public sealed class ClusterDiscoveryTests
 
         // Gossip forgets a server that Raft's log knows.
         await cluster.DownAsync([.. former, cluster.AddressOf(3)]);
-        await cluster.AwaitStatusAsync(3, "that it is downed", status => status.Problems.Any(each => each.Kind == ProblemKind.Downed));
+        await Eventually.IsTrueAsync(
+            "node3 to say that it is downed", async () => (await cluster.ProblemsOfAsync(3)).Contains(ProblemKind.Downed));
 
         await cluster.StopAsync(2);
         await cluster.Client.SetAsync("with the votes of", "node1 and node3");

@@ -90,6 +90,13 @@ internal sealed class DiscoveryCluster : IAsyncDisposable
             async () => condition(last = await Client.RaftClient.StatusAsync(AddressOf(node))));
     }
 
+    /// <summary>Asks within the server's own node, because Akka.Cluster makes the client quarantine a node that it has removed.</summary>
+    public async Task<IEnumerable<ProblemKind>> ProblemsOfAsync(int node)
+    {
+        var reply = await _nodes[node].ActorSelection("/user/raft").Ask<Raft.StatusReply>(new Raft.Status(), Eventually.Patience);
+        return reply.Status.Problems.Select(problem => problem.Kind);
+    }
+
     /// <summary>Returns the latest configuration in a server's log.</summary>
     public Task<ClusterConfiguration> ConfigurationOfAsync(int node) => _nodes[node].ActorSelection("/user/raft/server")
         .Ask<ClusterConfiguration>(new ReadCore(core => core.Configuration), TimeSpan.FromSeconds(60));
