@@ -82,7 +82,7 @@ public sealed class NodeSafeguardTests
         cluster.Joins = false;
         await cluster.StartAsync(1, 2);
 
-        await cluster.AwaitHealthAsync(5, HealthStatus.Unhealthy, "belongs to an older region");
+        await cluster.AwaitHealthAsync(5, HealthStatus.Unhealthy, "has data of an older region");
         var refusal = await Assert.ThrowsAsync<ProposalRejectedException>(() => cluster[5].ProposeAsync("ann", new Deposit(1m)));
         Assert.Contains("the region 'wallets' has stopped", refusal.Message);
         Assert.Contains("has stopped", (await cluster[3].StatusAsync()).WhyWaiting);
