@@ -18,8 +18,8 @@ internal static class SecondRegion
         otherHistory != 0 && otherHistory < map.History && !map.IsRestored && !isFromOwnAddress;
 
     /// <summary>
-    /// Whether a node's word counts outside its region. Any other node may be left over from a region that is gone. If that region still
-    /// exists, the nodes with its data speak for it.
+    /// Whether a node has replicas, and was not removed. Only such a node may stop another region, or give an empty node its placement.
+    /// Any other may be left over from a region that is gone.
     /// </summary>
     public static bool HoldsData(PlacementMap map, NodeId node) => !map.IsRemoved(node) && map.Holders().Contains(node);
 

@@ -101,8 +101,7 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
 
         if (History != 0 && envelope.History != 0 && envelope.History != History)
         {
-            var advice = envelope.HoldsData ? "Both keep their data; stop one of them" : "It was removed there, or has no replicas; stop it";
-            Complain(sender, $"it belongs to a region of the same name that was formed separately. {advice}");
+            Complain(sender, "it belongs to a region of the same name that was formed separately. Both keep their data; stop one of them");
             return false;
         }
 
