@@ -47,7 +47,7 @@ public sealed class RaftTestKitTests(ITestOutputHelper output) : RaftTestKit(out
         Sys.Log.Log(Akka.Event.LogLevel.WarningLevel, null, "a line for the output");
 
         var written = TestContext.Current.TestOutputHelper!;
-        await AwaitConditionAsync(() => Task.FromResult(written.Output.Contains("a line for")), TimeSpan.FromMinutes(1), Cancellation);
+        await AwaitConditionAsync(() => Task.FromResult(written.Output.Contains("a line for")), cancellationToken: Cancellation);
     }
 
     [Fact]

@@ -17,7 +17,7 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
     public TimeSpan Now => scheduler.MonotonicClock;
 
     /// <summary>The time that is left in the enclosing <c>Within</c>, or null outside of one.</summary>
-    public TimeSpan? Remaining => _deadline is { } deadline ? deadline - Min(Now, deadline) : null;
+    public TimeSpan? Remaining => _deadline is { } deadline ? LeftUntil(deadline) : null;
 
     private TimeSpan RealTimeout => settings.SingleExpectDefault * settings.TestTimeFactor;
 
@@ -80,12 +80,76 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
     public void Await(Func<bool> condition, string what, TimeSpan? limit) =>
         Require(condition, what, limit ?? Remaining ?? DefaultWait, CancellationToken.None);
 
+    public void Require(Func<bool> condition, string what, TimeSpan limit, CancellationToken cancellation)
+    {
+        var from = Now;
+        var grace = RealTimeout;
+        for (var step = limit; !Until(condition, step, cancellation); step = TimeSpan.Zero)
+        {
+            if (grace <= TimeSpan.Zero)
+            {
+                throw Failure($"Timed out waiting for {what} ({from} to {Now})");
+            }
+
+            PauseForOtherThreads(ref grace, cancellation);
+        }
+    }
+
     /// <returns>The timeout to pass to Akka's <c>ExpectMsg</c>. It is always zero, because the message has already arrived.</returns>
     public TimeSpan? Arrival<T>(TestKitBase receiver, TimeSpan? timeout, string? hint, CancellationToken cancellation)
     {
         var what = $"a message of type {typeof(T)} {hint}".TrimEnd();
-        Require(() => receiver.HasMessages, what, timeout ?? Remaining ?? settings.SingleExpectDefault, cancellation);
+        Require(() => receiver.HasMessages, what, TimeoutOf(timeout), cancellation);
         return TimeSpan.Zero;
+    }
+
+    public object? ReceiveOne(TestKitBase receiver, TimeSpan? max, CancellationToken cancellation)
+    {
+        Until(() => receiver.HasMessages, TimeoutOf(max), cancellation);
+        return receiver.ReceiveOne(TimeSpan.Zero, cancellation);
+    }
+
+    public T Fish<T>(TestKitBase receiver, Predicate<T> isMessage, TimeSpan? max, string hint, CancellationToken cancellation)
+    {
+        var end = Now + TimeoutOf(max);
+        while (true)
+        {
+            Require(() => receiver.HasMessages, $"a matching message of type {typeof(T)} {hint}".TrimEnd(), LeftUntil(end), cancellation);
+            if (receiver.ReceiveOne(TimeSpan.Zero, cancellation) is T message && isMessage(message))
+            {
+                return message;
+            }
+        }
+    }
+
+    public IReadOnlyList<object> ReceiveN(TestKitBase receiver, int count, TimeSpan? max, CancellationToken cancellation)
+    {
+        var end = Now + TimeoutOf(max);
+        List<object> messages = [];
+        while (messages.Count < count)
+        {
+            Require(() => receiver.HasMessages, $"message {messages.Count + 1} of {count}", LeftUntil(end), cancellation);
+            messages.Add(receiver.ReceiveOne(TimeSpan.Zero, cancellation));
+        }
+
+        return messages;
+    }
+
+    /// <summary>As in Akka, the message that ends the series stays in the queue.</summary>
+    public IReadOnlyList<T> ReceiveWhile<T>(
+        TestKitBase receiver, Func<object, T?> filter, TimeSpan? max, TimeSpan? idle, int count, CancellationToken cancellation)
+    {
+        var end = Now + TimeoutOf(max);
+        List<T> results = [];
+        while (results.Count < count
+            && Until(() => receiver.HasMessages, Min(LeftUntil(end), idle ?? TimeSpan.MaxValue), cancellation)
+            && filter(receiver.PeekOne(TimeSpan.Zero, cancellation)) is { } result)
+        {
+            receiver.ReceiveOne(TimeSpan.Zero, cancellation);
+            results.Add(result);
+        }
+
+        return results;
     }
 
     public void Silence(TestKitBase receiver, TimeSpan? duration, CancellationToken cancellation)
@@ -126,10 +190,10 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
     /// <summary>Retries an assertion until it passes. Stays in the test's context, to keep the test actor as the implicit sender.</summary>
     public async Task Retry(Func<Task> assertion, TimeSpan? duration, TimeSpan? interval, CancellationToken cancellation)
     {
-        var until = Now + (duration ?? Remaining ?? settings.SingleExpectDefault);
+        var until = Now + TimeoutOf(duration);
         var pause = interval > TimeSpan.Zero ? interval.Value : DefaultInterval;
         var grace = RealTimeout;
-        for (var step = TimeSpan.Zero; ; step = Min(pause, until - Min(Now, until)))
+        for (var step = TimeSpan.Zero; ; step = Min(pause, LeftUntil(until)))
         {
             Until(() => false, step, cancellation);
             var attempt = Attempt();
@@ -162,20 +226,9 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
-    private void Require(Func<bool> condition, string what, TimeSpan limit, CancellationToken cancellation)
-    {
-        var from = Now;
-        var grace = RealTimeout;
-        for (var step = limit; !Until(condition, step, cancellation); step = TimeSpan.Zero)
-        {
-            if (grace <= TimeSpan.Zero)
-            {
-                throw Failure($"Timed out waiting for {what} ({from} to {Now})");
-            }
+    private TimeSpan TimeoutOf(TimeSpan? timeout) => timeout ?? Remaining ?? settings.SingleExpectDefault;
 
-            PauseForOtherThreads(ref grace, cancellation);
-        }
-    }
+    private TimeSpan LeftUntil(TimeSpan end) => end - Min(Now, end);
 
     /// <summary>Waits for a block of test code. Throws instead of hanging if the block neither ends nor advances virtual time.</summary>
     private async Task Watch(Task block, CancellationToken cancellation)

@@ -4,8 +4,8 @@ using Akka.TestKit;
 namespace AkkaRaft.TestKit.Time;
 
 /// <summary>
-/// A test probe whose <c>ExpectMsg</c> and <c>ExpectNoMsg</c> advance virtual time. These methods hide Akka's, which cannot be overridden,
-/// so a call through a variable of type <see cref="TestProbe"/> waits in real time.
+/// A test probe whose waits advance virtual time. They hide Akka's, which cannot be overridden. A variable of type <see cref="TestProbe"/>
+/// would bring those back, so AkkaRaft's analyzer refuses it with the error RAFT012.
 /// </summary>
 public sealed class VirtualTimeProbe : TestProbe
 {
@@ -111,4 +111,54 @@ public sealed class VirtualTimeProbe : TestProbe
     /// <summary>Advances virtual time by the given number of milliseconds, and fails if a message arrives.</summary>
     public new ValueTask ExpectNoMsgAsync(int milliseconds, CancellationToken cancellationToken = default) =>
         WhenAwaited.Run(() => ExpectNoMsg(milliseconds, cancellationToken));
+
+    /// <summary>Waits in virtual time for the <see cref="Terminated"/> of an actor that is being watched.</summary>
+    public new Terminated ExpectTerminated(
+        IActorRef target, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
+        base.ExpectTerminated(target, _time.Arrival<Terminated>(this, timeout, hint, cancellationToken), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for the <see cref="Terminated"/> of an actor that is being watched.</summary>
+    public new ValueTask<Terminated> ExpectTerminatedAsync(
+        IActorRef target, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
+        WhenAwaited.Run(() => ExpectTerminated(target, timeout, hint, cancellationToken));
+
+    /// <summary>Waits in virtual time for a message that satisfies a predicate, and discards the others.</summary>
+    public new object FishForMessage(
+        Predicate<object> isMessage, TimeSpan? max = null, string hint = "", CancellationToken cancellationToken = default) =>
+        _time.Fish(this, isMessage, max, hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message that satisfies a predicate, and discards the others.</summary>
+    public new ValueTask<object> FishForMessageAsync(
+        Predicate<object> isMessage, TimeSpan? max = null, string hint = "", CancellationToken cancellationToken = default) =>
+        WhenAwaited.Run(() => FishForMessage(isMessage, max, hint, cancellationToken));
+
+    /// <summary>Waits in virtual time for a message of the given type that satisfies a predicate, and discards the others.</summary>
+    public new T FishForMessage<T>(
+        Predicate<T> isMessage, TimeSpan? max = null, string hint = "", CancellationToken cancellationToken = default) =>
+        _time.Fish(this, isMessage, max, hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message of the given type that satisfies a predicate, and discards the others.</summary>
+    public new ValueTask<T> FishForMessageAsync<T>(
+        Predicate<T> isMessage, TimeSpan? max = null, string hint = "", CancellationToken cancellationToken = default) =>
+        WhenAwaited.Run(() => FishForMessage(isMessage, max, hint, cancellationToken));
+
+    /// <summary>Waits in virtual time for a message. Returns null if none arrives.</summary>
+    public new object? ReceiveOne(TimeSpan? max = null, CancellationToken cancellationToken = default) =>
+        _time.ReceiveOne(this, max, cancellationToken);
+
+    /// <summary>Waits in virtual time for a number of messages.</summary>
+    public IReadOnlyCollection<object> ReceiveN(
+        int numberOfMessages, TimeSpan? max = null, CancellationToken cancellationToken = default) =>
+        _time.ReceiveN(this, numberOfMessages, max, cancellationToken);
+
+    /// <summary>Collects messages in virtual time, until the filter returns null for one or a limit is reached.</summary>
+    public new IReadOnlyList<T> ReceiveWhile<T>(
+        Func<object, T?> filter, TimeSpan? max = null, TimeSpan? idle = null, int msgs = int.MaxValue,
+        CancellationToken cancellationToken = default) =>
+        _time.ReceiveWhile(this, filter, max, idle, msgs, cancellationToken);
+
+    /// <summary>Collects messages in virtual time, until the filter returns null for one or a limit is reached.</summary>
+    public new IReadOnlyList<T> ReceiveWhile<T>(
+        TimeSpan? max, Func<object, T?> filter, int msgs = int.MaxValue, CancellationToken cancellationToken = default) =>
+        _time.ReceiveWhile(this, filter, max, idle: null, msgs, cancellationToken);
 }

@@ -6,8 +6,8 @@ using Akka.TestKit;
 namespace AkkaRaft.TestKit.Time;
 
 /// <summary>
-/// Akka's TestKit with a virtual clock. <c>ExpectMsg</c>, <c>ExpectNoMsg</c>, <c>Within</c> and <c>AwaitAssert</c> advance the clock. Other
-/// methods, such as <c>FishForMessage</c> and <c>AwaitCondition</c>, wait in real time, and no timers fire while they wait.
+/// Akka's TestKit with a virtual clock. The waits that this class declares advance it. Akka's own cannot be overridden, and no timer would
+/// fire during them, so AkkaRaft's analyzer refuses them with the error RAFT011.
 /// </summary>
 public abstract class VirtualTimeTestKit : TestKitBase, IDisposable
 {
@@ -29,6 +29,9 @@ public abstract class VirtualTimeTestKit : TestKitBase, IDisposable
     /// <summary>The virtual time that is left in the enclosing <c>Within</c>, or the default timeout outside of one.</summary>
     public new TimeSpan RemainingOrDefault => _time.Remaining ?? base.RemainingOrDefault;
 
+    /// <summary>The same as <see cref="Elapsed"/>. Akka's property reads the real clock.</summary>
+    public new TimeSpan Now => _time.Now;
+
     /// <summary>The virtual time since the test began.</summary>
     protected TimeSpan Elapsed => _time.Now;
 
@@ -37,8 +40,17 @@ public abstract class VirtualTimeTestKit : TestKitBase, IDisposable
     private protected VirtualTime Time => _time;
 
     /// <summary>Creates a probe that waits in virtual time.</summary>
-    public override VirtualTimeProbe CreateTestProbe(string? name = null)
+    public override VirtualTimeProbe CreateTestProbe(string? name = null) => CreateTestProbe(Sys, name);
+
+    /// <summary>Creates a probe that waits in virtual time.</summary>
+    /// <exception cref="ArgumentException">The system is not the spec's own.</exception>
+    public override VirtualTimeProbe CreateTestProbe(ActorSystem system, string? name = null)
     {
+        if (system != Sys)
+        {
+            throw new ArgumentException("Only the spec's own actor system has virtual time. Pass Sys.", nameof(system));
+        }
+
         // Akka replaces the synchronization context for each probe.
         var probe = new VirtualTimeProbe(Sys, _assertions, _time, name);
         SpecContext.Enter(Scheduler.Thread);
@@ -143,6 +155,56 @@ public abstract class VirtualTimeTestKit : TestKitBase, IDisposable
     public new ValueTask ExpectNoMsgAsync(int milliseconds, CancellationToken cancellationToken = default) =>
         WhenAwaited.Run(() => ExpectNoMsg(milliseconds, cancellationToken));
 
+    /// <summary>Waits in virtual time for the <see cref="Terminated"/> of an actor that is being watched.</summary>
+    public new Terminated ExpectTerminated(
+        IActorRef target, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
+        base.ExpectTerminated(target, _time.Arrival<Terminated>(this, timeout, hint, cancellationToken), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for the <see cref="Terminated"/> of an actor that is being watched.</summary>
+    public new ValueTask<Terminated> ExpectTerminatedAsync(
+        IActorRef target, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
+        WhenAwaited.Run(() => ExpectTerminated(target, timeout, hint, cancellationToken));
+
+    /// <summary>Waits in virtual time for a message that satisfies a predicate, and discards the others.</summary>
+    public new object FishForMessage(
+        Predicate<object> isMessage, TimeSpan? max = null, string hint = "", CancellationToken cancellationToken = default) =>
+        _time.Fish(this, isMessage, max, hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message that satisfies a predicate, and discards the others.</summary>
+    public new ValueTask<object> FishForMessageAsync(
+        Predicate<object> isMessage, TimeSpan? max = null, string hint = "", CancellationToken cancellationToken = default) =>
+        WhenAwaited.Run(() => FishForMessage(isMessage, max, hint, cancellationToken));
+
+    /// <summary>Waits in virtual time for a message of the given type that satisfies a predicate, and discards the others.</summary>
+    public new T FishForMessage<T>(
+        Predicate<T> isMessage, TimeSpan? max = null, string hint = "", CancellationToken cancellationToken = default) =>
+        _time.Fish(this, isMessage, max, hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message of the given type that satisfies a predicate, and discards the others.</summary>
+    public new ValueTask<T> FishForMessageAsync<T>(
+        Predicate<T> isMessage, TimeSpan? max = null, string hint = "", CancellationToken cancellationToken = default) =>
+        WhenAwaited.Run(() => FishForMessage(isMessage, max, hint, cancellationToken));
+
+    /// <summary>Waits in virtual time for a message. Returns null if none arrives.</summary>
+    public new object? ReceiveOne(TimeSpan? max = null, CancellationToken cancellationToken = default) =>
+        _time.ReceiveOne(this, max, cancellationToken);
+
+    /// <summary>Waits in virtual time for a number of messages.</summary>
+    public IReadOnlyCollection<object> ReceiveN(
+        int numberOfMessages, TimeSpan? max = null, CancellationToken cancellationToken = default) =>
+        _time.ReceiveN(this, numberOfMessages, max, cancellationToken);
+
+    /// <summary>Collects messages in virtual time, until the filter returns null for one or a limit is reached.</summary>
+    public new IReadOnlyList<T> ReceiveWhile<T>(
+        Func<object, T?> filter, TimeSpan? max = null, TimeSpan? idle = null, int msgs = int.MaxValue,
+        CancellationToken cancellationToken = default) =>
+        _time.ReceiveWhile(this, filter, max, idle, msgs, cancellationToken);
+
+    /// <summary>Collects messages in virtual time, until the filter returns null for one or a limit is reached.</summary>
+    public new IReadOnlyList<T> ReceiveWhile<T>(
+        TimeSpan? max, Func<object, T?> filter, int msgs = int.MaxValue, CancellationToken cancellationToken = default) =>
+        _time.ReceiveWhile(this, filter, max, idle: null, msgs, cancellationToken);
+
     /// <summary>Fails if a block takes too much virtual time. Timeouts inside the block default to the remaining time.</summary>
     public new void Within(TimeSpan max, Action action, TimeSpan? epsilonValue = null, CancellationToken cancellationToken = default) =>
         Within(TimeSpan.Zero, max, action, null, epsilonValue, cancellationToken);
@@ -200,7 +262,31 @@ public abstract class VirtualTimeTestKit : TestKitBase, IDisposable
         Func<Task> assertion, TimeSpan? duration = null, TimeSpan? interval = null, CancellationToken cancellationToken = default) =>
         _time.Retry(assertion, duration, interval, cancellationToken);
 
-    /// <summary>Ends the test: runs <see cref="AfterAll"/>, and terminates the actor system.</summary>
+    /// <summary>Advances virtual time until a condition holds. It is checked whenever all actors are idle.</summary>
+    public new void AwaitCondition(
+        Func<bool> conditionIsFulfilled, TimeSpan? max = null, string? message = null, CancellationToken cancellationToken = default) =>
+        _time.Require(conditionIsFulfilled, message ?? "a condition", max ?? RemainingOrDefault, cancellationToken);
+
+    /// <summary>Advances virtual time until a condition holds. It is checked whenever all actors are idle.</summary>
+    public new Task AwaitConditionAsync(
+        Func<bool> conditionIsFulfilled, TimeSpan? max = null, string? message = null, CancellationToken cancellationToken = default) =>
+        VirtualTime.Run(() => AwaitCondition(conditionIsFulfilled, max, message, cancellationToken));
+
+    /// <summary>Advances virtual time until a condition holds. It is checked every 100 ms by default.</summary>
+    public new void AwaitCondition(
+        Func<bool> conditionIsFulfilled, TimeSpan? max, TimeSpan? interval, string? message = null,
+        CancellationToken cancellationToken = default) =>
+        AwaitConditionAsync(() => Task.FromResult(conditionIsFulfilled()), max, interval, message, cancellationToken).Block();
+
+    /// <summary>Advances virtual time until a condition holds. It is checked every 100 ms by default.</summary>
+    public new Task AwaitConditionAsync(
+        Func<Task<bool>> conditionIsFulfilled, TimeSpan? max = null, TimeSpan? interval = null, string? message = null,
+        CancellationToken cancellationToken = default) =>
+        _time.Retry(
+            async () => _assertions.AssertTrue(await conditionIsFulfilled(), "Timed out waiting for {0}", message ?? "a condition"),
+            max, interval, cancellationToken);
+
+    /// <summary>Ends the test, if the test framework has not done that yet, and terminates the actor system.</summary>
     public void Dispose()
     {
         Dispose(disposing: true);
