@@ -13,7 +13,8 @@ namespace AkkaRaft.TestKit;
 /// controls.
 /// </summary>
 [AkkaCleanAmbientContext]
-public abstract class RaftTestKit : RaftTestKitBase
+[EndsSpec]
+public abstract class RaftTestKit : RaftTestKitBase, IClassFixture<SpecCleanup>
 {
     /// <summary>Creates a cluster. Its servers start the first time the test waits for something.</summary>
     /// <param name="servers">The number of servers, named node1, node2 and so on.</param>
@@ -33,35 +34,17 @@ public abstract class RaftTestKit : RaftTestKitBase
         bool snapshots = false)
         : base(new XunitAssertions(), servers, stateMachine, config, SeedsTestCase.Current?.BeginSeed() ?? seed, joining, snapshots)
     {
+        if (this is IAsyncDisposable && TestContext.Current.Test is null)
+        {
+            Shutdown();
+            throw new RaftTestException(
+                $"{GetType().Name} is a fixture with DisposeAsync, so xunit would skip its last checks. Derive the test class from it.");
+        }
+
         Replay = SeedsTestCase.Current?.Replay ?? Replay;
         if (output is not null)
         {
             AddLogger(Props.Create(() => new TestOutputLogger(output)));
-        }
-    }
-
-    /// <inheritdoc />
-    protected override void Dispose(bool disposing)
-    {
-        var hasFailed = TestContext.Current.TestState is { Result: TestResult.Failed };
-        if (hasFailed && !SeedRange.HasReport(TestContext.Current.TestState!.ExceptionMessages ?? []))
-        {
-            TestContext.Current.TestOutputHelper?.WriteLine(Report());
-        }
-
-        // The last checks can fail too.
-        var hasPassed = false;
-        try
-        {
-            base.Dispose(disposing);
-            hasPassed = !hasFailed;
-        }
-        finally
-        {
-            if (!hasPassed)
-            {
-                SeedsTestCase.Current?.OnFailed();
-            }
         }
     }
 }

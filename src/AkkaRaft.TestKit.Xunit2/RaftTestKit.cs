@@ -10,9 +10,10 @@ namespace AkkaRaft.TestKit;
 /// The base class for tests of a cluster with xunit v2. It runs real servers in one process, on virtual time and a network that the test
 /// controls.
 /// </summary>
+[EndsSpec]
 public abstract class RaftTestKit : RaftTestKitBase
 {
-    private ITestOutputHelper? _reportTo;
+    private readonly ITestOutputHelper? _reportTo;
 
     /// <summary>Creates a cluster. Its servers start the first time the test waits for something.</summary>
     /// <param name="servers">The number of servers, named node1, node2 and so on.</param>
@@ -32,6 +33,7 @@ public abstract class RaftTestKit : RaftTestKitBase
         bool snapshots = false)
         : base(new XunitAssertions(), servers, stateMachine, config, SeedRun.Current?.Seed ?? seed, joining, snapshots)
     {
+        EndsSpecAttribute.OnCreated(this);
         if (SeedRun.Current is { } run)
         {
             run.Kit = this;
@@ -48,12 +50,6 @@ public abstract class RaftTestKit : RaftTestKitBase
         }
     }
 
-    /// <inheritdoc />
-    protected override void Dispose(bool disposing)
-    {
-        // xunit v2 does not say whether a fact has failed, but its runners show the output only then.
-        _reportTo?.WriteLine(Report());
-        _reportTo = null;
-        base.Dispose(disposing);
-    }
+    /// <summary>xunit v2 does not say whether a fact has failed, but its runners show the output only then.</summary>
+    internal void WriteReport() => _reportTo?.WriteLine(Report());
 }

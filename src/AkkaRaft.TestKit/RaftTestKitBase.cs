@@ -304,19 +304,6 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     protected Task AwaitConvergence() => Await(HasConverged, "all servers to have the same log, committed and applied");
 
     /// <inheritdoc />
-    protected override void AfterAll()
-    {
-        _trace.End();
-        foreach (var client in _clients)
-        {
-            client.Dispose();
-        }
-
-        base.AfterAll();
-        WithReport(CheckAtEnd);
-    }
-
-    /// <inheritdoc />
     protected override void Dispose(bool disposing)
     {
         try
@@ -466,6 +453,17 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
         }
 
         WithReport(CheckInvariants);
+    }
+
+    private protected override void Check() => WithReport(CheckAtEnd);
+
+    private protected override void BeforeShutdown()
+    {
+        _trace.End();
+        foreach (var client in _clients)
+        {
+            client.Dispose();
+        }
     }
 
     /// <summary>Keeps the spec's actors running meanwhile, because the other actor may be waiting for one of them.</summary>

@@ -13,6 +13,8 @@ public abstract class VirtualTimeTestKit : TestKitBase, IDisposable
 {
     private readonly ITestKitAssertions _assertions;
     private readonly VirtualTime _time;
+    private bool _hasEnded;
+    private bool _hasFailed;
     private bool _isDisposed;
 
     private protected VirtualTimeTestKit(ITestKitAssertions assertions, Config config)
@@ -304,15 +306,43 @@ public abstract class VirtualTimeTestKit : TestKitBase, IDisposable
         _isDisposed = true;
         try
         {
-            AfterAll();
+            EndTest();
         }
         finally
         {
+            BeforeShutdown();
             Shutdown();
         }
     }
 
-    /// <summary>Runs at the end of each test, before the actor system terminates. An override must call the base method.</summary>
+    /// <summary>
+    /// Runs <see cref="AfterAll"/> and the last checks. The kits for xunit call this after the test method, because a test class can keep
+    /// xunit from calling <see cref="Dispose()"/>. A second call checks what the class has done in its own cleanup.
+    /// </summary>
+    internal void EndTest()
+    {
+        if (!_hasEnded)
+        {
+            _hasEnded = true;
+            AfterAll();
+        }
+
+        try
+        {
+            if (!_hasFailed)
+            {
+                Check();
+            }
+        }
+        catch
+        {
+            // One report is enough.
+            _hasFailed = true;
+            throw;
+        }
+    }
+
+    /// <summary>Runs once after the test method, before the kit's last checks.</summary>
     protected virtual void AfterAll()
     {
     }
@@ -340,6 +370,11 @@ public abstract class VirtualTimeTestKit : TestKitBase, IDisposable
 
     /// <summary>Runs the actors until they are idle. It is called on their thread.</summary>
     private protected abstract void Settle();
+
+    /// <summary>Runs the checks that are too costly for each event.</summary>
+    private protected abstract void Check();
+
+    private protected abstract void BeforeShutdown();
 
     private protected abstract string Describe();
 }

@@ -60,7 +60,7 @@ public sealed class DivergenceTests : LedgerKit
 
     /// <summary>The states differ on purpose, so the TestKit's own comparison must fail at the end.</summary>
     protected override void AfterAll() =>
-        Assert.Contains("a rule that changed without a new version", Assert.Throws<RaftTestException>(base.AfterAll).Message);
+        Assert.Contains("a rule that changed without a new version", Assert.Throws<RaftTestException>(EndTest).Message);
 }
 
 public sealed class IdleComparisonTests() : RaftTestKit(servers: 1)
