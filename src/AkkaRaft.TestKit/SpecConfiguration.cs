@@ -1,5 +1,7 @@
 using Akka.Configuration;
 using Akka.Dispatch;
+using Akka.Persistence.Journal;
+using Akka.Persistence.Snapshot;
 using Akka.TestKit;
 using AkkaRaft.Core;
 using AkkaRaft.Settings;
@@ -23,6 +25,11 @@ internal static class SpecConfiguration
     private static readonly Config Threads = ConfigurationFactory.ParseString($$"""
         akka.actor.default-dispatcher.type = "{{NameOf<SeededDispatcher.Factory>()}}"
         akka.actor.internal-dispatcher.type = "{{NameOf<SeededDispatcher.Factory>()}}"
+        akka.persistence.dispatchers {
+          default-plugin-dispatcher.type = "{{NameOf<SeededDispatcher.Factory>()}}"
+          default-replay-dispatcher.type = "{{NameOf<SeededDispatcher.Factory>()}}"
+          default-stream-dispatcher.type = "{{NameOf<SeededDispatcher.Factory>()}}"
+        }
         akka.loggers-dispatcher = akka.test.calling-thread-dispatcher
         akka-raft {
           dispatcher = {{Dispatchers.DefaultDispatcherId}}
@@ -30,6 +37,15 @@ internal static class SpecConfiguration
           client.dispatcher = {{Dispatchers.DefaultDispatcherId}}
           default-snapshot-dispatcher.type = "{{NameOf<SeededDispatcher.Factory>()}}"
         }
+        """);
+
+    /// <summary>A node's file has one of these keys.</summary>
+    private static readonly string[] NodeKeys = ["akka-raft.members", "akka-raft.server-id", "akka-raft.discovery"];
+
+    /// <summary>A spec must not take a node's port, join its cluster or write to its folders. That node may be running.</summary>
+    private static readonly Config InsteadOfNode = ConfigurationFactory.ParseString("""
+        akka.actor.provider = local
+        akka-raft { join = off, auto-join = off, discovery = static, disk-directory = "", backup-directory = "" }
         """);
 
     public static IEnumerable<ServerId> Names(int servers) => Enumerable.Range(1, servers).Select(number => new ServerId($"node{number}"));
@@ -57,9 +73,11 @@ internal static class SpecConfiguration
             # Virtual time has no GC or scheduling pauses, so tests can use the short timeouts from the Raft paper.
             akka-raft { election-timeout-min = 150ms, election-timeout-max = 300ms, heartbeat-interval = 50ms }
             {{string.Join('\n', journals)}}
-            akka-raft { cluster-id = {{ClusterId}}, members = [{{string.Join(", ", Names(servers).Select(MemberOf))}}] }
+            akka-raft.cluster-id = {{ClusterId}}
             """);
-        var whole = VirtualClock.WithFallback(own).WithFallback(defaults).WithFallback(Raft.DefaultConfig);
+        var members = ConfigurationFactory.ParseString($"akka-raft.members = [{string.Join(", ", Names(servers).Select(MemberOf))}]");
+        var shared = NodeKeys.Any(own.HasPath) ? InsteadOfNode.WithFallback(own) : own;
+        var whole = VirtualClock.WithFallback(members).WithFallback(shared).WithFallback(defaults).WithFallback(Raft.DefaultConfig);
         if (!own.IsEmpty)
         {
             // A mistake in a dispatcher's type is reported although the kit replaces that type, because the service would fail with it.
@@ -68,7 +86,7 @@ internal static class SpecConfiguration
             ValueForms.Check(own, "akka.test", TestKitBase.DefaultConfig.GetValue("akka.test"));
         }
 
-        return Threads.WithFallback(whole);
+        return Threads.WithFallback(InMemory(own)).WithFallback(whole);
     }
 
     public static string RelayName(ServerId server) => $"net-{server.Value}";
@@ -81,6 +99,22 @@ internal static class SpecConfiguration
         var own = ConfigurationFactory.ParseString(
             $"akka-raft {{ server-id = {server}, journal-plugin-id = \"akka-raft-testkit.journal.{server}\", {membership} }}");
         return RaftSettings.From(own.WithFallback(config));
+    }
+
+    /// <summary>
+    /// Keeps the events and snapshots of the spec's persistent actors in memory. A database or a folder has threads of its own, and data
+    /// from earlier runs. The plugins keep their ids, and so their event adapters.
+    /// </summary>
+    private static Config InMemory(Config own)
+    {
+        var journal = own.GetString("akka.persistence.journal.plugin") is { Length: > 0 } id ? id : "akka.persistence.journal.inmem";
+        var snapshots = own.GetString("akka.persistence.snapshot-store.plugin") is { Length: > 0 } storeId
+            ? storeId
+            : "akka.persistence.snapshot-store.local";
+        return ConfigurationFactory.ParseString($$"""
+            {{journal}} { class = "{{NameOf<MemoryJournal>()}}", plugin-dispatcher = {{Dispatchers.DefaultDispatcherId}} }
+            {{snapshots}} { class = "{{NameOf<MemorySnapshotStore>()}}", plugin-dispatcher = {{Dispatchers.DefaultDispatcherId}} }
+            """);
     }
 
     private static string MemberOf(ServerId server) => $"{{ id = {server}, address = \"{RelayAddress(server)}\" }}";
