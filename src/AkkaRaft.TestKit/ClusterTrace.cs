@@ -12,8 +12,9 @@ using AkkaRaft.Wire;
 namespace AkkaRaft.TestKit;
 
 /// <summary>
-/// What has happened in a test's cluster: messages and their faults, requests and answers, election timeouts, changes of role, applied
-/// commands, snapshots and crashes. It keeps the last 100,000 events. Times are in virtual seconds, and a message has the time of sending.
+/// What has happened in a test's cluster: messages and their faults, requests and results, election timeouts, changes of role, applied
+/// commands, published events, exceptions, snapshots and crashes. It keeps the last 100,000 events. Times are in virtual seconds, and a
+/// message has the time of sending.
 /// </summary>
 public sealed class ClusterTrace
 {
@@ -29,6 +30,7 @@ public sealed class ClusterTrace
     private readonly ITimeProvider _clock;
     private readonly IReadOnlyList<ServerId> _servers;
     private readonly TraceText _text;
+    private LogIndex _lastApplied;
     private bool _hasEnded;
 
     internal ClusterTrace(ITimeProvider clock, IReadOnlyList<ServerId> servers, PayloadCodec codec)
@@ -43,19 +45,35 @@ public sealed class ClusterTrace
 
     /// <summary>Returns the last events, one on each line. It leaves out heartbeats that arrived, and counts repeated drops.</summary>
     /// <param name="last">The number of events.</param>
-    public string ToText(int last = ShownByDefault) => Join(Shown(last).Select(line => Row(line.Event, line.Text)));
+    /// <param name="view">Which events to show.</param>
+    public string ToText(int last = ShownByDefault, TraceView view = TraceView.All) =>
+        Join(Shown(last, view).Select(line => Row(line.Event, line.Text)));
 
     /// <summary>Returns the events of <see cref="ToText"/> as a Mermaid sequence diagram. A cross marks a dropped message.</summary>
     /// <param name="last">The number of events.</param>
-    public string ToMermaid(int last = ShownByDefault)
+    /// <param name="view">Which events to show.</param>
+    public string ToMermaid(int last = ShownByDefault, TraceView view = TraceView.All)
     {
-        var lines = Shown(last);
+        var lines = Shown(last, view);
         var servers = _servers.Select(server => server.Value).ToList();
         var clients = lines.SelectMany(line => new[] { line.Event.From, line.Event.To }).OfType<string>().Except(servers);
         return Join(["sequenceDiagram", .. clients.Concat(servers).Select(name => $"    participant {name}"), .. lines.Select(Statement)]);
     }
 
-    internal void Note(ServerId server, object what) => Add(server.Value, null, what);
+    /// <summary>Adds an event to the application's view, and so to the whole trace.</summary>
+    internal void Tell(string who, object what) => Add(who, null, what, Topic.Application);
+
+    internal void OnApplied(ServerId server, AppliedCommand applied, string? timer, object? result)
+    {
+        var isFirst = applied.Index > _lastApplied;
+        _lastApplied = LogIndex.Max(_lastApplied, applied.Index);
+
+        // The result may be part of a mutable state, so it must become text now.
+        var what = new EntryApplied(applied, timer, result is null ? null : _text.OfResult(result, applied.Command));
+        Add(server.Value, null, what, TopicOf(isFirst));
+    }
+
+    internal void OnFailed(ServerId server, EntryThrew failure, bool isFirst) => Add(server.Value, null, failure, TopicOf(isFirst));
 
     internal void OnStep(ServerId server, RaftInput input, IReadOnlyList<RaftEffect> effects)
     {
@@ -63,54 +81,48 @@ public sealed class ClusterTrace
         var isTimeout = input is TimerElapsed { Timer: RaftTimer.Election } && effects.Any(effect => effect is RoleChanged or Send);
         if (isTimeout || input is SnapshotTaken or SnapshotReceived)
         {
-            Note(server, input);
+            Add(server.Value, null, input, Topic.Raft);
         }
 
         foreach (var changed in effects.OfType<RoleChanged>())
         {
-            Note(server, changed);
+            Add(server.Value, null, changed, TopicOf(changed.Role == RaftRole.Leader));
         }
     }
 
     internal void OnSent(Transmission sent, TimeSpan[] delays)
     {
         var message = (sent.Message as PeerMessage)?.Message ?? sent.Message;
-        Add(sent.From.Value, sent.To.Value, message, delays, IsRoutine(message));
+        Add(sent.From.Value, sent.To.Value, message, IsRoutine(message) ? Topic.Routine : Topic.Raft, delays);
     }
 
-    internal void OnRequests(IActorRef? client, ServerId server, ClientMessage message)
-    {
-        foreach (var request in message.Requests)
-        {
-            Add(NameOf(client), server.Value, request);
-        }
-    }
+    /// <summary>Without delays, it is a request of the client itself, such as one that opens a session.</summary>
+    internal void OnRequest(IActorRef? client, ServerId server, object request, TimeSpan[]? delays) =>
+        Add(NameOf(client), server.Value, request, TopicOf(delays is not null), delays);
 
-    internal void OnAnswers(IActorRef client, Answers answers)
-    {
-        foreach (var answer in answers.Items)
-        {
-            Add(answers.Server.Value, NameOf(client), answer);
-        }
-    }
+    /// <summary>Without delays, it is a reply that concerns only the client itself, such as a redirect.</summary>
+    internal void OnReply(ServerId server, IActorRef client, object reply, TimeSpan[]? delays) =>
+        Add(server.Value, NameOf(client), reply, TopicOf(delays is not null), delays);
 
     /// <summary>What happens while the test is cleaned up would only push its last events out of sight.</summary>
     internal void End() => _lock.Run(() => _hasEnded = true);
 
-    private static string Join(IEnumerable<string> lines) => string.Join(Environment.NewLine, lines);
+    internal static string TimeOf(TimeSpan at) => at.TotalSeconds.ToString("0.000", CultureInfo.InvariantCulture);
 
-    private static string TimeOf(TraceEvent happened) => happened.At.TotalSeconds.ToString("0.000", CultureInfo.InvariantCulture);
+    private static Topic TopicOf(bool isOfApplication) => isOfApplication ? Topic.Application : Topic.Raft;
+
+    private static string Join(IEnumerable<string> lines) => string.Join(Environment.NewLine, lines);
 
     private static string Row(TraceEvent happened, string text)
     {
         var who = happened.To is null ? happened.From : $"{happened.From} {(happened.IsDropped ? "-x" : "->")} {happened.To}";
-        return $"{TimeOf(happened),9}  {who,-17} {text}";
+        return $"{TimeOf(happened.At),9}  {who,-17} {text}";
     }
 
     private static string Statement(Line line)
     {
         // Mermaid ends a statement at a semicolon, and reads the others as markup.
-        var text = new StringBuilder($"{TimeOf(line.Event)} ");
+        var text = new StringBuilder($"{TimeOf(line.Event.At)} ");
         foreach (var character in line.Text)
         {
             text.Append(character is ';' or '#' or '<' or '>' or '&' or '%' or '$' ? $"#{(int)character};" : $"{character}");
@@ -149,9 +161,9 @@ public sealed class ClusterTrace
         }
     }
 
-    private void Add(string from, string? to, object what, TimeSpan[]? delays = null, bool isRoutine = false)
+    private void Add(string from, string? to, object what, Topic topic, TimeSpan[]? delays = null)
     {
-        var happened = new TraceEvent(_clock.MonotonicClock, from, to, what, delays, isRoutine);
+        var happened = new TraceEvent(_clock.MonotonicClock, from, to, what, delays, topic);
         lock (_lock)
         {
             if (_hasEnded)
@@ -169,15 +181,15 @@ public sealed class ClusterTrace
 
     private List<TraceEvent> Events() => _lock.Run(() => _events.ToList());
 
-    private List<Line> Shown(int last)
+    private List<Line> Shown(int last, TraceView view)
     {
         List<Line> lines = [];
 
         // The dropped routine messages since the last other event, each with its place in the lines.
         Dictionary<string, int> drops = [];
-        foreach (var happened in Events().Where(each => each.IsDropped || !each.IsRoutine))
+        foreach (var happened in Events().Where(each => each.IsIn(view)))
         {
-            if (!happened.IsRoutine)
+            if (happened.Topic != Topic.Routine)
             {
                 drops.Clear();
                 lines.Add(new Line(happened, _text));

@@ -19,20 +19,28 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
 
     /// <summary>A server may still add steps during the check, if one of the spec's other threads sends a command.</summary>
     private readonly ConcurrentQueue<Step> _steps = [];
-
-    public int Steps => _steps.Count;
+    private int _checkedSteps;
 
     /// <summary>Adds a step that is not a command. <paramref name="rules"/> is the rules version that the step activates, if any.</summary>
     public void Add(Action<IStateMachine> step, int? rules, ContextAnswers? answers) =>
         Add(new OtherStep(step, rules) { Answers = answers });
 
-    public void Add(LogIndex index, object command, ContextAnswers? answers) => Add(new CommandStep(index, command) { Answers = answers });
+    /// <summary>Adds a command. <paramref name="read"/> returns a new copy of it in each call.</summary>
+    public void Add(LogIndex index, Func<object> read, ContextAnswers? answers) => Add(new CommandStep(index, read) { Answers = answers });
 
+    /// <summary>Does nothing if no step has been added since the last run.</summary>
     /// <exception cref="RaftTestException">The state machine is not deterministic.</exception>
     public void Run()
     {
+        if (_steps.Count == _checkedSteps)
+        {
+            return;
+        }
+
+        _checkedSteps = _steps.Count;
         var replayed = code();
         var copy = code();
+        var shared = HashOrder.ObjectsOf(replayed);
         var rules = 1;
         foreach (var step in _steps)
         {
@@ -51,7 +59,7 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
                         copy = CopyOf(original, rules);
                     }
 
-                    HashOrder.Reverse(copy);
+                    HashOrder.Reverse(copy, shared);
                     ApplyToBoth(command, replayed, copy);
                     break;
             }
@@ -62,8 +70,9 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
     {
         var context = ReplayContext.GiveTo(replayed, step.Answers, codec);
         var contextOfCopy = ReplayContext.GiveTo(copy, step.Answers, codec);
-        var result = DigestOf(replayed.Apply(step.Index, step.Command), step.Command);
-        var resultOfCopy = DigestOf(copy.Apply(step.Index, step.Command), step.Command);
+        var command = step.Read();
+        var result = DigestOf(replayed.Apply(step.Index, command), command);
+        var resultOfCopy = DigestOf(copy.Apply(step.Index, step.Read()), command);
         if (!Equals(result, resultOfCopy))
         {
             throw Different("result");
@@ -80,7 +89,7 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
         }
 
         RaftTestException Different(string what) => new(
-            $"{replayed.GetType().Name} is not deterministic: {step.Command.GetType().Name} at entry {step.Index} led to a different {what}"
+            $"{replayed.GetType().Name} is not deterministic: {command.GetType().Name} at entry {step.Index} led to a different {what}"
             + $" when it was applied to a copy of the same state. {StateDivergence.LikelyCauses}.");
     }
 
@@ -129,7 +138,7 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
         public ContextAnswers? Answers { get; init; }
     }
 
-    private sealed record CommandStep(LogIndex Index, object Command) : Step;
+    private sealed record CommandStep(LogIndex Index, Func<object> Read) : Step;
 
     private sealed record OtherStep(Action<IStateMachine> Run, int? ActivatedRules) : Step;
 }

@@ -1,11 +1,12 @@
 using Akka.Actor;
+using AkkaRaft.Core;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.TestKit;
 
 /// <summary>Sends each event to the test's actors once, as soon as the first server has published it.</summary>
-internal sealed class EventTap(PayloadCodec codec)
+internal sealed class EventTap(PayloadCodec codec, ClusterTrace trace)
 {
     private readonly Lock _lock = new();
     private readonly List<Action<StoredEvent>> _subscribers = [];
@@ -37,13 +38,14 @@ internal sealed class EventTap(PayloadCodec codec)
     }
 
     /// <summary>The other servers and every replay publish the same event again.</summary>
-    public void OnEvent(StoredEvent stored)
+    public void OnEvent(ServerId server, StoredEvent stored)
     {
         lock (_lock)
         {
             if (stored.Position > _last)
             {
                 _last = stored.Position;
+                trace.Tell(server.Value, stored);
                 _subscribers.ForEach(send => send(stored));
             }
         }

@@ -18,7 +18,22 @@ internal sealed class HashOrder
 
     private readonly HashSet<object> _visited = new(ReferenceEqualityComparer.Instance);
 
-    public static void Reverse(IStateMachine machine) => new HashOrder().Visit(machine, 0);
+    /// <summary>The objects that must not be changed. Null if nothing may be changed.</summary>
+    private readonly IReadOnlySet<object>? _shared;
+
+    private HashOrder(IReadOnlySet<object>? shared) => _shared = shared;
+
+    /// <summary>Returns the objects that a state machine refers to, without changing them.</summary>
+    public static IReadOnlySet<object> ObjectsOf(IStateMachine machine)
+    {
+        var walk = new HashOrder(shared: null);
+        walk.Visit(machine, 0);
+        return walk._visited;
+    }
+
+    /// <param name="machine">The state machine.</param>
+    /// <param name="shared">Objects of another instance, such as a price list. Tests that run in parallel may be reading them.</param>
+    public static void Reverse(IStateMachine machine, IReadOnlySet<object> shared) => new HashOrder(shared).Visit(machine, 0);
 
     /// <returns>The value, or its replacement if it is immutable.</returns>
     private object? Visit(object? value, int depth)
@@ -29,18 +44,28 @@ internal sealed class HashOrder
             return value;
         }
 
+        // An immutable collection is replaced, which changes nothing for its other users.
         var type = value.GetType();
+        var isImmutable = type.Namespace == typeof(ImmutableDictionary).Namespace;
+        if (!isImmutable && _shared?.Contains(value) == true)
+        {
+            return value;
+        }
 
         // Visit the fields of the user's own types, but not those that they inherit from a library.
         for (var level = type; !Libraries.Contains(level!.Namespace?.Split('.')[0]); level = level.BaseType)
         {
             foreach (var field in level.GetFields(Declared))
             {
-                field.SetValue(value, Visit(field.GetValue(value), depth + 1));
+                var visited = Visit(field.GetValue(value), depth + 1);
+                if (_shared is not null)
+                {
+                    field.SetValue(value, visited);
+                }
             }
         }
 
-        if (type.IsGenericType && Reversers.TryGetValue(type.GetGenericTypeDefinition(), out var reverser))
+        if (_shared is not null && type.IsGenericType && Reversers.TryGetValue(type.GetGenericTypeDefinition(), out var reverser))
         {
             return reverser.MakeGenericMethod(type.GenericTypeArguments).Invoke(null, [value, (object? item) => Visit(item, depth + 1)]);
         }

@@ -38,9 +38,14 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     private readonly List<RaftEventHandler> _handlers = [];
     private readonly EventTap _events;
     private readonly ClusterTrace _trace;
+    private readonly ClientLinks _links;
+    private readonly ThrownExceptions _exceptions = new();
     private readonly int _founders;
     private readonly string? _snapshotRoot;
     private bool _hasStarted;
+
+    /// <summary>The first check that has failed during a wait. The spec may have caught it, for example in <c>AwaitAssert</c>.</summary>
+    private Exception? _violation;
 
     /// <summary>Creates a cluster. Its servers start the first time the test waits for something.</summary>
     /// <param name="assertions">Reports failed expectations to the test framework.</param>
@@ -66,13 +71,15 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
         _stateMachine = stateMachine ?? (() => new EchoStateMachine());
         CurrentSeed = seed;
         Scheduler.SeedIds(seed);
-        _client = new SpecClient(Sys, Scheduler.Thread);
         var codec = new PayloadCodec(Sys, Sys.Settings.Config.GetBoolean("akka-raft.allow-json-payloads"));
-        _events = new EventTap(codec);
+        _client = new SpecClient(Sys, Scheduler.Thread, codec);
         Servers = [.. SpecConfiguration.Names(servers + joining)];
         _trace = new ClusterTrace(Scheduler, Servers, codec);
+        _events = new EventTap(codec, _trace);
         Network = new TestNetwork(Scheduler, Servers, seed, _trace);
-        _servers = Servers.ToDictionary(id => id, id => new TestServer(id, Sys, seed, _trace));
+        _servers = Servers.ToDictionary(
+            id => id, id => new TestServer(id, Sys, seed, _trace, new StateMachineRecord(id, _trace, _events, _exceptions)));
+        _links = new ClientLinks(Network, _servers);
         Scheduler.HoldsBack = HoldsBack;
     }
 
@@ -85,7 +92,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     /// <summary>The servers' names, in order.</summary>
     protected IReadOnlyList<ServerId> Servers { get; }
 
-    /// <summary>The network between the servers.</summary>
+    /// <summary>The network between the servers, and to their clients.</summary>
     protected TestNetwork Network { get; }
 
     /// <summary>The servers' contact points.</summary>
@@ -174,8 +181,52 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     protected void SubscribeToEvents<TEvent>(IActorRef? subscriber = null) => _events.Subscribe<TEvent>(subscriber ?? TestActor);
 
     /// <summary>Gives an event handler to each server that starts from now on. It runs on the actors' thread, and must not block.</summary>
-    protected void AddEventHandler<TEvent>(string name, IRaftEventHandler<TEvent> handler) =>
-        _handlers.Add(RaftEventHandler.Create<TEvent>(name, handler.HandleAsync));
+    protected void AddEventHandler<TEvent>(string name, IRaftEventHandler<TEvent> handler)
+    {
+        _handlers.Add(RaftEventHandler.Create<TEvent>(name, HandleAsync));
+
+        async Task HandleAsync(Published<TEvent> published, CancellationToken cancellation)
+        {
+            try
+            {
+                // Stay on the actors' thread.
+                await handler.HandleAsync(published, cancellation).ConfigureAwait(true);
+            }
+            catch (Exception cause) when (cause is not OperationCanceledException || !cancellation.IsCancellationRequested)
+            {
+                if (_exceptions.AddOfHandler(name, published.Position, cause))
+                {
+                    _trace.Tell(name, new HandlerThrew(published.Position, cause));
+                }
+
+                throw;
+            }
+        }
+    }
+
+    /// <summary>
+    /// Advances virtual time until the state machine or an event handler has thrown an exception of this type, and returns it. Each call
+    /// expects one more, oldest first. An exception that the spec does not expect fails it at its end.
+    /// </summary>
+    /// <remarks>A spec also expects each <see cref="CommandFailedException"/> that <see cref="Await(Task)"/> has thrown at it.</remarks>
+    /// <param name="within">The timeout in virtual time. The default is the rest of the enclosing <c>Within</c>, or 30 seconds.</param>
+    protected async Task<TException> AwaitException<TException>(TimeSpan? within = null)
+        where TException : Exception
+    {
+        TException? thrown = null;
+        await Await(HasThrown, $"an exception of type {typeof(TException)}", within).ConfigureAwait(false);
+        return thrown!;
+
+        bool HasThrown()
+        {
+            thrown = _exceptions.Expect<TException>();
+            return thrown is not null;
+        }
+    }
+
+    /// <summary>Lets the state machine and event handlers throw any number of exceptions of this type, at any time in the spec.</summary>
+    protected void AllowExceptions<TException>()
+        where TException : Exception => _exceptions.Allow(typeof(TException));
 
     /// <summary>
     /// Lets minutes or days pass for the state machine. Each timer fires on time, as with <c>Advance</c>, but the servers' clock jumps over
@@ -265,6 +316,11 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     protected async Task Await(Task request)
     {
         await Await(() => request.IsCompleted, "a client's request to end").ConfigureAwait(false);
+        foreach (var failure in request.Exception?.InnerExceptions.OfType<CommandFailedException>() ?? [])
+        {
+            _exceptions.Expect(failure);
+        }
+
         await request.ConfigureAwait(false);
     }
 
@@ -272,7 +328,15 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     protected async Task<T> Await<T>(Task<T> request)
     {
         await Await((Task)request).ConfigureAwait(false);
-        return await request.ConfigureAwait(false);
+        var result = await request.ConfigureAwait(false);
+
+        // This is what Await(Assert.ThrowsAsync(...)) returns.
+        if (result is CommandFailedException failure)
+        {
+            _exceptions.Expect(failure);
+        }
+
+        return result;
     }
 
     /// <summary>Waits for a leader that a majority follows.</summary>
@@ -326,20 +390,18 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     /// <summary>Returns the end of the trace and the seed, for a failure that does not have them yet.</summary>
     internal string Report() => Describe();
 
+    /// <summary>For the kit's own tests, which break a check on purpose.</summary>
+    internal void ForgetViolation() => _violation = null;
+
     private ActorSelection RelayOf(ServerId server) => Sys.ActorSelection(_servers[server].Address);
 
     private Task Act(Action action) => VirtualTime.Run(() => Time.BetweenMessages(action));
 
     private bool HoldsBack(SeededDispatcher.Delivery delivery)
     {
-        switch (delivery.Message)
+        if (_links.Intercept(delivery))
         {
-            case ClientMessage { Forwarding: null } message when ServerOf(delivery.Receiver) is { } server:
-                _trace.OnRequests(delivery.Sender, server.Id, message);
-                break;
-            case Answers answers:
-                _trace.OnAnswers(delivery.Receiver, answers);
-                break;
+            return true;
         }
 
         foreach (var server in _servers.Values)
@@ -352,9 +414,6 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
 
         return false;
     }
-
-    /// <summary>Returns the server whose <c>RaftActor</c> this is. A request passes several actors, but that one only once.</summary>
-    private TestServer? ServerOf(IActorRef actor) => _servers.Values.FirstOrDefault(server => server.Name == actor.Path.Parent.Name);
 
     private void StartCluster()
     {
@@ -381,7 +440,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
         {
             SnapshotDirectory = _snapshotRoot is null ? "" : SnapshotFolder(server),
         };
-        var hooks = new ServerHooks { Interceptor = Network, OnPublished = _events.OnEvent };
+        var hooks = new ServerHooks { Interceptor = Network, InterceptReply = reply => _links.Intercept(server, reply) };
         _servers[server].Start(settings, hooks, _stateMachine, ComparesStates);
     }
 
@@ -423,10 +482,15 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
 
     private protected override string Describe()
     {
+        var warnings = SpecLogger.WarningsOf(Sys);
         string[] lines =
         [
             .. _servers.Values.Select(server => $"  {server.Id}: {server.Describe()}"),
             "",
+            "The application's last events:",
+            _trace.ToText(view: TraceView.Application),
+            "",
+            .. warnings.Count == 0 ? warnings : ["The last warnings:", .. warnings, ""],
             ClusterTrace.Heading,
             _trace.ToText(),
             "",
@@ -487,6 +551,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
         }
         catch (RaftTestException failure)
         {
+            _violation ??= failure;
             throw new RaftTestException($"{failure.Message}{Environment.NewLine}{Describe()}", failure.InnerException);
         }
     }
@@ -495,6 +560,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     {
         if (Scheduler.Thread.TakeFailure() is { } failure)
         {
+            _violation ??= failure;
             ExceptionDispatchInfo.Throw(failure);
         }
     }
@@ -523,12 +589,18 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     private void CheckAtEnd()
     {
         ThrowIfFailed();
+        if (_violation is not null)
+        {
+            ExceptionDispatchInfo.Throw(_violation);
+        }
+
+        _exceptions.Check();
         if (_servers.Values.Select(server => server.Record.StateProblem).OfType<string>().FirstOrDefault() is { } problem)
         {
             throw new RaftTestException(problem);
         }
 
-        foreach (var check in _servers.Values.SelectMany(server => server.Record.Checks).Where(check => check.Steps > 0))
+        foreach (var check in _servers.Values.SelectMany(server => server.Record.Checks))
         {
             check.Run();
         }

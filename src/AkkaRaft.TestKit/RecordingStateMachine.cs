@@ -5,13 +5,13 @@ using AkkaRaft.Server.Applying;
 
 namespace AkkaRaft.TestKit;
 
-/// <summary>A command that a server has applied.</summary>
+/// <summary>A command that a server has applied without an exception, as read back from the log.</summary>
 public sealed record AppliedCommand(LogIndex Index, object Command);
 
 /// <summary>Wraps a test's state machine to record its commands, and forwards each optional interface that it implements.</summary>
 internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord record, DeterminismCheck? check)
     : ITimedStateMachine, IHistoryStateMachine, IVersionedStateMachine, IStateDigest, ICheckedStateMachine, IWithContext,
-        IStateMachineWrapper
+        IAlarmStateMachine, IStateMachineWrapper
 {
     /// <summary>Keeps an exception too. The kit asks after each step, and a cyclic state takes seconds to fail.</summary>
     private Lazy<string>? _digest;
@@ -33,6 +33,8 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
     public bool ApplyIsAtomic => inner.ApplyIsAtomic;
 
     public string Digest => (_digest ??= new Lazy<string>(ComputeDigest)).Value;
+
+    public string? Alarm => (inner as IAlarmStateMachine)?.Alarm;
 
     public bool NeedsTime => inner is ITimedStateMachine { NeedsTime: true };
 
@@ -72,15 +74,16 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
 
     public object? Apply(LogIndex index, object command)
     {
-        record.Add(new AppliedCommand(index, command));
+        var read = record.ReaderOfCommand();
         _digest = null;
 
         // Drop the answers to queries, and to a command that failed.
         _context?.TakeAnswers();
         var result = inner.Apply(index, command);
+        record.Add(new AppliedCommand(index, read()), result);
         if (check is not null)
         {
-            check.Add(index, command, _context?.TakeAnswers());
+            check.Add(index, read, _context?.TakeAnswers());
             record.StateProblem ??= SnapshotProblemAfter(index, command);
         }
 

@@ -17,10 +17,10 @@ internal sealed class SpecClient
 
     private long _lastId;
 
-    public SpecClient(ActorSystem system, SpecThread thread)
+    public SpecClient(ActorSystem system, SpecThread thread, PayloadCodec codec)
     {
         _thread = thread;
-        _codec = new PayloadCodec(system, allowJson: false);
+        _codec = codec;
         _actor = system.ActorOf(Props.Create(() => new Collector(this)), "spec-client");
     }
 
@@ -34,7 +34,7 @@ internal sealed class SpecClient
     private TestRequest Send(ICanTell server, ClientRequest sent)
     {
         var id = Interlocked.Increment(ref _lastId);
-        var request = new TestRequest();
+        var request = new TestRequest(isQuery: sent is QueryRequest);
         _requests[id] = request;
         _thread.Defer(() => server.Tell(new ClientMessage(sent with { Id = id }), _actor));
         return request;
@@ -57,7 +57,7 @@ internal sealed class SpecClient
                     request.Succeed(result.Index, result.Result is { } payload ? _codec.Decode(payload) : null);
                     break;
                 case NoResultAnswer noResult:
-                    request.Succeed(noResult.Index, noResult.Why);
+                    request.EndWithoutResult(noResult.Index, noResult.Why);
                     break;
                 case FailureAnswer failure:
                     request.Fail(failure.Failure);

@@ -69,6 +69,8 @@ internal static class SpecConfiguration
             """);
         var defaults = ConfigurationFactory.ParseString($$"""
             akka.persistence.journal-plugin-fallback.replay-filter.mode = fail
+            akka.loggers = ["{{NameOf<SpecLogger>()}}"]
+            akka.stdout-loglevel = ERROR
 
             # Virtual time has no GC or scheduling pauses, so tests can use the short timeouts from the Raft paper.
             akka-raft { election-timeout-min = 150ms, election-timeout-max = 300ms, heartbeat-interval = 50ms }

@@ -1,13 +1,19 @@
 using System.Collections.Concurrent;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Rules;
 
 namespace AkkaRaft.TestKit;
 
 /// <summary>The commands applied since the server last started, and the checks of its state machine.</summary>
-internal sealed class StateMachineRecord(Action<AppliedCommand> onApplied)
+internal sealed class StateMachineRecord(ServerId server, ClusterTrace trace, EventTap events, ThrownExceptions exceptions)
+    : IStateMachineObserver
 {
     private readonly ConcurrentQueue<AppliedCommand> _applied = new();
     private readonly ConcurrentQueue<AppliedCommand> _unchecked = new();
+    private Command? _command;
+    private FiredTimer? _lastTimer;
 
     public Func<IStateMachine>? Code { get; set; }
 
@@ -24,15 +30,29 @@ internal sealed class StateMachineRecord(Action<AppliedCommand> onApplied)
     /// <summary>The server's timers and events. Read it only while the server is idle.</summary>
     public StateMachineContext? Context { get; set; }
 
+    /// <summary>Reads commands and queries as this server does. Null until it has started.</summary>
+    public StateMachineFactory? StateMachines { get; private set; }
+
     public IReadOnlyList<AppliedCommand> Applied => _applied.ToArray();
 
     public void OnStarted() => _applied.Clear();
 
-    public void Add(AppliedCommand command)
+    /// <summary>
+    /// Returns a function that reads the current command from its bytes again. A state machine owns the commands that it gets, and may
+    /// change them. So each instance, and the test, needs a copy of its own.
+    /// </summary>
+    public Func<object> ReaderOfCommand()
+    {
+        var stateMachines = StateMachines!;
+        var command = _command!;
+        return () => stateMachines.Decode(command, isCommand: true);
+    }
+
+    public void Add(AppliedCommand command, object? result)
     {
         _applied.Enqueue(command);
         _unchecked.Enqueue(command);
-        onApplied(command);
+        trace.OnApplied(server, command, TimerAt(command.Index), result);
     }
 
     /// <summary>Returns the commands that were applied since the last call. Call it while the server is idle.</summary>
@@ -42,4 +62,22 @@ internal sealed class StateMachineRecord(Action<AppliedCommand> onApplied)
         _unchecked.Clear();
         return commands;
     }
+
+    void IStateMachineObserver.OnStarting(StateMachineFactory stateMachines) => StateMachines = stateMachines;
+
+    void IStateMachineObserver.OnTimer(LogIndex index, string name) => _lastTimer = new FiredTimer(index, name);
+
+    void IStateMachineObserver.OnCommand(Command command) => _command = command;
+
+    void IStateMachineObserver.OnPublished(StoredEvent stored) => events.OnEvent(server, stored);
+
+    void IStateMachineObserver.OnThrew(LogEntry entry, object? command, Exception cause)
+    {
+        var isFirst = exceptions.AddOfEntry(server, entry, cause);
+        trace.OnFailed(server, new EntryThrew(entry.Index, command ?? entry.Payload.GetType().Name, TimerAt(entry.Index), cause), isFirst);
+    }
+
+    private string? TimerAt(LogIndex index) => _lastTimer?.Index == index ? _lastTimer.Name : null;
+
+    private sealed record FiredTimer(LogIndex Index, string Name);
 }

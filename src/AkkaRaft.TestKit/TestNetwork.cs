@@ -8,8 +8,8 @@ using AkkaRaft.TestKit.Time;
 namespace AkkaRaft.TestKit;
 
 /// <summary>
-/// The network between the servers of a test's cluster. Messages arrive immediately and in order, unless a rule matches them or
-/// their link is cut. Client traffic bypasses this network.
+/// The network of a test's cluster. Messages arrive immediately and in order, unless a rule matches them or their link is cut. Only the
+/// links between servers can be cut. Clients have rules of their own, such as <see cref="DropReplies"/>.
 /// </summary>
 /// <remarks>
 /// Every rule that matches a message applies to it, in whichever order the rules were added. Delays add up, a duplicate is delayed like its
@@ -81,6 +81,45 @@ public sealed class TestNetwork : IInterceptor
         return Add(from, to, when, probability, first, delay => [delay + (within * _random.NextDouble())]);
     }
 
+    /// <summary>
+    /// Drops the commands and queries that clients send: those of a <see cref="RaftClient"/>, of the kit's <c>Propose</c> and <c>Query</c>,
+    /// and <see cref="Raft.Propose"/> and <see cref="Raft.Query"/>. A client's own requests, such as the one for a session, still arrive.
+    /// </summary>
+    /// <param name="to">Filters by server.</param>
+    /// <param name="when">Filters by command or query: <c>request => request is Deposit</c>.</param>
+    /// <param name="probability">The chance that a matching message is affected, from 0 to 1.</param>
+    /// <param name="first">The maximum number of messages to affect.</param>
+    /// <exception cref="ArgumentException">The server is unknown, or a number is out of range.</exception>
+    public NetworkRule DropRequests(
+        ServerId? to = null, Func<object, bool>? when = null, double probability = 1, int first = int.MaxValue) =>
+        AddForClients(isReply: false, RequireKnown(to, nameof(to)), when, probability, first, _ => []);
+
+    /// <summary>Drops the replies to commands and queries. A redirect to the leader still arrives, because nothing has run yet.</summary>
+    /// <param name="from">Filters by server.</param>
+    /// <param name="when">Filters by the command or query that the reply is for: <c>request => request is Deposit</c>.</param>
+    /// <param name="probability">The chance that a matching message is affected, from 0 to 1.</param>
+    /// <param name="first">The maximum number of messages to affect.</param>
+    /// <exception cref="ArgumentException">The server is unknown, or a number is out of range.</exception>
+    public NetworkRule DropReplies(
+        ServerId? from = null, Func<object, bool>? when = null, double probability = 1, int first = int.MaxValue) =>
+        AddForClients(isReply: true, RequireKnown(from, nameof(from)), when, probability, first, _ => []);
+
+    /// <summary>Delays commands and queries by a fixed time. See <see cref="DropRequests"/> for the filters.</summary>
+    public NetworkRule DelayRequests(
+        TimeSpan by, ServerId? to = null, Func<object, bool>? when = null, double probability = 1, int first = int.MaxValue)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(by, TimeSpan.Zero);
+        return AddForClients(isReply: false, RequireKnown(to, nameof(to)), when, probability, first, delay => [delay + by]);
+    }
+
+    /// <summary>Delays the replies to commands and queries by a fixed time. See <see cref="DropReplies"/> for the filters.</summary>
+    public NetworkRule DelayReplies(
+        TimeSpan by, ServerId? from = null, Func<object, bool>? when = null, double probability = 1, int first = int.MaxValue)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(by, TimeSpan.Zero);
+        return AddForClients(isReply: true, RequireKnown(from, nameof(from)), when, probability, first, delay => [delay + by]);
+    }
+
     /// <summary>Cuts the link from one server to another, in this direction only.</summary>
     public void Cut(ServerId from, ServerId to)
     {
@@ -124,15 +163,23 @@ public sealed class TestNetwork : IInterceptor
     {
         var delays = _lock.Run(() => DelaysOf(transmission));
         Trace.OnSent(transmission, delays);
+        Deliver(delays, transmission.Deliver);
+    }
+
+    /// <summary>Returns the delay of each copy that arrives.</summary>
+    internal TimeSpan[] DelaysOf(ClientTraffic traffic) => _lock.Run(() => ApplyRules(traffic));
+
+    internal void Deliver(TimeSpan[] delays, Action deliver)
+    {
         foreach (var delay in delays)
         {
             if (delay == TimeSpan.Zero)
             {
-                transmission.Deliver();
+                deliver();
             }
             else
             {
-                ((IScheduler)_scheduler).Advanced.ScheduleOnce(delay, transmission.Deliver);
+                ((IScheduler)_scheduler).Advanced.ScheduleOnce(delay, deliver);
             }
         }
     }
@@ -153,9 +200,15 @@ public sealed class TestNetwork : IInterceptor
             _captured.Dequeue();
         }
 
+        return isCut ? delays : ApplyRules(message);
+    }
+
+    private TimeSpan[] ApplyRules(object message)
+    {
+        TimeSpan[] delays = [TimeSpan.Zero];
         try
         {
-            return isCut ? delays : _rules.Aggregate(delays, (copies, rule) => rule.Apply(message, copies));
+            return _rules.Aggregate(delays, (copies, rule) => rule.Apply(message, copies));
         }
         catch (Exception cause)
         {
@@ -165,12 +218,14 @@ public sealed class TestNetwork : IInterceptor
         }
     }
 
-    private void RequireKnown(ServerId? server, string parameter)
+    private ServerId? RequireKnown(ServerId? server, string parameter)
     {
         if (server is { } id && !_servers.Contains(id))
         {
             throw new ArgumentException($"There is no server '{id}'. Use one of {string.Join(", ", _servers)}.", parameter);
         }
+
+        return server;
     }
 
     private NetworkRule Add<T>(
@@ -179,23 +234,37 @@ public sealed class TestNetwork : IInterceptor
     {
         RequireKnown(from, nameof(from));
         RequireKnown(to, nameof(to));
+        return Add(Matches, probability, first, fault);
+
+        bool Matches(object message) =>
+            message is T typed && (from is null || typed.From == from) && (to is null || typed.To == to) && (when is null || when(typed));
+    }
+
+    private NetworkRule AddForClients(
+        bool isReply, ServerId? server, Func<object, bool>? when, double probability, int first, Func<TimeSpan, TimeSpan[]> fault)
+    {
+        return Add(Matches, probability, first, fault);
+
+        bool Matches(object message) =>
+            message is ClientTraffic traffic && traffic.IsReply == isReply && (server is null || traffic.Server == server)
+            && (when is null || (traffic.Read() is { } request && when(request)));
+    }
+
+    private NetworkRule Add(Func<object, bool> matches, double probability, int first, Func<TimeSpan, TimeSpan[]> fault)
+    {
         ArgumentOutOfRangeException.ThrowIfNegative(first);
         if (probability is not (>= 0 and <= 1))
         {
             throw new ArgumentOutOfRangeException(nameof(probability), probability, "Use a number from 0 to 1, such as 0.3 for 30%.");
         }
 
-        var rule = new NetworkRule(Matches, first, fault);
+        var rule = new NetworkRule(message => matches(message) && (probability >= 1 || _random.NextDouble() < probability), first, fault);
         lock (_lock)
         {
             _rules.Add(rule);
         }
 
         return rule;
-
-        bool Matches(RaftMessage message) =>
-            message is T typed && (from is null || typed.From == from) && (to is null || typed.To == to)
-            && (when is null || when(typed)) && (probability >= 1 || _random.NextDouble() < probability);
     }
 
     private readonly record struct Link(ServerId From, ServerId To);

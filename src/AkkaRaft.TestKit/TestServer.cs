@@ -20,14 +20,14 @@ internal sealed class TestServer
     private StateMachineHold? _hold;
     private Position? _checked;
 
-    public TestServer(ServerId id, ActorSystem system, int seed, ClusterTrace trace)
+    public TestServer(ServerId id, ActorSystem system, int seed, ClusterTrace trace, StateMachineRecord record)
     {
         Id = id;
         _system = system;
         _seed = seed;
         _trace = trace;
         Journal = TestJournal.StoreOf(system, id.Value);
-        Record = new StateMachineRecord(applied => trace.Note(id, applied));
+        Record = record;
         system.ActorOf(Props.Create(() => new Relay(this, false)), SpecConfiguration.RelayName(id));
     }
 
@@ -58,7 +58,7 @@ internal sealed class TestServer
         Starts++;
         Name = $"raft-{Id.Value}-{Starts}";
         _sources = new StatusSources();
-        _trace.Note(Id, "starts");
+        _trace.Tell(Id.Value, "starts");
 
         // Each server and each start needs its own random numbers. The two primes keep the seeds of different tests and starts apart.
         var seedOfStart = (ulong)((_seed * 1_000_003) + (Starts * 7919));
@@ -70,6 +70,7 @@ internal sealed class TestServer
             NewId = () => ids.NextInt64(1, SessionLimits.HighestId),
             OnStep = (input, effects) => _trace.OnStep(Id, input, effects),
             Status = _sources,
+            Observer = Record,
         };
         var code = Record.Code ?? stateMachine;
         Raft = AkkaRaft.Raft.Start(_system, Create, new SingleServerHost(settings) { Hooks = hooks, Mark = _mark }, Name);
@@ -85,13 +86,13 @@ internal sealed class TestServer
     public void Crash()
     {
         _system.Stop(Running());
-        _trace.Note(Id, "crashes");
+        _trace.Tell(Id.Value, "crashes");
     }
 
     public void Stop()
     {
         Running().Tell(new StopGracefully(), ActorRefs.NoSender);
-        _trace.Note(Id, "is told to stop");
+        _trace.Tell(Id.Value, "is told to stop");
     }
 
     public void HoldStateMachine() => _hold ??= new StateMachineHold();
@@ -117,7 +118,7 @@ internal sealed class TestServer
         current ??= _sources.Supervisor?.Invoke();
         if (current?.Down is { } why && Status?.Down is null)
         {
-            _trace.Note(Id, $"is down: {why}");
+            _trace.Tell(Id.Value, $"is down: {why}");
         }
 
         Status = current;

@@ -43,6 +43,33 @@ public sealed partial class FailingSeedTests
         Assert.Matches(@"Failed: +1, Passed: +0, Skipped: +0,", replayed);
     }
 
+    [Theory]
+    [InlineData("tests/AkkaRaft.Tests", "Failed: +6, Passed: +0, Skipped: +0,")]
+    [InlineData("tests/AkkaRaft.TestKit.Xunit.Tests", "Failed: +6, Passed: +0, Skipped: +6,")]
+    public async Task No_lifetime_of_a_test_class_skips_the_last_checks(string folder, string summary)
+    {
+        using var terminated = new TemporaryFolder();
+
+        var output = await new Project(folder, "AKKARAFT_TEST_LIFETIMES", terminated.Path).TestAsync("--filter TestKit.LifetimeTests");
+
+        Assert.Matches(summary, output);
+        Assert.Equal(6, Regex.Count(output, "RaftTestException : Dice is not deterministic"));
+
+        // A class that replaces Dispose has taken over the end of its actor system.
+        var ended = Directory.GetFiles(terminated.Path).Select(Path.GetFileName).ToHashSet();
+        Assert.All(
+            ["Plain", "WithAsyncLifetime", "WithAsyncDisposable", "WithAfterAllThatForgetsItsBase"], name => Assert.Contains(name, ended));
+    }
+
+    [Fact]
+    public async Task Passing_specs_that_crash_and_cut_off_servers_print_no_warning()
+    {
+        var output = await new Project("samples/MessageDrops", "CLIENT", "").TestAsync("--logger console;verbosity=detailed");
+
+        Assert.Contains("Test Run Successful", output);
+        Assert.DoesNotContain("[WARNING]", output);
+    }
+
     [GeneratedRegex("The seed is .* dotnet test (?<arguments>.+)")]
     private static partial Regex Replay();
 

@@ -21,6 +21,18 @@ public sealed class BankTests() : RaftTestKit(stateMachine: () => new Bank(lates
     }
 
     [Fact]
+    public async Task A_lost_reply_does_not_repeat_a_deposit()
+    {
+        var lost = Network.DropReplies(when: request => request is Deposit, first: 1);
+
+        var client = CreateClient();
+        await Await(client.ProposeAsync(new Deposit("ann", 1)));
+
+        Assert.Equal(1, lost.Hits);
+        Assert.Equal(1, await Await(client.QueryAsync(new Total())));
+    }
+
+    [Fact]
     public async Task An_isolated_leader_cannot_commit()
     {
         var leader = await AwaitLeader();

@@ -88,6 +88,8 @@ internal sealed class SeededDispatcher : MessageDispatcher
         public object Message => envelope.Message;
 
         public void Deliver() => dispatcher.Deliver(cell, envelope);
+
+        public void DeliverAs(object message) => dispatcher.Deliver(cell, new Envelope(message, envelope.Sender));
     }
 
     /// <summary>Runs a mailbox. A mailbox does not reveal its actor, which error messages need.</summary>

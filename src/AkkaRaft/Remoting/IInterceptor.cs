@@ -1,5 +1,6 @@
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Messages;
 
 namespace AkkaRaft.Remoting;
 
@@ -16,4 +17,10 @@ internal interface IInterceptor
 internal readonly record struct Transmission(ServerId From, ServerId To, object Message, ICanTell Target, IActorRef Sender)
 {
     public void Deliver() => Target.Tell(Message, Sender);
+}
+
+/// <summary>The reply to an actor that has asked without a client.</summary>
+internal readonly record struct OutgoingReply(ClientRequest Request, object Reply, IActorRef Asker, IActorRef Sender)
+{
+    public void Deliver() => Asker.Tell(Reply, Sender);
 }

@@ -13,16 +13,18 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>
 {
     private readonly RaftSettings _settings;
     private readonly StateMachineFactory _stateMachines;
+    private readonly IStateMachineObserver? _observer;
 
-    public UserStateMachine(RaftSettings settings, StateMachineFactory stateMachines, Action<StoredEvent>? onPublished)
+    public UserStateMachine(RaftSettings settings, StateMachineFactory stateMachines, IStateMachineObserver? observer)
     {
         _settings = settings;
         _stateMachines = stateMachines;
-        var timerBytes = FiredTimers.LimitFor(settings.Protocol);
+        _observer = observer;
+        observer?.OnStarting(stateMachines);
         State = new ReplicatedState<Answer>(this, settings.EventRetentionBytes)
         {
-            OnPublished = onPublished,
-            OnTimerEntry = (index, timer) => stateMachines.FiredTimers.Add(index, timer?.Command, timerBytes),
+            OnPublished = observer is null ? null : observer.OnPublished,
+            OnTimerEntry = OnTimerEntry,
         };
         Machine = WithContext(stateMachines.Create());
     }
@@ -107,8 +109,11 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>
         };
     }
 
-    public object Decode(Command command, object? request) =>
-        (request as ProposeRequest)?.Decoded ?? _stateMachines.Decode(command, isCommand: true);
+    public object Decode(Command command, object? request)
+    {
+        _observer?.OnCommand(command);
+        return (request as ProposeRequest)?.Decoded ?? _stateMachines.Decode(command, isCommand: true);
+    }
 
     public object? Apply(LogIndex index, object command) => Machine.Apply(index, command);
 
@@ -142,6 +147,8 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>
 
     public EntryFailure Describe(LogEntry entry, object? command, Exception cause)
     {
+        _observer?.OnThrew(entry, command, cause);
+
         // A restart frees memory, and is often enough. If it is not, the state machine halts, so that an operator can skip the entry.
         if (OutOfMemory.IsCauseOf(cause) && _stateMachines.OutOfMemoryAt != entry.Index)
         {
@@ -155,6 +162,15 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>
         {
             Kind = $"{cause.GetType()}",
         };
+    }
+
+    private void OnTimerEntry(LogIndex index, ReplicatedTimer? timer)
+    {
+        _stateMachines.FiredTimers.Add(index, timer?.Command, FiredTimers.LimitFor(_settings.Protocol));
+        if (timer is not null)
+        {
+            _observer?.OnTimer(index, timer.Name);
+        }
     }
 
     private IStateMachine WithContext(IStateMachine machine)

@@ -69,7 +69,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         _repair = host.Repair;
         _logger = new RaftServerLogger(BoundedLog.For(Context), settings, host.RoutineLogLevel);
         _leadership = new LeadershipFeed(Context.System.EventStream, settings.ClusterId, settings.ServerId);
-        _asks = new PendingAsks(settings, stateMachines.Codec, Context, Timers);
+        _asks = new PendingAsks(settings, stateMachines.Codec, Context, Timers, host.Hooks.InterceptReply);
         _bareMessages = new BareMessages(settings.ServerId, _logger);
         _down = StatusWhileDown(HostHealth.Starting);
         host.Hooks.Status?.Supervisor = () => _down;

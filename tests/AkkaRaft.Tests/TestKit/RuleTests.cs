@@ -76,6 +76,7 @@ public sealed class RuleTests : RaftTestKit
         Assert.StartsWith("The filter of a network rule has thrown", failure.Message);
         Network.Heal(rule);
         Assert.Equal(RaftRole.Leader, Status(leader).Role);
+        ForgetViolation();
     }
 
     [Fact]

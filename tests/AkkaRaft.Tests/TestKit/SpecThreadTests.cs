@@ -223,6 +223,7 @@ public sealed class SpecThreadTests() : RaftTestKit(config: "own-thread.type = P
         var failure = await Assert.ThrowsAsync<RaftTestException>(() => Advance(TimeSpan.Zero));
 
         Assert.Contains($"not idle after 1000 messages, so virtual time cannot advance. {poller.Path} ran last", failure.Message);
+        ForgetViolation();
     }
 
     private IActorRef Actor(Action<object> receive, string dispatcher = "akka.actor.default-dispatcher") =>

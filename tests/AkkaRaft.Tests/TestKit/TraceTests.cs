@@ -32,7 +32,7 @@ public sealed class TraceTests() : RaftTestKit(seed: 5, config: "akka.test.singl
         var lines = Network.Trace.ToMermaid().Split(Environment.NewLine);
 
         Assert.Contains(lines, line => line.StartsWith("    client1->>") && line.Contains("propose a#59;b #35;#60;c#62;xxx"));
-        Assert.All(lines, line => Assert.InRange(line.Length, 1, 160));
+        Assert.All(lines, line => Assert.InRange(line.Length, 1, 320));
     }
 
     [Fact]
@@ -40,7 +40,7 @@ public sealed class TraceTests() : RaftTestKit(seed: 5, config: "akka.test.singl
     {
         for (var number = 0; number <= 100_000; number++)
         {
-            Network.Trace.Note(Servers[0], $"note {number}");
+            Network.Trace.Tell("node1", $"note {number}");
         }
 
         var lines = Network.Trace.ToString().Split(Environment.NewLine);

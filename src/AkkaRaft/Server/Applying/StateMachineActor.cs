@@ -59,7 +59,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _diagnostics = diagnostics;
         _digests = new StateDigests(Context.Parent, host.Background);
         _checks = new StateChecks(Context.Parent, host.Background);
-        _user = new UserStateMachine(settings, stateMachines, host.Hooks.OnPublished);
+        _user = new UserStateMachine(settings, stateMachines, host.Hooks.Observer);
         _mark = host.Mark;
         _applier = new Applier<Answer>(_user.State, this, mark: default);
         _replies = new ReplyBatcher(settings, Context.Parent);

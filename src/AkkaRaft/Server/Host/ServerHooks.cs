@@ -2,6 +2,7 @@ using Akka.Actor;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Remoting;
+using AkkaRaft.Rules;
 
 namespace AkkaRaft.Server.Host;
 
@@ -18,8 +19,10 @@ internal sealed record ServerHooks
 
     public IInterceptor? Interceptor { get; init; }
 
-    /// <summary>Sees each event as it is published, on the state machine's thread.</summary>
-    public Action<StoredEvent>? OnPublished { get; init; }
+    public IStateMachineObserver? Observer { get; init; }
+
+    /// <summary>Called instead of sending the reply to a <see cref="Raft.Request"/>.</summary>
+    public Action<OutgoingReply>? InterceptReply { get; init; }
 
     /// <summary>Sees each step of the protocol, before its effects are carried out.</summary>
     public Action<RaftInput, IReadOnlyList<RaftEffect>>? OnStep { get; init; }

@@ -5,13 +5,15 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
 using AkkaRaft.Settings;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.Server.Requests;
 
 /// <summary>Acts as the client for each <see cref="Raft.Request"/>. Every request gets exactly one reply in bounded time.</summary>
-internal sealed class PendingAsks(RaftSettings settings, PayloadCodec payloads, IActorContext context, ITimerScheduler timers)
+internal sealed class PendingAsks(
+    RaftSettings settings, PayloadCodec payloads, IActorContext context, ITimerScheduler timers, Action<OutgoingReply>? intercept)
 {
     private static readonly TimeSpan FactsTimeout = TimeSpan.FromMilliseconds(500);
 
@@ -208,7 +210,15 @@ internal sealed class PendingAsks(RaftSettings settings, PayloadCodec payloads, 
     {
         _pending.Remove(ask.Request.Id);
         _blocked.Remove(ask.Request.Id);
-        ask.Asker.Tell(reply with { CorrelationId = ask.CorrelationId }, context.Self);
+        var outgoing = new OutgoingReply(ask.Request, reply with { CorrelationId = ask.CorrelationId }, ask.Asker, context.Self);
+        if (intercept is null)
+        {
+            outgoing.Deliver();
+        }
+        else
+        {
+            intercept(outgoing);
+        }
     }
 
     private static RequestFailure Unanswered(PendingAsk ask, string why) => ask.Request is ServerRequest

@@ -280,6 +280,7 @@ public sealed class StateValuesTests
 
         public async Task<object?> QueryAfter(string command)
         {
+            AllowExceptions<InvalidOperationException>();
             var leader = await AwaitLeader();
             await AwaitAnswer(Propose(leader, command));
             var query = Query(leader, "orders");

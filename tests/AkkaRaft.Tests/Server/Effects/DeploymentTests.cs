@@ -12,6 +12,13 @@ public sealed class DeploymentTests : AgendaKit
     /// <summary>That check would take the setting for what it is: an <c>Apply</c> that is not deterministic.</summary>
     protected override bool ComparesStates => false;
 
+    public DeploymentTests()
+    {
+        AllowExceptions<OverflowException>();
+        AllowExceptions<InvalidOperationException>();
+        AllowExceptions<OutOfMemoryException>();
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

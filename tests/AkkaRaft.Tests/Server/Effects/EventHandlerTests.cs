@@ -11,7 +11,11 @@ public sealed class EventHandlerTests : AgendaKit
     private readonly Mailer _mailer = new();
 
     public EventHandlerTests()
-        : base("akka-raft { event-retention = 1KiB, max-event-backlog = 4KiB }") => AddEventHandler("mail", _mailer);
+        : base("akka-raft { event-retention = 1KiB, max-event-backlog = 4KiB }")
+    {
+        AddEventHandler("mail", _mailer);
+        AllowExceptions<IOException>();
+    }
 
     [Fact]
     public async Task A_new_leader_continues_where_the_old_one_was_and_a_replay_sends_nothing()

@@ -6,6 +6,12 @@ namespace AkkaRaft.Tests.Server.Effects;
 
 public sealed class FailingCommandTests : AgendaKit
 {
+    public FailingCommandTests()
+    {
+        AllowExceptions<OverflowException>();
+        AllowExceptions<InvalidOperationException>();
+    }
+
     [Fact]
     public async Task The_client_gets_the_exception_and_the_command_leaves_nothing_behind()
     {

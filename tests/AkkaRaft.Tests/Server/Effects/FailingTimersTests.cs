@@ -23,6 +23,7 @@ public sealed class FailingTimersTests : RaftTestKit
     private FailingTimersTests(HashSet<LogIndex> failures) : base(stateMachine: () => new Alarms(failures), snapshots: true)
     {
         _failures = failures;
+        AllowExceptions<InvalidOperationException>();
     }
 
     private RaftClient Client => field ??= CreateClient();

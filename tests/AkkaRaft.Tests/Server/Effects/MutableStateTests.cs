@@ -8,8 +8,11 @@ using AkkaRaft.TestKit;
 namespace AkkaRaft.Tests.Server.Effects;
 
 /// <summary>A command changes a <c>List</c> and then throws, so the servers must rebuild their states.</summary>
-public sealed class MutableStateTests() : RaftTestKit(stateMachine: () => new Shelf(), snapshots: true)
+public sealed class MutableStateTests : RaftTestKit
 {
+    public MutableStateTests()
+        : base(stateMachine: () => new Shelf(), snapshots: true) => AllowExceptions<InvalidOperationException>();
+
     private RaftClient Client => field ??= CreateClient();
 
     [Theory]

@@ -5,6 +5,7 @@ public sealed class SnapshotAfterFailureTests() : AgendaKit("akka-raft.snapshot-
     [Fact]
     public async Task Virtual_time_advances_while_a_snapshot_waits_for_the_decision_about_a_failed_command()
     {
+        AllowExceptions<OverflowException>();
         var leader = await AwaitLeader();
         await Crash(Members.First(server => server != leader));
 

@@ -109,6 +109,7 @@ public sealed class TimerTests : AgendaKit
     [Fact]
     public async Task A_timer_whose_command_throws_counts_as_fired_and_the_next_one_fires()
     {
+        AllowExceptions<InvalidOperationException>();
         await Remind("bad", Minute);
         await Remind("good", Minute);
 

@@ -6,9 +6,12 @@ using AkkaRaft.Tests.Server.Applying;
 namespace AkkaRaft.Tests.Server.Health;
 
 /// <summary>A committed entry makes Apply throw, and the state machine halts.</summary>
-public sealed class PoisonedEntryTests() : LedgerKit("akka-raft.on-exception = halt")
+public sealed class PoisonedEntryTests : LedgerKit
 {
     private static readonly Divide Poison = new("a", 0);
+
+    public PoisonedEntryTests()
+        : base("akka-raft.on-exception = halt") => AllowExceptions<DivideByZeroException>();
 
     [Fact]
     public async Task The_servers_keep_their_leader_and_all_report_the_entry_and_the_exception()

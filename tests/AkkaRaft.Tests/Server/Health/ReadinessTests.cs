@@ -9,6 +9,7 @@ public sealed class ReadinessTests() : LedgerKit("akka.loglevel = INFO, akka-raf
     [Fact]
     public async Task A_client_waits_for_a_halted_state_machine_and_is_ready_after_the_skip()
     {
+        AllowExceptions<DivideByZeroException>();
         await Deposit(1);
         await Assert.ThrowsAsync<ProposalIndeterminateException>(() => Await(Client.ProposeAsync(new Divide("a", 0))));
         Sys.EventStream.Subscribe(TestActor, typeof(Info));
