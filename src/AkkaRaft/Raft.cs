@@ -38,6 +38,7 @@ public sealed class Raft
         akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
         # Twice akka-raft.client.timeout, within which a running server replies. By default, Ask waits forever for a dead one.
         akka.actor.ask-timeout = 10s
+        akka.extensions = ["AkkaRaft.RequestSender, AkkaRaft"]
         """).WithFallback(DefaultConfig));
 
     private Raft()

@@ -155,6 +155,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         var request = _calls.BeginAttempt(call, now, path);
         if (request is ServerRequest)
         {
+            _contacts.LiftBan(path!);
             server.Tell(request, Self);
         }
         else if (batches.TryGetValue(server, out var batch))

@@ -101,6 +101,9 @@ internal sealed class Contacts : IServerView
         }
     }
 
+    /// <summary>For a server that the caller names. It may be no member, and no probe would find out that it is quarantined.</summary>
+    public void LiftBan(string path) => _associations.LiftBan(Add(path).Address);
+
     /// <summary>Whether a server belongs to the client's cluster. If no cluster id is configured, the first answer sets it.</summary>
     public bool IsOfCluster(string clusterId, IActorRef server)
     {

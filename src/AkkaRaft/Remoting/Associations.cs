@@ -48,6 +48,7 @@ internal sealed class Associations : IExtension
     private readonly ConcurrentDictionary<Address, TimeSpan> _endedHereAt = new();
     private readonly ConcurrentDictionary<Address, TimeSpan> _banned = new();
     private readonly ConcurrentDictionary<Address, int> _echoes = new();
+    private readonly ConcurrentDictionary<Address, bool> _servers = new();
     private readonly ActorSystem _system;
     private readonly IActorRef _listener = ActorRefs.Nobody;
 
@@ -143,6 +144,19 @@ internal sealed class Associations : IExtension
         return true;
     }
 
+    public void LiftBan(Address node)
+    {
+        if (LiftsBans && _banned.TryRemove(node, out _))
+        {
+            _provider!.Quarantine(node, NoUid);
+        }
+    }
+
+    /// <summary>Records that a node runs a server. Its bans are lifted at once, because no client may report its silence.</summary>
+    public void NoteServer(Address node) => Remember(_servers, node, true);
+
+    public bool HasServer(Address node) => _servers.ContainsKey(node);
+
     private bool IsWithin(ConcurrentDictionary<Address, TimeSpan> times, Address node, TimeSpan time) =>
         times.TryGetValue(node, out var before) && Now - before < time;
 
@@ -157,14 +171,6 @@ internal sealed class Associations : IExtension
     }
 
     private bool MayBeRenewed(Address node) => _provider is not null && node.HasGlobalScope && !_provider.HasAddress(node);
-
-    private void LiftBan(Address node)
-    {
-        if (LiftsBans && _banned.TryRemove(node, out _))
-        {
-            _provider!.Quarantine(node, NoUid);
-        }
-    }
 
     private Connection? ConnectionTo(Address node)
     {
@@ -232,6 +238,11 @@ internal sealed class Associations : IExtension
                 break;
             case QuarantinedEvent banned when banned.Uid != NoUid:
                 Remember(_banned, banned.Address, Now);
+                if (HasServer(banned.Address))
+                {
+                    LiftBan(banned.Address);
+                }
+
                 break;
             case AssociationEvent ended when ended is DisassociatedEvent or AssociationErrorEvent:
                 Suspect(ended.RemoteAddress);

@@ -61,7 +61,7 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
         Format[] formats =
         [
             .. InternalFormats,
-            Plain<Raft.Request, Proto.AskMessage>("u", request => ProtoWriter.Write(Asks.Encode(request)), ProtoReader.Read),
+            Plain<Raft.Request, Proto.AskMessage>("u", WriteRequest, ProtoReader.Read),
             Plain<AskMessage, Proto.AskMessage>("um", ProtoWriter.Write, ProtoReader.Read),
             Result<Raft.Committed>("uc", reply => Asks.AnswerOf(reply.Index, reply.Result, reply.NoResult), isQuery: false),
             Result<Raft.Answered>("ua", reply => Asks.AnswerOf(reply.Index, reply.Result), isQuery: true),
@@ -141,6 +141,12 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
         var message = new TProto();
         message.MergeFrom(bytes);
         return message;
+    }
+
+    private Proto.AskMessage WriteRequest(Raft.Request request)
+    {
+        system.WithExtension<RequestSender, RequestSender>();
+        return ProtoWriter.Write(Asks.Encode(request));
     }
 
     private AskCodec CreateAskCodec()

@@ -1,6 +1,8 @@
 using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Remote;
+using Akka.Remote.Transport.DotNetty;
 using AkkaRaft.Core;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
@@ -65,6 +67,43 @@ public sealed class ActorSelectionTests
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Trait("Lane", "nightly-commands")]
+    public async Task A_watcher_reaches_and_watches_a_node_again_that_was_paused_until_Terminated(bool hasTls)
+    {
+        using var authority = new TestAuthority("ca");
+        using var tls = new TestTls(authority);
+        using var certificate = tls.Certificate("client");
+        await using var cluster = TestCluster.Start(new TestClusterOptions { Nodes = 1, Tls = hasTls ? tls : null });
+        await cluster.SetAsync("before", "the pause");
+        var config = ConfigurationFactory.ParseString(
+            $$"""
+            akka { loglevel = OFF, remote.dot-netty.tcp.enable-ssl = {{(hasTls ? "on" : "off")}} }
+            akka.remote.watch-failure-detector { heartbeat-interval = 100ms, acceptable-heartbeat-pause = 3s }
+            """).WithFallback(Raft.ClientConfig);
+        var setup = BootstrapSetup.Create().WithConfig(config).And(new DotNettySslSetup(certificate, suppressValidation: true));
+        using var system = ActorSystem.Create("client", setup);
+        var server = system.ActorSelection(new RaftMember(default, cluster.Contacts[0]).ContactPath);
+        var firstWatch = await WatchAsync(system, server);
+
+        cluster.Pause(0);
+        await firstWatch.WaitAsync(Eventually.Patience);
+        cluster.Resume(0);
+
+        await Eventually.IsTrueAsync("an answer", async () =>
+        {
+            Task asking = server.Ask<Raft.StatusReply>(new Raft.Status(), TimeSpan.FromSeconds(1));
+            await asking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return asking.IsCompletedSuccessfully;
+        });
+        var secondWatch = await WatchAsync(system, server);
+        Assert.False(secondWatch.IsCompleted);
+        await cluster.StopAsync(0);
+        await secondWatch.WaitAsync(Eventually.Patience);
+    }
+
+    [Theory]
     [InlineData("")]
     [InlineData("akkaraft.event-loop = off")]
     [Trait("Lane", "nightly-commands")]
@@ -90,6 +129,27 @@ public sealed class ActorSelectionTests
         Assert.Equal(Enumerable.Range(0, proposals), all.Select(reply => (int)reply.CorrelationId!).Order());
         Assert.DoesNotContain(all, reply => reply is not (Raft.Committed or Raft.Rejected { Reason: RejectionReason.Overloaded }));
         Assert.Equal(term, (await cluster.Client.StatusAsync(leader)).Term);
+    }
+
+    /// <summary>Returns a task that ends with <c>Terminated</c>. Akka quarantines only a node that has answered a heartbeat.</summary>
+    private static async Task<Task> WatchAsync(ActorSystem system, ActorSelection server)
+    {
+        var raft = await server.ResolveOne(Eventually.Patience);
+        var terminated = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await system.ActorOf(Props.Create(() => new Watcher(raft, terminated))).Ask<ActorIdentity>(new Identify(null));
+        var heartbeats = system.ActorSelection($"{raft.Path.Address}/system/remote-watcher");
+        var answer = await heartbeats.Ask<RemoteWatcher.HeartbeatRsp>(RemoteWatcher.Heartbeat.Instance, Eventually.Patience);
+        system.ActorSelection("/system/remote-watcher").Tell(answer, raft);
+        return terminated.Task;
+    }
+
+    private sealed class Watcher : ReceiveActor
+    {
+        public Watcher(IActorRef watched, TaskCompletionSource terminated)
+        {
+            Context.Watch(watched);
+            Receive<Terminated>(_ => terminated.SetResult());
+        }
     }
 
     private sealed class ReplyRecorder : ReceiveActor
