@@ -33,6 +33,16 @@ internal sealed class HostedServers : Setup
 
     public IReadOnlyList<RaftHealth> HealthChecks => _healthChecks;
 
+    /// <summary>The names of the configured clients; null for the default one.</summary>
+    public IEnumerable<string?> ClientNames => _clients.Keys.Select(name => name.Length == 0 ? null : name);
+
+    /// <summary>Whether the application has asked its services for the default client.</summary>
+    public bool UsesDefaultClient { get; set; }
+
+    /// <summary>Named clients and regions inherit the default client's options, so there may be no default state machine.</summary>
+    public bool MayOnlyShareClientOptions =>
+        !UsesDefaultClient && (ClientNames.Any(name => name is not null) || _regions.Count > 0 || (_servers.Count > 0 && !HasDefault));
+
     public static HostedServers Of(AkkaConfigurationBuilder akka)
     {
         if (akka.Setups.OfType<HostedServers>().FirstOrDefault() is { } existing)
@@ -84,11 +94,15 @@ internal sealed class HostedServers : Setup
         }
     }
 
-    /// <summary>Adds the checks of all servers and regions, including those that are added later.</summary>
+    /// <summary>Adds the checks of all servers, regions and clients, including those that are added later.</summary>
     public void AddHealthChecks(AkkaConfigurationBuilder akka)
     {
         _hasHealthChecks = true;
         Register(_healthChecks, akka);
+        foreach (var name in ClientNames)
+        {
+            Register(new ClientHealth(name), akka);
+        }
     }
 
     public void AddHandler(HostedHandler handler) => _handlers.Add(handler);
@@ -97,7 +111,18 @@ internal sealed class HostedServers : Setup
 
     public IEnumerable<HostedHandler> HandlersOf(string region) => _handlers.Where(handler => handler.StateMachine == region);
 
-    public void AddClient(string? name, RaftClientOptions options) => _clients[name ?? ""] = options;
+    public void AddClient(string? name, RaftClientOptions options, AkkaConfigurationBuilder akka)
+    {
+        _clients[name ?? ""] = options;
+        if (_hasHealthChecks)
+        {
+            Register(new ClientHealth(name), akka);
+        }
+    }
+
+    /// <summary>Whether a client uses the members of a server in this host. The checks of that server then cover it.</summary>
+    public bool IsClientOfOwnServer(string? name) =>
+        (name is null ? HasDefault : Find(name) is not null) && ClientOptionsOf(name) is not { ContactPoints.Count: > 0 };
 
     public RaftClientOptions? ClientOptionsOf(string? name) => _clients.GetValueOrDefault(name ?? "");
 
@@ -108,6 +133,9 @@ internal sealed class HostedServers : Setup
             akka.WithHealthCheck(new AkkaHealthCheckRegistration(check.Name, check, HealthStatus.Unhealthy, check.Tags));
         }
     }
+
+    private static void Register(ClientHealth check, AkkaConfigurationBuilder akka) =>
+        akka.WithHealthCheck(new AkkaHealthCheckRegistration(check.Name, check, HealthStatus.Unhealthy, check.Tags));
 
     private static string? ConflictOf(HostedServer server, HostedServer other)
     {

@@ -152,7 +152,7 @@ public static class RaftHostingExtensions
         var options = new RaftClientOptions();
         configure(options);
         options.ToHocon().PutInto(akka, name);
-        HostedServers.Of(akka).AddClient(name, options);
+        HostedServers.Of(akka).AddClient(name, options, akka);
         return akka.AddDefaults(Reference.Value);
     }
 }

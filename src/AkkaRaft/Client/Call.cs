@@ -27,6 +27,9 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
     /// <summary>The caller's token. It is set before the actor gets the call.</summary>
     public CancellationToken Cancellation { get; set; }
 
+    /// <summary>Replaces the client's timeout for this call.</summary>
+    public TimeSpan? Timeout { get; init; }
+
     public long Id { get; set; }
 
     public TimeSpan AskedAt { get; set; }

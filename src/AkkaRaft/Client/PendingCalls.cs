@@ -32,7 +32,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     public void Add(Call call)
     {
         call.AskedAt = clock();
-        call.Deadline = call.AskedAt + settings.Timeout;
+        call.Deadline = call.AskedAt + (call.Timeout ?? settings.Timeout);
 
         // A remote server could not read such a request, and would drop the other requests of its message too.
         if (RequestRanges.WhyNotStorable(call.Request) is { } why)

@@ -1,0 +1,62 @@
+using Akka.Actor;
+using Akka.Hosting;
+using AkkaRaft.Client;
+using AkkaRaft.Messages;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace AkkaRaft.Hosting;
+
+/// <summary>
+/// The readiness check of a client: its cluster must serve a linearizable read. That costs one round of heartbeats, and no log entry.
+/// There is no liveness check, because restarting a client does not bring its cluster back.
+/// </summary>
+internal sealed class ClientHealth(string? name) : IAkkaHealthCheck
+{
+    /// <summary>Outlasts an election, and ends before the 3 seconds of the recommended probe.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+
+    private readonly Lock _gate = new();
+
+    /// <summary>Not the application's client, whose limit on pending requests would turn load into a failed check.</summary>
+    private RaftClient? _client;
+
+    public string Name => name is null ? "raft-client-ready" : $"raft-client-{name}-ready";
+
+    public string[] Tags => name is null ? ["raft", "ready"] : ["raft", "ready", name];
+
+    public async Task<HealthCheckResult> CheckHealthAsync(AkkaHealthCheckContext context, CancellationToken cancellationToken = default)
+    {
+        var servers = HostedServers.Of(context.ActorSystem);
+        if (servers.IsClientOfOwnServer(name) || (name is null && servers.MayOnlyShareClientOptions))
+        {
+            return HealthCheckResult.Healthy("The host does not use this client for another cluster.");
+        }
+
+        try
+        {
+            var read = new Call(new QueryRequest(Query: null)) { Timeout = Patience };
+            await ClientIn(context.ActorSystem).CallAsync(read, cancellationToken).ConfigureAwait(false);
+            return HealthCheckResult.Healthy();
+        }
+        catch (QueryFailedException failure)
+        {
+            return new HealthCheckResult(context.Registration.FailureStatus, failure.Message);
+        }
+    }
+
+    /// <summary>Returns the check in the form that works without Akka.Hosting's health checks.</summary>
+    public HealthCheckRegistration ToRegistration() =>
+        new(Name, services => new InSystem(this, ActorSystemStart.SystemOf(services)), HealthStatus.Unhealthy, Tags);
+
+    private RaftClient ClientIn(ActorSystem system)
+    {
+        using var scope = _gate.EnterScope();
+        return _client ??= HostedClients.Create(system, name);
+    }
+
+    private sealed class InSystem(ClientHealth check, ActorSystem system) : IHealthCheck
+    {
+        public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
+            check.CheckHealthAsync(new AkkaHealthCheckContext(system) { Registration = context.Registration }, cancellationToken);
+    }
+}
