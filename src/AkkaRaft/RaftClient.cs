@@ -168,7 +168,7 @@ public sealed class RaftClient : IDisposable
             throw new ProposalRejectedException(RejectionReason.TooLarge, why, RequestFacts.None);
         }
 
-        using var span = RaftTracing.StartProposal();
+        using var span = RaftTracing.StartProposal(command);
         var request = new ProposeRequest(payload) { TraceParent = RaftTracing.TraceParentOf(span), IsFromHandler = HandlerScope.IsActive };
         CallResult? outcome = null;
         try
@@ -297,14 +297,17 @@ public sealed class RaftClient : IDisposable
             throw new QueryFailedException(why, RequestFacts.None, RejectionReason.TooLarge) { IsFinal = true };
         }
 
-        var outcome = await CallAsync(new QueryRequest(payload, consistency), cancellationToken, contactPoint).ConfigureAwait(false);
+        using var span = RaftTracing.StartQuery(query);
         try
         {
-            return (outcome.Index, Decode<T>(outcome.Result, query));
+            var outcome = await CallAsync(new QueryRequest(payload, consistency), cancellationToken, contactPoint).ConfigureAwait(false);
+            span?.SetTag("raft.log.index", outcome.Index.Value);
+            return (outcome.Index, DecodeAnswer<T>(outcome, query));
         }
-        catch (SerializationException cause)
+        catch (Exception cause) when (span is not null)
         {
-            throw new QueryFailedException($"its result cannot be read: {cause.Message}", outcome.Facts, cause: cause) { IsFinal = true };
+            span.SetStatus(ActivityStatusCode.Error, cause.Message);
+            throw;
         }
     }
 
@@ -349,6 +352,18 @@ public sealed class RaftClient : IDisposable
 
     private static string? OwnServerId(Config config, string? name) =>
         config.GetString($"{NamedSettings.SectionOf(name)}.server-id") ?? config.GetString("akka-raft.server-id");
+
+    private T DecodeAnswer<T>(CallResult outcome, object query)
+    {
+        try
+        {
+            return Decode<T>(outcome.Result, query);
+        }
+        catch (SerializationException cause)
+        {
+            throw new QueryFailedException($"its result cannot be read: {cause.Message}", outcome.Facts, cause: cause) { IsFinal = true };
+        }
+    }
 
     private T Decode<T>(Payload? payload, object request)
     {

@@ -1,4 +1,6 @@
+using System.Diagnostics;
 using AkkaRaft.Core.Replicated;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Settings;
 using AkkaRaft.Wire;
 
@@ -22,9 +24,9 @@ public interface IRaftEventHandler<TEvent>
 /// <summary>A named event handler for <see cref="RaftSettings.EventHandlers"/>. See <see cref="IRaftEventHandler{TEvent}"/>.</summary>
 public sealed class RaftEventHandler
 {
-    private readonly Func<PayloadCodec, Func<StoredEvent, CancellationToken, Task>> _bind;
+    private readonly Func<PayloadCodec, EventOrigins, Func<StoredEvent, CancellationToken, Task>> _bind;
 
-    private RaftEventHandler(string name, Func<PayloadCodec, Func<StoredEvent, CancellationToken, Task>> bind)
+    private RaftEventHandler(string name, Func<PayloadCodec, EventOrigins, Func<StoredEvent, CancellationToken, Task>> bind)
     {
         Name = name;
         _bind = bind;
@@ -41,11 +43,26 @@ public sealed class RaftEventHandler
     {
         CheckName(name);
         ArgumentNullException.ThrowIfNull(handle);
-        return new RaftEventHandler(name, codec =>
+        return new RaftEventHandler(name, (codec, origins) =>
         {
             var reader = new EventReader<TEvent>(codec);
-            return (stored, cancellation) => reader.Read(stored) is { } published ? handle(published, cancellation) : Task.CompletedTask;
+            return (stored, cancellation) =>
+                reader.Read(stored) is { } published ? HandleAsync(published, origins.Of(stored.Index), cancellation) : Task.CompletedTask;
         });
+
+        async Task HandleAsync(Published<TEvent> published, ActivityContext origin, CancellationToken cancellation)
+        {
+            using var span = RaftTracing.StartHandler(name, published.Event!, published.Position, origin);
+            try
+            {
+                await handle(published, cancellation).ConfigureAwait(false);
+            }
+            catch (Exception cause) when (span is not null)
+            {
+                span.SetStatus(ActivityStatusCode.Error, FailureText.MessageOf(cause));
+                throw;
+            }
+        }
     }
 
     internal static void CheckName(string name)
@@ -58,9 +75,9 @@ public sealed class RaftEventHandler
     }
 
     /// <summary>Returns a handler that waits before each event, and again before that event counts as handled.</summary>
-    internal RaftEventHandler PausedBy(Func<CancellationToken, Task> waitAsync) => new(Name, codec =>
+    internal RaftEventHandler PausedBy(Func<CancellationToken, Task> waitAsync) => new(Name, (codec, origins) =>
     {
-        var handle = _bind(codec);
+        var handle = _bind(codec, origins);
         return async (stored, cancellation) =>
         {
             await waitAsync(cancellation).ConfigureAwait(false);
@@ -70,7 +87,7 @@ public sealed class RaftEventHandler
     });
 
     /// <exception cref="System.Runtime.Serialization.SerializationException">The handler's type cannot be an event.</exception>
-    internal Func<StoredEvent, CancellationToken, Task> Bind(PayloadCodec codec) => _bind(codec);
+    internal Func<StoredEvent, CancellationToken, Task> Bind(PayloadCodec codec, EventOrigins origins) => _bind(codec, origins);
 }
 
 /// <summary>An event handler, as one server sees it.</summary>

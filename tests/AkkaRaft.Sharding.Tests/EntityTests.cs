@@ -96,6 +96,20 @@ public sealed class EntityTests(EntityTests.Shared shared) : IClassFixture<Entit
     }
 
     [Fact]
+    public async Task A_trace_names_the_command_the_query_and_the_event_of_an_entity()
+    {
+        using var trace = new RecordedTrace();
+
+        await Cluster[1].ProposeAsync("traced", new Deposit(1m));
+        await Cluster[2].QueryAsync("traced", new Balance());
+
+        Assert.Single(trace["raft.propose Deposit"]);
+        Assert.Single(trace["raft.query Balance"]);
+        await Eventually.IsTrueAsync("the handler's span", () => trace["raft.handle Deposited"].Count > 0);
+        Assert.Equal(trace["raft.apply Deposit"][0].SpanId, trace["raft.handle Deposited"][0].ParentSpanId);
+    }
+
+    [Fact]
     public async Task A_state_machine_that_hangs_holds_up_only_its_own_group()
     {
         var entities = Cluster.EntityPerGroup();

@@ -1,3 +1,4 @@
+using AkkaRaft.Messages;
 using AkkaRaft.Wire;
 using Google.Protobuf;
 
@@ -13,7 +14,7 @@ internal sealed record StoreRequest(IMessage Body, string Token = "") : IKeyValu
     /// <summary>Set by a leader that is short of memory. It is in the log, so that all servers treat the quota as exceeded.</summary>
     public bool IsMemoryFull { get; init; }
 
-    string IPrintableCommand.Name => Body.Descriptor.Name;
+    string INamedRequest.Name => Body.Descriptor.Name;
 
     string IPrintableCommand.ToJson() => CommandPrinter.ToJson(Body).ToJsonString();
 }

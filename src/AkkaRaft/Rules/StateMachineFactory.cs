@@ -1,6 +1,7 @@
 using System.Runtime.Serialization;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Wire;
 using AkkaRaft.Wire.Json;
@@ -75,6 +76,8 @@ internal sealed class StateMachineFactory : ISpareSource
     public LogIndex OutOfMemoryAt { get; set; }
 
     public MemberTokens MemberTokens { get; } = new();
+
+    public EventOrigins EventOrigins { get; } = new();
 
     public IStateMachine Create()
     {

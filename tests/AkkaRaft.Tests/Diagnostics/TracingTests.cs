@@ -32,14 +32,14 @@ public sealed class TracingTests() : RaftTestKit(config: "akka-raft.cluster-id =
         var index = (await answer).Index;
 
         var own = spans.Where(span => span.TraceId == caller.TraceId).ToList();
-        var propose = Assert.Single(own, span => span.OperationName == "raft.propose");
+        var propose = Assert.Single(own, span => span.OperationName == "raft.propose String");
         Assert.Equal((caller.SpanId, index.Value), (propose.ParentSpanId, Assert.IsType<long>(propose.GetTagItem("raft.log.index"))));
         var replicate = Assert.Single(own, span => span.OperationName == "raft.replicate");
         Assert.Equal((propose.SpanId, leader.Value), (replicate.ParentSpanId, replicate.GetTagItem("raft.server.id")));
         var writes = own.Where(span => span.OperationName == "raft.journal.write").ToList();
         Assert.Equal(Servers.Select(server => server.Value), writes.Select(span => (string?)span.GetTagItem("raft.server.id")).Order());
         Assert.All(writes, span => Assert.Equal(replicate.SpanId, span.ParentSpanId));
-        Assert.Equal(replicate.SpanId, Assert.Single(own, span => span.OperationName == "raft.apply").ParentSpanId);
+        Assert.Equal(replicate.SpanId, Assert.Single(own, span => span.OperationName == "raft.apply String").ParentSpanId);
         Assert.All(own, span => Assert.Equal(ActivityStatusCode.Unset, span.Status));
     }
 

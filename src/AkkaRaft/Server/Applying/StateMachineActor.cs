@@ -38,6 +38,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private readonly List<WaitingQuery> _dueQueries = [];
     private readonly SnapshotRestorer _restorer;
     private readonly EventFeed _events;
+    private readonly EventOrigins _origins;
     private Applier<Answer> _applier;
     private bool _isRerunQueued;
     private string? _alarm;
@@ -48,6 +49,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     /// <summary>The command that has made a rebuild necessary, if its client waits here, and when it threw.</summary>
     private (ProposeRequest Request, TimeSpan Since)? _rebuildFor;
     private Activity? _span;
+    private long _lastEventBeforeEntry;
 
     public StateMachineActor(
         IServerHost host, StateMachineFactory stateMachines, ServerDiagnostics diagnostics, ServerAvailability availability,
@@ -65,6 +67,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _replies = new ReplyBatcher(settings, Context.Parent);
         var backups = new BackupService(settings, _user, Context.System.Tasks(), () => self.Tell(new RunDueQueries(), self));
         _events = new EventFeed(settings, _user);
+        _origins = stateMachines.EventOrigins;
         _queries = new QueryRunner(
             settings, stateMachines, _user, backups, _events, _replies, _dueQueries, Context.System.Scheduler, Timers);
         _restorer = new SnapshotRestorer(settings, stateMachines, host.Background);
@@ -139,13 +142,19 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
             _replies.Term = batch.Term;
         }
 
-        _span = request is ProposeRequest { Span: { } replicated }
-            ? RaftTracing.Start("raft.apply", ActivityKind.Internal, replicated.Context, _diagnostics)
+        _lastEventBeforeEntry = _user.State.Context.Events.Last;
+        _span = request is ProposeRequest { Span: { } replicated, Decoded: var command }
+            ? RaftTracing.Start(RaftTracing.NameOf("raft.apply", command), ActivityKind.Internal, replicated.Context, _diagnostics)
             : null;
     }
 
     void IApplierShell<Answer>.AfterEntry(LogEntry entry, object? request, Outcome<Answer> outcome)
     {
+        if (_span is not null && _user.State.Context.Events.Last != _lastEventBeforeEntry)
+        {
+            _origins.Add(entry.Index, _span.Context);
+        }
+
         RaftTracing.End(_span);
         _span = null;
         _replies.History = _user.State.History;

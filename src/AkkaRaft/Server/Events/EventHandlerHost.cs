@@ -50,7 +50,7 @@ internal sealed class EventHandlerHost : ReceiveActor
                 throw Refusal(handler, $"{stateMachines.Name} publishes no events, because it does not implement {nameof(IWithContext)}");
             }
 
-            if (!handlers.TryAdd(handler.Name, handler.Bind(stateMachines.Codec)))
+            if (!handlers.TryAdd(handler.Name, handler.Bind(stateMachines.Codec, stateMachines.EventOrigins)))
             {
                 throw Refusal(handler, "two handlers have this name. Give each its own");
             }
