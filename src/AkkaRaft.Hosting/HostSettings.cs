@@ -52,7 +52,8 @@ internal static class HostSettings
     /// <summary>Adds remoting at the server's own <c>host:port</c>, as a fallback for applications that configure none.</summary>
     private static void ListenAtOwnAddress(RaftServerOptions options, AkkaConfigurationBuilder akka)
     {
-        if (!options.Members.TryGetValue(options.ServerId ?? "", out var own) || !SystemConfig.IsShort(own ?? ""))
+        var own = options.MemberList.FirstOrDefault(member => member.Id.Value == options.ServerId)?.Address;
+        if (own is null || !SystemConfig.IsShort(own))
         {
             return;
         }

@@ -5,6 +5,8 @@ namespace AkkaRaft.Hosting;
 /// <summary>Creates the clients for a host's services.</summary>
 internal static class HostedClients
 {
+    private const string ContactPointsForm = """In appsettings.json, write "ContactPoints": ["akka.tcp://app@127.0.0.1:5001"].""";
+
     /// <param name="system">The host's actor system.</param>
     /// <param name="key">The name of a state machine, or null for the default one.</param>
     /// <param name="adjust">Changes the configured settings.</param>
@@ -30,7 +32,10 @@ internal static class HostedClients
         }
         catch (ArgumentException cause)
         {
-            throw new HostFailures(system).CannotStart($"Check RaftClientOptions.ContactPoints in WithRaftClient. {cause.Message}", cause);
+            // A configuration binder skips a single string without an error.
+            var form = contactPoints.Count == 0 ? $" {ContactPointsForm}" : "";
+            var why = $"Check RaftClientOptions.ContactPoints in WithRaftClient. {cause.Message}{form}";
+            throw new HostFailures(system).CannotStart(why, cause);
         }
     }
 

@@ -19,6 +19,9 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
 {
     private const string StopPhase = CoordinatedShutdown.PhaseBeforeActorSystemTerminate;
 
+    private const string MembersForm =
+        """In appsettings.json, write "Members": { "a": "127.0.0.1:5001", "b": "127.0.0.1:5002", "c": "127.0.0.1:5003" }.""";
+
     private volatile IActorRef? _raft;
 
     public RaftServerOptions Options => options;
@@ -176,6 +179,11 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
         var why = hasNoJournal
             ? "The server has no durable journal. Add the package AkkaRaft.Journal.Sqlite, and call raft.UseSqlite(directory) in WithRaft."
             : options.ToHocon().NameProperties(cause.Message, config);
+        if (options.MayHaveMisboundMembers && why.Contains($"{nameof(RaftServerOptions)}.{nameof(RaftServerOptions.Members)}"))
+        {
+            why = $"{why} {MembersForm}";
+        }
+
         return new HostFailures(system).CannotStart(options.Name is null ? why : $"{options.Name}: {why}", cause);
     }
 

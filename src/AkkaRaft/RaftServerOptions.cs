@@ -17,6 +17,7 @@ public sealed record RaftServerOptions : IJournalOptions
     /// <summary>
     /// <c>akka-raft.members</c>: the initial members by id. An address is <c>host:port</c> or <c>akka.tcp://system@host:port</c>; it is
     /// empty with <see cref="MemberDiscovery.Cluster"/>. Unless remoting is configured, the server listens at its own <c>host:port</c>.
+    /// In <c>appsettings.json</c>, it is an object of ids and addresses, or an array of <c>id=host:port</c>.
     /// </summary>
     public IDictionary<string, string> Members { get; } = new Dictionary<string, string>();
 
@@ -106,7 +107,10 @@ public sealed record RaftServerOptions : IJournalOptions
 
     internal string? DataDirectory { get; private set; }
 
-    private IEnumerable<RaftMember> MemberList => Members.Select(member => new RaftMember(new(member.Key), member.Value ?? ""));
+    internal IEnumerable<RaftMember> MemberList => Members.SelectMany(MembersIn);
+
+    /// <summary>Whether <see cref="Members"/> looks as if a configuration binder had skipped a string, or numbered an array.</summary>
+    internal bool MayHaveMisboundMembers => !MemberList.Any() || MemberList.Any(member => member.Id.Value == "0");
 
     /// <summary>Adds to <see cref="Members"/>.</summary>
     /// <param name="members">
@@ -115,12 +119,11 @@ public sealed record RaftServerOptions : IJournalOptions
     /// <exception cref="ArgumentException">An id appears twice.</exception>
     public RaftServerOptions AddMembers(params IEnumerable<string> members)
     {
-        foreach (var member in members.SelectMany(list => list.Split(',')))
+        foreach (var (id, address) in members.SelectMany(Parse))
         {
-            var parts = member.Split('=', 2, StringSplitOptions.TrimEntries);
-            if (!Members.TryAdd(parts[0], parts is [_, var address] ? address : ""))
+            if (!Members.TryAdd(id.Value, address))
             {
-                throw new ArgumentException($"The id '{parts[0]}' appears twice. Give each member its own id.", nameof(members));
+                throw new ArgumentException($"The id '{id.Value}' appears twice. Give each member its own id.", nameof(members));
             }
         }
 
@@ -169,4 +172,15 @@ public sealed record RaftServerOptions : IJournalOptions
         .Add("akka-raft.heartbeat-interval", HeartbeatInterval)
         .Add("akka-raft.priority", Priority)
         .Add("akka-raft.on-exception", OnException);
+
+    private static IEnumerable<RaftMember> Parse(string members) =>
+        from member in members.Split(',')
+        let parts = member.Split('=', 2, StringSplitOptions.TrimEntries)
+        select new RaftMember(new(parts[0]), parts is [_, var address] ? address : "");
+
+    /// <summary>A configuration binder adds each element of an array under its position.</summary>
+    private static IEnumerable<RaftMember> MembersIn(KeyValuePair<string, string> entry) =>
+        int.TryParse(entry.Key, out _) && entry.Value?.Contains('=') == true
+            ? Parse(entry.Value)
+            : [new RaftMember(new(entry.Key), entry.Value ?? "")];
 }
