@@ -27,9 +27,13 @@ app.MapPost("/seats/{seat}/book", (string seat, string guest) => TryAsync(new Bo
 app.MapPost("/seats/{seat}/release", (string seat) => TryAsync(new Release(seat)));
 
 // A browser that reconnects sends the last id that it saw. Positions are the same on all hosts, so any of them can continue the feed.
-app.MapGet("/events", ([FromHeader(Name = "Last-Event-ID")] long? after, CancellationToken stop) => Results.ServerSentEvents(
-    raft.SubscribeAsync<SeatEvent>(after, cancellationToken: stop)
-        .Select(published => new SseItem<SeatEvent>(published.Event) { EventId = $"{published.Position}" })));
+app.MapGet("/events", ([FromHeader(Name = "Last-Event-ID")] long? after, HttpContext http) =>
+{
+    // A host that stops waits for its open requests, and a feed never ends by itself.
+    http.Response.RegisterForDispose(app.Lifetime.ApplicationStopping.Register(http.Abort));
+    return Results.ServerSentEvents(raft.SubscribeAsync<SeatEvent>(after, cancellationToken: http.RequestAborted)
+        .Select(published => new SseItem<SeatEvent>(published.Event) { EventId = $"{published.Position}" }));
+});
 await app.RunAsync();
 
 async Task<IResult> TryAsync(SeatCommand command) => await raft.ProposeAsync(command) ? Results.NoContent() : Results.Conflict();

@@ -115,6 +115,7 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
             };
             _raft = Raft.Start(system, NextStateMachine, serverHost, ActorName);
             Health.Watch(_raft);
+            host.Stopping.Register(() => _raft.Tell(new HostIsStopping(), ActorRefs.NoSender));
             var started = Raft.WhenStarted(_raft);
             try
             {

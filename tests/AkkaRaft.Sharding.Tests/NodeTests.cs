@@ -60,6 +60,31 @@ public sealed class NodeTests
     }
 
     [Fact]
+    public async Task A_node_hands_over_as_soon_as_its_host_begins_to_stop_and_still_serves_the_open_requests()
+    {
+        await using var cluster = new RegionCluster();
+        cluster.Configure = (region, _) => region.BalanceLeadersAfter = TimeSpan.Zero;
+        await cluster.StartAsync(1, 2, 3);
+        var third = await cluster.IdOfAsync(3);
+        await cluster.AwaitAsync(1, "leaders on node 3", status => status.LeadersOn(third) >= 2);
+        var drained = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        cluster.Drained = drained.Task;
+
+        var stopping = cluster.Hosts[3].StopAsync();
+        try
+        {
+            await cluster.AwaitAsync(1, "other leaders", status => status.Groups.All(group => (group.Leader ?? third) != third));
+            Assert.All(await cluster.DepositEverywhereAsync(3), balance => Assert.Equal(1m, balance));
+            Assert.False(stopping.IsCompleted);
+        }
+        finally
+        {
+            drained.SetResult();
+            await stopping;
+        }
+    }
+
+    [Fact]
     public async Task A_node_that_has_handed_over_takes_no_leadership_back()
     {
         await using var cluster = new RegionCluster(groups: 1);

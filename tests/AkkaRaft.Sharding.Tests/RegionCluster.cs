@@ -33,6 +33,9 @@ internal sealed class RegionCluster(int groups = 8) : IAsyncDisposable
 
     public TaskCompletionSource<int> ExitCode { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <summary>A host that stops waits for this before it ends its actor system.</summary>
+    public Task Drained { get; set; } = Task.CompletedTask;
+
     // These apply to the nodes that are started afterwards.
 
     public IMessageExtractor Extractor { get; set; } = HashCodeMessageExtractor.Create(groups, _ => null);
@@ -77,6 +80,7 @@ internal sealed class RegionCluster(int groups = 8) : IAsyncDisposable
         var host = await Hosts.StartAsync(node, akka => ConfigureAkka(WithRegion(akka, node, Entity)), services => services
             .AddSingleton<SetExitCode>(code => ExitCode.TrySetResult(code))
             .AddRaftRegion()
+            .AddHostedService(_ => new DrainingService(() => Drained))
             .AddHealthChecks().AddRaft());
         if (Joins)
         {

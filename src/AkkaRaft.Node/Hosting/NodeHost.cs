@@ -95,6 +95,7 @@ internal static class NodeHost
         // Stop the etcd API before the Raft server. In-flight calls still need the server, for example to remove a waiter from a lock.
         if (EtcdSettings.In(config) is { } etcd && stopping.Unregister())
         {
+            await using var handingOver = stop.Register(() => raft.Tell(new HostIsStopping(), ActorRefs.NoSender));
             await ServeEtcdAsync(etcd, system, raft, settings, stop);
         }
 

@@ -14,6 +14,7 @@ using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
 using AkkaRaft.Rules;
 using AkkaRaft.Server.Events;
+using AkkaRaft.Server.Host;
 using AkkaRaft.Sharding.Entities;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Node;
@@ -84,6 +85,7 @@ internal sealed class HostedRegion(
         Health.Watch(_running.Node);
         actor.Tell(new RegionStarted());
         registry.TryRegister(type, actor);
+        new HostFailures(system).Stopping.Register(() => Running.Node.Tell(new HostIsStopping(), ActorRefs.NoSender));
 
         // Neither task waits for an event of Akka.Cluster: after SIGTERM the member is still up, and a downed one gets no events.
         var shutdown = CoordinatedShutdown.Get(system);

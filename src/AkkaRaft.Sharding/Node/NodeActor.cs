@@ -116,6 +116,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         Receive<IsReady>(_ => Sender.Tell(Serving is { } map && _condition.IsReady(map)));
         Receive<GetCondition>(_ => Sender.Tell(Serving is { } map ? _condition.Describe(map) : HostCondition.Waiting(WhyWaiting()!)));
         Receive<BackupEnded>(ended => _condition.Problems.Update(ProblemKind.BackupsFail, ended.Failure));
+        Receive<HostIsStopping>(_ => BeginHandOver());
         Receive<HandOver>(_ => OnHandOver());
         Receive<StopReplicas>(_ => OnStopReplicas());
 
@@ -582,6 +583,11 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private void OnHandOver()
     {
         _awaitsHandOver = Sender;
+        BeginHandOver();
+    }
+
+    private void BeginHandOver()
+    {
         _core.BeginStop();
 
         // The others must know first. They would otherwise send each leadership back to this node, which the placement prefers.

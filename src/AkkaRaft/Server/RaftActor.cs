@@ -258,6 +258,9 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
                 break;
 
             // From the supervisor and the dashboard.
+            case HostIsStopping:
+                HandOverIfLeader();
+                break;
             case PrepareToStop:
                 BeginStop();
                 break;
@@ -633,6 +636,16 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     }
 
     // Stopping.
+
+    /// <summary>It tries only once, or hosts that stop together would pass the leadership round. The stop itself tries again.</summary>
+    private void HandOverIfLeader()
+    {
+        if (_server.Role == RaftRole.Leader)
+        {
+            SubmitBatch();
+            Step(new TransferLeadership(_server.Now, Request: null, Target: null, Forwarded: true));
+        }
+    }
 
     private void BeginStop()
     {

@@ -180,7 +180,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
                 ReconnectIfUnheard(request);
                 server.Forward(request);
                 break;
-            case ReviewMembers:
+            case ReviewMembers or HostIsStopping:
                 server.Forward(message);
                 break;
             default:
@@ -390,6 +390,9 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
                 break;
             case GetLeadershipFeed:
                 Sender.Tell(_leadership);
+                break;
+            case HostIsStopping:
+                // Only a running server can have a leadership to hand over.
                 break;
 
             // From the children.

@@ -43,8 +43,10 @@ public sealed class SeatsSampleTests : IDisposable
 
         await BookAsync();
         await SkipATicketThatCannotBeSentAsync();
+        Assert.All(_hosts, host => Assert.DoesNotMatch("akkaraft-client|dead letters|Disassociated|AssociationError", host.Output));
         await ResumeTheFeedAsync();
         await RemoveTheHandlerAsync();
+        await StopWithAnOpenFeedAsync();
     }
 
     private async Task BookAsync()
@@ -104,8 +106,18 @@ public sealed class SeatsSampleTests : IDisposable
         await ShowsAsync("""event-handler {"name":"mail","action":"Remove",""", "log");
     }
 
+    private async Task StopWithAnOpenFeedAsync()
+    {
+        using var feed = await OpenFeedAsync(node: 1, lastEventId: 0);
+
+        Assert.Equal(0, await _hosts[0].TerminateAsync());
+    }
+
+    /// <summary>With this shutdown timeout, a host that waits for its open requests does not end within the test.</summary>
     private RunningProgram Start(int node) => new(
-        _folder.Path, ["dotnet", ReadmeProgram.SampleAssembly("Seats"), $"--node={node}", $"--port={_raftPort}", $"--urls={UrlOf(node)}"]);
+        _folder.Path,
+        ["dotnet", ReadmeProgram.SampleAssembly("Seats"), $"--node={node}", $"--port={_raftPort}", $"--urls={UrlOf(node)}"],
+        new Dictionary<string, string> { ["DOTNET_SHUTDOWNTIMEOUTSECONDS"] = "3600" });
 
     private string UrlOf(int node) => $"http://127.0.0.1:{_httpPort + node - 1}";
 

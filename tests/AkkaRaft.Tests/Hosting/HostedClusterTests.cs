@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
+using AkkaRaft.Core;
 using AkkaRaft.Hosting;
 using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
@@ -15,6 +16,7 @@ public sealed class HostedClusterTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("akkaraft-hosts-").FullName;
     private readonly IReadOnlyList<int> _ports = Ports.Free(3);
     private TimeSpan _clientTimeout = TimeSpan.FromMinutes(1);
+    private Task _drained = Task.CompletedTask;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
@@ -56,6 +58,29 @@ public sealed class HostedClusterTests : IDisposable
             }
         }
     }
+
+    [Fact]
+    public Task A_leader_hands_over_as_soon_as_its_host_begins_to_stop_and_still_serves_the_open_requests() => RunAllAsync(async nodes =>
+    {
+        var drained = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await AwaitReadyAsync(nodes);
+        await nodes[0].Client.TransferLeadershipAsync(new ServerId(NameOf(0)));
+        _drained = drained.Task;
+
+        var stopping = nodes[0].StopAsync();
+        try
+        {
+            await Eventually.IsTrueAsync("another leader", async () => (await nodes[0].StatusAsync()).Leader?.Value is "node2" or "node3");
+            Assert.Equal(2, (await nodes[0].Client.ProposeAsync<long>(1L)).Result);
+            Assert.Equal(2, await nodes[0].Client.QueryAsync<long>("sum", Consistency.LinearizableLocal, ContactOf(0)));
+            Assert.False(stopping.IsCompleted);
+        }
+        finally
+        {
+            drained.SetResult();
+            await stopping;
+        }
+    });
 
     [Fact]
     public async Task The_first_host_waits_beyond_the_client_timeout_and_logs_whom_it_waits_for()
@@ -103,6 +128,8 @@ public sealed class HostedClusterTests : IDisposable
         await outside.StartAsync();
         Assert.Equal(sum, await outside.Client.QueryAsync<long>("sum"));
     }
+
+    private string ContactOf(int node) => $"akka.tcp://app@127.0.0.1:{_ports[node]}";
 
     private static string NameOf(int node) => $"node{node + 1}";
 
@@ -183,5 +210,5 @@ public sealed class HostedClusterTests : IDisposable
                 raft.AddMembers(_ports.Select((port, member) => $"{NameOf(member)}=127.0.0.1:{port}"));
                 raft.UseRaftLog(Path.Combine(_folder, NameOf(node)));
             }),
-        services => services.AddHealthChecks());
+        services => services.AddHostedService(_ => new DrainingService(() => _drained)).AddHealthChecks());
 }

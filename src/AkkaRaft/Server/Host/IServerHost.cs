@@ -115,3 +115,9 @@ internal interface IServerHost
 }
 
 internal sealed record HostChanged : IDeadLetterSuppression;
+
+/// <summary>
+/// The host has begun to stop. Its open requests may take long to end, and it may be killed meanwhile. So a leader hands over now, and
+/// keeps serving those requests as a follower.
+/// </summary>
+internal sealed record HostIsStopping : IDeadLetterSuppression;
