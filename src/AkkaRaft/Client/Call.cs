@@ -47,6 +47,9 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
 
     public bool WaitsAtServer { get; set; }
 
+    /// <summary>When the first server began to hold this blocking query.</summary>
+    public TimeSpan? WaitingSince { get; set; }
+
     /// <summary>Whether an earlier attempt may be in the log. If so, a retry is safe only in the same session.</summary>
     public bool MayBeInLog { get; set; }
 

@@ -123,7 +123,12 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
                 break;
             case WaitingAnswer waiting:
                 call.WaitsAtServer = true;
-                call.Deadline = now + waiting.AtMost + settings.Timeout;
+                if (call.WaitingSince is null)
+                {
+                    call.WaitingSince = now;
+                    call.Deadline = now + waiting.AtMost + settings.Timeout;
+                }
+
                 Sent.Add(call.Id, call);
                 break;
             case NoResultAnswer none:
@@ -224,6 +229,9 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
             Entry = new SessionCommand(session.Id, sequence, session.Acknowledged, command),
             RetriedIn = call.MayBeInLog ? call.Attempt.Term : Term.Zero,
         },
+
+        QueryRequest query when call.WaitingSince is { } since =>
+            query with { Id = call.Id, MaxAnswerBytes = settings.MaxAnswerBytes, Waited = now - since },
 
         // Reserve a tenth of the remaining time for the answer to arrive.
         ChangeMembersRequest change when call.Deadline > now => change with { Id = call.Id, ProbeTime = (call.Deadline - now) * 0.9 },

@@ -26,7 +26,7 @@ internal abstract record ClientRequest
     public int SizeBytes() => this switch
     {
         ProposeRequest proposal => 68 + proposal.Entry.SizeBytes + (proposal.TraceParent?.Length ?? 0),
-        QueryRequest query => 80 + Token.Length + (query.Query?.SizeBytes ?? 0),
+        QueryRequest query => 90 + Token.Length + (query.Query?.SizeBytes ?? 0),
         _ => 4096,
     };
 }
@@ -50,7 +50,11 @@ internal sealed record ProposeRequest(EntryPayload Entry) : ClientRequest
 }
 
 /// <summary>A read. If <c>Query</c> is null, the server waits for the consistency level and returns only its applied index.</summary>
-internal sealed record QueryRequest(Command? Query, Consistency Consistency = default) : ClientRequest;
+internal sealed record QueryRequest(Command? Query, Consistency Consistency = default) : ClientRequest
+{
+    /// <summary>For a blocking query that is sent again: how long it has waited already. That counts toward the server's limit.</summary>
+    public TimeSpan Waited { get; init; }
+}
 
 internal sealed record TransferRequest(ServerId? Target) : ClientRequest
 {

@@ -162,7 +162,10 @@ internal static partial class ProtoReader
                 RetriedIn = Term(request.RetriedIn),
                 IsFromHandler = request.IsFromHandler,
             },
-            { Query: { } query } => new QueryRequest(query.Query is null ? null : Read(query.Query), Read(Present(query.Consistency))),
+            { Query: { } query } => new QueryRequest(query.Query is null ? null : Read(query.Query), Read(Present(query.Consistency)))
+            {
+                Waited = Time(query.Waited),
+            },
             { Transfer: { } transfer } => new TransferRequest(transfer.Target is null ? null : Server(transfer.Target)),
             { ChangeMembers: { } change } => new ChangeMembersRequest([.. change.Changes.Select(Read)], Time(change.ProbeTime)),
             { Status: { } status } => Read(status),

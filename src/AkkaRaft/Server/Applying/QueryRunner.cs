@@ -21,7 +21,9 @@ internal sealed class QueryRunner(
     ReplyBatcher replies, List<WaitingQuery> due, ITimeProvider clock, ITimerScheduler timers)
 {
     /// <summary>The blocking queries that have no answer yet, ordered by deadline. Removing one does not visit the others.</summary>
-    private readonly LinkedList<WaitingQuery> _waiting = [];
+    private readonly SortedSet<WaitingQuery> _waiting = new(WaitingQuery.ByDeadline);
+
+    private long _lastNumber;
 
     private TimeSpan Now => clock.HighResMonotonicClock;
 
@@ -66,9 +68,9 @@ internal sealed class QueryRunner(
     {
         RunDue();
         var now = Now;
-        while (_waiting.First?.Value is { } waiting && waiting.Until <= now)
+        while (_waiting.Min is { } waiting && waiting.Until <= now)
         {
-            _waiting.RemoveFirst();
+            _waiting.Remove(waiting);
             replies.Add(waiting.Query, waiting.Blocking?.End() is { } result
                 ? user.AnswerOf(user.LastApplied, waiting.Decoded, result)
                 : TimedOut($"the awaited change did not happen within {SettingsReader.ToText(settings.QueryWaitMax)}"));
@@ -76,7 +78,7 @@ internal sealed class QueryRunner(
 
         due.RemoveAll(waiting => waiting.Until <= now);
         replies.Flush();
-        if (_waiting.First?.Value is { } next)
+        if (_waiting.Min is { } next)
         {
             timers.StartSingleTimer(nameof(WaitIsOver), new WaitIsOver(), next.Until - now);
         }
@@ -124,15 +126,17 @@ internal sealed class QueryRunner(
             return new FailureAnswer(0, new Rejection(replies.Term, null, RejectionReason.Overloaded) { Detail = detail }, null, []);
         }
 
-        var waiting = new WaitingQuery(query, Now + settings.QueryWaitMax) { Decoded = decoded };
-        waiting.Place = _waiting.AddLast(waiting);
+        var remaining = query.Waited < settings.QueryWaitMax ? settings.QueryWaitMax - query.Waited : TimeSpan.Zero;
+        _lastNumber++;
+        var waiting = new WaitingQuery(query, Now + remaining, _lastNumber) { Decoded = decoded };
+        _waiting.Add(waiting);
         Wait(waiting, blocking);
-        if (!timers.IsTimerActive(nameof(WaitIsOver)))
+        if (_waiting.Min == waiting)
         {
-            timers.StartSingleTimer(nameof(WaitIsOver), new WaitIsOver(), settings.QueryWaitMax);
+            timers.StartSingleTimer(nameof(WaitIsOver), new WaitIsOver(), remaining);
         }
 
-        return new WaitingAnswer(0, settings.QueryWaitMax);
+        return new WaitingAnswer(0, remaining);
     }
 
     private void Rerun(WaitingQuery[] queries)
@@ -141,7 +145,7 @@ internal sealed class QueryRunner(
         foreach (var waiting in queries)
         {
             // A state machine may still wake a query that has timed out.
-            if (waiting.Place?.List is null)
+            if (!_waiting.Contains(waiting))
             {
                 continue;
             }
@@ -153,7 +157,7 @@ internal sealed class QueryRunner(
                     break;
                 case Answer answer:
                     waiting.Blocking = null;
-                    _waiting.Remove(waiting.Place);
+                    _waiting.Remove(waiting);
                     replies.Add(waiting.Query, answer);
                     break;
             }

@@ -2,14 +2,17 @@ using AkkaRaft.Messages;
 
 namespace AkkaRaft.Server.Applying;
 
-/// <summary>A blocking query that has no answer yet. <c>Place</c> is its node in the list of all such queries.</summary>
-internal sealed class WaitingQuery(QueryRequest query, TimeSpan until)
+/// <summary>A blocking query that has no answer yet. <c>number</c> orders queries with equal deadlines.</summary>
+internal sealed class WaitingQuery(QueryRequest query, TimeSpan until, long number)
 {
+    public static readonly Comparer<WaitingQuery> ByDeadline =
+        Comparer<WaitingQuery>.Create((left, right) => (left.Until, left.Number).CompareTo((right.Until, right.Number)));
+
     public QueryRequest Query => query;
 
     public TimeSpan Until => until;
 
-    public LinkedListNode<WaitingQuery>? Place { get; set; }
+    public long Number => number;
 
     public required object Decoded { get; set; }
 

@@ -155,6 +155,9 @@ internal sealed class PendingAsks(
     {
         switch (answer)
         {
+            case WaitingAnswer when _blocked.Contains(answer.Id):
+                // This answers a copy that was sent before the first answer came. The deadline stands.
+                break;
             case WaitingAnswer waiting:
                 ask.Deadline = Now + waiting.AtMost + settings.RequestTimeout;
                 ask.ResendAt = null;

@@ -106,6 +106,26 @@ public sealed class WaitingQueryTests() : RaftTestKit(stateMachine: () => new Pa
     }
 
     [Fact]
+    public async Task A_query_has_one_deadline_across_two_leaders_and_may_end_before_one_that_came_earlier()
+    {
+        using var client = CreateClient();
+        await Await(client.ProposeAsync<long>(1L));
+        var waiting = client.QueryAsync<long>(2L);
+        await Advance(TimeSpan.FromSeconds(12));
+        var leader = await AwaitLeader();
+        var successor = Servers.First(server => server != leader);
+        var later = client.QueryAsync<long>(2L, Consistency.Local, AddressOf(successor));
+        await Advance(TimeSpan.FromSeconds(1));
+
+        await Await(client.TransferLeadershipAsync(successor));
+
+        var failure = await Assert.ThrowsAsync<QueryFailedException>(() => Await(waiting));
+        Assert.True(failure.TimedOut);
+        Assert.InRange(failure.Facts.Elapsed, TimeSpan.FromSeconds(20), TimeSpan.FromSeconds(21));
+        Assert.False(later.IsCompleted);
+    }
+
+    [Fact]
     public async Task Waiting_queries_do_not_exceed_the_limit()
     {
         using var client = CreateClient();
