@@ -123,7 +123,8 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
             }
             catch (Exception late) when (late is TimeoutException or OperationCanceledException)
             {
-                LogOf(system).Warning("The Raft server is still reading its journal, or repairing it. The host continues without it.");
+                // A long replay or a busy machine is no fault. The server itself warns of damage, and of a journal that fails.
+                LogOf(system).Info("The Raft server is still starting. The host continues without it.");
             }
 
             _ = FailHostAsync(host, started, failure.Task);

@@ -1,7 +1,9 @@
 using Akka.Actor;
 using Akka.Event;
 using Akka.Hosting.Logging;
+using Akka.Remote;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Remoting;
 using AkkaRaft.Storage;
 using Microsoft.Extensions.Logging;
 using LogLevel = Microsoft.Extensions.Logging.LogLevel;
@@ -15,6 +17,28 @@ internal sealed class RaftLogger : LoggerFactoryLogger
 
     private readonly RepeatedEntries _repeats = new();
     private readonly ILogger _raft = Context.System.Settings.Setup.Get<LoggerFactorySetup>().Value.LoggerFactory.CreateLogger(Category);
+    private readonly RemotingLines _remoting = new(Context.System.Settings.Config.GetStringList("akka.cluster.seed-nodes", []));
+
+    public RaftLogger()
+    {
+        Context.System.EventStream.Subscribe(Self, typeof(ServerExpected));
+        Context.System.EventStream.Subscribe(Self, typeof(AssociatedEvent));
+    }
+
+    protected override bool Receive(object message)
+    {
+        switch (message)
+        {
+            case ServerExpected expected:
+                _remoting.Expect(expected.Node);
+                return true;
+            case AssociatedEvent made:
+                _remoting.OnConnected(made.RemoteAddress);
+                return true;
+            default:
+                return base.Receive(message);
+        }
+    }
 
     protected override void Log(LogEvent log, ActorPath path)
     {
@@ -22,9 +46,17 @@ internal sealed class RaftLogger : LoggerFactoryLogger
         {
             LogWithFields(log);
         }
-        else if (IsRoutine(log) || IsReportedAtStart(log))
+        else if (_remoting.IsRoutine(log, Context.System.Uptime) || IsReportedAtStart(log))
         {
             _raft.LogDebug(log.Cause, "{Remoting}", log.Message);
+        }
+        else if (RemotingLines.IsWaitForSeeds(log, Context.System.Uptime))
+        {
+            _raft.LogInformation("{Remoting}", log.Message);
+        }
+        else if (_remoting.ClosedServerIn(log) is { } node)
+        {
+            _raft.LogInformation("The connection to {Node} has closed", node);
         }
         else if (!_repeats.IsRepeatedReconnect(log) && !_repeats.IsRepeatedBadInput(log))
         {
@@ -42,9 +74,6 @@ internal sealed class RaftLogger : LoggerFactoryLogger
         ];
         _raft.Log(LevelOf(log), default, state, IsRefusal(log.Cause) ? null : log.Cause, (_, _) => log.Message.ToString()!);
     }
-
-    /// <summary>Whether the event only reports a closed connection.</summary>
-    private static bool IsRoutine(LogEvent log) => log.Cause?.GetType().Name == "EndpointDisassociatedException";
 
     /// <summary>Whether Akka reports an unusable port or a server that refuses to run. AkkaRaft reports both itself.</summary>
     private static bool IsReportedAtStart(LogEvent log) => IsRefusal(log.Cause)

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
+using System.Text.RegularExpressions;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Testing;
@@ -23,6 +24,8 @@ public sealed class NodeLogTests
         var dead = (leader + 1) % 3;
         var name = cluster.Nodes[dead].Name;
 
+        // A first start warns only of the pauses that a busy machine causes.
+        Assert.DoesNotContain(log, line => Regex.IsMatch(line.Line, @"^\[(WARNING|ERROR)\](?!.*(heartbeats late|has not responded))"));
         log.Clear();
         await cluster.KillAsync(dead);
         for (var i = 0; i < 3; i++)

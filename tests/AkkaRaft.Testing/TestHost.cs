@@ -46,6 +46,9 @@ public sealed class TestHost : IAsyncDisposable
     /// <summary>The lines of all categories, as a console would print them.</summary>
     public IReadOnlyList<string> Printed => [.. _log.Printed];
 
+    /// <summary>The warnings and errors of all categories.</summary>
+    public IReadOnlyList<string> Warnings => [.. _log.Warnings];
+
     public Task<int> ExitCode => _exitCode.Task.WaitAsync(Eventually.Patience);
 
     /// <summary>The outcome of <see cref="Launch"/>.</summary>
@@ -107,7 +110,10 @@ public sealed class TestHost : IAsyncDisposable
 
         public ConcurrentQueue<string> Printed { get; private init; } = new();
 
-        public ILogger CreateLogger(string categoryName) => categoryName == "AkkaRaft" ? this : new CapturedLog { Printed = Printed };
+        public ConcurrentQueue<string> Warnings { get; private init; } = new();
+
+        public ILogger CreateLogger(string categoryName) =>
+            categoryName == "AkkaRaft" ? this : new CapturedLog { Printed = Printed, Warnings = Warnings };
 
         public bool IsEnabled(LogLevel logLevel) => true;
 
@@ -116,7 +122,13 @@ public sealed class TestHost : IAsyncDisposable
 
         public void Log<TState>(LogLevel level, EventId id, TState state, Exception? cause, Func<TState, Exception?, string> formatter)
         {
-            Printed.Enqueue($"{formatter(state, cause)} {cause}");
+            var line = $"{formatter(state, cause)} {cause}";
+            if (level >= LogLevel.Warning)
+            {
+                Warnings.Enqueue(line);
+            }
+
+            Printed.Enqueue(line);
             var fields = (state as IEnumerable<KeyValuePair<string, object?>> ?? []).DistinctBy(field => field.Key);
             Lines.Enqueue(new Dictionary<string, object?>(fields) { ["Text"] = formatter(state, cause) });
         }

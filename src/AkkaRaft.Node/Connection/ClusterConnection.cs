@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Hosting.Tls;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Client;
@@ -48,7 +49,7 @@ internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identit
               }
             }
             """).WithEventLoop().WithKeyValue();
-        var system = TlsSetup.Start(ContactPoint.SystemName + "-client", config, identity, mutual: identity is { IsPlaceholder: false });
+        var system = TlsSetup.Start(OperatorCommands.CommandSystem, config, identity, mutual: identity is { IsPlaceholder: false });
         var settings = RaftClientSettings.From(system.Settings.Config) with
         {
             ClusterId = clusterId,

@@ -286,6 +286,7 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
     {
         var peer = new Peer(id, address, new ContactGapWatch(setup.Settings.ReconnectAfter), Now);
         _peers.Add(id, peer);
+        context.System.EventStream.Publish(new ServerExpected(address));
         return peer;
     }
 }

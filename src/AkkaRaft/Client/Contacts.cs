@@ -248,6 +248,7 @@ internal sealed class Contacts : IServerView
         {
             contact = new Contact(_context.ActorSelection(path), ActorPath.Parse(path).Address, new ContactGapWatch(_reconnectAfter));
             _byPath.Add(path, contact);
+            _context.System.EventStream.Publish(new ServerExpected(contact.Address));
         }
 
         return contact;

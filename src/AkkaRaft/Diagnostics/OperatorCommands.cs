@@ -13,6 +13,9 @@ internal sealed record OperatorCommands(string Options)
     /// <summary>The name of the program's actor systems, which a contact may leave out.</summary>
     public const string ProgramSystem = "akkaraft";
 
+    /// <summary>The name of the actor system that the program starts for one command.</summary>
+    public const string CommandSystem = $"{ProgramSystem}-client";
+
     private const string Opening = $"`{ProgramSystem} ";
     private const string ContactOption = " --contact ";
 

@@ -1,10 +1,11 @@
+using Akka.Event;
 using AkkaRaft.Core;
 
 namespace AkkaRaft.Messages;
 
 /// <summary>A batch of answers. <c>History</c> is the server's <c>RaftStatus.History</c>, or 0 if unknown.</summary>
 internal sealed record Answers(ServerId Server, Term Term, IReadOnlyList<Answer> Items, string ClusterId = "", long History = 0)
-    : IRaftWireMessage;
+    : IRaftWireMessage, IDeadLetterSuppression;
 
 /// <summary>A server's answer to the request with this id.</summary>
 internal abstract record Answer(long Id)

@@ -34,6 +34,7 @@ public sealed class AccountsSampleTests(ITestOutputHelper output) : IDisposable
         var healthy = await ShowsAsync("accounts: 64 groups, 0 moving, 0 with a problem");
         var third = healthy.Split('\n').Single(line => line.Contains($":{_port + 2}"))[..8];
         Assert.Matches(@"\nplacement +\d+ ", (await RunAsync("accounts", "--all")).Output);
+        Assert.All(_hosts.Values, host => Assert.DoesNotMatch("akkaraft-client|Disassociated|AssociationError", host.Output));
 
         _hosts.Remove(3, out var killed);
         killed!.Dispose();

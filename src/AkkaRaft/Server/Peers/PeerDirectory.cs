@@ -178,6 +178,7 @@ internal sealed class PeerDirectory(
 
         var path = new RaftMember(id, address).ServerPath;
         var peer = new Peer(address, ActorPath.Parse(path), context.ActorSelection(path), settings.ReconnectAfter);
+        context.System.EventStream.Publish(new ServerExpected(peer.Address!));
         _peers[id] = peer;
         return peer;
     }
