@@ -189,8 +189,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
         {
             try
             {
-                // Stay on the actors' thread.
-                await handler.HandleAsync(published, cancellation).ConfigureAwait(true);
+                await handler.HandleAsync(published, cancellation).ConfigureAwait(false);
             }
             catch (Exception cause) when (cause is not OperationCanceledException || !cancellation.IsCancellationRequested)
             {
