@@ -19,6 +19,15 @@ public sealed class BadInputTests : IDisposable
     public async Task An_unknown_command_names_the_known_ones() =>
         (await CommandLineRun.RunAsync("sett", "a", "b")).AssertRefused(ExitCodes.WrongUse, "sett", "set", "get", "status");
 
+    /// <summary>.NET treats this locale as it treats a code page on Windows.</summary>
+    [Fact]
+    public async Task Redirected_output_is_UTF_8_in_any_locale()
+    {
+        var error = await CommandLineRun.RunOtherAsync("env", "LC_ALL=en_US.ISO-8859-1", "dotnet", CommandLineRun.Program, "日本");
+
+        Assert.StartsWith("akkaraft: Unknown command '日本'", error.Error);
+    }
+
     [Fact]
     public async Task A_missing_argument_is_named() =>
         (await CommandLineRun.RunAsync("set", "key")).AssertRefused(ExitCodes.WrongUse, "VALUE");

@@ -21,6 +21,8 @@ internal sealed class NodeProcess : IDisposable
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
+            StandardOutputEncoding = OutputEncoding.Redirected,
+            StandardErrorEncoding = OutputEncoding.Redirected,
         };
         foreach (var (name, value) in environment ?? new Dictionary<string, string>())
         {
