@@ -48,7 +48,7 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
         }
 
         CrashPoint.Reached(CrashPoint.AfterWrite);
-        File.Move(spare, path, overwrite: true);
+        DiskSync.Replace(spare, path);
         CrashPoint.Reached(CrashPoint.AfterRename);
         DiskSync.SyncDirectory(folder);
     }
@@ -77,7 +77,7 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
             if (_spares.Count < MaxSpares && new FileInfo(path).Length == segmentSize)
             {
                 var spare = NextPath();
-                File.Move(path, spare);
+                DiskSync.Rename(path, spare);
                 _spares.Enqueue(spare);
             }
             else
@@ -104,7 +104,7 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
     /// The free space on the disk. A new segment takes at most half of it, so that a server with a nearly full disk can still start and
     /// record its term and vote.
     /// </summary>
-    private long FreeBytes => new DriveInfo(OperatingSystem.IsWindows() ? Path.GetPathRoot(folder)! : folder).AvailableFreeSpace;
+    private long FreeBytes => FreeSpace.In(folder);
 
     private string NextPath()
     {

@@ -236,7 +236,7 @@ internal sealed class DataDirectory : IDisposable
         {
             try
             {
-                Directory.Move(path, path + suffix);
+                DiskSync.Rename(path, path + suffix);
 
                 // The files may be in several directories. A power cut must not keep a later rename and undo this one.
                 DiskSync.SyncDirectory(DiskSync.ParentOf(path));

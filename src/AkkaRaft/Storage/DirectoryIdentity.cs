@@ -79,7 +79,7 @@ internal sealed record DirectoryIdentity(int Format, string Cluster, string Serv
         }
 
         CrashPoint.Reached(CrashPoint.AfterWrite);
-        File.Move(file + ".tmp", file, overwrite: true);
+        DiskSync.Replace(file + ".tmp", file);
         CrashPoint.Reached(CrashPoint.AfterRename);
         DiskSync.SyncDirectory(directory);
     }

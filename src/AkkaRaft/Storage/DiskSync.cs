@@ -27,6 +27,12 @@ internal static class DiskSync
     /// <summary>POSIX_FADV_DONTNEED on Linux.</summary>
     private const int DontNeed = 4;
 
+    /// <summary>MOVEFILE_REPLACE_EXISTING on Windows.</summary>
+    private const int ReplaceExisting = 1;
+
+    /// <summary>MOVEFILE_WRITE_THROUGH on Windows.</summary>
+    private const int WriteThrough = 8;
+
     /// <summary>Syncs a file's bytes and its length. The stream must have no buffered writes.</summary>
     public static void SyncFile(FileStream file) => SyncFile(file.SafeFileHandle, file.Name);
 
@@ -57,7 +63,35 @@ internal static class DiskSync
         }
     }
 
-    /// <summary>Syncs the names in a directory. On Windows it does nothing, and the next sync on that volume must cover them.</summary>
+    /// <summary>Gives a file or a directory a name that is not in use. Call <see cref="SyncDirectory"/> afterwards.</summary>
+    public static void Rename(string source, string target)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            MoveOnWindows(source, target, WriteThrough);
+            return;
+        }
+
+        // This moves files too.
+        Directory.Move(source, target);
+    }
+
+    /// <summary>Renames a file, and replaces one that has the name. Call <see cref="SyncDirectory"/> afterwards.</summary>
+    public static void Replace(string source, string target)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            MoveOnWindows(source, target, WriteThrough | ReplaceExisting);
+            return;
+        }
+
+        File.Move(source, target, overwrite: true);
+    }
+
+    /// <summary>
+    /// Syncs the names in a directory. On Windows it does nothing. There, renames are written through, and the next rename or sync on that
+    /// volume must cover the other changes.
+    /// </summary>
     public static void SyncDirectory(string path)
     {
         if (OperatingSystem.IsWindows())
@@ -104,6 +138,15 @@ internal static class DiskSync
     /// <summary>Unlike <see cref="Path.GetDirectoryName(string)"/>, this is right for a path that ends with a separator.</summary>
     public static string ParentOf(string path) => Path.GetFullPath(Path.Combine(path, ".."));
 
+    /// <summary>.NET's own moves return before the new name is on disk.</summary>
+    private static void MoveOnWindows(string source, string target, int flags)
+    {
+        if (!MoveFile(WindowsPath.Extended(Path.GetFullPath(source)), WindowsPath.Extended(Path.GetFullPath(target)), flags))
+        {
+            throw new IOException($"{source} cannot be renamed to {target}: {Marshal.GetLastPInvokeErrorMessage()}");
+        }
+    }
+
     private static void Sync(SafeFileHandle file, string path, Func<SafeFileHandle, int> call)
     {
         while (call(file) == -1)
@@ -130,6 +173,9 @@ internal static class DiskSync
 
     private static IOException Failure(string path, int error) =>
         new($"{path} cannot be synced to disk: {Marshal.GetPInvokeErrorMessage(error)}");
+
+    [DllImport("kernel32", EntryPoint = "MoveFileExW", CharSet = CharSet.Unicode, SetLastError = true)]
+    private static extern bool MoveFile(string source, string target, int flags);
 
     [DllImport("libc", EntryPoint = "open", SetLastError = true)]
     private static extern int Open([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int flags);

@@ -57,7 +57,7 @@ internal sealed class DurableFile : ForwardStream
         _file.Dispose();
         CrashPoint.Reached(CrashPoint.BeforeSnapshotRename);
         var isNew = !File.Exists(path);
-        File.Move(_temporaryPath, path, overwrite: true);
+        DiskSync.Replace(_temporaryPath, path);
         _isKept = true;
         CrashPoint.Reached(CrashPoint.AfterSnapshotRename);
         try

@@ -1,8 +1,10 @@
 using Akka.Actor;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Data;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Server.Protocol;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Server.Persistence;
 
@@ -25,10 +27,11 @@ internal sealed class DiskMonitor(ActorSystem system, RaftSettings settings, Dat
 
         return Task.Factory.StartNew(MaintainAndMeasure, CancellationToken.None, TaskCreationOptions.HideScheduler, system.Tasks());
 
+        // This must not throw, because only its result starts the next round, or a server that waits for space.
         DiskMeasured MaintainAndMeasure()
         {
-            var problems = data?.Maintain() ?? [];
-            return Measure(Path.GetFullPath(settings.DiskDirectory), settings.MinFreeDiskBytes, wasFull) with { Problems = problems };
+            var problems = Maintain(data);
+            return Measure(settings.DiskDirectory, settings.MinFreeDiskBytes, wasFull) with { Problems = problems };
         }
     }
 
@@ -49,18 +52,31 @@ internal sealed class DiskMonitor(ActorSystem system, RaftSettings settings, Dat
         return [new DiskSpaceChanged(server.Now, IsFull)];
     }
 
+    private static IReadOnlyList<ServerProblem> Maintain(DataDirectory? data)
+    {
+        try
+        {
+            return data?.Maintain() ?? [];
+        }
+        catch (Exception failure)
+        {
+            var description = $"the journal's maintenance has failed: {FailureText.MessageOf(failure)}";
+            return [new ServerProblem(ProblemKind.JournalHoldsSpace, description)];
+        }
+    }
+
     /// <summary>Measures free space. To avoid flapping, a disk counts as full until its free space is 25% above the minimum.</summary>
     private static DiskMeasured Measure(string directory, long minFree, bool wasFull)
     {
         try
         {
-            // Only Windows requires the root of the drive.
-            var free = new DriveInfo(OperatingSystem.IsWindows() ? Path.GetPathRoot(directory)! : directory).AvailableFreeSpace;
-            var details = $"{directory} has {free >> 10} KiB free, and akka-raft.min-free-disk is {minFree >> 10} KiB";
+            var path = Path.GetFullPath(directory);
+            var free = FreeSpace.In(path);
+            var details = $"{path} has {free >> 10} KiB free, and akka-raft.min-free-disk is {minFree >> 10} KiB";
             var needed = wasFull ? minFree + (minFree / 4) : minFree;
             return new DiskMeasured(free, free < needed, details);
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception failure)
         {
             return new DiskMeasured(null, wasFull, $"the free space in {directory} cannot be measured: {failure.Message}");
         }

@@ -1,0 +1,16 @@
+namespace AkkaRaft.Storage;
+
+/// <summary>Prepares paths for direct calls of Windows. Unlike .NET, those refuse an ordinary path of over 260 characters.</summary>
+internal static class WindowsPath
+{
+    /// <summary>Returns the form of a full path that can have any length.</summary>
+    public static string Extended(string fullPath) => fullPath switch
+    {
+        ['\\', '\\', '?' or '.', '\\', ..] => fullPath,
+        ['\\', '\\', .. var share] => $@"\\?\UNC\{share}",
+        _ => $@"\\?\{fullPath}",
+    };
+
+    /// <summary>The same with a final backslash, which Windows requires for the root of a share.</summary>
+    public static string ExtendedDirectory(string fullPath) => Extended(fullPath).TrimEnd('\\') + '\\';
+}
