@@ -8,6 +8,9 @@ internal sealed partial class HoconShape
 {
     /// <summary>Keeps this parser and Akka's from overflowing the stack.</summary>
     private const int MaxDepth = 32;
+
+    private const string PathAdvice = "A backslash begins an escape. In a path, write / instead, and use quotes: \"C:/data\"";
+
     private readonly string _file;
     private readonly string _text;
     private readonly IReadOnlyList<Match> _tokens;
@@ -52,7 +55,7 @@ internal sealed partial class HoconShape
             if (_tokens[_at].Value == "include" && _tokens[_at + 1].Groups["quoted"].Success && path.Length == 0)
             {
                 _at++;
-                Includes.Add(new Include(start..EndOf(_tokens[_at]), place, _tokens[_at].Value.Trim('"')));
+                Includes.Add(new Include(start..EndOf(_tokens[_at]), place, ReadQuoted(isPath: true)));
                 _at++;
                 continue;
             }
@@ -139,7 +142,35 @@ internal sealed partial class HoconShape
                 RefuseOptional(path, _list ?? key);
                 Substitutions.Add(new PlacedPath(path, Here, _file, _tokens[_at].Index));
             }
+            else if (Kind is "quoted")
+            {
+                ReadQuoted(isPath: KeyOfPath().IsMatch(key));
+            }
         }
+    }
+
+    /// <summary>Returns the next token's text without its escapes. Akka names no place for a wrong one, and accepts "C:\temp".</summary>
+    private string ReadQuoted(bool isPath)
+    {
+        var token = _tokens[_at].Value;
+        if (token.StartsWith("\"\"\"", StringComparison.Ordinal))
+        {
+            return token[3..^3];
+        }
+
+        // The value is not shown, because it may be a secret.
+        if (Escape().Replace(token, "").Contains('\\'))
+        {
+            throw new NodeConfigurationException($"{Here}: this text has an unknown escape. {PathAdvice}");
+        }
+
+        var text = Regex.Unescape(token[1..^1]);
+        if ((isPath || Drive().IsMatch(token)) && text.Any(char.IsControl))
+        {
+            throw new NodeConfigurationException($"{Here}: this path has a control character. {PathAdvice}");
+        }
+
+        return text;
     }
 
     /// <summary>Akka's parser never reads the environment, and drops the keys that follow an unresolved optional substitution.</summary>
@@ -177,7 +208,11 @@ internal sealed partial class HoconShape
             "newline" => "the end of the line",
             _ => _tokens[_at].Value.Split('\n')[0],
         };
-        return new NodeConfigurationException($"{Here}: {expected} is expected, not {found}");
+
+        // A path without quotes ends at its colon, and a final backslash hides the closing quote.
+        var restOfLine = _text[_tokens[_at].Index..].Split('\n', 2)[0];
+        var advice = restOfLine.Contains('\\') ? $". {PathAdvice}" : "";
+        return new NodeConfigurationException($"{Here}: {expected} is expected, not {found}{advice}");
     }
 
     private static int EndOf(Match token) => token.Index + token.Length;
@@ -201,6 +236,16 @@ internal sealed partial class HoconShape
 
     [GeneratedRegex("\"[^\"]*\"")]
     private static partial Regex Quoted();
+
+    [GeneratedRegex("""\\(["\\/bfnrt]|u[0-9a-fA-F]{4})""")]
+    private static partial Regex Escape();
+
+    /// <summary>The start of a Windows path. It reveals a path under a key of the user's own.</summary>
+    [GeneratedRegex("""["=][A-Za-z]:\\""")]
+    private static partial Regex Drive();
+
+    [GeneratedRegex(@"(directory|connection-string|-file|\.(ca|certificate|key))$")]
+    private static partial Regex KeyOfPath();
 
     /// <summary>A key or a substitution, with its place for error messages, its file, and its index in that file's text.</summary>
     public sealed record PlacedPath(string Path, string Place, string File, int Index);

@@ -38,6 +38,51 @@ public sealed class MistakesTests : IDisposable
         Assert.Contains(expected, errors.ToString());
     }
 
+    [Theory]
+    [InlineData("""akkaraft.data-directory = "C:\data" """)]
+    [InlineData("""akkaraft.data-directory = "C:\temp\raft" """)]
+    [InlineData("""akkaraft.data-directory = "C:\users" """)]
+    [InlineData("""akkaraft.data-directory = "C:\\data\" """)]
+    [InlineData("""akkaraft.data-directory = C:\data""")]
+    [InlineData("""akkaraft.data-directory = "\\server\share" """)]
+    [InlineData("""akkaraft.data-directory = "data\node1" """)]
+    [InlineData("""akkaraft.tls { key = "tls\node1.key" }""")]
+    [InlineData("""my.database = "Data Source=D:\raft.db" """)]
+    [InlineData("""include "parts\timing.conf" """)]
+    [InlineData("""include "D:\cluster.conf" """)]
+    public void A_Windows_path_with_single_backslashes_is_refused_with_its_place_and_advice(string setting)
+    {
+        var node = _folder.File("node.conf", $"a = 1\n{setting}");
+
+        var refusal = Assert.Throws<NodeConfigurationException>(() => NodeConfiguration.Load(node)).Message;
+
+        Assert.StartsWith($"{node}, line 2, column ", refusal);
+        Assert.Contains("write / instead", refusal);
+    }
+
+    [Theory]
+    [InlineData("\"C:/temp/raft\"", "C:/temp/raft")]
+    [InlineData("\"C:\\\\temp\\\\raft\"", @"C:\temp\raft")]
+    [InlineData("\"\"\"C:\\temp\\raft\"\"\"", @"C:\temp\raft")]
+    public void A_Windows_path_can_have_slashes_or_double_backslashes_or_triple_quotes(string written, string path)
+    {
+        var file = NodeConfiguration.Load(_folder.File("node.conf", $"akkaraft.data-directory = {written}"));
+
+        Assert.Equal(path, file.Config.GetString("akkaraft.data-directory"));
+    }
+
+    [Fact]
+    public void An_include_finds_a_file_whose_path_has_backslashes()
+    {
+        // On Windows these are two folders, and elsewhere one with a backslash in its name.
+        var included = Path.Combine(Directory.CreateDirectory(Path.Combine(_folder.Path, @"my\raft")).FullName, "included.conf");
+        File.WriteAllText(included, "a = 1");
+
+        var file = NodeConfiguration.Load(_folder.File("node.conf", $"include {NodeConfiguration.Quote(included)}"));
+
+        Assert.Equal($"{included}, line 1, column 1", file.PlaceOf("a"));
+    }
+
     [Fact]
     public void A_key_that_a_later_include_overrides_is_found_in_that_include()
     {
@@ -89,7 +134,7 @@ public sealed class MistakesTests : IDisposable
 
         var origins = NodeConfiguration.Load(node).MergedMembers();
 
-        Assert.Matches(@"node1, node2, node3 from \S*cluster\.conf, line \d+", origins);
+        Assert.Matches(@"node1, node2, node3 from [^;]*cluster\.conf, line \d+", origins);
         Assert.Contains($"a, b.example from {node}, line 3", origins);
     }
 
@@ -101,7 +146,7 @@ public sealed class MistakesTests : IDisposable
         var refusal = Assert.Throws<NodeConfigurationException>(() => NodeSettings.Load(file)).Message;
 
         Assert.Contains("node1 and a have the same address", refusal);
-        Assert.Matches(@"node1, node2, node3 from \S*cluster\.conf", refusal);
+        Assert.Matches(@"node1, node2, node3 from [^;]*cluster\.conf", refusal);
     }
 
     [Fact]
