@@ -57,6 +57,8 @@ public sealed class ArgumentsTests
     [InlineData("for --quota is not a size", "limits", "--quota", "99999999TiB")]
     [InlineData("for --history-size is not a size", "limits", "--history-size", "-1")]
     [InlineData("FILE must not be empty", "backup", "")]
+    [InlineData("FILE must not be blank", "backup", " ")]
+    [InlineData("PATH must not be blank", "inspect", " ")]
     [InlineData("NODE must not be empty", "transfer", "")]
     [InlineData("'abc' for --nodes is not a whole number from 1 to 9", "cluster", "--nodes", "abc")]
     [InlineData("'99999' for --port is not a whole number from 1 to 65535", "node", "--config", "x", "--port", "99999")]

@@ -19,7 +19,7 @@ internal static class InspectCommand
         var path = new Argument<string>("PATH")
         {
             Description = "A node's data directory, a snapshot file or a backup file.",
-        }.NotEmpty();
+        }.ForPath();
         var json = new Option<bool>("--json") { Description = "Print one JSON object instead of text." };
         var journal = JournalOption();
         var snapshots = SnapshotsOption();

@@ -17,7 +17,7 @@ internal static class RecoveryCommands
 
     public static Command CreateRestore()
     {
-        var file = new Argument<string>("FILE") { Description = "The backup." }.NotEmpty();
+        var file = new Argument<string>("FILE") { Description = "The backup." }.ForPath();
         var command = new Command(
             "restore",
             "Restores a backup into one node's empty data directory. Run it for one member, and start the others with empty"
@@ -32,7 +32,7 @@ internal static class RecoveryCommands
 
     public static Command CreateRecover()
     {
-        var data = new Argument<string>("DATA_DIR") { Description = "The survivor's data directory. It is not changed." }.NotEmpty();
+        var data = new Argument<string>("DATA_DIR") { Description = "The survivor's data directory. It is not changed." }.ForPath();
         var journal = InspectCommand.JournalOption();
         var snapshots = InspectCommand.SnapshotsOption();
         var accepted = new Option<bool>(Confirmation) { Description = "Proceed. Without this, the command only shows what would be lost." };

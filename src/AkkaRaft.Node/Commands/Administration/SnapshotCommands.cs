@@ -21,7 +21,7 @@ internal static class SnapshotCommands
 
     public static Command CreateBackup()
     {
-        var file = Parameters.Text("FILE", "The file to create; it must not exist.");
+        var file = new Argument<string>("FILE") { Description = "The file to create; it must not exist." }.ForPath();
         return ClientCall.Define("backup", "Writes a consistent backup of a running cluster and verifies it.", [file], async call =>
         {
             var path = Path.GetFullPath(call.Get(file));

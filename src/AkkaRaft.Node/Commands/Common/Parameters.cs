@@ -56,6 +56,19 @@ internal static class Parameters
         return argument;
     }
 
+    /// <summary>On Windows, .NET's methods for paths throw an <see cref="ArgumentException"/> if a path has only spaces.</summary>
+    public static Argument<T> ForPath<T>(this Argument<T> argument)
+    {
+        argument.Validators.Add(result =>
+        {
+            if (result.Tokens.Any(token => token.Value.Length > 0 && token.Value.All(character => character == ' ')))
+            {
+                result.AddError($"{argument.Name} must not be blank.");
+            }
+        });
+        return argument.NotEmpty();
+    }
+
     public static Option<T> NotEmpty<T>(this Option<T> option)
     {
         option.Validators.Add(result => CheckText(option.Name, result));

@@ -20,7 +20,7 @@ internal sealed class LogCommand
     private const long DefaultCount = 20;
 
     private readonly Argument<string?> _directory =
-        Parameters.OptionalText("DATA_DIR", "Read this data directory instead of a running cluster. It is not changed.").NotEmpty();
+        Parameters.OptionalText("DATA_DIR", "Read this data directory instead of a running cluster. It is not changed.").ForPath();
 
     private readonly Option<long?> _from = Parameters.NumberOption(
         "--from", $"The first index (default: {DefaultCount} entries before the last; for an entity, all).", 1L, long.MaxValue);
