@@ -39,13 +39,13 @@ jobs:
             artifacts/logs
             artifacts/test-results
 
-  build:
+  default-lane:
     strategy:
       fail-fast: false
       matrix:
         os: [windows-latest, macos-latest]
     runs-on: ${{ matrix.os }}
-    timeout-minutes: 30
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v4
         with:
@@ -53,8 +53,14 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
-      - run: dotnet build AkkaRaft.sln
-      - run: dotnet test tests/AkkaRaft.Core.Tests --no-build
+      - run: dotnet test AkkaRaft.sln --logger trx
       # This builds the program in Release and starts it.
-      - run: ./run-cluster.ps1 --help
-        shell: pwsh
+      - run: powershell -ExecutionPolicy RemoteSigned -File run-cluster.ps1 --help
+        if: runner.os == 'Windows'
+      - run: ./run-cluster.sh --help
+        if: runner.os == 'macOS'
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: logs-${{ matrix.os }}
+          path: artifacts/test-results

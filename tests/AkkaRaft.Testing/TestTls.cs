@@ -29,9 +29,9 @@ public sealed class TestTls : IDisposable
     public string Overrides =>
         $$"""
         akkaraft.tls {
-          ca = "{{Folder}}/ca.pem"
-          certificate = "{{Folder}}/"${akka-raft.server-id}".pem"
-          key = "{{Folder}}/"${akka-raft.server-id}".key"
+          ca = {{HoconText.Quote($"{Folder}/ca.pem")}}
+          certificate = {{HoconText.Quote($"{Folder}/")}}${akka-raft.server-id}".pem"
+          key = {{HoconText.Quote($"{Folder}/")}}${akka-raft.server-id}".key"
           validate-host-name = on
         }
         akka.remote.dot-netty.tcp.enable-ssl = on

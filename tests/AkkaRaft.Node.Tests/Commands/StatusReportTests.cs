@@ -138,7 +138,11 @@ public sealed class StatusReportTests
     private static string Rendered(Table table)
     {
         using var text = new StringWriter();
-        var console = AnsiConsole.Create(new AnsiConsoleSettings { Ansi = AnsiSupport.No, Out = new AnsiConsoleOutput(text) });
+        var settings = new AnsiConsoleSettings { Ansi = AnsiSupport.No, Out = new AnsiConsoleOutput(text) };
+
+        // Otherwise Spectre turns colors on when it runs in GitHub Actions.
+        settings.Enrichment.UseDefaultEnrichers = false;
+        var console = AnsiConsole.Create(settings);
         console.Profile.Width = 200;
         console.Write(table);
         return text.ToString();

@@ -38,8 +38,9 @@ public sealed class NodeSettingsTests
     [InlineData("akkaraft.event-loop=on", true)]
     [InlineData("akkaraft.event-loop=off", false)]
     [InlineData("akka.remote.dot-netty.tcp.enable-ssl=on", false)]
-    public void A_node_has_an_event_loop_unless_it_is_told_not_to_or_has_TLS(string setting, bool expected)
+    public void A_node_on_Linux_has_an_event_loop_unless_it_is_told_not_to_or_has_TLS(string setting, bool onLinux)
     {
+        var expected = onLinux && OperatingSystem.IsLinux();
         var config = NodeRemoting.AddTo(File(setting).Config);
 
         Assert.Equal(expected, config.HasPath("akka.remote.dot-netty.tcp.transport-class"));

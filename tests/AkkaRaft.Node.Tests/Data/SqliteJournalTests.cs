@@ -29,7 +29,7 @@ public sealed class SqliteJournalTests
 
         await WriteOneEventAsync(config, then: () => Assert.Equal(2L, Execute(connectionString, "PRAGMA synchronous")));
 
-        Assert.Equal(1L, Execute(connectionString, "SELECT count(*) FROM journal"));
+        Assert.Equal(1L, ExecuteAndClose(connectionString, "SELECT count(*) FROM journal"));
         Assert.Equal(OwnSchema, FactsOf(folder).Schema);
     }
 
@@ -54,7 +54,8 @@ public sealed class SqliteJournalTests
 
         await WriteOneEventAsync(ConfigFor(plugins).Config, then: () => { }, pluginCreatesTables: true);
 
-        Assert.Equal(Execute(ConfigFor(plugins).ConnectionString, columns), Execute(ConfigFor(ours).ConnectionString, columns));
+        Assert.Equal(
+            ExecuteAndClose(ConfigFor(plugins).ConnectionString, columns), ExecuteAndClose(ConfigFor(ours).ConnectionString, columns));
     }
 
     [Fact]
@@ -63,7 +64,7 @@ public sealed class SqliteJournalTests
         using var folder = new TemporaryFolder();
         var (_, connectionString) = ConfigFor(folder);
         SqliteFile.Prepare(connectionString, "writer");
-        Assert.Equal(("wal", 2L), (FactsOf(folder).JournalMode, (long)Execute(connectionString, "PRAGMA synchronous")!));
+        Assert.Equal(("wal", 2L), (FactsOf(folder).JournalMode, (long)ExecuteAndClose(connectionString, "PRAGMA synchronous")!));
 
         var refusal = Assert.Throws<RaftJournalException>(() => SqliteFile.Prepare($"{connectionString};Mode=ReadOnly", "writer"));
 
@@ -89,7 +90,7 @@ public sealed class SqliteJournalTests
         journal.Prepare(new ServerId("writer"));
         if (pluginCreatesTables)
         {
-            Execute($"Data Source={journal.Files!.Location};Pooling=False", "DROP TABLE journal; DROP TABLE tags");
+            ExecuteAndClose($"Data Source={journal.Files!.Location}", "DROP TABLE journal; DROP TABLE tags");
         }
 
         // The first write of a process compiles the plugin. Next to other tests, that can exceed the breaker's usual timeout.
@@ -119,7 +120,7 @@ public sealed class SqliteJournalTests
             akka.loglevel = WARNING
             akka.persistence.journal {
               plugin = "akka.persistence.journal.sql"
-              sql { provider-name = "SQLite.MS", connection-string = "{{connectionString}}" }
+              sql { provider-name = "SQLite.MS", connection-string = {{HoconText.Quote(connectionString)}} }
             }
             """);
         return (config.WithFallback(Raft.DefaultConfig), connectionString);
@@ -130,6 +131,10 @@ public sealed class SqliteJournalTests
         using var copy = new TemporaryFolder();
         return (SqliteFacts)SqliteCopy.Make(SqliteFile.PathIn(folder.Path), "writer", copy.Path, isInUse: false).Facts!;
     }
+
+    /// <summary>A pool would keep the file open, and Windows could not delete its folder.</summary>
+    private static object? ExecuteAndClose(string connectionString, string statement) =>
+        Execute($"{connectionString};Pooling=False", statement);
 
     private static object? Execute(string connectionString, string statement)
     {

@@ -48,7 +48,7 @@ public sealed class WriteAheadLogTests : IDisposable
 
         Assert.Contains("raft.db-wal", damage.Message);
         Assert.Equal(log, File.ReadAllBytes($"{Copy}-wal"));
-        Assert.Equal(File.ReadAllBytes(Live), File.ReadAllBytes(Copy));
+        Assert.Equal(ReadWhileOpen(Live), File.ReadAllBytes(Copy));
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class WriteAheadLogTests : IDisposable
             using var writer = new SqliteConnection($"Data Source={Copy};Pooling=False");
             writer.Open();
             Insert(writer, number: 4, rowBytes);
-            log = File.ReadAllBytes($"{Copy}-wal");
+            log = ReadWhileOpen($"{Copy}-wal");
             log[committed.Length + 100] ^= 1;
         }
 
@@ -119,6 +119,15 @@ public sealed class WriteAheadLogTests : IDisposable
         "INSERT INTO journal (created, deleted, persistence_id, sequence_number, message)"
         + $" VALUES (0, 0, 'node1', {number}, randomblob({rowBytes}))");
 
+    /// <summary>Windows refuses a reader that does not allow SQLite to go on writing.</summary>
+    private static byte[] ReadWhileOpen(string path)
+    {
+        using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        var bytes = new byte[file.Length];
+        file.ReadExactly(bytes);
+        return bytes;
+    }
+
     /// <summary>Commits each row on its own, and returns the write-ahead log.</summary>
     private byte[] Write(int rows, int rowBytes = 10)
     {
@@ -127,12 +136,12 @@ public sealed class WriteAheadLogTests : IDisposable
             Insert(_writer, ++_rows, rowBytes);
         }
 
-        return File.ReadAllBytes($"{Live}-wal");
+        return ReadWhileOpen($"{Live}-wal");
     }
 
     private void Store(byte[] log)
     {
-        File.Copy(Live, Copy, overwrite: true);
+        File.WriteAllBytes(Copy, ReadWhileOpen(Live));
         File.WriteAllBytes($"{Copy}-wal", log);
     }
 

@@ -11,14 +11,12 @@ public sealed class FailedWriteTests : JournalProbe
     public void Writes_after_a_failed_write_are_refused_until_a_replay_so_that_the_log_has_no_gap()
     {
         WriteTexts(Id, 1, 2);
-        var folder = LogFolder(Id);
 
-        // It needs a segment of its own, and the folder for that is not there.
-        Directory.Move(folder, folder + ".away");
+        var obstacle = BlockSecondSegment();
         Send(Id, 3, [Text(3, length: 100_000)]);
         Writer.ExpectMsg<Akka.Persistence.WriteMessagesFailed>();
         Writer.ExpectMsg<Akka.Persistence.WriteMessageFailure>();
-        Directory.Move(folder + ".away", folder);
+        obstacle.Delete();
 
         Send(Id, 4, [Text(4)]);
         var refused = Writer.ExpectMsg<Akka.Persistence.WriteMessagesFailed>();
@@ -35,7 +33,7 @@ public sealed class FailedWriteTests : JournalProbe
     {
         WriteTexts(Id, 1, 1);
         WriteTexts("node2", 1, 1);
-        Directory.Move(LogFolder(Id), LogFolder(Id) + ".away");
+        BlockSecondSegment();
         Send(Id, 2, [Text(2, length: 100_000)]);
         Writer.ExpectMsg<Akka.Persistence.WriteMessagesFailed>();
         Writer.ExpectMsg<Akka.Persistence.WriteMessageFailure>();
@@ -149,4 +147,7 @@ public sealed class FailedWriteTests : JournalProbe
 
         Assert.Contains("a ten-digit number is expected", Assert.Throws<JournalDamagedException>(() => Replay(Id)).Message);
     }
+
+    /// <summary>A large event needs a segment of its own. A folder takes that name, because Windows cannot move an open log away.</summary>
+    private DirectoryInfo BlockSecondSegment() => Directory.CreateDirectory(AkkaRaft.Journal.Files.LogFolder.SegmentPath(LogFolder(Id), 2));
 }

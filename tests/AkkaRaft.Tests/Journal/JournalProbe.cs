@@ -3,6 +3,7 @@ using Akka.Configuration;
 using Akka.Persistence;
 using Akka.TestKit;
 using AkkaRaft.Journal.Files;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.Tests.Journal;
 
@@ -23,7 +24,7 @@ public abstract class JournalProbe : Akka.TestKit.Xunit2.TestKit
             akka.loglevel = WARNING
             akka.persistence.journal {
               plugin = "akka.persistence.journal.raft-log"
-              raft-log { directory = "{{folder}}", segment-size = {{segmentSize}} }
+              raft-log { directory = {{HoconText.Quote(folder)}}, segment-size = {{segmentSize}} }
             }
             """).WithFallback(RaftLogJournal.DefaultConfig))
     {

@@ -11,6 +11,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Storage;
+using AkkaRaft.Testing;
 using AkkaRaft.Wire;
 using LinqToDB;
 using LinqToDB.Interceptors;
@@ -129,7 +130,7 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
         Write(1);
         Assert.Null(OtherUser(""));
         Assert.Null(OtherUser("""carts.connection-string = "Host=db1" """));
-        Assert.Equal("the plugin carts", OtherUser($"""carts.connection-string = "Filename={Database.Replace('\\', '/')}" """));
+        Assert.Equal("the plugin carts", OtherUser($"carts.connection-string = {HoconText.Quote($"Filename={Database}")}"));
 
         Execute("CREATE TABLE customers (name)");
         Assert.Equal("the owner of the table 'customers'", OtherUser(""));

@@ -49,7 +49,7 @@ internal sealed class DiscoveryCluster : IAsyncDisposable
             settings,
             $$"""
             akka.cluster.roles = [raft]
-            akka.persistence.journal.raft-log.directory = "{{_systems.Hosts.PathOf($"{node}")}}"
+            akka.persistence.journal.raft-log.directory = {{HoconText.Quote(_systems.Hosts.PathOf($"{node}"))}}
             akka-raft { server-id = node{{node}}, members = [node1, node2, node3] }
             """);
         return Raft.Start(_nodes[node], () => new KeyValueStore());

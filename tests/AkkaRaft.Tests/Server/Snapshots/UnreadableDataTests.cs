@@ -74,6 +74,9 @@ public sealed class UnreadableDataTests() : Akka.TestKit.Xunit2.TestKit(Raft.Def
     protected override void AfterAll()
     {
         base.AfterAll();
+
+        // The TestKit would do this only afterwards, and Windows cannot delete the lock file that the store has open.
+        Shutdown();
         _folder.Dispose();
     }
 
