@@ -21,6 +21,17 @@ public partial class PackageReadmeTests
         Findings.AssertNone(programs.SelectMany(ErrorsIn));
     }
 
+    /// <summary>A package's page is shown without the repository, so it names the guide's pages instead of linking to them.</summary>
+    [Theory]
+    [MemberData(nameof(Readmes))]
+    public void A_packages_readme_has_no_relative_link_and_names_only_pages_that_exist(string readme)
+    {
+        var text = Repository.Read(readme);
+
+        Findings.AssertNone(RelativeLink().Matches(text).Select(link => $"{readme}: {link.Value} leads nowhere in a package"));
+        Findings.AssertNone(NamedPage().Matches(text).Select(page => page.Value).Except(Repository.Pages()));
+    }
+
     [Fact]
     public void Code_that_does_not_compile_is_found() =>
         Assert.Contains("NoSuchMethod", Assert.Single(ErrorsIn("AkkaRaft.Raft.NoSuchMethod();")));
@@ -29,4 +40,10 @@ public partial class PackageReadmeTests
 
     [GeneratedRegex("^```csharp\r?\n(using .*?)^```", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex Code();
+
+    [GeneratedRegex(@"\]\((?!https://|#)[^)\s]+\)")]
+    private static partial Regex RelativeLink();
+
+    [GeneratedRegex(@"\bdocs/[\w/-]+\.md")]
+    private static partial Regex NamedPage();
 }

@@ -13,6 +13,12 @@ namespace AkkaRaft.Node.Commands;
 /// <summary>Runs a command. A failure prints one line to standard error and returns one of the <see cref="ExitCodes"/>.</summary>
 internal static class CommandLine
 {
+    private const string Description = """
+        Operates a Raft cluster in your own host. Name its actor system and one of its nodes:
+          akkaraft status --contact app@127.0.0.1:5001
+        Also runs a durable, linearizable key-value store: see node, cluster, set and get.
+        """;
+
     public static Task<int> RunAsync(string[] arguments) => RunAsync(arguments, Console.Error);
 
     public static async Task<int> RunAsync(string[] arguments, TextWriter errors)
@@ -59,7 +65,7 @@ internal static class CommandLine
 
     // A RootCommand would use the assembly name, which differs from the program name.
     private static Command Root() =>
-        new("akkaraft", "A durable, linearizable key-value store on three or more nodes, built on Raft and Akka.NET.")
+        new("akkaraft", Description)
         {
             NodeCommand.Create(),
             ClusterCommand.Create(),

@@ -99,6 +99,15 @@ public sealed class ArgumentsTests
         Assert.Contains("--journal", error);
     }
 
+    [Fact]
+    public void The_help_says_how_to_reach_a_users_own_host()
+    {
+        var description = CommandLine.Parse(["--help"]).RootCommandResult.Command.Description;
+
+        Assert.Contains("your own host", description);
+        Assert.Contains("akkaraft status --contact app@127.0.0.1:5001", description);
+    }
+
     /// <summary>Once it was taken for a file with further arguments.</summary>
     [Fact]
     public void A_value_may_begin_with_an_at_sign() => Assert.Empty(CommandLine.Parse(["set", "k", "@home"]).Errors);
