@@ -8,7 +8,8 @@ namespace AkkaRaft;
 /// </summary>
 /// <remarks>
 /// This suits leases, which must not expire during an outage. It costs two entries per second while <see cref="NeedsTime"/> is true. For
-/// anything else, use the timers of <see cref="IWithContext"/>.
+/// anything else, use the timers of <see cref="IWithContext"/>. So must a <see cref="StateMachine{TState, TCommand, TQuery}"/>, because
+/// <see cref="AdvanceTime"/> cannot reach its state.
 /// </remarks>
 public interface ITimedStateMachine : IStateMachine
 {

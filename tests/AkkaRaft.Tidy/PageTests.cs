@@ -17,6 +17,12 @@ public partial class PageTests
         select page);
 
     [Fact]
+    public void The_page_for_clients_names_each_way_in_which_a_request_fails() => Findings.AssertNone(
+        from type in typeof(RaftRequestException).Assembly.GetExportedTypes()
+        where type.IsSubclassOf(typeof(RaftRequestException)) && !Repository.Read("docs/guide/clients.md").Contains($"`{type.Name}`")
+        select type.Name);
+
+    [Fact]
     public void A_dead_link_is_found()
     {
         Assert.Single(DeadLinks("README.md", "[a](docs/nowhere.md)"));
