@@ -7,7 +7,12 @@ namespace AkkaRaft.Dashboard;
 /// <summary>Asks the host's servers and their members for their status. Requests that overlap share one round.</summary>
 internal sealed class ClusterReader(ActorSystem system)
 {
-    private const int ShownEntries = 15;
+    public const int ShownCommands = 10;
+
+    private const int EntriesPerRead = 15;
+
+    /// <summary>Limits the search for commands, which the page repeats each second.</summary>
+    private const int MaxReads = 10;
 
     /// <summary>A member that is down delays the page by this much.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
@@ -50,18 +55,35 @@ internal sealed class ClusterReader(ActorSystem system)
 
     private static async Task<ClusterOverview> WithEntriesAsync(Source source, ClusterOverview view)
     {
-        var last = view.Own!.LastLogIndex;
-        var first = new LogIndex(Math.Max(1, last.Value - ShownEntries + 1));
         try
         {
-            var entries = await source.Client.ReadLogAsync(source.Address, first, last).ToListAsync().ConfigureAwait(false);
-            return view with { Entries = entries };
+            return view with { Entries = await LatestEntriesAsync(source, view.Own!).ConfigureAwait(false) };
         }
         catch (Exception failure) when (failure is InvalidOperationException or ContactUnreachableException)
         {
             // With authentication on, the key-value store shows its entries only to root.
             return view with { WhyNoEntries = failure.Message };
         }
+    }
+
+    /// <summary>Reads backwards, because AkkaRaft's own entries can outnumber the commands.</summary>
+    private static async Task<List<RaftLogEntry>> LatestEntriesAsync(Source source, RaftStatus own)
+    {
+        List<RaftLogEntry> entries = [];
+        var last = own.LastLogIndex;
+        for (var read = 0; read < MaxReads && last > own.LastIncludedIndex; read++)
+        {
+            var first = new LogIndex(Math.Max(1, last.Value - EntriesPerRead + 1));
+            entries.InsertRange(0, await source.Client.ReadLogAsync(source.Address, first, last).ToListAsync().ConfigureAwait(false));
+            if (entries.Count(entry => entry.IsCommand) >= ShownCommands)
+            {
+                break;
+            }
+
+            last = new LogIndex(first.Value - 1);
+        }
+
+        return entries;
     }
 
     /// <summary>Returns null if the server does not answer, or if discovery has not found its address.</summary>

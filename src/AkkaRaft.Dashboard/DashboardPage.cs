@@ -1,6 +1,8 @@
+using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using AkkaRaft.Core;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Dashboard;
 
@@ -9,6 +11,7 @@ internal static class DashboardPage
 {
     private const int MaxContentLength = 200;
     private const int MaxGroups = 20;
+    private const int MaxOwnEntries = 5;
 
     public static string Render(IReadOnlyList<ClusterOverview> clusters, IReadOnlyList<RegionStatus> regions, string path)
     {
@@ -66,8 +69,8 @@ internal static class DashboardPage
         var listed = region.Troubled.Union(region.Groups.Where(group => group.IsMoving));
         var rows = listed.Take(MaxGroups).Select(group => Row(
             group.Problem is null ? "" : "bad", group.Number == RegionGroup.Placement ? "placement" : group.Number, group.Term,
-            group.Leader ?? "none", string.Join(' ', group.Nodes), group.Problem ?? "moving")).ToList();
-        return rows.Count == 0 ? "" : Table("Groups with a problem or a move", ["Group", "Term", "Leader", "Nodes", "Note"], rows);
+            group.Leader ?? "none", string.Join(' ', group.Nodes), group.Problem ?? "moving"));
+        return Table("Groups with a problem or a move", ["Group", "Term", "Leader", "Nodes", "Note"], rows);
     }
 
     private static string Summary(ClusterOverview cluster, RaftStatus own)
@@ -120,7 +123,7 @@ internal static class DashboardPage
         var rows = status.EventHandlers.Select(handler => handler.Error is null
             ? Row("", handler.Name, handler.Position, handler.Backlog, "")
             : Row("bad", handler.Name, handler.Position, handler.Backlog, $"at event {handler.FailedPosition}"));
-        return status.EventHandlers.Count == 0 ? counts : counts + Table("Event handlers", ["Name", "Position", "Backlog", "Fails"], rows);
+        return counts + Table("Event handlers", ["Name", "Position", "Backlog", "Fails"], rows);
     }
 
     private static string Entries(ClusterOverview cluster, RaftStatus own)
@@ -131,13 +134,41 @@ internal static class DashboardPage
         }
 
         var leftOut = cluster.Entries.Where(entry => entry.Index <= own.CommitIndex).Select(LeftOutBy).ToHashSet();
-        var rows =
-            from entry in cluster.Entries.Reverse()
-            let state = leftOut.Contains(entry.Index.Value) ? "left out" : StateOf(entry, own)
-            let content = entry.Json.Length > MaxContentLength ? $"{entry.Json[..MaxContentLength]}…" : entry.Json
-            let style = state is "failed" or "left out" ? "bad" : ""
-            select Row(style, entry.Index, entry.Term, state, entry.Kind, entry.Name, content == "{}" ? "" : content);
-        return Table("Latest entries", ["Index", "Term", "State", "Kind", "Name", "Content"], rows);
+        var latest = cluster.Entries.Reverse().ToList();
+        var commands = latest.Where(entry => entry.IsCommand).Take(ClusterReader.ShownCommands).ToList();
+
+        // The log of the key-value store, for example, has no times.
+        var hasTimes = commands.Exists(entry => entry.UtcTicks > 0);
+        string[] columns = ["Index", "Term", "State", "Name", "Content"];
+        var commandRows = commands.Select(entry => RowOf(entry, NameOf(entry), hasTimes));
+        var ownRows = latest.Where(entry => !entry.IsCommand).Take(MaxOwnEntries).Select(entry => RowOf(entry, entry.Kind, hasTime: false));
+        var commandTable = commands.Count == 0
+            ? "<p>The latest entries have no command.</p>"
+            : Table("Latest commands", hasTimes ? ["Time (UTC)", .. columns] : columns, commandRows);
+        return commandTable + Table("AkkaRaft's own entries", columns, ownRows);
+
+        TableRow RowOf(RaftLogEntry entry, string name, bool hasTime)
+        {
+            var state = leftOut.Contains(entry.Index.Value) ? "left out" : StateOf(entry, own);
+            object[] cells = [entry.Index, entry.Term, state, name, ContentOf(entry)];
+            return new TableRow(state is "failed" or "left out" ? "bad" : "", hasTime ? [TimeOf(entry), .. cells] : cells);
+        }
+    }
+
+    private static string NameOf(RaftLogEntry command) => command.Kind == EntryPrinter.TimerKind ? $"{command.Name} (timer)" : command.Name;
+
+    private static string ContentOf(RaftLogEntry entry) => entry.Json switch
+    {
+        "{}" => "",
+        { Length: > MaxContentLength } => $"{entry.Json[..MaxContentLength]}…",
+        var json => json,
+    };
+
+    private static string TimeOf(RaftLogEntry entry)
+    {
+        var time = new DateTime(entry.UtcTicks, DateTimeKind.Utc);
+        var format = time.Date == DateTime.UtcNow.Date ? "HH:mm:ss" : "yyyy-MM-dd HH:mm:ss";
+        return entry.UtcTicks == 0 ? "" : time.ToString(format, CultureInfo.InvariantCulture);
     }
 
     /// <summary>Returns the index of the entry that this one fails or skips, or null.</summary>
@@ -152,14 +183,19 @@ internal static class DashboardPage
         _ => "not committed",
     };
 
-    private static string Table(string caption, string[] columns, IEnumerable<string> rows)
+    private static string Table(string caption, string[] columns, IEnumerable<TableRow> rows)
     {
         var head = string.Concat(columns.Select(column => $"""<th scope="col">{column}</th>"""));
-        return $"<table><caption>{caption}</caption><thead><tr>{head}</tr></thead><tbody>{string.Concat(rows)}</tbody></table>";
+        var body = string.Concat(rows.Select(row => $"""<tr class="{row.Style}">{string.Concat(columns.Zip(row.Cells, Cell))}</tr>"""));
+        return body.Length == 0 ? "" : $"<table><caption>{caption}</caption><thead><tr>{head}</tr></thead><tbody>{body}</tbody></table>";
     }
 
-    private static string Row(string style, params object[] cells) =>
-        $"""<tr class="{style}">{string.Concat(cells.Select(cell => $"<td>{Text(cell)}</td>"))}</tr>""";
+    /// <summary>A narrow window has no columns, and shows the label before each value.</summary>
+    private static string Cell(string column, object value) => $"""<td data-label="{column}">{Text(value)}</td>""";
+
+    private static TableRow Row(string style, params object[] cells) => new(style, cells);
 
     private static string Text(object value) => WebUtility.HtmlEncode(value.ToString() ?? "");
+
+    private sealed record TableRow(string Style, object[] Cells);
 }

@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft;
 
@@ -25,6 +26,9 @@ public sealed record RaftLogEntry(LogIndex Index, Term Term, string Kind, string
     /// <summary>Why the servers have left the entry out, such as the exception of its command; null if they have not.</summary>
     public string? Error { get; init; }
 
-    /// <summary>When the leader accepted it, or 0. Set only for a request that names an entity.</summary>
+    /// <summary>When the leader accepted the command, or 0. The log has times only for a state machine that can read them.</summary>
     internal long UtcTicks { get; init; }
+
+    /// <summary>Whether it has a command of the state machine, from a client or from a timer.</summary>
+    internal bool IsCommand => Kind is EntryPrinter.CommandKind or EntryPrinter.TimerKind;
 }

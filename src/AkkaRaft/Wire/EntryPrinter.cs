@@ -9,6 +9,7 @@ namespace AkkaRaft.Wire;
 /// <summary>Describes log entries for operators. It needs none of the user's types, so it also works on a stopped server's files.</summary>
 internal sealed class EntryPrinter(PayloadCodec codec)
 {
+    public const string CommandKind = "command";
     public const string TimerKind = "timer";
 
     /// <summary>Leaves letters of all languages readable, and still escapes the control characters that a terminal would obey.</summary>
@@ -44,7 +45,7 @@ internal sealed class EntryPrinter(PayloadCodec codec)
     /// <summary>Describes an entry by a command: its own, or that of the timer that it has fired.</summary>
     public RaftLogEntry Describe(LogEntry entry, Command command)
     {
-        var kind = entry.Payload is FireTimer ? TimerKind : "command";
+        var kind = entry.Payload is FireTimer ? TimerKind : CommandKind;
         try
         {
             if (command.SerializerId == EntityPayload.SerializerId)

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.RegularExpressions;
 using Akka.Hosting;
 using AkkaRaft.Dashboard;
 using AkkaRaft.EndToEnd.Effects;
@@ -77,6 +78,54 @@ public sealed class HostDashboardTests : IAsyncLifetime, IDisposable
         await Expect(page.GetByRole(AriaRole.Status)).ToContainTextAsync("out of date");
     }
 
+    [FactWith(SystemPackage.Chromium)]
+    public async Task Commands_come_first_with_their_time_however_many_own_entries_follow_them()
+    {
+        var client = _hosts[0].Services.GetRequiredService<RaftClient>();
+        await client.ProposeAsync(new Deposit("ann", 5));
+
+        // Each client opens a session. Its command is refused, so the log gets only entries of AkkaRaft's own.
+        for (var i = 0; i < 25; i++)
+        {
+            using var visitor = RaftClient.Create(client.System, [$"akka.tcp://bank@127.0.0.1:{_port}"]);
+            await Assert.ThrowsAsync<ProposalRejectedException>(() => visitor.ProposeAsync(new Deposit("ann", -1)));
+        }
+
+        await InBrowserAsync(width: 1280, async page =>
+        {
+            var bank = page.GetByRole(AriaRole.Region, new() { Name = "bank" });
+            await Expect(bank.Locator("caption")).ToHaveTextAsync(["Members", "Latest commands", "AkkaRaft's own entries"]);
+            var commands = bank.GetByRole(AriaRole.Table, new() { Name = "Latest commands" }).Locator("tbody tr");
+            await Expect(commands).ToContainTextAsync(["deposit"]);
+            await Expect(commands.Locator("td").First).ToHaveTextAsync(new Regex(@"\d\d:\d\d:\d\d$"));
+        });
+    }
+
+    [FactWith(SystemPackage.Chromium)]
+    public async Task No_table_overflows_a_narrow_window()
+    {
+        const string overflowing = """
+            () => [...document.querySelectorAll('section, table, td')].filter(each => each.scrollWidth > each.clientWidth + 1).length
+            """;
+        await _hosts[0].Services.GetRequiredService<RaftClient>().ProposeAsync(new Deposit(new string('n', 60), 5));
+
+        await InBrowserAsync(width: 420, async page =>
+        {
+            await Expect(page.GetByRole(AriaRole.Region, new() { Name = "bank" })).ToContainTextAsync("nnnn");
+            if (Environment.GetEnvironmentVariable("AKKARAFT_SCREENSHOT") is { } path)
+            {
+                await page.ScreenshotAsync(new() { Path = Path.ChangeExtension(path, "narrow.png"), FullPage = true });
+            }
+
+            foreach (var width in new[] { 420, 320, 800 })
+            {
+                await page.SetViewportSizeAsync(width, 800);
+                Assert.Equal(0, await page.EvaluateAsync<int>(overflowing));
+                Assert.Equal(width, await page.EvaluateAsync<int>("() => document.documentElement.scrollWidth"));
+            }
+        });
+    }
+
     [Fact]
     public async Task Without_a_policy_only_local_requests_are_served_and_with_one_the_policy_decides()
     {
@@ -103,12 +152,24 @@ public sealed class HostDashboardTests : IAsyncLifetime, IDisposable
         string[] parts =
         [
             "Pending timers: 2. Last event: 1.", "<td>refuser</td><td>0</td><td>1</td><td>at event 1</td>",
-            "<td>left out</td><td>command</td><td>break</td>", "<td>fail</td>", "<td>timer</td>",
+            "<td>left out</td><td>break</td>", "<td>fail</td>", " (timer)</td>",
         ];
         foreach (var part in parts)
         {
-            await Eventually.IsTrueAsync(part, async () => (await http.GetStringAsync($"{_hosts[0].Urls.Single()}/raft")).Contains(part));
+            await Eventually.IsTrueAsync(part, async () => (await ReadAsync()).Contains(part));
         }
+
+        async Task<string> ReadAsync() => Regex.Replace(await http.GetStringAsync($"{_hosts[0].Urls.Single()}/raft"), "<td [^>]*>", "<td>");
+    }
+
+    private async Task InBrowserAsync(int width, Func<IPage, Task> check)
+    {
+        using var playwright = await Launcher.Start(Playwright.CreateAsync);
+        await using var browser = await playwright.Chromium.LaunchAsync(new() { ExecutablePath = SystemPackages.Browser });
+        var page = await browser.NewPageAsync(new() { ViewportSize = new() { Width = width, Height = 800 } });
+        SetDefaultExpectTimeout(60_000);
+        await page.GotoAsync($"{_hosts[0].Urls.Single()}/raft");
+        await check(page);
     }
 
     private async Task<HttpStatusCode> StatusAsync(HttpMethod method, string path, string header = "Accept", string value = "*/*")

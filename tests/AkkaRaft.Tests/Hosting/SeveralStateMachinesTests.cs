@@ -56,7 +56,7 @@ public sealed class SeveralStateMachinesTests : IDisposable
         var failed = (await ClientOf(first, "payments").StatusAsync(AddressOf(0))).StateMachineFailure!.Index;
         await foreach (var entry in ClientOf(first, "payments").ReadLogAsync(AddressOf(0), failed, failed))
         {
-            Assert.Equal(new RaftLogEntry(failed, entry.Term, "command", "string", "\"no number\""), entry);
+            Assert.Equal(new RaftLogEntry(failed, entry.Term, "command", "string", "\"no number\""), entry with { UtcTicks = 0 });
             failed = LogIndex.Zero;
         }
 

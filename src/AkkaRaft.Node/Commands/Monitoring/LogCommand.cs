@@ -184,7 +184,8 @@ internal sealed class LogCommand
         await foreach (var entry in entries)
         {
             string[] parts = [entry.Kind, entry.Name, entry.Json == "{}" ? "" : entry.Json, NoteOn(entry, status)];
-            var when = TimeOf(entry)?.ToString("u", CultureInfo.InvariantCulture) ?? $"term {entry.Term}";
+            var time = call.Entity is null ? null : TimeOf(entry);
+            var when = time?.ToString("u", CultureInfo.InvariantCulture) ?? $"term {entry.Term}";
             Console.WriteLine($"{entry.Index.Value,8}  {when}  {string.Join(' ', parts.Where(part => part.Length > 0))}");
         }
     }

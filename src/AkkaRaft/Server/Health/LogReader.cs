@@ -33,13 +33,13 @@ internal sealed class LogReader(RaftSettings settings, ServerContext server, Sta
         var maxBytes = Math.Min(frame / 2, MaxPageBytes);
         var usedBytes = 0L;
         var entity = Encoding.UTF8.GetBytes(request.Entity);
-        var time = entity.Length > 0 ? TimeBefore(request.From) : default;
+        var time = stateMachines.UsesContext ? TimeBefore(request.From) : default;
         var searched = LogIndex.Zero;
         List<RaftLogEntry> page = [];
         foreach (var entry in EntriesFrom(request.From).TakeWhile(entry => entry.Index <= request.To).Take(MaxSearched))
         {
             time = entry.Time > time ? entry.Time : time;
-            if ((entity.Length > 0 ? DescribeIfFor(entity, entry, time) : Describe(entry)) is not { } found)
+            if ((entity.Length > 0 ? DescribeIfFor(entity, entry, time) : Describe(entry, time)) is not { } found)
             {
                 searched = entry.Index;
                 continue;
@@ -63,10 +63,15 @@ internal sealed class LogReader(RaftSettings settings, ServerContext server, Sta
         return new LogPage(page) { PassedOver = searched };
     }
 
-    private RaftLogEntry Describe(LogEntry entry) =>
-        entry.Payload is FireTimer && stateMachines.FiredTimers.TryFind(entry.Index, out var fired) && fired is not null
+    private RaftLogEntry Describe(LogEntry entry, DateTime time)
+    {
+        var described = entry.Payload is FireTimer && stateMachines.FiredTimers.TryFind(entry.Index, out var fired) && fired is not null
             ? _printer.Describe(entry, fired)
             : _printer.Describe(entry);
+
+        // For other entries, the time may be that of an earlier batch.
+        return described.IsCommand ? described with { UtcTicks = time.Ticks } : described;
+    }
 
     /// <summary>Returns null if the entry is not the entity's. A timer whose command is unknown may be, and comes without a name.</summary>
     private RaftLogEntry? DescribeIfFor(byte[] entity, LogEntry entry, DateTime time)
