@@ -5,100 +5,79 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.Packages;
 
 /// <summary>
-/// The packages of this build in a folder, and what a user makes of them elsewhere: the samples as projects of their own, and the installed
-/// tool.
+/// What a new user has after the commands of Getting started: the packages in a folder, the tool and the guide's counter. The samples are
+/// then built from those packages, as projects of their own.
 /// </summary>
 public sealed class PackageFeed : IAsyncLifetime, IDisposable
 {
-    private static readonly string[] Samples = ["Bank", "Counter", "LeaseMajority"];
+    internal const string GettingStarted = "docs/guide/getting-started.md";
+    internal const string UserHost = "UserHost";
 
-    /// <summary>No other run has it, so that no package is taken from a cache.</summary>
-    private readonly string _version = $"0.1.0-test.{DateTime.UtcNow.Ticks}";
-    private readonly TemporaryFolder _folder = new();
+    private static readonly string[] Samples = ["Bank", "LeaseMajority", UserHost];
 
-    internal static string UserHost => "UserHost";
+    /// <summary>The files of the first pack.</summary>
+    public IReadOnlyList<string> Files { get; private set; } = [];
+
+    internal NewUser User { get; } = new();
 
     internal string BuildOutput { get; private set; } = "";
-
-    private static string Configuration => new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
-
-    /// <summary>The packages, as files.</summary>
-    public IReadOnlyList<string> Files => Directory.GetFiles(Path.Combine(_folder.Path, "feed"), "*.nupkg");
 
     /// <summary>The first port of the sample LeaseMajority, which has three in a row.</summary>
     internal int LeaseMajorityPort { get; } = Ports.Row(3);
 
-    /// <summary>The first port of the guide's counter, which has three in a row.</summary>
-    internal int CounterPort { get; } = Ports.Row(3);
+    /// <summary>The folder of the guide's project.</summary>
+    internal string Counter => Path.Combine(User.Home, "Counter");
 
     /// <summary>The program, as the tool's installation has it.</summary>
-    internal string Tool => Path.Combine(_folder.Path, "tools", "akkaraft");
+    internal string Tool => Path.Combine(User.Tools, "akkaraft");
+
+    /// <summary>The first port of the guide's counter, which has three in a row.</summary>
+    private int CounterPort { get; } = Ports.Row(3);
 
     /// <summary>A new folder to run something in.</summary>
-    internal string NewFolder(string name) => Directory.CreateDirectory(Path.Combine(_folder.Path, "run", name)).FullName;
+    internal string NewFolder(string name) => Directory.CreateDirectory(Path.Combine(User.Home, "run", name)).FullName;
 
-    /// <summary>The assembly of a sample.</summary>
-    internal string Sample(string name) => Path.Combine(_folder.Path, name, "bin", "Release", "net10.0", $"{name}.dll");
+    /// <summary>The assembly of a sample, or of the counter.</summary>
+    internal string Sample(string name) => Path.Combine(User.Home, name, "bin", "Debug", "net10.0", $"{name}.dll");
 
-    /// <summary>Packs, builds the samples against the packages, and installs the tool.</summary>
+    /// <summary>A command from the text of Getting started.</summary>
+    internal string Printed(string command)
+    {
+        Assert.Contains($"`{command}`", ReadmeProgram.Read(GettingStarted));
+        return WithFreePorts(command);
+    }
+
+    /// <summary>Follows Getting started, and builds the samples.</summary>
     public async Task InitializeAsync()
     {
-        // The tests have built everything already.
-        await RunAsync(
-            ReadmeProgram.RepositoryRoot(),
-            "pack", "AkkaRaft.sln", "--no-build", "-c", Configuration, "-o", Path.Combine(_folder.Path, "feed"), $"-p:Version={_version}",
-            "-v", "quiet", "-nodeReuse:false");
-        WriteNuGetConfig();
-        foreach (var sample in Samples.Append(UserHost))
-        {
-            WriteProject(sample);
-        }
+        await User.CloneAsync();
+        await User.RunAsync(User.Clone, NewUser.CommandsIn(GettingStarted)[0]);
+        Files = Directory.GetFiles(Path.Combine(User.Clone, "packages"), "*.nupkg");
+        var program = ReadmeProgram.BlockWith("csharp", "WithRaft<Counter>");
+        await File.WriteAllTextAsync(Path.Combine(Counter, "Program.cs"), WithFreePorts(program));
+        BuildOutput = await User.RunAsync(Counter, Printed("dotnet build"));
 
-        _folder.File("samples.slnx", new XElement(
-            "Solution",
-            Samples.Append(UserHost).Select(sample =>
-                new XElement("Project", new XAttribute("Path", $"{sample}/{sample}.csproj")))).ToString());
-        var outputs = await Task.WhenAll(
-            RunAsync(_folder.Path, "build", "samples.slnx", "-c", "Release", "-v", "quiet", "-nodeReuse:false"),
-            RunAsync(_folder.Path, "tool", "install", "AkkaRaft.Tool", "--version", _version, "--tool-path", "tools"));
-        BuildOutput = outputs[0];
+        Array.ForEach(Samples, WriteProject);
+        var projects = Samples.Select(sample => new XElement("Project", new XAttribute("Path", $"{sample}/{sample}.csproj")));
+        new XElement("Solution", projects).Save(Path.Combine(User.Home, "samples.slnx"));
+        BuildOutput += await User.RunAsync(User.Home, "dotnet build samples.slnx -v quiet");
     }
 
     /// <inheritdoc />
     public Task DisposeAsync() => Task.CompletedTask;
 
     /// <inheritdoc />
-    public void Dispose() => _folder.Dispose();
+    public void Dispose() => User.Dispose();
 
-    private static async Task<string> RunAsync(string folder, params string[] arguments)
-    {
-        var run = await ReadmeProgram.RunAsync("dotnet", folder, arguments);
-        Assert.True(run.ExitCode == 0, $"dotnet {string.Join(' ', arguments)} ended with {run.ExitCode}:\n{run.Output}{run.Error}");
-        return run.Output;
-    }
-
-    /// <summary>
-    /// Besides the usual registry there is the folder. Packages of others are read where they are; ours go with this folder.
-    /// </summary>
-    private void WriteNuGetConfig()
-    {
-        var known = Environment.GetEnvironmentVariable("NUGET_PACKAGES")
-            ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
-        _folder.File("nuget.config", new XElement(
-            "configuration",
-            new XElement("packageSources", Add("built", "feed")),
-            new XElement("fallbackPackageFolders", Add("known", known)),
-            new XElement("config", Add("globalPackagesFolder", "packages"))).ToString());
-
-        static XElement Add(string key, string value) => new("add", new XAttribute("key", key), new XAttribute("value", value));
-    }
+    /// <summary>The guide's ports may be taken. Nothing else is changed.</summary>
+    private string WithFreePorts(string printed) => printed.Replace(":500", $":{CounterPort / 10}");
 
     /// <summary>A sample as a user would have it: what it refers to in the repository comes from packages.</summary>
     private void WriteProject(string sample)
     {
         var root = ReadmeProgram.RepositoryRoot();
-        var source = Path.Combine(root, sample == UserHost ? "tests" : "samples", sample == "Counter" ? "Bank" : sample);
-        var target = Directory.CreateDirectory(Path.Combine(_folder.Path, sample)).FullName;
+        var source = Path.Combine(root, sample == UserHost ? "tests" : "samples", sample);
+        var target = Directory.CreateDirectory(Path.Combine(User.Home, sample)).FullName;
         var versions = XDocument.Load(Path.Combine(root, "Directory.Packages.props")).Descendants("PackageVersion")
             .ToDictionary(package => package.Attribute("Include")!.Value, package => package.Attribute("Version")!.Value);
         var project = XDocument.Load(Directory.GetFiles(source, "*.csproj").Single());
@@ -112,19 +91,12 @@ public sealed class PackageFeed : IAsyncLifetime, IDisposable
         foreach (var reference in project.Descendants("ProjectReference").ToList())
         {
             var name = Path.GetFileNameWithoutExtension(reference.Attribute("Include")!.Value);
-            reference.ReplaceWith(new XElement("PackageReference", new XAttribute("Include", name), new XAttribute("Version", _version)));
+            reference.ReplaceWith(new XElement("PackageReference", new XAttribute("Include", name), new XAttribute("Version", "*-*")));
         }
 
         project.Save(Path.Combine(target, $"{sample}.csproj"));
 
         // The ports that it has may be taken.
-        if (sample == "Counter")
-        {
-            var printed = ReadmeProgram.BlockWith("csharp", "WithRaft<Counter>");
-            File.WriteAllText(Path.Combine(target, "Program.cs"), printed.Replace(":500", $":{CounterPort / 10}"));
-            return;
-        }
-
         foreach (var file in Directory.GetFiles(source, "*.cs"))
         {
             File.WriteAllText(Path.Combine(target, Path.GetFileName(file)), File.ReadAllText(file).Replace("610", $"{LeaseMajorityPort / 10}"));

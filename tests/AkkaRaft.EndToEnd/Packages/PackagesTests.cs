@@ -9,13 +9,80 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Packages;
 
-/// <summary>What `dotnet pack` gives, used as a user does: outside of the repository, from a folder.</summary>
+/// <summary>
+/// What `dotnet pack` gives, used as the guide says: outside of the repository, from a folder. These tests run alone, because their build
+/// would starve the nodes of others.
+/// </summary>
+[Collection(nameof(PackagesTests))]
 [Trait("Lane", "nightly-packages")]
 public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<PackageFeed>
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     private string UserHost => feed.Sample(PackageFeed.UserHost);
+
+    /// <summary>The fixture has run the page's first commands.</summary>
+    [Fact]
+    public async Task Getting_started_works_as_printed_on_an_untagged_clone()
+    {
+        Assert.All(feed.Files, file => Assert.Contains("-alpha.", file));
+        var run = feed.Printed("dotnet run --no-build a");
+        var nodes = "abc".Select(node => feed.User.Start(feed.Counter, run[..^1] + node)).ToList();
+        try
+        {
+            await Task.WhenAll(nodes.Select(node => LineOf(node, "The counter is ")));
+            var status = await feed.User.RunAsync(feed.Counter, feed.Printed("akkaraft status --contact app@127.0.0.1:5001"));
+            Assert.Contains("leads in term", status);
+
+            nodes[0].Kill(entireProcessTree: true);
+            await nodes[0].WaitForExitAsync().WaitAsync(Patience);
+            nodes.Add(feed.User.Start(feed.Counter, run));
+            await LineOf(nodes[^1], "The counter is 20.");
+        }
+        finally
+        {
+            nodes.ForEach(node => node.Kill(entireProcessTree: true));
+            nodes.ForEach(node => node.Dispose());
+        }
+    }
+
+    [Fact]
+    public async Task After_a_new_commit_the_printed_commands_update_the_tool_and_all_packages_of_a_project()
+    {
+        await feed.User.CommitAsync();
+
+        // The commit changes no code, so this saves the minutes of a second build.
+        await feed.User.RunAsync(feed.User.Clone, $"export NoBuild=true\n{NewUser.CommandsIn(PackageFeed.GettingStarted)[1]}");
+
+        var newer = Directory.GetFiles(Path.Combine(feed.User.Clone, "packages"), "AkkaRaft.Core.*.nupkg").Except(feed.Files);
+        var version = Path.GetFileNameWithoutExtension(Assert.Single(newer))["AkkaRaft.Core.".Length..];
+        var restored = await File.ReadAllTextAsync(Path.Combine(feed.Counter, "obj", "project.assets.json"));
+        Assert.Contains($"AkkaRaft.Hosting/{version}", restored);
+        Assert.Contains($"AkkaRaft.Journal.Sqlite/{version}", restored);
+        Assert.Contains(version, await feed.User.RunAsync(feed.User.Home, "dotnet tool list --global"));
+    }
+
+    [Fact]
+    public async Task The_commands_of_the_page_on_testing_give_a_project_that_builds()
+    {
+        await feed.User.RunAsync(feed.User.Home, NewUser.CommandsIn("docs/guide/testing.md")[0]);
+
+        var specs = Path.Combine(feed.User.Home, "Specs");
+        const string spec = "public sealed class Spec() : AkkaRaft.TestKit.RaftTestKit(stateMachine: () => new Bank());";
+        await File.WriteAllTextAsync(Path.Combine(specs, "Spec.cs"), spec);
+        await feed.User.RunAsync(specs, "dotnet build");
+    }
+
+    [Fact]
+    public async Task The_install_commands_in_the_packages_readmes_work_as_printed()
+    {
+        var commands = Directory.GetDirectories(Path.Combine(Checkout.Root, "src"))
+            .Select(package => Path.Combine(package, "README.md")).Where(File.Exists).SelectMany(File.ReadLines)
+            .Where(line => line.StartsWith("dotnet add ") || line.StartsWith("dotnet tool ")).ToList();
+
+        Assert.NotEmpty(commands);
+        await feed.User.RunAsync(feed.NewFolder("readme"), string.Join('\n', ["dotnet new console", .. commands]));
+    }
 
     [Fact]
     public void A_host_on_SQLite_ships_no_other_journal()
@@ -252,4 +319,8 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
 
     [GeneratedRegex(@"^\[[^,]+, [^,]+\)$")]
     private static partial Regex Range();
+
+    /// <summary>If the test class itself defined the collection, xunit would create its fixture twice.</summary>
+    [CollectionDefinition(nameof(PackagesTests), DisableParallelization = true)]
+    public sealed class Alone;
 }
