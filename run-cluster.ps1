@@ -1,15 +1,24 @@
 #!/usr/bin/env pwsh
 # Runs a three-node cluster on this machine. Builds the program first if it is missing or out of date.
-# All arguments are passed to `akkaraft cluster`; see `./run-cluster.ps1 --help`.
+# --precompile builds it for faster starts. All other arguments are passed to `akkaraft cluster`; see `./run-cluster.ps1 --help`.
 $ErrorActionPreference = 'Stop'
 $name = if ($IsWindows -or $env:OS -eq 'Windows_NT') { 'akkaraft.exe' } else { 'akkaraft' }
-$program = Join-Path $PSScriptRoot "src/AkkaRaft.Node/bin/Release/net10.0/$name"
+$output = Join-Path $PSScriptRoot 'src/AkkaRaft.Node/bin/Release/net10.0'
+$program = Join-Path $output $name
+$precompile = $args -contains '--precompile'
+$arguments = @($args | Where-Object { "$_" -ne '--precompile' })
+
+if ($args -contains '--help' -or $args -contains '-h') {
+    "The script's own option:"
+    '  --precompile  Build a minute longer, so that nodes start about twice as fast. It has an effect only on Linux x64.'
+    ''
+}
 
 # A script shares its location with the shell that calls it, so the location is restored at the end.
 Push-Location -LiteralPath $PSScriptRoot
 try {
     $stale = $true
-    if (Test-Path $program) {
+    if ((Test-Path $program) -and $precompile -eq (Test-Path (Join-Path $output 'precompiled'))) {
         $built = (Get-Item $program).LastWriteTimeUtc
         $stale = $null -ne (Get-ChildItem -Path src, Directory.* -Recurse -File `
             -Include *.cs, *.csproj, *.props, *.targets, *.proto, *.conf, *.js, *.css, *.html |
@@ -17,13 +26,14 @@ try {
     }
 
     if ($stale) {
-        [Console]::Error.WriteLine('Building akkaraft. The first build takes a few minutes ...')
-        dotnet build src/AkkaRaft.Node -c Release -nologo -v minimal -p:RunAnalyzers=false -p:CompileAhead=true
+        [Console]::Error.WriteLine('Building akkaraft. The first build takes a minute or two ...')
+        $compileAhead = if ($precompile) { 'true' } else { 'false' }
+        dotnet build src/AkkaRaft.Node -c Release -nologo -v minimal -p:RunAnalyzers=false "-p:CompileAhead=$compileAhead"
         if ($LASTEXITCODE -ne 0) { exit $LASTEXITCODE }
         (Get-Item $program).LastWriteTimeUtc = [DateTime]::UtcNow
     }
 
-    & $program cluster @args
+    & $program cluster @arguments
 }
 catch {
     # Without this block, the exit below would hide an error such as a missing `dotnet`.

@@ -1,18 +1,35 @@
 #!/bin/sh
 # Runs a three-node cluster on this machine. Builds the program first if it is missing or out of date.
-# All arguments are passed to `akkaraft cluster`; see `./run-cluster.sh --help`.
+# --precompile builds it for faster starts. All other arguments are passed to `akkaraft cluster`; see `./run-cluster.sh --help`.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 cd "$here"
-program=src/AkkaRaft.Node/bin/Release/net10.0/akkaraft
+output=src/AkkaRaft.Node/bin/Release/net10.0
+program=$output/akkaraft
 
-if [ ! -x "$program" ] || [ -n "$(find src Directory.Build.props Directory.Build.targets Directory.Packages.props \
+precompile=false
+for argument; do
+    shift
+    case $argument in
+        --precompile) precompile=true; continue ;;
+        --help | -h | '-?')
+            echo "The script's own option:"
+            echo "  --precompile  Build a minute longer, so that nodes start about twice as fast. It has an effect only on Linux x64."
+            echo ;;
+    esac
+    set -- "$@" "$argument"
+done
+
+precompiled=false
+if [ -e "$output/precompiled" ]; then precompiled=true; fi
+
+if [ ! -x "$program" ] || [ $precompile != $precompiled ] || [ -n "$(find src Directory.* \
     \( -name bin -o -name obj \) -prune -o \
     \( -name '*.cs' -o -name '*.csproj' -o -name '*.props' -o -name '*.targets' -o -name '*.proto' -o -name '*.conf' \
     -o -name '*.js' -o -name '*.css' -o -name '*.html' \) \
     -newer "$program" -print | head -n 1)" ]; then
-    echo "Building akkaraft. The first build takes a few minutes ..." >&2
-    dotnet build src/AkkaRaft.Node -c Release -nologo -v minimal -p:RunAnalyzers=false -p:CompileAhead=true >&2
+    echo "Building akkaraft. The first build takes a minute or two ..." >&2
+    dotnet build src/AkkaRaft.Node -c Release -nologo -v minimal -p:RunAnalyzers=false -p:CompileAhead=$precompile >&2
     touch "$program"
 fi
 

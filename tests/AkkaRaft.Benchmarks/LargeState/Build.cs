@@ -22,7 +22,7 @@ internal sealed class Build(string label, string source, string output, bool reu
     /// <summary>The program <c>akkaraft</c>.</summary>
     public string Node => field ??= Publish("src/AkkaRaft.Node", "node", "AkkaRaft.Node");
 
-    /// <summary>The same program as <c>run-cluster.sh</c> of this version builds it.</summary>
+    /// <summary>The same program as <c>run-cluster.sh --precompile</c> of this version builds it.</summary>
     public string BuiltNode => field ??= BuildLikeTheScript();
 
     /// <summary>The typed host, with default settings.</summary>
@@ -102,7 +102,8 @@ internal sealed class Build(string label, string source, string output, bool reu
         {
             Console.WriteLine($"Building src/AkkaRaft.Node of {label} ...");
             var command = File.ReadLines(Path.Combine(source, "run-cluster.sh")).Single(line => line.Contains("dotnet build"));
-            var properties = command.Split(' ').Where(word => word.StartsWith("-p:", StringComparison.Ordinal));
+            var properties = command.Replace("$precompile", "true").Split(' ')
+                .Where(word => word.StartsWith("-p:", StringComparison.Ordinal));
             Run("dotnet", source, ["build", "src/AkkaRaft.Node", "-c", "Release", .. properties]);
             File.WriteAllText(mark, "");
         }

@@ -12,7 +12,7 @@ internal sealed class RestartTable
         """;
 
     private static readonly RowGroup Published = new("Published, file journal", target: 0.5);
-    private static readonly RowGroup Built = new("Built by run-cluster.sh, default journal", target: 1);
+    private static readonly RowGroup Built = new("Built by run-cluster.sh --precompile, default journal", target: 1);
 
     private readonly List<Contender> _contenders = [];
     private readonly Figures _figures;

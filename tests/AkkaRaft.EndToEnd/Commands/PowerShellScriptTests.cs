@@ -29,6 +29,7 @@ public sealed class PowerShellScriptTests : IDisposable
         await Eventually.IsTrueAsync("a leader", () => Task.FromResult(script.HasExited || Printed(" leads in term ")), BuildPatience);
         Assert.False(script.HasExited, string.Join('\n', _lines));
         Assert.True(Printed("Building akkaraft"));
+        Assert.False(Directory.Exists(Path.Combine(_checkout.Root, "src/AkkaRaft.Node/obj/ahead")), "The script has precompiled.");
 
         (await CommandLineRun.SetAsync("colour", "blue", "--timeout", "40", "--contact", $"127.0.0.1:{port}")).AssertSucceeded();
         var read = await CommandLineRun.RunAsync("get", "colour", "--timeout", "40", "--contact", $"127.0.0.1:{port + 1}");
