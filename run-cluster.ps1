@@ -28,7 +28,15 @@ try {
     if ($stale) {
         [Console]::Error.WriteLine('Building akkaraft. The first build takes a minute or two ...')
         $compileAhead = if ($precompile) { 'true' } else { 'false' }
-        dotnet build src/AkkaRaft.Node -c Release -nologo -v minimal -p:RunAnalyzers=false "-p:CompileAhead=$compileAhead"
+        # The compiler runs too briefly to gain from profiling itself, which costs a fifth of the build. The nodes keep their setting.
+        $tieredPgo = $env:DOTNET_TieredPGO
+        try {
+            $env:DOTNET_TieredPGO = '0'
+            dotnet build src/AkkaRaft.Node -c Release -nologo -v minimal -p:RunAnalyzers=false "-p:CompileAhead=$compileAhead"
+        }
+        finally {
+            $env:DOTNET_TieredPGO = $tieredPgo
+        }
         if ($LASTEXITCODE -ne 0) { exit $LASTEXITCODE }
         (Get-Item $program).LastWriteTimeUtc = [DateTime]::UtcNow
     }
