@@ -10,7 +10,8 @@ public enum Fitness
     Fit,
 
     /// <summary>
-    /// It may lead, but its journal or its state machine is slow, or was a moment ago. It does not relieve a slow leader.
+    /// It may lead, but its journal or its state machine is slow, or was a moment ago, or its host is about to stop. It does not
+    /// relieve a slow leader, and its priority does not count.
     /// </summary>
     Strained,
 

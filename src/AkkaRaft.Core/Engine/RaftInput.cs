@@ -150,6 +150,10 @@ public sealed record DiskSpaceChanged(TimeSpan Now, bool IsFull) : RaftInput(Now
 [Experimental("RAFT100")]
 public sealed record DivergenceChanged(TimeSpan Now, bool HasDiverged) : RaftInput(Now);
 
+/// <summary>The host will stop once its open requests have ended. From now on, a leader does not prefer this server.</summary>
+[Experimental("RAFT100")]
+public sealed record Draining(TimeSpan Now) : RaftInput(Now);
+
 /// <summary>The connection to a peer has closed, so the peer may have crashed. A follower may start an election early.</summary>
 [Experimental("RAFT100")]
 public sealed record PeerDisconnected(TimeSpan Now, ServerId Peer) : RaftInput(Now);

@@ -416,6 +416,9 @@ public sealed class RaftServer
                 _state.Writes.DiskIsFull = space.IsFull;
                 _role.Handle(input);
                 break;
+            case Draining:
+                _state.Fitness.IsDraining = true;
+                break;
             case DivergenceChanged changed:
                 _state.Fitness.HasDiverged = changed.HasDiverged;
                 _role.Handle(input);

@@ -20,6 +20,8 @@ internal sealed class ServerFitness(ServerState state)
 
     public bool HasDiverged { get; set; }
 
+    public bool IsDraining { get; set; }
+
     /// <summary>
     /// Whether a member has said that this server is not one. A server that is removed while it is down learns it only this way.
     /// </summary>
@@ -53,7 +55,7 @@ internal sealed class ServerFitness(ServerState state)
             }
 
             var wasSlow = state.Now < _applyStrainEnds || state.Now < _journalStrainEnds;
-            return wasSlow && state.Hooks.ReportsStrain ? Fitness.Strained : Fitness.Fit;
+            return IsDraining || (wasSlow && state.Hooks.ReportsStrain) ? Fitness.Strained : Fitness.Fit;
         }
     }
 

@@ -259,6 +259,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
             // From the supervisor and the dashboard.
             case HostIsStopping:
+                Step(new Draining(_server.Now));
                 HandOverIfLeader();
                 break;
             case PrepareToStop:
