@@ -41,7 +41,7 @@ internal sealed class HostedServers : Setup
 
     /// <summary>Named clients and regions inherit the default client's options, so there may be no default state machine.</summary>
     public bool MayOnlyShareClientOptions =>
-        !UsesDefaultClient && (ClientNames.Any(name => name is not null) || _regions.Count > 0 || (_servers.Count > 0 && !HasDefault));
+        !UsesDefaultClient && (ClientNames.Any(MayNeedDefaultClient) || _regions.Count > 0 || (_servers.Count > 0 && !HasDefault));
 
     public static HostedServers Of(AkkaConfigurationBuilder akka)
     {
@@ -122,7 +122,7 @@ internal sealed class HostedServers : Setup
 
     /// <summary>Whether a client uses the members of a server in this host. The checks of that server then cover it.</summary>
     public bool IsClientOfOwnServer(string? name) =>
-        (name is null ? HasDefault : Find(name) is not null) && ClientOptionsOf(name) is not { ContactPoints.Count: > 0 };
+        (name is null ? HasDefault : Find(name) is not null) && !HasContactPoints(name);
 
     public RaftClientOptions? ClientOptionsOf(string? name) => _clients.GetValueOrDefault(name ?? "");
 
@@ -133,6 +133,11 @@ internal sealed class HostedServers : Setup
             akka.WithHealthCheck(new AkkaHealthCheckRegistration(check.Name, check, HealthStatus.Unhealthy, check.Tags));
         }
     }
+
+    /// <summary>If both have contact points, the default client's are not there to be inherited.</summary>
+    private bool MayNeedDefaultClient(string? name) => name is not null && !(HasContactPoints(name) && HasContactPoints(null));
+
+    private bool HasContactPoints(string? name) => ClientOptionsOf(name) is { ContactPoints.Count: > 0 };
 
     private static void Register(ClientHealth check, AkkaConfigurationBuilder akka) =>
         akka.WithHealthCheck(new AkkaHealthCheckRegistration(check.Name, check, HealthStatus.Unhealthy, check.Tags));

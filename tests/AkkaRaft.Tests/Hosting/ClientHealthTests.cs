@@ -67,6 +67,19 @@ public sealed class ClientHealthTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_default_client_with_contact_points_that_nobody_inherits_is_checked_before_its_first_use()
+    {
+        await StartServerAsync(name: "orders");
+        await StartWorkerAsync(akka => akka
+            .WithRaftClient(client => client.ContactPoints.Add(Contact))
+            .WithRaftClient("orders", client => client.ContactPoints.Add(Contact)));
+
+        var checks = await AwaitAsync("raft-client-orders-ready", HealthStatus.Healthy);
+
+        Assert.Equal(HealthStatus.Unhealthy, checks["raft-client-ready"].Status);
+    }
+
+    [Fact]
     public async Task A_host_with_a_server_checks_only_the_clients_of_other_clusters()
     {
         await StartServerAsync(name: "orders");
