@@ -56,6 +56,7 @@ public sealed class Raft
     /// <see cref="DefaultConfig"/> with remoting on a free port of 127.0.0.1, and a default timeout of 10 seconds for <c>Ask</c>. To reach
     /// servers on other machines, use it as the fallback of a configuration that sets <c>akka.remote.dot-netty.tcp.hostname</c>.
     /// </summary>
+    /// <remarks>It has a list in <c>akka.extensions</c>, and HOCON does not merge lists. So always make it the fallback.</remarks>
     public static Config ClientConfig => Client.Value;
 
     /// <summary>Starts the server configured under <c>akka-raft</c>, as <c>/user/raft</c>.</summary>
