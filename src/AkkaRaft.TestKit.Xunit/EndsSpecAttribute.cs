@@ -37,7 +37,10 @@ internal sealed class EndsSpecAttribute : BeforeAfterTestAttribute
                 SeedsTestCase.Current?.OnFailed();
             }
 
-            SpecCleanup.Current.Replace(spec);
+            if (spec is IAsyncDisposable)
+            {
+                SpecCleanup.Current.Add(spec);
+            }
         }
     }
 }

@@ -213,7 +213,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
         where TException : Exception
     {
         TException? thrown = null;
-        await Await(HasThrown, $"an exception of type {typeof(TException)}", within).ConfigureAwait(false);
+        await Await(HasThrown, $"a {typeof(TException)} that the spec has not expected yet", within).ConfigureAwait(false);
         return thrown!;
 
         bool HasThrown()
@@ -315,12 +315,15 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     protected async Task Await(Task request)
     {
         await Await(() => request.IsCompleted, "a client's request to end").ConfigureAwait(false);
-        foreach (var failure in request.Exception?.InnerExceptions.OfType<CommandFailedException>() ?? [])
+        try
+        {
+            await request.ConfigureAwait(false);
+        }
+        catch (CommandFailedException failure)
         {
             _exceptions.Expect(failure);
+            throw;
         }
-
-        await request.ConfigureAwait(false);
     }
 
     /// <summary>Advances virtual time until a client's request ends, and returns its result.</summary>
@@ -516,6 +519,12 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
         }
 
         WithReport(CheckInvariants);
+
+        // After DisposeAsync, it would be too late to fail the right test.
+        if (IsCleaningUp)
+        {
+            WithReport(_exceptions.Check);
+        }
     }
 
     private protected override void Check() => WithReport(CheckAtEnd);

@@ -41,6 +41,9 @@ public abstract class VirtualTimeTestKit : TestKitBase, IDisposable
 
     private protected VirtualTime Time => _time;
 
+    /// <summary>Whether the last checks have passed, and the test class is in its own cleanup.</summary>
+    private protected bool IsCleaningUp { get; private set; }
+
     /// <summary>Creates a probe that waits in virtual time.</summary>
     public override VirtualTimeProbe CreateTestProbe(string? name = null) => CreateTestProbe(Sys, name);
 
@@ -332,6 +335,7 @@ public abstract class VirtualTimeTestKit : TestKitBase, IDisposable
             if (!_hasFailed)
             {
                 Check();
+                IsCleaningUp = true;
             }
         }
         catch

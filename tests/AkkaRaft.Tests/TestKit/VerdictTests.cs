@@ -29,6 +29,27 @@ public sealed class VerdictTests() : RaftTestKit(stateMachine: () => new Agenda(
     }
 
     [Fact]
+    public async Task An_exception_during_the_cleanup_of_the_class_fails_that_wait()
+    {
+        await Await(Client.ProposeAsync(new Remind("bad", Second)));
+        EndTest();
+
+        await Assert.ThrowsAsync<RaftTestException>(() => Advance(3 * Second));
+
+        Assert.Throws<RaftTestException>(Dispose);
+    }
+
+    [Fact]
+    public async Task Of_several_failures_Await_throws_and_so_excuses_only_the_first()
+    {
+        var both = Task.WhenAll(Client.ProposeAsync(new Ring("bad")), Client.ProposeAsync(new Stumble()));
+
+        await Assert.ThrowsAsync<CommandFailedException>(() => Await(both));
+
+        Assert.IsType<OverflowException>(Assert.Throws<RaftTestException>(Dispose).InnerException);
+    }
+
+    [Fact]
     public async Task A_command_whose_failure_nobody_looks_at_fails_the_spec()
     {
         var leader = await AwaitLeader();
