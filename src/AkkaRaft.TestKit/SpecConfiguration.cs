@@ -42,10 +42,17 @@ internal static class SpecConfiguration
     /// <summary>A node's file has one of these keys.</summary>
     private static readonly string[] NodeKeys = ["akka-raft.members", "akka-raft.server-id", "akka-raft.discovery"];
 
-    /// <summary>A spec must not take a node's port, join its cluster or write to its folders. That node may be running.</summary>
+    /// <summary>A node's transport may need certificates, and its disk a folder, which only its own machine has.</summary>
     private static readonly Config InsteadOfNode = ConfigurationFactory.ParseString("""
         akka.actor.provider = local
-        akka-raft { join = off, auto-join = off, discovery = static, disk-directory = "", backup-directory = "" }
+        akka-raft.disk-directory = ""
+        """);
+
+    /// <summary>A spec must not take a service's port, join its cluster or write to its backups. That service may be running.</summary>
+    private static readonly Config Isolation = ConfigurationFactory.ParseString("""
+        akka.remote.dot-netty.tcp { hostname = "127.0.0.1", public-hostname = "", port = 0, public-port = 0 }
+        akka.cluster.seed-nodes = []
+        akka-raft { join = off, auto-join = off, discovery = static, backup-directory = "" }
         """);
 
     public static IEnumerable<ServerId> Names(int servers) => Enumerable.Range(1, servers).Select(number => new ServerId($"node{number}"));
@@ -79,7 +86,8 @@ internal static class SpecConfiguration
             """);
         var members = ConfigurationFactory.ParseString($"akka-raft.members = [{string.Join(", ", Names(servers).Select(MemberOf))}]");
         var shared = NodeKeys.Any(own.HasPath) ? InsteadOfNode.WithFallback(own) : own;
-        var whole = VirtualClock.WithFallback(members).WithFallback(shared).WithFallback(defaults).WithFallback(Raft.DefaultConfig);
+        var whole = VirtualClock.WithFallback(members).WithFallback(Isolation).WithFallback(shared).WithFallback(defaults)
+            .WithFallback(Raft.DefaultConfig);
         if (!own.IsEmpty)
         {
             // A mistake in a dispatcher's type is reported although the kit replaces that type, because the service would fail with it.
@@ -88,7 +96,10 @@ internal static class SpecConfiguration
             ValueForms.Check(own, "akka.test", TestKitBase.DefaultConfig.GetValue("akka.test"));
         }
 
-        return Threads.WithFallback(InMemory(own)).WithFallback(whole);
+        return Threads
+            .WithFallback(InMemory<MemoryJournal>(own, "journal", defaultId: "inmem"))
+            .WithFallback(InMemory<MemorySnapshotStore>(own, "snapshot-store", defaultId: "local"))
+            .WithFallback(whole);
     }
 
     public static string RelayName(ServerId server) => $"net-{server.Value}";
@@ -107,15 +118,16 @@ internal static class SpecConfiguration
     /// Keeps the events and snapshots of the spec's persistent actors in memory. A database or a folder has threads of its own, and data
     /// from earlier runs. The plugins keep their ids, and so their event adapters.
     /// </summary>
-    private static Config InMemory(Config own)
+    private static Config InMemory<TPlugin>(Config own, string kind, string defaultId)
     {
-        var journal = own.GetString("akka.persistence.journal.plugin") is { Length: > 0 } id ? id : "akka.persistence.journal.inmem";
-        var snapshots = own.GetString("akka.persistence.snapshot-store.plugin") is { Length: > 0 } storeId
-            ? storeId
-            : "akka.persistence.snapshot-store.local";
-        return ConfigurationFactory.ParseString($$"""
-            {{journal}} { class = "{{NameOf<MemoryJournal>()}}", plugin-dispatcher = {{Dispatchers.DefaultDispatcherId}} }
-            {{snapshots}} { class = "{{NameOf<MemorySnapshotStore>()}}", plugin-dispatcher = {{Dispatchers.DefaultDispatcherId}} }
+        var id = own.GetString($"akka.persistence.{kind}.plugin") is { Length: > 0 } named ? named : $"akka.persistence.{kind}.{defaultId}";
+
+        // A spec may derive a plugin that fails on purpose.
+        var ownClass = own.GetString($"{id}.class");
+        var isInMemory = ownClass is { Length: > 0 } && Type.GetType(ownClass)?.IsAssignableTo(typeof(TPlugin)) == true;
+        return ConfigurationFactory.ParseString($"""
+            {id}.class = "{(isInMemory ? ownClass : NameOf<TPlugin>())}"
+            {id}.plugin-dispatcher = {Dispatchers.DefaultDispatcherId}
             """);
     }
 

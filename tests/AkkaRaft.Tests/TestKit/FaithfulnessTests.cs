@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Akka.Actor;
 using Akka.Persistence;
+using Akka.Persistence.Journal;
 using AkkaRaft.Core;
 using AkkaRaft.Testing;
 using AkkaRaft.TestKit;
@@ -95,6 +96,24 @@ public sealed class FaithfulnessTests
     }
 
     [Fact]
+    public async Task A_file_without_members_gives_a_spec_neither_its_port_nor_its_backups_but_its_own_journal_for_tests()
+    {
+        var port = Ports.Free(1)[0];
+        using var spec = new Spec(config: $$"""
+            akka.actor.provider = remote
+            akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{port}} }
+            akka.persistence.journal.inmem.class = "{{typeof(OwnJournal).AssemblyQualifiedName}}"
+            akka-raft.backup-directory = backups
+            """);
+
+        Assert.True((await spec.SendAsync("command")).Succeeded);
+
+        Assert.NotEqual(port, ((ExtendedActorSystem)spec.Sys).Provider.DefaultAddress.Port);
+        Assert.Equal("", spec.Sys.Settings.Config.GetString("akka-raft.backup-directory"));
+        Assert.Contains(nameof(OwnJournal), spec.Sys.Settings.Config.GetString("akka.persistence.journal.inmem.class"));
+    }
+
+    [Fact]
     public async Task Persistent_actors_repeat_with_the_seed()
     {
         var first = await RunAsync();
@@ -176,6 +195,8 @@ public sealed class FaithfulnessTests
 
         public override string PersistenceId { get; }
     }
+
+    private sealed class OwnJournal : MemoryJournal;
 
     private sealed record Untyped(string Name);
 
