@@ -36,6 +36,33 @@ public sealed class ClientRuleTests() : RaftTestKit(stateMachine: () => new Ledg
     }
 
     [Fact]
+    public async Task An_Ask_times_out_in_virtual_time_if_its_reply_is_late()
+    {
+        var server = Sys.ActorSelection(AddressOf(await AwaitLeader()));
+        Network.DelayReplies(10 * Second);
+        var from = Elapsed;
+
+        await Assert.ThrowsAsync<AskTimeoutException>(() => Await(server.Ask(new Raft.Propose(new Deposit("a", 5)), 3 * Second)));
+        var patient = await Await(server.Ask<Raft.Committed>(new Raft.Propose(new Deposit("a", 5)), 11 * Second));
+
+        Assert.Equal(10m, patient.Result);
+        Assert.Equal(13 * Second, Elapsed - from);
+    }
+
+    [Fact]
+    public async Task An_Ask_that_needs_virtual_time_and_is_awaited_directly_says_so()
+    {
+        var raft = RaftOf(await AwaitLeader());
+        Network.DelayReplies(Second / 100);
+        var patience = Scheduler.Thread.Patience;
+        Scheduler.Thread.Patience = Second / 4;
+        var asked = raft.Ask(new Raft.Propose(new Deposit("a", 5)), Second);
+        Scheduler.Thread.Patience = patience;
+
+        Assert.Contains("Pass it to Await", (await Assert.ThrowsAsync<RaftTestException>(() => asked)).Message);
+    }
+
+    [Fact]
     public async Task A_dropped_request_has_no_effect_and_the_others_in_its_batch_arrive()
     {
         var leader = await AwaitLeader();
