@@ -35,7 +35,7 @@ public sealed class SpecAnalyzer : DiagnosticAnalyzer
     private static readonly string[] TypesWithWaits =
     [
         AkkasBase, "Akka.TestKit.IEventFilterApplier", "Akka.TestKit.TestLatch", "Akka.TestKit.TestBarrier",
-        "Akka.TestKit.Extensions.TaskExtensions",
+        "Akka.TestKit.Extensions.TaskExtensions", "Akka.Actor.Inbox",
     ];
 
     private static readonly string[] Waits =
@@ -63,13 +63,24 @@ public sealed class SpecAnalyzer : DiagnosticAnalyzer
     private static void CheckCall(OperationAnalysisContext context)
     {
         var call = (IInvocationOperation)context.Operation;
-        if (IsOfKit(call.TargetMethod))
+        var method = call.TargetMethod;
+        if (IsOfKit(method) || (IsOfEventFilter(method) && HasVirtualTime(context.ContainingSymbol.ContainingType)))
         {
             CheckAwaited(context, call);
         }
-        else if (!call.Arguments.Any(IsZeroTimeout) && !call.Arguments.Any(IsInfinite))
+
+        if (!call.Arguments.Any(IsZeroTimeout) && !call.Arguments.Any(IsInfinite))
         {
-            CheckWait(context, call.TargetMethod, call.Instance);
+            CheckWait(context, method, call.Instance);
+        }
+
+        // A generic helper sees only the type of its constraint.
+        for (var index = 0; index < method.TypeArguments.Length; index++)
+        {
+            foreach (var constraint in method.TypeParameters[index].ConstraintTypes)
+            {
+                CheckType(context, call, method.TypeArguments[index], constraint);
+            }
         }
     }
 
@@ -92,18 +103,28 @@ public sealed class SpecAnalyzer : DiagnosticAnalyzer
     private static void CheckConversion(OperationAnalysisContext context)
     {
         var conversion = (IConversionOperation)context.Operation;
-        if (HasVirtualTime(conversion.Operand.Type) && Is(conversion.Type, AkkasBase) && !HasVirtualTime(conversion.Type))
+        CheckType(context, conversion, conversion.Operand.Type, conversion.Type);
+        CheckType(context, conversion, ElementOf(conversion.Operand.Type), ElementOf(conversion.Type));
+    }
+
+    private static void CheckType(OperationAnalysisContext context, IOperation at, ITypeSymbol? real, ITypeSymbol? seen)
+    {
+        if (HasVirtualTime(real) && Is(seen, AkkasBase) && !HasVirtualTime(seen))
         {
-            Report(context, HiddenType, conversion, conversion.Type!.Name, Is(conversion.Operand.Type, Probe) ? Probe : Kit);
+            Report(context, HiddenType, at, seen!.Name, Is(real, Probe) ? Probe : Kit);
         }
     }
 
     private static void CheckAwaited(OperationAnalysisContext context, IInvocationOperation call)
     {
         // The compiler warns about this only in an async method.
-        if (call is { Type.Name: "Task" or "ValueTask", Parent: IExpressionStatementOperation })
+        if (IsTask(call.Type) && IsDiscarded(call))
         {
             Report(context, NotAwaited, call, "Add await, and let the method return a Task");
+        }
+        else if (call.TargetMethod.Name.StartsWith("Within", StringComparison.Ordinal) && call.TargetMethod.TypeArguments.Any(IsTask))
+        {
+            Report(context, NotAwaited, call, "Use WithinAsync, and await each wait inside its block");
         }
 
         foreach (var argument in call.Arguments)
@@ -116,16 +137,32 @@ public sealed class SpecAnalyzer : DiagnosticAnalyzer
         }
     }
 
+    private static bool IsDiscarded(IOperation value) => value.Parent switch
+    {
+        IExpressionStatementOperation => true,
+        IConditionalAccessOperation access => IsDiscarded(access),
+        IInvocationOperation { TargetMethod.Name: "ConfigureAwait" or "AsTask" } adapter => IsDiscarded(adapter),
+        _ => false,
+    };
+
+    private static bool IsTask(ITypeSymbol? type) => type?.Name is "Task" or "ValueTask";
+
+    private static ITypeSymbol? ElementOf(ITypeSymbol? type) =>
+        (type as IArrayTypeSymbol)?.ElementType ?? (type as INamedTypeSymbol)?.TypeArguments.LastOrDefault();
+
     private static bool WaitsInRealTime(IMethodSymbol method) => (NameOf(method.ContainingType), method.Name) switch
     {
         ("System.Threading.Thread", "Sleep") => true,
-        ("System.Threading.Tasks.Task", "Delay") => !method.Parameters.Any(parameter => parameter.Type.Name == "TimeProvider"),
+        ("System.Threading.Tasks.Task", "Delay") => !Takes(method, "TimeProvider"),
+        ("System.Threading.Tasks.Task", "WaitAsync") => Takes(method, "TimeSpan") && !Takes(method, "TimeProvider"),
         var (type, name) => TypesWithWaits.Contains(type) && Waits.Any(wait => name.StartsWith(wait, StringComparison.Ordinal)),
     };
 
+    private static bool Takes(IMethodSymbol method, string type) => method.Parameters.Any(parameter => parameter.Type.Name == type);
+
     /// <summary>An event filter then only counts what its block has logged. Several other waits would overlook a message.</summary>
     private static bool IsZeroTimeout(IArgumentOperation argument) =>
-        argument.Parameter?.ContainingType.Name == "IEventFilterApplier" && FieldOf(argument) == "System.TimeSpan.Zero";
+        IsOfEventFilter(argument.Parameter?.ContainingSymbol) && FieldOf(argument) == "System.TimeSpan.Zero";
 
     /// <summary>A delay without an end only waits for its cancellation.</summary>
     private static bool IsInfinite(IArgumentOperation argument) =>
@@ -134,6 +171,8 @@ public sealed class SpecAnalyzer : DiagnosticAnalyzer
 
     private static string? FieldOf(IArgumentOperation argument) =>
         (((argument.Value as IConversionOperation)?.Operand ?? argument.Value) as IFieldReferenceOperation)?.Field.ToDisplayString();
+
+    private static bool IsOfEventFilter(ISymbol? method) => method?.ContainingType.Name == "IEventFilterApplier";
 
     private static bool IsOfKit(IMethodSymbol method) => method.ContainingAssembly?.Name == "AkkaRaft.TestKit";
 

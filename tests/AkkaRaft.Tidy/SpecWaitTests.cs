@@ -158,6 +158,15 @@ public sealed class SpecWaitTests : RaftTestKit
     [InlineData("RAFT012", "void M() { Akka.TestKit.TestProbe probe = CreateTestProbe(); }")]
     [InlineData("RAFT012", "Akka.TestKit.TestProbe? Probe => CreateTestProbe(Sys);")]
     [InlineData("RAFT012", "void M() => Helper(this); static void Helper(Akka.TestKit.TestKitBase kit) { }")]
+    [InlineData("RAFT012", "IEnumerable<Akka.TestKit.TestProbe> M() => Servers.Select(_ => CreateTestProbe()).ToList();")]
+    [InlineData("RAFT012", "void M() => Helper(CreateTestProbe()); static void Helper<T>(T kit) where T : Akka.TestKit.TestKitBase { }")]
+    [InlineData("RAFT011", "Task M(Task request) => request.WaitAsync(TimeSpan.MaxValue);")]
+    [InlineData("RAFT011", "object M() => Akka.Actor.Inbox.Create(Sys).Receive();")]
+    [InlineData("RAFT013", "void M() { EventFilter.Error().ExpectOneAsync(TimeSpan.Zero, () => Advance(TimeSpan.Zero)); }")]
+    [InlineData("RAFT013", "void M(VirtualTimeProbe? probe) { probe?.ExpectMsgAsync<string>(); }")]
+    [InlineData("RAFT013", "void M() { ExpectMsgAsync<string>().ConfigureAwait(false); }")]
+    [InlineData("RAFT013", "Task M() => WithinAsync(TimeSpan.MaxValue, async () => ExpectMsgAsync<string>());")]
+    [InlineData("RAFT013", "async Task M() => await Within(TimeSpan.MaxValue, () => ExpectMsgAsync<string>());")]
     [InlineData("RAFT011", "void M(Akka.TestKit.TestProbe probe) => probe.ExpectNoMsg();")]
     [InlineData("RAFT011", "void M() => base.ExpectMsgAllOf(TimeSpan.Zero, 1, 2);")]
     [InlineData("RAFT011", "class Helper { void M(VirtualTimeProbe probe) => probe.PeekOne(); }")]
@@ -187,6 +196,8 @@ public sealed class SpecWaitTests : RaftTestKit
             await EventFilter.Error().ExpectAsync(0, TimeSpan.Zero, () => Advance(TimeSpan.FromSeconds(1)));
             await Task.Delay(Timeout.Infinite, cancellation);
             await expected;
+            AwaitCondition(() => true, cancellation);
+            await WithinAsync(TimeSpan.MaxValue, () => AwaitLeader());
         }
 
         class Sleeper : Akka.Actor.ReceiveActor { Task M() => Task.Delay(1); }

@@ -80,21 +80,6 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
     public void Await(Func<bool> condition, string what, TimeSpan? limit) =>
         Require(condition, what, limit ?? Remaining ?? DefaultWait, CancellationToken.None);
 
-    public void Require(Func<bool> condition, string what, TimeSpan limit, CancellationToken cancellation)
-    {
-        var from = Now;
-        var grace = RealTimeout;
-        for (var step = limit; !Until(condition, step, cancellation); step = TimeSpan.Zero)
-        {
-            if (grace <= TimeSpan.Zero)
-            {
-                throw Failure($"Timed out waiting for {what} ({from} to {Now})");
-            }
-
-            PauseForOtherThreads(ref grace, cancellation);
-        }
-    }
-
     /// <returns>The timeout to pass to Akka's <c>ExpectMsg</c>. It is always zero, because the message has already arrived.</returns>
     public TimeSpan? Arrival<T>(TestKitBase receiver, TimeSpan? timeout, string? hint, CancellationToken cancellation)
     {
@@ -226,9 +211,26 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
-    private TimeSpan TimeoutOf(TimeSpan? timeout) => timeout ?? Remaining ?? settings.SingleExpectDefault;
+    /// <summary>Virtual time never ends, so an infinite timeout must.</summary>
+    private TimeSpan TimeoutOf(TimeSpan? timeout) =>
+        timeout == Timeout.InfiniteTimeSpan ? DefaultWait : timeout ?? Remaining ?? settings.SingleExpectDefault;
 
     private TimeSpan LeftUntil(TimeSpan end) => end - Min(Now, end);
+
+    private void Require(Func<bool> condition, string what, TimeSpan limit, CancellationToken cancellation)
+    {
+        var from = Now;
+        var grace = RealTimeout;
+        for (var step = limit; !Until(condition, step, cancellation); step = TimeSpan.Zero)
+        {
+            if (grace <= TimeSpan.Zero)
+            {
+                throw Failure($"Timed out waiting for {what} ({from} to {Now})");
+            }
+
+            PauseForOtherThreads(ref grace, cancellation);
+        }
+    }
 
     /// <summary>Waits for a block of test code. Throws instead of hanging if the block neither ends nor advances virtual time.</summary>
     private async Task Watch(Task block, CancellationToken cancellation)

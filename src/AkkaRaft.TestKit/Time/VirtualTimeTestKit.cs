@@ -267,25 +267,61 @@ public abstract class VirtualTimeTestKit : TestKitBase, IDisposable
         Func<Task> assertion, TimeSpan? duration = null, TimeSpan? interval = null, CancellationToken cancellationToken = default) =>
         _time.Retry(assertion, duration, interval, cancellationToken);
 
-    /// <summary>Advances virtual time until a condition holds. It is checked whenever all actors are idle.</summary>
+    /// <summary>Advances virtual time until a condition holds. It is checked every 100 ms by default.</summary>
     public new void AwaitCondition(
-        Func<bool> conditionIsFulfilled, TimeSpan? max = null, string? message = null, CancellationToken cancellationToken = default) =>
-        _time.Require(conditionIsFulfilled, message ?? "a condition", max ?? RemainingOrDefault, cancellationToken);
+        Func<bool> conditionIsFulfilled, CancellationToken cancellationToken = default) =>
+        AwaitConditionAsync(conditionIsFulfilled, null, null, null, cancellationToken).Block();
 
-    /// <summary>Advances virtual time until a condition holds. It is checked whenever all actors are idle.</summary>
-    public new Task AwaitConditionAsync(
-        Func<bool> conditionIsFulfilled, TimeSpan? max = null, string? message = null, CancellationToken cancellationToken = default) =>
-        VirtualTime.Run(() => AwaitCondition(conditionIsFulfilled, max, message, cancellationToken));
+    /// <summary>Advances virtual time until a condition holds. It is checked every 100 ms by default.</summary>
+    public new void AwaitCondition(
+        Func<bool> conditionIsFulfilled, TimeSpan? max, CancellationToken cancellationToken = default) =>
+        AwaitConditionAsync(conditionIsFulfilled, max, null, null, cancellationToken).Block();
+
+    /// <summary>Advances virtual time until a condition holds. It is checked every 100 ms by default.</summary>
+    public new void AwaitCondition(
+        Func<bool> conditionIsFulfilled, TimeSpan? max, string? message, CancellationToken cancellationToken = default) =>
+        AwaitConditionAsync(conditionIsFulfilled, max, null, message, cancellationToken).Block();
 
     /// <summary>Advances virtual time until a condition holds. It is checked every 100 ms by default.</summary>
     public new void AwaitCondition(
         Func<bool> conditionIsFulfilled, TimeSpan? max, TimeSpan? interval, string? message = null,
         CancellationToken cancellationToken = default) =>
-        AwaitConditionAsync(() => Task.FromResult(conditionIsFulfilled()), max, interval, message, cancellationToken).Block();
+        AwaitConditionAsync(conditionIsFulfilled, max, interval, message, cancellationToken).Block();
 
     /// <summary>Advances virtual time until a condition holds. It is checked every 100 ms by default.</summary>
     public new Task AwaitConditionAsync(
-        Func<Task<bool>> conditionIsFulfilled, TimeSpan? max = null, TimeSpan? interval = null, string? message = null,
+        Func<bool> conditionIsFulfilled, CancellationToken cancellationToken = default) =>
+        AwaitConditionAsync(conditionIsFulfilled, null, null, null, cancellationToken);
+
+    /// <summary>Advances virtual time until a condition holds. It is checked every 100 ms by default.</summary>
+    public new Task AwaitConditionAsync(
+        Func<bool> conditionIsFulfilled, TimeSpan? max, string? message, CancellationToken cancellationToken = default) =>
+        AwaitConditionAsync(conditionIsFulfilled, max, null, message, cancellationToken);
+
+    /// <summary>Advances virtual time until a condition holds. It is checked every 100 ms by default.</summary>
+    public new Task AwaitConditionAsync(
+        Func<bool> conditionIsFulfilled, TimeSpan? max, TimeSpan? interval, string? message = null,
+        CancellationToken cancellationToken = default) =>
+        AwaitConditionAsync(() => Task.FromResult(conditionIsFulfilled()), max, interval, message, cancellationToken);
+
+    /// <summary>Advances virtual time until a condition holds. It is checked every 100 ms by default.</summary>
+    public new Task AwaitConditionAsync(
+        Func<Task<bool>> conditionIsFulfilled, CancellationToken cancellationToken = default) =>
+        AwaitConditionAsync(conditionIsFulfilled, null, null, null, cancellationToken);
+
+    /// <summary>Advances virtual time until a condition holds. It is checked every 100 ms by default.</summary>
+    public new Task AwaitConditionAsync(
+        Func<Task<bool>> conditionIsFulfilled, TimeSpan? max, CancellationToken cancellationToken = default) =>
+        AwaitConditionAsync(conditionIsFulfilled, max, null, null, cancellationToken);
+
+    /// <summary>Advances virtual time until a condition holds. It is checked every 100 ms by default.</summary>
+    public new Task AwaitConditionAsync(
+        Func<Task<bool>> conditionIsFulfilled, TimeSpan? max, string? message, CancellationToken cancellationToken = default) =>
+        AwaitConditionAsync(conditionIsFulfilled, max, null, message, cancellationToken);
+
+    /// <summary>Advances virtual time until a condition holds. It is checked every 100 ms by default.</summary>
+    public new Task AwaitConditionAsync(
+        Func<Task<bool>> conditionIsFulfilled, TimeSpan? max, TimeSpan? interval, string? message = null,
         CancellationToken cancellationToken = default) =>
         _time.Retry(
             async () => _assertions.AssertTrue(await conditionIsFulfilled(), "Timed out waiting for {0}", message ?? "a condition"),

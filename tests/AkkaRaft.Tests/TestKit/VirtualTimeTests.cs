@@ -97,6 +97,26 @@ public sealed class VirtualTimeTests : RaftTestKit
     }
 
     [Fact]
+    public async Task AwaitCondition_keeps_the_implicit_sender()
+    {
+        var raft = RaftOf(await AwaitLeader());
+
+        AwaitCondition(() =>
+        {
+            raft.Tell(new Raft.Status());
+            return ExpectMsg<Raft.StatusReply>().Status.Role == RaftRole.Leader;
+        });
+    }
+
+    [Fact]
+    public void An_infinite_timeout_waits_too()
+    {
+        TellAfter(10 * Second, TestActor);
+
+        Assert.Equal("tick", ReceiveOne(Timeout.InfiniteTimeSpan));
+    }
+
+    [Fact]
     public async Task AwaitAssert_throws_the_last_failure_when_time_runs_out()
     {
         await Assert.ThrowsAsync<EmptyException>(() => AwaitAssertAsync(() => Assert.Empty(Servers), Second / 4));
