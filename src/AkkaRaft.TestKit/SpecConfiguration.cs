@@ -86,8 +86,7 @@ internal static class SpecConfiguration
             """);
         var members = ConfigurationFactory.ParseString($"akka-raft.members = [{string.Join(", ", Names(servers).Select(MemberOf))}]");
         var shared = NodeKeys.Any(own.HasPath) ? InsteadOfNode.WithFallback(own) : own;
-        var whole = VirtualClock.WithFallback(members).WithFallback(Isolation).WithFallback(shared).WithFallback(defaults)
-            .WithFallback(Raft.DefaultConfig);
+        var whole = VirtualClock.WithFallback(members).WithFallback(shared).WithFallback(defaults).WithFallback(Raft.DefaultConfig);
         if (!own.IsEmpty)
         {
             // A mistake in a dispatcher's type is reported although the kit replaces that type, because the service would fail with it.
@@ -97,6 +96,7 @@ internal static class SpecConfiguration
         }
 
         return Threads
+            .WithFallback(Isolation)
             .WithFallback(InMemory<MemoryJournal>(own, "journal", defaultId: "inmem"))
             .WithFallback(InMemory<MemorySnapshotStore>(own, "snapshot-store", defaultId: "local"))
             .WithFallback(whole);
