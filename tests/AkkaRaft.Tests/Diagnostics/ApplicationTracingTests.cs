@@ -31,6 +31,7 @@ public sealed class ApplicationTracingTests : AgendaKit
     [Fact]
     public async Task Each_attempt_of_a_handler_runs_in_a_child_span_of_the_command_that_published_the_event()
     {
+        AllowExceptions<IOException>();
         await Announce("untraced");
         await Await(() => _mailer.Spans.Count == 2, "the first event");
         using var trace = new RecordedTrace();
