@@ -11,7 +11,7 @@ public sealed class AdviceCoverageTests
     /// <summary>These name a command in a help text or as a fact. They do not ask anyone to run it.</summary>
     private static readonly string[] Mentions =
     [
-        "AdministrationCommands: akkaraft status", "HandlerCommand: akkaraft handler",
+        "AdministrationCommands: akkaraft status", "CommandLine: akkaraft status", "HandlerCommand: akkaraft handler",
         "HostedData: akkaraft recover", "NodeObserver: akkaraft cluster", "NodeRemoting: akkaraft speak", "NodeSettings: akkaraft reads",
         "TlsIdentity: akkaraft client",
     ];
