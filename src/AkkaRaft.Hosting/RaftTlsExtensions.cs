@@ -16,7 +16,8 @@ public static class RaftTlsExtensions
     /// <param name="keyFile">A PEM file with the certificate's key.</param>
     /// <param name="password">The password of the PFX file or of the key, if it has one.</param>
     /// <param name="validateHostName">
-    /// Whether a peer's certificate must match the host name that this host connects to. By default, any certificate from the CA will do.
+    /// Whether the certificate of a node that this host connects to must match the host in its address. Incoming connections are never
+    /// checked for a name. So even with this on, any certificate from the CA can act as a member, also a client's.
     /// </param>
     /// <remarks>The files are read once, so restart the host to renew a certificate.</remarks>
     /// <exception cref="RaftStartException">A file cannot be used, or peers would refuse the certificate.</exception>
