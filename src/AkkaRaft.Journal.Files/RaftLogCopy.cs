@@ -50,7 +50,7 @@ internal static class RaftLogCopy
 
             if (scan is not null)
             {
-                using var copy = PrivateFiles.Open(Path.Combine(copyFolder, Path.GetFileName(segment)), FileMode.Create, FileShare.None);
+                using var copy = PrivateFiles.CreateNew(Path.Combine(copyFolder, Path.GetFileName(segment)), FileShare.None);
                 copy.Write((scan.Header with { FileLength = scan.End }).ToBytes());
                 copy.Write(scan.FrameBytes);
             }

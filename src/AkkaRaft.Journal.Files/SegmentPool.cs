@@ -38,7 +38,7 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
         var affordable = Math.Min(segmentSize, Math.Max(MinLength, FreeBytes / 2));
         var length = Math.Max(needed, affordable);
         CrashPoint.Reached(CrashPoint.BeforeWrite);
-        using (var stream = PrivateFiles.Open(spare, FileMode.OpenOrCreate, FileShare.Read))
+        using (var stream = PrivateFiles.OpenOrCreate(spare, FileShare.Read))
         {
             var file = stream.SafeFileHandle;
             Fill(stream, length);
@@ -119,7 +119,7 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
     {
         try
         {
-            using var file = PrivateFiles.Open(path, FileMode.OpenOrCreate, FileShare.Read);
+            using var file = PrivateFiles.OpenOrCreate(path, FileShare.Read);
             Fill(file, segmentSize);
         }
         catch (IOException)

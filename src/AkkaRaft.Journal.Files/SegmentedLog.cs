@@ -92,7 +92,7 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
     {
         try
         {
-            return PrivateFiles.Open(Path.Combine(folder, "lock"), FileMode.OpenOrCreate, FileShare.None);
+            return PrivateFiles.OpenOrCreate(Path.Combine(folder, "lock"), FileShare.None);
         }
         catch (IOException cause) when (DirectoryLock.IsConflict(cause))
         {

@@ -19,7 +19,7 @@ internal static class SqliteCopy
     {
         var synced = EndMark.Read(EndMarkOf(path));
         var logFault = WriteAheadLog.FaultOf(WriteAheadLog.PathOf(path));
-        PrivateFiles.Open(PathIn(copyFolder), FileMode.Create, FileShare.None).Dispose();
+        PrivateFiles.CreateNew(PathIn(copyFolder), FileShare.None).Dispose();
         using var copy = Connection(PathIn(copyFolder), SqliteOpenMode.ReadWriteCreate);
         if (isInUse)
         {
@@ -35,7 +35,7 @@ internal static class SqliteCopy
             {
                 // Copy through streams, because File.Copy would make the copy read-only if the original is.
                 using var original = new FileStream(database + ending, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
-                using var target = PrivateFiles.Open(PathIn(copyFolder) + ending, FileMode.Create, FileShare.None);
+                using var target = PrivateFiles.CreateNew(PathIn(copyFolder) + ending, FileShare.None);
                 original.CopyTo(target);
             }
         }

@@ -96,7 +96,7 @@ internal sealed class RegionDownloads : ReceiveActor, IWithTimers
     {
         // A file without a name cannot be left behind by a crash.
         var path = Path.Combine(_setup.GroupsDirectory, $"backup-{token:x16}.part");
-        var file = PrivateFiles.Open(path, FileMode.Create, FileShare.Delete);
+        var file = PrivateFiles.CreateNew(path, FileShare.Delete);
         File.Delete(path);
         var stop = new CancellationTokenSource();
         return new Download(token, file, stop, WriteAsync(Context.System, file, stop.Token));

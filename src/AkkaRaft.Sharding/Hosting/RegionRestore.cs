@@ -163,7 +163,7 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
                     continue;
                 }
 
-                using (var file = PrivateFiles.Open(temporary, FileMode.Create, FileShare.None))
+                using (var file = PrivateFiles.CreateNew(temporary, FileShare.None))
                 {
                     using var entry = backup.OpenGroup(region, group);
                     await entry.CopyToAsync(file).ConfigureAwait(false);

@@ -29,7 +29,7 @@ internal sealed class SnapshotFolder(string directory, FileStream lockFile) : ID
         PrivateFiles.Restrict([fullPath, .. Directory.GetFiles(fullPath, $"*{Ending}")]);
         try
         {
-            var locked = PrivateFiles.Open(Path.Combine(fullPath, LockName), FileMode.OpenOrCreate, FileShare.None);
+            var locked = PrivateFiles.OpenOrCreate(Path.Combine(fullPath, LockName), FileShare.None);
             return new SnapshotFolder(fullPath, locked);
         }
         catch (IOException cause)

@@ -72,7 +72,7 @@ internal sealed record DirectoryIdentity(int Format, string Cluster, string Serv
         // Readers of the identity file assume that a journal exists, so make the journal's directory entry durable first.
         DiskSync.SyncDirectoryAndParent(directory);
         CrashPoint.Reached(CrashPoint.BeforeWrite);
-        using (var stream = PrivateFiles.Open(file + ".tmp", FileMode.Create, FileShare.Read))
+        using (var stream = PrivateFiles.CreateNew(file + ".tmp", FileShare.Read))
         {
             stream.Write(JsonSerializer.SerializeToUtf8Bytes(this));
             DiskSync.SyncFile(stream);

@@ -18,7 +18,7 @@ internal static class DirectoryLock
     public static FileStream Take(string directory)
     {
         DiskSync.CreateDirectory(directory);
-        var file = PrivateFiles.Open(Path.Combine(directory, FileName), FileMode.OpenOrCreate, FileShare.None);
+        var file = PrivateFiles.OpenOrCreate(Path.Combine(directory, FileName), FileShare.None);
         try
         {
             file.Write(Encoding.ASCII.GetBytes($"{Environment.ProcessId}\n"));

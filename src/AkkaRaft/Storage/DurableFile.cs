@@ -22,10 +22,7 @@ internal sealed class DurableFile : ForwardStream
     {
         _temporaryPath = temporaryPath;
         CrashPoint.Reached(CrashPoint.BeforeSnapshotWrite);
-        _file = PrivateFiles.Open(temporaryPath, FileMode.Create, FileShare.Read);
-
-        // A file that was left under this name keeps its mode.
-        PrivateFiles.Restrict([temporaryPath]);
+        _file = PrivateFiles.CreateNew(temporaryPath, FileShare.Read);
     }
 
     public long SizeBytes { get; private set; }

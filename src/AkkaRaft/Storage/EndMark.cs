@@ -22,7 +22,7 @@ internal sealed class EndMark : IDisposable
 
     public EndMark(string path)
     {
-        _file = PrivateFiles.Open(path, FileMode.OpenOrCreate, FileShare.ReadWrite | FileShare.Delete);
+        _file = PrivateFiles.OpenOrCreate(path, FileShare.ReadWrite | FileShare.Delete);
         _handle = _file.SafeFileHandle;
     }
 

@@ -34,7 +34,7 @@ internal sealed class MarkFile : IDisposable
     /// <exception cref="IOException">The file cannot be synced. It is then deleted.</exception>
     public MarkFile(string directory, long boot)
     {
-        _file = PrivateFiles.Open(Path.Combine(directory, Name), FileMode.OpenOrCreate, FileShare.ReadWrite | FileShare.Delete);
+        _file = PrivateFiles.OpenOrCreate(Path.Combine(directory, Name), FileShare.ReadWrite | FileShare.Delete);
         _handle = _file.SafeFileHandle;
         var header = Read(Header, count: 2);
         var wasClosed = header is [_, Closed];

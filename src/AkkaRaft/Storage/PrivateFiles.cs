@@ -24,16 +24,16 @@ internal static class PrivateFiles
         }
     }
 
-    /// <summary>Opens an unbuffered file for reading and writing. The mode must be one that can create it.</summary>
-    public static FileStream Open(string path, FileMode mode, FileShare share, FileOptions flags = FileOptions.None)
-    {
-        var options = new FileStreamOptions { Mode = mode, Access = FileAccess.ReadWrite, Share = share, BufferSize = 0, Options = flags };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = OwnerFile;
-        }
+    /// <summary>Opens an unbuffered file for reading and writing, and keeps its content. It is for files that outlive a process.</summary>
+    public static FileStream OpenOrCreate(string path, FileShare share) => Open(path, FileMode.OpenOrCreate, share);
 
-        return new FileStream(path, options);
+    /// <summary>Creates an empty, unbuffered file for reading and writing, in place of any file that has its name.</summary>
+    /// <exception cref="IOException">Another process has taken the name in the meantime.</exception>
+    public static FileStream CreateNew(string path, FileShare share)
+    {
+        // Truncating an old file would keep its owner, its mode and its readers, and would follow a link.
+        File.Delete(path);
+        return Open(path, FileMode.CreateNew, share);
     }
 
     /// <summary>Takes an existing data directory away from other users. Returns a warning if that fails, or null.</summary>
@@ -73,6 +73,17 @@ internal static class PrivateFiles
         }
 
         return failed;
+    }
+
+    private static FileStream Open(string path, FileMode mode, FileShare share)
+    {
+        var options = new FileStreamOptions { Mode = mode, Access = FileAccess.ReadWrite, Share = share, BufferSize = 0 };
+        if (!OperatingSystem.IsWindows())
+        {
+            options.UnixCreateMode = OwnerFile;
+        }
+
+        return new FileStream(path, options);
     }
 
     private static IEnumerable<string> WithContents(string path)

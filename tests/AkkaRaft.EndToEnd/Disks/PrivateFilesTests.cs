@@ -21,11 +21,14 @@ public sealed class PrivateFilesTests
         await cluster.SetAsync("secret", "value");
         await cluster.Client.TakeSnapshotAsync(cluster.Contacts[0]);
         var backup = Path.Combine(cluster.Folder, "backup");
+        var linked = Path.Combine(cluster.Folder, "linked");
+        File.CreateSymbolicLink($"{backup}.unfinished", linked);
         (await CommandLineRun.RunAsync("backup", backup, "--contact", cluster.Contacts[0])).AssertSucceeded();
         await cluster.KillAsync(0);
 
         AssertPrivate(cluster.DataFolder(0));
         Assert.Equal(OwnerFile, File.GetUnixFileMode(backup));
+        Assert.False(File.Exists(linked), "The backup was written through a link.");
 
         (await CommandLineRun.RunOtherAsync("chmod", "-R", "go+rX", cluster.DataFolder(0))).AssertSucceeded();
         cluster.StartNode(0);

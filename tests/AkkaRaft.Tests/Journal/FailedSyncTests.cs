@@ -5,7 +5,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.Tests.Journal;
 
-/// <summary>A named pipe takes the place of a file. On Linux it accepts writes, and its sync fails.</summary>
+/// <summary><c>/dev/null</c> takes the place of an open file. On Linux it accepts writes, and its sync fails.</summary>
 public sealed class FailedSyncTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -19,7 +19,7 @@ public sealed class FailedSyncTests : IDisposable
         }
 
         File.WriteAllText(PathOf("kept"), "older");
-        using var file = new DurableFile(PipeAt("kept.tmp"));
+        using var file = FileWhoseSyncFails("kept.tmp");
         file.Write("newer"u8);
 
         var failure = Assert.Throws<IOException>(() => file.Keep(PathOf("kept")));
@@ -29,7 +29,7 @@ public sealed class FailedSyncTests : IDisposable
     }
 
     [Fact]
-    public async Task A_failed_sync_is_not_repeated_even_if_the_writer_ignores_it()
+    public void A_failed_sync_is_not_repeated_even_if_the_writer_ignores_it()
     {
         if (!OperatingSystem.IsLinux())
         {
@@ -37,11 +37,8 @@ public sealed class FailedSyncTests : IDisposable
         }
 
         var bytes = new byte[1024 * 1024];
-        using var file = new DurableFile(PipeAt("large.tmp"));
-        await using var pipe = file.OpenToRead();
-        var draining = pipe.ReadExactlyAsync(new byte[bytes.Length]).AsTask();
+        using var file = FileWhoseSyncFails("large.tmp");
         var ignored = Assert.Throws<IOException>(() => file.Write(bytes));
-        await draining;
 
         var failure = Assert.Throws<IOException>(() => file.Keep(PathOf("large")));
 
@@ -49,23 +46,7 @@ public sealed class FailedSyncTests : IDisposable
     }
 
     [Fact]
-    public void An_identity_that_cannot_be_synced_is_not_written()
-    {
-        if (!OperatingSystem.IsLinux())
-        {
-            return;
-        }
-
-        PipeAt($"{DirectoryIdentity.FileName}.tmp");
-        var identity = new DirectoryIdentity(DirectoryIdentity.LatestFormat, "cluster", "node1");
-
-        Assert.Throws<IOException>(() => identity.Write(_folder.Path));
-
-        Assert.False(DirectoryIdentity.ExistsIn(_folder.Path));
-    }
-
-    [Fact]
-    public void A_note_of_other_users_that_cannot_be_synced_is_written_again()
+    public void A_note_of_other_users_that_cannot_be_written_is_written_again()
     {
         if (!OperatingSystem.IsLinux())
         {
@@ -79,25 +60,33 @@ public sealed class FailedSyncTests : IDisposable
             SqliteFile.Scalar(application, "CREATE TABLE customers (name)");
         }
 
-        PipeAt("raft.db-shared.tmp");
+        var obstacle = Directory.CreateDirectory(PathOf("raft.db-shared.tmp"));
 
-        Assert.Throws<IOException>(() => OtherUsers.Note(connectionString, "node1"));
+        Assert.Throws<UnauthorizedAccessException>(() => OtherUsers.Note(connectionString, "node1"));
 
         Assert.Null(OtherUsers.InNote(PathOf("raft.db")));
+        obstacle.Delete();
         OtherUsers.Note(connectionString, "node1");
         Assert.Equal("the owner of the table 'customers'", OtherUsers.InNote(PathOf("raft.db")));
     }
 
     public void Dispose() => _folder.Dispose();
 
-    [DllImport("libc", EntryPoint = "mkfifo")]
-    private static extern int MakePipe([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int mode);
+    [DllImport("libc", EntryPoint = "dup2")]
+    private static extern int Redirect(int source, int target);
 
     private string PathOf(string name) => Path.Combine(_folder.Path, name);
 
-    private string PipeAt(string name)
+    private DurableFile FileWhoseSyncFails(string name)
     {
-        Assert.Equal(0, MakePipe(PathOf(name), (int)(UnixFileMode.UserRead | UnixFileMode.UserWrite)));
-        return PathOf(name);
+        var file = new DurableFile(PathOf(name));
+
+        // The kernel shows the real path, which differs if the temporary directory is a link.
+        var ending = Path.Combine(Path.GetFileName(_folder.Path), name);
+        var link = Directory.GetFileSystemEntries("/proc/self/fd").Single(each => new FileInfo(each).LinkTarget?.EndsWith(ending) == true);
+        var descriptor = int.Parse(Path.GetFileName(link));
+        using var nothing = File.OpenHandle("/dev/null", FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+        Assert.Equal(descriptor, Redirect((int)nothing.DangerousGetHandle(), descriptor));
+        return file;
     }
 }
