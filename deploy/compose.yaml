@@ -25,7 +25,12 @@ services:
       - --set=akkaraft.etcd.advertise-url=https://raft1:2379
     expose: [4051, 9101]
     ports: ["127.0.0.1:2379:2379"]
-    volumes: ["data1:/var/lib/akkaraft", "./tls:/etc/tls:ro"]
+    volumes:
+      - data1:/var/lib/akkaraft
+      - ./tls/ca.crt:/etc/tls/ca.crt:ro
+      - ./tls/etcd-ca.crt:/etc/tls/etcd-ca.crt:ro
+      - ./tls/raft1.crt:/etc/tls/tls.crt:ro
+      - ./tls/raft1.key:/etc/tls/tls.key:ro
   raft2:
     <<: *node
     command:
@@ -36,7 +41,12 @@ services:
       - --set=akkaraft.etcd.advertise-url=https://raft2:2379
     expose: [4051, 9101]
     ports: ["127.0.0.1:2381:2379"]
-    volumes: ["data2:/var/lib/akkaraft", "./tls:/etc/tls:ro"]
+    volumes:
+      - data2:/var/lib/akkaraft
+      - ./tls/ca.crt:/etc/tls/ca.crt:ro
+      - ./tls/etcd-ca.crt:/etc/tls/etcd-ca.crt:ro
+      - ./tls/raft2.crt:/etc/tls/tls.crt:ro
+      - ./tls/raft2.key:/etc/tls/tls.key:ro
   raft3:
     <<: *node
     command:
@@ -47,7 +57,12 @@ services:
       - --set=akkaraft.etcd.advertise-url=https://raft3:2379
     expose: [4051, 9101]
     ports: ["127.0.0.1:2383:2379"]
-    volumes: ["data3:/var/lib/akkaraft", "./tls:/etc/tls:ro"]
+    volumes:
+      - data3:/var/lib/akkaraft
+      - ./tls/ca.crt:/etc/tls/ca.crt:ro
+      - ./tls/etcd-ca.crt:/etc/tls/etcd-ca.crt:ro
+      - ./tls/raft3.crt:/etc/tls/tls.crt:ro
+      - ./tls/raft3.key:/etc/tls/tls.key:ro
 
 configs:
   node:
@@ -64,7 +79,9 @@ configs:
         data-directory = "/var/lib/akkaraft/data"
         tls { ca = "/etc/tls/ca.crt", certificate = "/etc/tls/tls.crt", key = "/etc/tls/tls.key" }
         http.port = 9101
-        etcd { port = 2379, trusted-ca-file = "/etc/tls/ca.crt", cert-file = "/etc/tls/tls.crt", key-file = "/etc/tls/tls.key" }
+        etcd { port = 2379, cert-file = "/etc/tls/tls.crt", key-file = "/etc/tls/tls.key" }
+        # The clients have their own CA, because any certificate from ca.crt can act as a member.
+        etcd.trusted-ca-file = "/etc/tls/etcd-ca.crt"
       }
       akka.remote.dot-netty.tcp.hostname = "0.0.0.0"
       akkaraft { http.hostname = "0.0.0.0", etcd.hostname = "0.0.0.0" }

@@ -17,7 +17,9 @@ data:
       data-directory = "/var/lib/akkaraft/data"
       tls { ca = "/etc/tls/ca.crt", certificate = "/etc/tls/tls.crt", key = "/etc/tls/tls.key" }
       http.port = 9101
-      etcd { port = 2379, trusted-ca-file = "/etc/tls/ca.crt", cert-file = "/etc/tls/tls.crt", key-file = "/etc/tls/tls.key" }
+      etcd { port = 2379, cert-file = "/etc/tls/tls.crt", key-file = "/etc/tls/tls.key" }
+      # The clients have their own CA, because any certificate from ca.crt can act as a member.
+      etcd.trusted-ca-file = "/etc/tls/etcd-ca.crt"
     }
 ---
 # Gives each pod the name POD.akkaraft.
@@ -42,6 +44,27 @@ spec:
   selector: { app.kubernetes.io/name: akkaraft }
   ports:
     - { name: etcd, port: 2379, targetPort: etcd }
+---
+# Admits only these callers. A pod's own machine is always admitted, so the probes need no rule.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: akkaraft
+spec:
+  podSelector:
+    matchLabels: { app.kubernetes.io/name: akkaraft }
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{ port: raft }]
+      from:
+        - podSelector: { matchLabels: { app.kubernetes.io/name: akkaraft } }
+        - podSelector: { matchLabels: { akkaraft-operator: "true" } }
+    - ports: [{ port: etcd }]
+      from:
+        - podSelector: { matchLabels: { akkaraft-client: "true" } }
+    - ports: [{ port: http }]
+      from:
+        - namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: monitoring } }
 ---
 # Draining machines never takes away the majority.
 apiVersion: policy/v1
@@ -117,7 +140,11 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/akkaraft }
-            - { name: tls, mountPath: /etc/tls, readOnly: true }
+            # The secret has the keys of all pods. The container gets only its own.
+            - { name: tls, mountPath: /etc/tls/ca.crt, subPath: ca.crt, readOnly: true }
+            - { name: tls, mountPath: /etc/tls/etcd-ca.crt, subPath: etcd-ca.crt, readOnly: true }
+            - { name: tls, mountPath: /etc/tls/tls.crt, subPathExpr: $(POD_NAME).crt, readOnly: true }
+            - { name: tls, mountPath: /etc/tls/tls.key, subPathExpr: $(POD_NAME).key, readOnly: true }
             - { name: config, mountPath: /etc/akkaraft, readOnly: true }
       volumes:
         - { name: tls, secret: { secretName: akkaraft-tls } }

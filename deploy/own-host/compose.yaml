@@ -25,19 +25,31 @@ services:
     environment: { <<: *settings, Raft__ServerId: a, Raft__PublicName: counter1 }
     expose: [5001]
     ports: ["127.0.0.1:8081:8080"]
-    volumes: ["data1:/var/lib/counter", "./tls:/etc/tls:ro"]
+    volumes:
+      - data1:/var/lib/counter
+      - ./tls/ca.crt:/etc/tls/ca.crt:ro
+      - ./tls/counter1.crt:/etc/tls/tls.crt:ro
+      - ./tls/counter1.key:/etc/tls/tls.key:ro
   counter2:
     <<: *host
     environment: { <<: *settings, Raft__ServerId: b, Raft__PublicName: counter2 }
     expose: [5001]
     ports: ["127.0.0.1:8082:8080"]
-    volumes: ["data2:/var/lib/counter", "./tls:/etc/tls:ro"]
+    volumes:
+      - data2:/var/lib/counter
+      - ./tls/ca.crt:/etc/tls/ca.crt:ro
+      - ./tls/counter2.crt:/etc/tls/tls.crt:ro
+      - ./tls/counter2.key:/etc/tls/tls.key:ro
   counter3:
     <<: *host
     environment: { <<: *settings, Raft__ServerId: c, Raft__PublicName: counter3 }
     expose: [5001]
     ports: ["127.0.0.1:8083:8080"]
-    volumes: ["data3:/var/lib/counter", "./tls:/etc/tls:ro"]
+    volumes:
+      - data3:/var/lib/counter
+      - ./tls/ca.crt:/etc/tls/ca.crt:ro
+      - ./tls/counter3.crt:/etc/tls/tls.crt:ro
+      - ./tls/counter3.key:/etc/tls/tls.key:ro
 
 volumes:
   data1:

@@ -22,6 +22,24 @@ spec:
   ports:
     - { name: http, port: 8080, targetPort: http }
 ---
+# Admits only these callers. A pod's own machine is always admitted, so the probes need no rule.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: counter
+spec:
+  podSelector:
+    matchLabels: { app.kubernetes.io/name: counter }
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{ port: raft }]
+      from:
+        - podSelector: { matchLabels: { app.kubernetes.io/name: counter } }
+        - podSelector: { matchLabels: { counter-operator: "true" } }
+    - ports: [{ port: http }]
+      from:
+        - podSelector: { matchLabels: { counter-client: "true" } }
+---
 # Draining machines never takes away the majority.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -94,7 +112,10 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/counter }
-            - { name: tls, mountPath: /etc/tls, readOnly: true }
+            # The secret has the keys of all pods. The container gets only its own.
+            - { name: tls, mountPath: /etc/tls/ca.crt, subPath: ca.crt, readOnly: true }
+            - { name: tls, mountPath: /etc/tls/tls.crt, subPathExpr: $(POD_NAME).crt, readOnly: true }
+            - { name: tls, mountPath: /etc/tls/tls.key, subPathExpr: $(POD_NAME).key, readOnly: true }
       volumes:
         - { name: tls, secret: { secretName: counter-tls } }
   volumeClaimTemplates:

@@ -14,9 +14,6 @@ internal static class DeploymentFiles
     {
         var pod = set.At("spec.template.spec");
         var container = Assert.Single(pod.Items("containers"));
-        var files = container.Items("volumeMounts")
-            .SelectMany(mount => FilesOf(mount.Text("name")), (mount, file) => ($"{mount.Text("mountPath")}/{file.Key}", file.Value))
-            .ToDictionary();
         return [.. Enumerable.Range(0, (int)set.At("spec.replicas")).Select(ordinal => PodNamed($"{set.Text("metadata.name")}-{ordinal}"))];
 
         IReadOnlyDictionary<string, string> FilesOf(string volume)
@@ -42,27 +39,48 @@ internal static class DeploymentFiles
                 environment[variable.Text("name")] = field is null ? Expand(variable.Text("value")) : fields[field];
             }
 
+            List<string> folders = [];
+            Dictionary<string, string> files = [];
+            foreach (var mount in container.Items("volumeMounts"))
+            {
+                var path = mount.Text("mountPath");
+                var volume = FilesOf(mount.Text("name"));
+                if ((mount["subPath"] ?? mount["subPathExpr"]) is { } subPath)
+                {
+                    folders.Add(FolderOf(path));
+                    files.Add(path, volume[mount["subPathExpr"] is null ? $"{subPath}" : Expand($"{subPath}")]);
+                    continue;
+                }
+
+                folders.Add(path);
+                foreach (var (file, text) in volume)
+                {
+                    files.Add($"{path}/{file}", text);
+                }
+            }
+
             return new Container(
                 $"{name}.{set.Text("spec.serviceName")}",
                 container.Text("image"),
                 [.. container.Items("args").Select(argument => Expand($"{argument}"))],
                 environment,
                 [.. container.Items("ports").Select(port => (int)port.At("containerPort"))],
-                [.. container.Items("volumeMounts").Select(mount => mount.Text("mountPath"))],
+                folders,
                 files);
 
             string Expand(string text) => Regex.Replace(text, @"\$\((\w+)\)", match => environment[match.Groups[1].Value]);
         }
     }
 
-    /// <summary>Returns the container of a compose service. A folder of the host holds the files in <paramref name="secret"/>.</summary>
-    public static Container ServiceOf(JsonNode project, string name, IReadOnlyDictionary<string, string> secret)
+    /// <summary>Returns the container of a compose service. Its bind mounts must be single files.</summary>
+    public static Container ServiceOf(JsonNode project, string name)
     {
         var service = project.At($"services.{name}");
         var configs = service.Items("configs")
             .ToDictionary(config => config.Text("target"), config => project.Text($"configs.{config.Text("source")}.content"));
         var certificates = service.Items("volumes").Where(volume => volume.Text("type") == "bind")
-            .SelectMany(_ => secret, (volume, file) => KeyValuePair.Create($"{volume.Text("target")}/{file.Key}", file.Value));
+            .ToDictionary(volume => volume.Text("target"), volume => File.ReadAllText(volume.Text("source")));
+        var volumes = service.Items("volumes").Where(volume => volume.Text("type") == "volume").Select(volume => volume.Text("target"));
         var ports = service.Items("expose").Concat(service.Items("ports").Select(port => port.At("target")));
         return new Container(
             name,
@@ -70,7 +88,7 @@ internal static class DeploymentFiles
             [.. service.Items("command").Select(argument => $"{argument}")],
             TextsOf(service["environment"]),
             [.. ports.Select(port => int.Parse($"{port}"))],
-            [.. service.Items("volumes").Select(volume => volume.Text("target")), .. configs.Keys],
+            [.. volumes, .. certificates.Keys.Select(FolderOf), .. configs.Keys],
             configs.Concat(certificates).ToDictionary());
     }
 
@@ -80,6 +98,8 @@ internal static class DeploymentFiles
     public static string Text(this JsonNode node, string path) => node.At(path).ToString();
 
     public static IEnumerable<JsonNode> Items(this JsonNode node, string path) => Find(node, path)?.AsArray().OfType<JsonNode>() ?? [];
+
+    private static string FolderOf(string file) => file[..file.LastIndexOf('/')];
 
     private static JsonNode? Find(JsonNode? node, string path) => path.Split('.').Aggregate(node, (parent, name) => parent?[name]);
 

@@ -1,8 +1,11 @@
 using System.Net;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using AkkaRaft.EndToEnd.EtcdClients;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Deployment;
@@ -11,35 +14,43 @@ namespace AkkaRaft.EndToEnd.Deployment;
 [Trait("Lane", "nightly-kubernetes")]
 public sealed class DeploymentTests : IDisposable
 {
-    private readonly TestAuthority _authority = new("the CA");
-    private readonly TestTls _tls;
-
-    public DeploymentTests() => _tls = new TestTls(_authority);
-
-    private Dictionary<string, string> Secret => new()
+    /// <summary>The rules of the network policies, as the guide lists them.</summary>
+    private static readonly Dictionary<string, string[]> Admitted = new()
     {
-        ["ca.crt"] = _authority.Pem,
-        ["tls.crt"] = File.ReadAllText(_tls.FileOf("node1.pem")),
-        ["tls.key"] = File.ReadAllText(_tls.FileOf("node1.key")),
+        ["akkaraft"] =
+        [
+            "raft: podSelector app.kubernetes.io/name=akkaraft",
+            "raft: podSelector akkaraft-operator=true",
+            "etcd: podSelector akkaraft-client=true",
+            "http: namespaceSelector kubernetes.io/metadata.name=monitoring",
+        ],
+        ["counter"] =
+        [
+            "raft: podSelector app.kubernetes.io/name=counter",
+            "raft: podSelector counter-operator=true",
+            "http: podSelector counter-client=true",
+        ],
     };
 
-    public void Dispose()
-    {
-        _tls.Dispose();
-        _authority.Dispose();
-    }
+    private readonly DeployFolder _deploy = new();
+
+    public void Dispose() => _deploy.Dispose();
 
     [FactWith(SystemPackage.KubeApiServer)]
     public async Task Kubernetes_accepts_the_manifests_and_their_pods_form_clusters()
     {
+        await _deploy.CreateCertificatesAsync("Kubernetes");
         foreach (var objects in await CreateAllAsync("deploy/kubernetes.yaml", "deploy/own-host/kubernetes.yaml"))
         {
             var set = objects.Single(each => each.Text("kind") == "StatefulSet");
             var container = set.Items("spec.template.spec.containers").Single();
             var ports = container.Items("ports").ToDictionary(port => port.Text("name"), port => (int)port.At("containerPort"));
             AssertFitTogether(set, objects, ports);
+            AssertAdmitsOnlyItsCallers(set, objects.Single(each => each.Text("kind") == "NetworkPolicy"), ports);
 
-            var pods = DeploymentFiles.PodsOf(set, objects, Secret);
+            var secret = _deploy.SecretIn(set.Text("metadata.name") == "akkaraft" ? "deploy" : "deploy/own-host");
+            var pods = DeploymentFiles.PodsOf(set, objects, secret);
+            Assert.Equal(pods.Select(KeyOf).Order(), secret.Values.Where(IsKey).Order());
             using var running = new LocalContainers(pods);
             await AssertServesAsync(running, pods, async index =>
             {
@@ -49,19 +60,24 @@ public sealed class DeploymentTests : IDisposable
                     select HealthChecks.GetAsync(running.PortOf(index, ports[probe.Text("port")]), probe.Text("path")));
                 return answers.All(answer => answer?.Status == HttpStatusCode.OK);
             });
+            if (IsStore(pods))
+            {
+                await AssertEachCaOpensOnlyItsPortAsync(running, "akkaraft-client");
+            }
         }
     }
 
-    [TheoryWith(SystemPackage.DockerCompose)]
+    [TheoryWith(SystemPackage.DockerCompose, SystemPackage.Etcd)]
     [InlineData("deploy/compose.yaml")]
     [InlineData("deploy/own-host/compose.yaml")]
     public async Task Compose_accepts_the_file_and_its_services_form_a_cluster(string file)
     {
-        var run = await CommandLineRun.RunOtherAsync("docker-compose", "-f", Path.Combine(Checkout.Root, file), "config", "--format=json");
+        await _deploy.CreateCertificatesAsync("Docker Compose");
+        var run = await CommandLineRun.RunOtherAsync("docker-compose", "-f", _deploy.Copy(file), "config", "--format=json");
         var project = JsonNode.Parse(run.AssertSucceeded())!;
         Assert.Empty(run.Error);
 
-        var services = project.At("services").AsObject().Select(each => DeploymentFiles.ServiceOf(project, each.Key, Secret)).ToList();
+        var services = project.At("services").AsObject().Select(each => DeploymentFiles.ServiceOf(project, each.Key)).ToList();
         using var running = new LocalContainers(services);
         await AssertServesAsync(running, services, async index =>
         {
@@ -69,7 +85,51 @@ public sealed class DeploymentTests : IDisposable
             string[] command = [.. test.Skip(1).Select(part => running.Translate(index, $"{part}"))];
             return (await CommandLineRun.RunOtherAsync(command[0], command[1..])).ExitCode == 0;
         });
+        if (IsStore(services))
+        {
+            await AssertEachCaOpensOnlyItsPortAsync(running, "raft1");
+            var put = DeployFolder.CommandsUnder("Docker Compose").Single(command => command.StartsWith("etcdctl"));
+            await _deploy.RunAsync("deploy", $"{running.Translate(0, put)} --dial-timeout=30s --command-timeout=30s");
+        }
     }
+
+    [Fact]
+    public async Task A_certificate_is_renewed_by_the_same_CA_and_not_without_its_key()
+    {
+        await _deploy.CreateCertificatesAsync("Docker Compose");
+        var first = _deploy.SecretIn("deploy");
+
+        await _deploy.CreateCertificatesAsync("Docker Compose");
+        var renewed = _deploy.SecretIn("deploy");
+        File.Delete(_deploy.PathOf("deploy/certificates/ca.key"));
+        var withoutKey = await _deploy.TryRunAsync("deploy", "./certificate.sh node raft1 DNS:raft1");
+
+        Assert.Equal(first["ca.crt"], renewed["ca.crt"]);
+        Assert.NotEqual(first["raft1.key"], renewed["raft1.key"]);
+        Assert.NotEqual(0, withoutKey.ExitCode);
+        Assert.Equal(renewed, _deploy.SecretIn("deploy"));
+    }
+
+    [Fact]
+    public async Task Git_ignores_the_keys_that_the_guide_creates()
+    {
+        await _deploy.CreateCertificatesAsync("Kubernetes");
+        var commands = Directory.GetFiles(Path.Combine(Checkout.Root, "docs/guide"), "*.md")
+            .SelectMany(File.ReadLines)
+            .Where(line => line.StartsWith("openssl req -x509") && !line.EndsWith('\\'));
+        await _deploy.RunAsync(".", string.Join('\n', commands));
+        _deploy.Copy(".gitignore");
+
+        var untracked = await _deploy.RunAsync(".", "git init --quiet && git ls-files --others --exclude-standard");
+
+        Assert.Equal(".gitignore\ndeploy/certificate.sh\n", untracked);
+    }
+
+    private static bool IsStore(List<Container> containers) => containers[0].Image.StartsWith("akkaraft:");
+
+    private static bool IsKey(string text) => text.Contains("PRIVATE KEY");
+
+    private static string KeyOf(Container container) => Assert.Single(container.Files.Values, IsKey);
 
     /// <summary>Creates each file's objects in a namespace that warns of pods that are not restricted.</summary>
     private static async Task<List<List<JsonNode>>> CreateAllAsync(params string[] files)
@@ -92,7 +152,8 @@ public sealed class DeploymentTests : IDisposable
         {
             var type = Regex.Match(document, @"^apiVersion: (\S+)\nkind: (\S+)", RegexOptions.Multiline).Groups;
             var api = type[1].Value == "v1" ? "/api/v1" : $"/apis/{type[1]}";
-            return kubernetes.CreateAsync($"{api}/namespaces/shop/{type[2].Value.ToLowerInvariant()}s", document);
+            var collection = type[2].Value == "NetworkPolicy" ? "networkpolicies" : $"{type[2].Value.ToLowerInvariant()}s";
+            return kubernetes.CreateAsync($"{api}/namespaces/shop/{collection}", document);
         }
     }
 
@@ -114,12 +175,65 @@ public sealed class DeploymentTests : IDisposable
         Assert.Equal(1, (int)budget.At("spec.maxUnavailable"));
     }
 
+    private static void AssertAdmitsOnlyItsCallers(JsonNode set, JsonNode policy, Dictionary<string, int> ports)
+    {
+        var rules = policy.Items("spec.ingress").ToList();
+        Assert.Equal(set.Text("spec.template.metadata.labels"), policy.Text("spec.podSelector.matchLabels"));
+        Assert.Equal("Ingress", $"{Assert.Single(policy.Items("spec.policyTypes"))}");
+        Assert.Equal(ports.Keys, rules.Select(rule => Assert.Single(rule.Items("ports")).Text("port")));
+
+        // A rule without callers would admit everyone.
+        Assert.All(rules, rule => Assert.NotEmpty(rule.Items("from")));
+        Assert.Equal(
+            Admitted[set.Text("metadata.name")],
+            from rule in rules
+            from caller in rule.Items("from")
+            let selector = Assert.Single(caller.AsObject())
+            let label = Assert.Single(selector.Value!.At("matchLabels").AsObject())
+            select $"{rule.Items("ports").Single().Text("port")}: {selector.Key} {label.Key}={label.Value}");
+    }
+
+    /// <summary>The operator has already written through the Akka.Remote port.</summary>
+    private async Task AssertEachCaOpensOnlyItsPortAsync(LocalContainers running, string etcdHost)
+    {
+        var refused = await CommandLineRun.RunAsync(
+            ["get", "count", "--contact", $"127.0.0.1:{running.PortOf(0, 4051)}", "--timeout", "5", .. _deploy.OptionsOf("shop")]);
+        refused.AssertRefused(ExitCodes.Failure, "may refuse this client's certificate");
+        await running[0].PrintsAsync("presents a certificate from another CA (CN=shop");
+
+        var etcdPort = running.PortOf(0, 2379);
+        Assert.Equal("5", await ReadCountAsync(etcdHost, etcdPort, "shop"));
+        await Assert.ThrowsAsync<HttpRequestException>(() => ReadCountAsync(etcdHost, etcdPort, "admin"));
+    }
+
+    /// <summary>Reads through the etcd port, and requires the node's certificate to be valid for the host.</summary>
+    private async Task<string> ReadCountAsync(string host, int port, string client)
+    {
+        using var authority = X509CertificateLoader.LoadCertificateFromFile(_deploy.PathOf("deploy/tls/ca.crt"));
+        using var certificate = X509Certificate2.CreateFromPemFile(
+            _deploy.PathOf($"deploy/certificates/{client}.crt"), _deploy.PathOf($"deploy/certificates/{client}.key"));
+        using var handler = new SocketsHttpHandler { UseProxy = false };
+        handler.SslOptions.LocalCertificateSelectionCallback = (_, _, _, _, _) => certificate;
+        handler.SslOptions.CertificateChainPolicy = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            CustomTrustStore = { authority },
+            RevocationMode = X509RevocationMode.NoCheck,
+        };
+        using var http = new HttpClient(handler) { DefaultRequestHeaders = { Host = host } };
+        using var range = new StringContent($$"""{ "key": "{{Convert.ToBase64String("count"u8)}}" }""");
+        using var response = await http.PostAsync($"https://127.0.0.1:{port}/v3/kv/range", range);
+        var answer = JsonNode.Parse(await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync())!;
+        return Encoding.UTF8.GetString(Convert.FromBase64String(answer.Items("kvs").Single().Text("value")));
+    }
+
     /// <summary>Writes, restarts a container with only its volumes, and reads there.</summary>
     private async Task AssertServesAsync(LocalContainers running, List<Container> containers, Func<int, Task<bool>> isHealthy)
     {
+        Assert.Distinct(containers.Select(KeyOf));
         await Task.WhenAll(
             containers.Select((each, index) => running[index].UntilAsync($"{each.Host} is healthy", () => isHealthy(index))));
-        var isStore = containers[0].Image.StartsWith("akkaraft:");
+        var isStore = IsStore(containers);
         using var http = new HttpClient();
         if (isStore)
         {
@@ -141,7 +255,8 @@ public sealed class DeploymentTests : IDisposable
         Assert.Equal("5", count.Trim());
         Assert.DoesNotContain("has an empty journal", running[1].Output);
 
-        string[] ContactOf(int index) => ["--contact", $"127.0.0.1:{running.PortOf(index, 4051)}", "--timeout", "50", .. _tls.Options()];
+        string[] ContactOf(int index) =>
+            ["--contact", $"127.0.0.1:{running.PortOf(index, 4051)}", "--timeout", "50", .. _deploy.OptionsOf("admin")];
 
         string CounterOf(int index) => $"http://127.0.0.1:{running.PortOf(index, 8080)}/counter";
     }

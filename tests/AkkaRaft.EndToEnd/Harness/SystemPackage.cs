@@ -106,5 +106,6 @@ public sealed class FactWithAttribute : FactAttribute
 /// <summary>A theory that is skipped if a package is not installed.</summary>
 public sealed class TheoryWithAttribute : TheoryAttribute
 {
-    public TheoryWithAttribute(SystemPackage package) => Skip = SystemPackages.WhySkipped(package);
+    public TheoryWithAttribute(params SystemPackage[] packages) =>
+        Skip = packages.Select(SystemPackages.WhySkipped).FirstOrDefault(reason => reason is not null);
 }
