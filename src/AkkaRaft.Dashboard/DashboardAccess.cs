@@ -2,17 +2,22 @@ using System.Net;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace AkkaRaft.Dashboard;
 
 /// <summary>Keeps the page private as long as the application has not said who may see it.</summary>
 internal static class DashboardAccess
 {
-    public const string Advice = "Without an authorization policy, the Raft dashboard answers only requests from its own machine."
-        + " Call RequireAuthorization on the result of MapRaftDashboard.";
+    public const string Advice = "The Raft dashboard needs an authorization policy. Call RequireAuthorization on the result of"
+        + " MapRaftDashboard. Without one, it answers only in the environment Development, and only requests from its own machine.";
 
-    public static async Task<bool> AllowsAsync(HttpContext context) =>
-        IsLocal(context) || await HasPolicyAsync(context).ConfigureAwait(false);
+    /// <summary>Nothing in a request shows for certain that no proxy has passed it on. So only a developer's machine is exempt.</summary>
+    public static async Task<bool> AllowsAsync(HttpContext context)
+    {
+        var isDevelopment = context.RequestServices.GetRequiredService<IHostEnvironment>().IsDevelopment();
+        return (isDevelopment && IsLocal(context)) || await HasPolicyAsync(context).ConfigureAwait(false);
+    }
 
     /// <summary>
     /// ASP.NET Core has already enforced the policy. It refuses to run an endpoint with a policy that nothing has checked.

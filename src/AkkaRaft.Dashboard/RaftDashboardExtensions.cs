@@ -18,7 +18,7 @@ public static class RaftDashboardExtensions
     /// <param name="pattern">The page's path.</param>
     /// <returns>
     /// A builder for <c>RequireAuthorization</c>. The page shows your commands, so without that call, <c>AllowAnonymous</c> or a fallback
-    /// policy, it answers only requests from the same machine.
+    /// policy, it answers only in the environment <c>Development</c>, and only requests from the same machine.
     /// </returns>
     public static IEndpointConventionBuilder MapRaftDashboard(
         this IEndpointRouteBuilder endpoints, [StringSyntax("Route")] string pattern = "/raft")
