@@ -2,6 +2,7 @@ using System.ComponentModel.DataAnnotations;
 using System.Net;
 using AkkaRaft.Etcd.Transport;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Security;
 using Grpc.AspNetCore.Server.Model;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
@@ -34,25 +35,26 @@ public static class EtcdExtensions
         return services
             .AddSingleton(options)
             .AddSingleton(new MethodTable(EtcdMethods.All))
-            .AddSingleton<ConnectionLimit>()
+            .AddSingleton<EtcdGate>()
+            .AddSingleton<EtcdListeners>()
+            .AddSingleton<IHasListeners>(provider => provider.GetRequiredService<EtcdListeners>())
+            .AddSingleton<OwnPortRates>()
+            .AddSingleton<IStartupFilter>(provider => provider.GetRequiredService<OwnPortRates>())
             .AddSingleton<EtcdServer>()
             .AddSingleton<IServiceMethodProvider<EtcdServer>, GrpcBinding>()
             .AddHostedService(provider => provider.GetRequiredService<EtcdServer>());
     }
 
     /// <summary>
-    /// Listens for gRPC and JSON on one port. Without <paramref name="https"/>, other machines are served only while authentication is on.
-    /// gRPC clients are accepted once the server has reached a leader.
-    /// This also adjusts Kestrel's limits for long-lived streams, which affects all of its endpoints.
+    /// Listens for gRPC and JSON on one port. Callers on other machines need a client certificate or a login, unless you set
+    /// <see cref="EtcdOptions.AllowAnyone"/>. gRPC clients are accepted once the server has reached a leader. This also adjusts Kestrel's
+    /// limits of HTTP/2 for long-lived streams, which affects all of its endpoints.
     /// </summary>
     public static void ListenEtcd(this KestrelServerOptions kestrel, IPEndPoint endpoint, HttpsConnectionAdapterOptions? https = null)
     {
         kestrel.Limits.Http2.MaxStreamsPerConnection = Required<EtcdOptions>(kestrel.ApplicationServices).MaxStreamsPerConnection;
         kestrel.Limits.Http2.KeepAlivePingDelay = TimeSpan.FromMinutes(1);
-
-        // One stalled stream would otherwise close its whole connection, with all watches.
-        kestrel.Limits.MinRequestBodyDataRate = null;
-        kestrel.Limits.MinResponseDataRate = null;
+        Required<OwnPortRates>(kestrel.ApplicationServices).TakeFrom(kestrel.Limits);
 
         // Clients of etcd do not always send the scheme and the authority that Kestrel expects.
         kestrel.AllowAlternateSchemes = true;
@@ -60,11 +62,13 @@ public static class EtcdExtensions
         var formerSelector = kestrel.RequestHeaderEncodingSelector;
         kestrel.RequestHeaderEncodingSelector = name => name == ":authority" ? authority : formerSelector(name);
 
-        var limit = Required<ConnectionLimit>(kestrel.ApplicationServices);
+        var gate = Required<EtcdGate>(kestrel.ApplicationServices);
         var server = Required<EtcdServer>(kestrel.ApplicationServices);
         kestrel.Listen(endpoint, listen =>
         {
-            listen.Use((ConnectionContext _, Func<Task> next) => limit.ServeAsync(next));
+            Required<EtcdListeners>(kestrel.ApplicationServices).Add(listen, https);
+            var needsCertificate = https?.ClientCertificateMode == ClientCertificateMode.RequireCertificate;
+            listen.Use((ConnectionContext connection, Func<Task> next) => gate.EnterAsync(connection, needsCertificate, next));
             if (https is null)
             {
                 listen.Use(PlainHttp2.DetectAsync);
@@ -74,13 +78,19 @@ public static class EtcdExtensions
                 listen.UseHttps(https);
             }
 
+            if (EtcdListeners.ChecksCertificates(https))
+            {
+                listen.Use(EtcdGate.OnHandshakeAsync);
+            }
+
             listen.Use(server.HoldUntilServingAsync);
         });
     }
 
     /// <summary>
     /// Maps the gRPC services and the JSON gateway. It also maps <c>/version</c>, <c>/health</c>, <c>/livez</c>, <c>/readyz</c> and
-    /// <c>/metrics</c>, but the host's own endpoints with those paths take precedence.
+    /// <c>/metrics</c>, but the host's own endpoints with those paths take precedence. All of them answer only on the ports of
+    /// <see cref="ListenEtcd"/>. On the host's other ports, their status is 404.
     /// </summary>
     /// <exception cref="InvalidOperationException"><see cref="AddEtcd"/> was not called.</exception>
     public static IEndpointConventionBuilder MapEtcd(this IEndpointRouteBuilder endpoints)
@@ -88,6 +98,12 @@ public static class EtcdExtensions
         var server = Required<EtcdServer>(endpoints.ServiceProvider);
         var table = Required<MethodTable>(endpoints.ServiceProvider);
         var group = endpoints.MapGroup("");
+        var gate = Required<EtcdGate>(endpoints.ServiceProvider);
+        ((IEndpointConventionBuilder)group).Finally(endpoint =>
+        {
+            var serve = endpoint.RequestDelegate!;
+            endpoint.RequestDelegate = http => gate.ServeAsync(http, serve);
+        });
         GrpcBinding.Map(group);
         JsonGateway.Map(group, server, table);
         return group;

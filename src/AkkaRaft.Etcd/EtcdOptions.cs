@@ -7,7 +7,7 @@ namespace AkkaRaft.Etcd;
 /// <summary>Settings of one member's etcd endpoint. Limits of the whole cluster are in <see cref="KeyValueLimits"/>.</summary>
 public sealed record EtcdOptions
 {
-    /// <summary>The URL that the member list advertises to clients. If null, the host's listening addresses are used.</summary>
+    /// <summary>The URL that the member list advertises to clients. If null, those of <c>ListenEtcd</c> are used.</summary>
     [Url]
     public string? AdvertiseUrl { get; init; }
 
@@ -25,6 +25,24 @@ public sealed record EtcdOptions
     /// </summary>
     [Range(1, int.MaxValue)]
     public int MaxConnections { get; init; } = 10_000;
+
+    /// <summary>
+    /// Where callers need a certificate or a login: how many connections one IP address may have that have shown neither. Further ones are
+    /// closed, and so is each of these after 15 seconds.
+    /// </summary>
+    [Range(1, int.MaxValue)]
+    public int MaxPendingConnections { get; init; } = 64;
+
+    /// <summary>
+    /// Whether callers on other machines are served without a client certificate while authentication is off. They can then read and change
+    /// all keys, so the status reports <see cref="ProblemKind.Exposed"/>.
+    /// </summary>
+    public bool AllowAnyone { get; init; }
+
+    /// <summary>
+    /// Whether the member list and the status need no token while authentication is on, as before etcd 3.5.28. Patroni 3.0 needs that.
+    /// </summary>
+    public bool AllowAnonymousStatus { get; init; }
 
     /// <summary>The maximum number of concurrent calls on an HTTP/2 connection. Clients queue further calls.</summary>
     [Range(1, int.MaxValue)]

@@ -1,11 +1,14 @@
 using System.Text.Json;
 using Akka.Actor;
 using Akka.Actor.Setup;
+using Akka.Configuration;
 using Akka.DependencyInjection;
 using Akka.Hosting;
 using AkkaRaft.Messages;
+using AkkaRaft.Security;
 using AkkaRaft.Server.Health;
 using AkkaRaft.Settings;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Hosting;
@@ -13,12 +16,17 @@ namespace AkkaRaft.Hosting;
 /// <summary>The servers and clients of a host. It carries them from the builder to the services, which see only the actor system.</summary>
 internal sealed class HostedServers : Setup
 {
+    /// <summary>What the members of an Akka.Cluster select, for gossip and for heartbeats.</summary>
+    private static readonly string[] ClusterPaths = ["/system/cluster/core/daemon", "/system/cluster/heartbeatReceiver"];
+
     private readonly List<HostedServer> _servers = [];
     private readonly Dictionary<string, RaftClientOptions> _clients = [];
     private readonly List<HostedHandler> _handlers = [];
     private readonly List<string> _regions = [];
     private readonly List<RaftHealth> _healthChecks = [];
+    private readonly List<string> _trustedPaths = [];
     private bool _hasHealthChecks;
+    private bool _hasGuards;
     private string? _refusal;
 
     public IReadOnlyList<HostedServer> All => _servers;
@@ -75,6 +83,7 @@ internal sealed class HostedServers : Setup
         }
 
         _servers.Add(server);
+        Trust(RemoteGuards.PathsOf(server.Options.Name), akka);
         Add(RaftHealth.Of(server.Name, server.ActorName, server.Health), akka);
         return true;
     }
@@ -84,6 +93,26 @@ internal sealed class HostedServers : Setup
     {
         _regions.Add(name);
         Add(RaftHealth.Of(name, RegionRequest.ActorNameOf(name), health), akka);
+    }
+
+    /// <summary>Adds the guards of Akka.Remote for all servers and regions, including those that are added later.</summary>
+    public void AddGuards(IEnumerable<string> ownPaths, AkkaConfigurationBuilder akka)
+    {
+        _hasGuards = true;
+        akka.AddDefaults(RemoteGuards.NoJson);
+        Trust([.. StateMachineList.AnyHostPaths, .. ClusterPaths, .. ownPaths], akka);
+    }
+
+    /// <summary>Lets remote systems select these paths if the host has guards.</summary>
+    public void Trust(IEnumerable<string> paths, AkkaConfigurationBuilder akka)
+    {
+        _trustedPaths.AddRange(paths);
+        if (_hasGuards)
+        {
+            // HOCON does not merge lists, so this one must also have the paths of the one that it hides.
+            var earlier = akka.Configuration.GetOrElse(Config.Empty).GetStringList(RemoteGuards.PathsKey, []);
+            akka.AddHocon(RemoteGuards.Trusting([.. earlier, .. _trustedPaths]), HoconAddMode.Prepend);
+        }
     }
 
     public void ThrowIfRefused(ActorSystem system)
@@ -174,6 +203,18 @@ internal sealed class HostedServers : Setup
 
     private bool IsOrphan(HostedHandler handler) => !_servers.Exists(handler.BelongsTo) && !_regions.Contains(handler.StateMachine ?? "");
 
+    /// <summary>The application may have hidden the list of the guards, or have set <c>untrusted-mode</c> with a list of its own.</summary>
+    private string? WhyUnreachable(ActorSystem system)
+    {
+        var config = system.Settings.Config;
+        var missing = _trustedPaths.Except(config.GetStringList(RemoteGuards.PathsKey, [])).ToList();
+        var mustTrustAll = _hasGuards || _regions.Count > 0;
+        return mustTrustAll && config.GetBoolean(RemoteGuards.UntrustedKey) && missing.Count > 0
+            ? $"{RemoteGuards.UntrustedKey} is on, but {RemoteGuards.PathsKey} lacks {string.Join(", ", missing)}. Remove both settings,"
+                + " and pass your own paths to WithRaftGuards."
+            : null;
+    }
+
     private Task Start(ActorSystem system, IActorRegistry registry, IDependencyResolver resolver)
     {
         if (_handlers.Find(IsOrphan) is { } orphan)
@@ -182,7 +223,10 @@ internal sealed class HostedServers : Setup
             _refusal ??= $"The event handler '{orphan.Name}' cannot run, because this host has {missing}. A handler runs next to a server.";
         }
 
+        _refusal ??= WhyUnreachable(system);
         ThrowIfRefused(system);
+        var listeners = resolver.GetService<IServiceProvider>().GetServices<IHasListeners>().SelectMany(service => service.Listeners);
+        Exposure.Of(system).Add(listeners);
         new HostFailures(system).WatchBackgroundServices();
         if (_servers.Count > 0 && !HasDefault)
         {

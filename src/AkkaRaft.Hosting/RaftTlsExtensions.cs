@@ -34,7 +34,7 @@ public static class RaftTlsExtensions
         ArgumentNullException.ThrowIfNull(certificateFile);
         var key = keyFile is null ? null : Named(nameof(keyFile), keyFile);
         var files = new TlsFiles(Named(nameof(caFile), caFile), Named(nameof(certificateFile), certificateFile), key, validateHostName);
-        return HostedTls.AddTo(akka, files with { Password = password });
+        return HostedTls.AddTo(akka, password is null ? files : files with { Password = password });
 
         static TlsFile Named(string parameter, string path) => new($"The {parameter} of {nameof(WithRaftTls)}", path);
     }

@@ -31,7 +31,7 @@ public static class KeyValueAdministration
 
     /// <summary>
     /// Skips an entry like <see cref="RaftAdministration.SkipEntryAsync"/>, as this client's user. A store that has failed cannot commit a
-    /// login, so this request carries the password.
+    /// login, so this request carries a proof of the password.
     /// </summary>
     public static Task SkipEntryAsync(this KeyValueClient client, LogIndex index, CancellationToken cancellationToken = default)
     {
@@ -46,6 +46,9 @@ public static class KeyValueAdministration
         return client.SkipAsync(new SkipEntry(first) { Covers = "" }, cancellationToken);
     }
 
-    private static Task SkipAsync(this KeyValueClient client, SkipEntry skip, CancellationToken cancellationToken) =>
-        client.RaftClient.CallAsync(new ProposeRequest(skip) { Token = client.Connection.PasswordToken }, cancellationToken);
+    private static async Task SkipAsync(this KeyValueClient client, SkipEntry skip, CancellationToken cancellationToken)
+    {
+        var proof = await client.Connection.ProveAsync(contactPoint: null, cancellationToken).ConfigureAwait(false);
+        await client.RaftClient.CallAsync(new ProposeRequest(skip) { Token = proof }, cancellationToken).ConfigureAwait(false);
+    }
 }

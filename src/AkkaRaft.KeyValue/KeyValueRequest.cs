@@ -2,6 +2,7 @@ using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Util;
 using AkkaRaft.KeyValue.Store;
+using AkkaRaft.Messages;
 using AkkaRaft.Wire;
 using Google.Protobuf;
 
@@ -18,7 +19,7 @@ namespace AkkaRaft.KeyValue;
 /// <see cref="Raft.QueryFailed"/>, with that exception as the <c>Cause</c>.
 /// </remarks>
 [RequiresSerializer(KeyValueConfiguration.Advice)]
-public abstract record KeyValueRequest : IKeyValueMessage, IResultSelector, ISurrogated
+public abstract record KeyValueRequest : IKeyValueMessage, IResultSelector, ISurrogated, IUserRequest
 {
     private protected KeyValueRequest()
     {
@@ -26,6 +27,10 @@ public abstract record KeyValueRequest : IKeyValueMessage, IResultSelector, ISur
 
     /// <summary>The user to act as, from <see cref="KeyValueClient.LoginAsync"/>. It may be null while authentication is off.</summary>
     public KeyValueLogin? Login { get; init; }
+
+    Secret IUserRequest.Token => Login?.Token ?? default;
+
+    bool IUserRequest.IsLogin => false;
 
     string IResultSelector.ResultKind => ResultKind;
 

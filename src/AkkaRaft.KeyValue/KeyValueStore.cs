@@ -7,7 +7,10 @@ using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 using AkkaRaft.KeyValue.Wire;
+using AkkaRaft.Messages;
 using AkkaRaft.Rules;
+using AkkaRaft.Security;
+using AkkaRaft.Wire;
 using Google.Protobuf;
 
 namespace AkkaRaft.KeyValue;
@@ -24,10 +27,6 @@ public sealed class KeyValueStore
     /// <summary>The memory of a key in addition to its record: the array's header and a slot in the tree.</summary>
     private const int OverheadBytesPerKey = 48;
 
-    /// <summary>The server's actor checks permissions too, and must not wait for a long command.</summary>
-    private static readonly TimeSpan LockPatience = TimeSpan.FromMilliseconds(10);
-
-    private readonly PasswordChecks _passwordChecks = new();
     private volatile OperatorCommands _commands = OperatorCommands.Unaddressed;
 
     /// <summary>Creates an empty store.</summary>
@@ -49,6 +48,8 @@ public sealed class KeyValueStore
         : null;
 
     int Storage.IHasStateFormat.StateFormat => StoreSnapshot.Format;
+
+    bool IAttachedStateMachine.HasUsers => Auth.IsEnabled;
 
     ServerProblem? IAttachedStateMachine.Problem => State.Compactor.WarningWith(_commands);
 
@@ -88,7 +89,7 @@ public sealed class KeyValueStore
             return NoCommand(command);
         }
 
-        if (request.IsMemoryFull || Passwords.IsId(request.Token))
+        if (request.IsMemoryFull || Passwords.IsId(request.Token.Reveal()))
         {
             return Acceptance.No("the command has the form of a log entry. Log in, and send the token itself");
         }
@@ -118,10 +119,11 @@ public sealed class KeyValueStore
 
         // The leader has already hashed the secrets, unless this store runs inside another state machine.
         var request = Hashed(received);
-        if (Auth.IsEnabled || request.Token.Length > 0 || State.Import.IsRunning)
+        var tokenId = request.Token.Reveal();
+        if (Auth.IsEnabled || tokenId.Length > 0 || State.Import.IsRunning)
         {
-            Auth.Tokens.RenewIfOld(request.Token);
-            if (Auth.Check(request.Body, request.Token) is { } refusal)
+            Auth.Tokens.RenewIfOld(tokenId);
+            if (Auth.Check(request.Body, tokenId) is { } refusal)
             {
                 return new StoreResponse(refusal, State.Keys.Revision);
             }
@@ -166,7 +168,10 @@ public sealed class KeyValueStore
         Auth.Tokens.Expire();
     }
 
-    /// <summary>Skips the revisions that clients may have seen before a restore or recovery. Older watches fail as compacted.</summary>
+    /// <summary>
+    /// Skips the revisions that clients may have seen before a restore or recovery. Older watches fail as compacted. All logins end too,
+    /// because the backup may hold some that have ended since.
+    /// </summary>
     public void BeginHistory(LogIndex index, HistoryStart history)
     {
         using var scope = Gate.EnterScope();
@@ -174,6 +179,7 @@ public sealed class KeyValueStore
         State.Watchers.WakeAll(keys.Revision + 1);
         keys.Revision = history.ContinueAfter(keys.Revision);
         keys.CompactedRevision = keys.Revision;
+        Auth.Tokens.Clear();
     }
 
     /// <inheritdoc />
@@ -199,22 +205,24 @@ public sealed class KeyValueStore
         LocalStore.Of(server.System).Attach(this, server);
     }
 
-    bool? IAttachedStateMachine.MayAdminister(string token)
+    Verdict IAttachedStateMachine.Judge(object request)
     {
-        if (!Gate.TryEnter(LockPatience))
+        // A store's own serializer reads every request as this type. Accepts and Query refuse any other.
+        if (request is not StoreRequest known)
         {
-            return null;
+            return Verdict.Anonymous;
         }
 
-        try
-        {
-            return MayAdminister(token);
-        }
-        finally
-        {
-            Gate.Exit();
-        }
+        var verdict = VerdictOf(Auth.Access.Check(known.Body, known.Token));
+        return StoreMessages.Find(known.Body) is { IsAdministrative: true } && verdict.Refusal is null
+            ? verdict with { Act = ((IPrintableCommand)known).ToJson() }
+            : verdict;
     }
+
+    Verdict IAttachedStateMachine.JudgeToken(Secret token, bool needsRoot) =>
+        VerdictOf(needsRoot ? Auth.Access.CheckRoot(token) : Auth.Access.Check(new CheckToken(), token));
+
+    string IAttachedStateMachine.SaltOf(string user) => Auth.Access.SaltOf(user);
 
     object IAttachedStateMachine.ForLog(object command, MemberTokens members)
     {
@@ -251,28 +259,20 @@ public sealed class KeyValueStore
             return new StoreRequest(new HashedLogin { Name = login.Name, TokenId = tokenId, Verifier = Passwords.VerifierOf(login.Key) });
         }
 
-        var hasNoSecret = request.Token.Length == 0 || Passwords.IsId(request.Token);
+        var hasNoSecret = request.Token.IsEmpty || Passwords.IsId(request.Token.Reveal());
         return hasNoSecret ? request : request with { Token = Passwords.IdOf(request.Token) };
     }
 
-    private bool? MayAdminister(string token)
+    /// <summary>A refusal has the revision 0, so that it tells a stranger nothing.</summary>
+    private static Verdict VerdictOf(Admission admission) => admission switch
     {
-        if (!Auth.IsEnabled)
+        { Error: { } error } => new Verdict(admission.Login?.User)
         {
-            return true;
-        }
-
-        var needsRoot = new CheckToken { NeedsRoot = true };
-        if (PasswordChecks.TryParse(token, out var name, out var password))
-        {
-            if (!Auth.Permissions.Allows(name, needsRoot) || Auth.PasswordOf(name) is not { } stored)
-            {
-                return false;
-            }
-
-            return _passwordChecks.Matches(name, password, stored);
-        }
-
-        return Auth.Check(needsRoot, Passwords.IdOf(token)) is null;
-    }
+            Refusal = new StoreResponse(error, Revision: 0),
+            Kind = AccessChecks.KindOf(error),
+            Why = error.Text,
+        },
+        { Login: { } login } => new Verdict(login.User),
+        _ => Verdict.Anonymous,
+    };
 }

@@ -3,6 +3,7 @@ using Akka.Cluster.Sharding;
 using Akka.Configuration;
 using Akka.Hosting;
 using AkkaRaft.Hosting;
+using AkkaRaft.Messages;
 using AkkaRaft.Settings;
 using AkkaRaft.Sharding.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -56,6 +57,8 @@ public static class RaftRegionExtensions
         }
 
         HostedServers.Of(akka).AddRegion(name, region.Health, akka);
+        var path = $"/user/{RegionRequest.ActorNameOf(name)}";
+        HostedServers.Of(akka).Trust([path, $"{path}/{RegionActor.NodeName}"], akka);
         AddSettings(akka, region.Config);
         return akka.WithActors(new ActorStarterWithResolver(region.StartAsync));
     }
@@ -79,6 +82,7 @@ public static class RaftRegionExtensions
 
         // A front end needs the serializers too.
         RegionsOf(akka);
+        HostedServers.Of(akka).Trust([$"/user/{DowningWatch.Name}"], akka);
         return akka.AddDefaults(DowningSettings.Of(role)).WithActors((system, _) => StartDowningWatch(system, role));
     }
 

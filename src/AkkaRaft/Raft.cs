@@ -15,6 +15,7 @@ using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
 using AkkaRaft.Rules;
+using AkkaRaft.Security;
 using AkkaRaft.Server;
 using AkkaRaft.Server.Host;
 using AkkaRaft.Server.Peers;
@@ -215,6 +216,7 @@ public sealed class Raft
             OwnAddress.Check(system, settings);
         }
 
+        Exposure.Of(system).Check();
         PluginChecks.CheckPackages(system, settings);
         host = host with { Certificates = [.. CertificateInUse.OfRemoting(system), .. host.Certificates], Background = system.Tasks() };
 

@@ -54,7 +54,7 @@ public sealed class RaftClient : IDisposable
 
     internal IActorRef Actor => _route.Actor;
 
-    internal string Token { get; set; } = "";
+    internal Secret Token { get; set; }
 
     /// <summary>Creates a client with the settings under <c>akka-raft.client</c>.</summary>
     /// <inheritdoc cref="Create(ActorSystem, RaftClientSettings, IEnumerable{string})" />
@@ -170,10 +170,11 @@ public sealed class RaftClient : IDisposable
 
         using var span = RaftTracing.StartProposal(command);
         var request = new ProposeRequest(payload) { TraceParent = RaftTracing.TraceParentOf(span), IsFromHandler = HandlerScope.IsActive };
+        var call = command is IUserRequest user ? new Call(request) { Token = user.Token, IsLogin = user.IsLogin } : new Call(request);
         CallResult? outcome = null;
         try
         {
-            outcome = await CallAsync(request, cancellationToken).ConfigureAwait(false);
+            outcome = await CallAsync(call, cancellationToken).ConfigureAwait(false);
             span?.SetTag("raft.log.index", outcome.Index.Value);
             return new Committed<T>(outcome.Index, Decode<T>(outcome.Result, command));
         }
@@ -221,7 +222,7 @@ public sealed class RaftClient : IDisposable
     /// <exception cref="InvalidOperationException">The server is down, denies permission, or cannot take a snapshot.</exception>
     public async Task<RaftStatus> TakeSnapshotAsync(string contactPoint, CancellationToken cancellationToken = default)
     {
-        if (Token.Length > 0)
+        if (!Token.IsEmpty)
         {
             // A follower must apply the login before it can accept the token.
             await CallAsync(new QueryRequest(null, Consistency.LinearizableLocal), cancellationToken, contactPoint).ConfigureAwait(false);
@@ -314,7 +315,7 @@ public sealed class RaftClient : IDisposable
     internal Task<CallResult> CallAsync(ClientRequest request, CancellationToken cancellationToken, string? contactPoint = null)
     {
         // A command carries its own token, if the state machine has users.
-        if (Token.Length > 0 && request.Token.Length == 0 && request is not ProposeRequest { Entry: Command })
+        if (!Token.IsEmpty && request.Token.IsEmpty && request is not ProposeRequest { Entry: Command })
         {
             request = request with { Token = Token };
         }

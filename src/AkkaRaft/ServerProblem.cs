@@ -123,4 +123,7 @@ public enum ProblemKind
 
     /// <summary>Akka.Cluster has downed the node. Its servers keep working, but only a restart makes it a member again.</summary>
     Downed,
+
+    /// <summary>A listener that other machines can reach asks for neither a certificate nor a login.</summary>
+    Exposed,
 }

@@ -153,7 +153,7 @@ public sealed class ActorMessagesTests : IAsyncLifetime
         Assert.IsType<KeyValueRefusedException>(rejected.Cause);
         Assert.IsType<KeyValueRefusedException>(failed.Cause);
         Assert.Equal(1, ((KeyRead)answered.Result!).Entry!.Version);
-        Assert.DoesNotContain(login.Token, new GetKey("k") { Login = login }.ToString());
+        Assert.DoesNotContain(login.Token.Reveal(), new GetKey("k") { Login = login }.ToString());
     }
 
     [Fact]

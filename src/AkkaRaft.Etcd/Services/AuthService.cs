@@ -3,6 +3,8 @@ using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
+using AkkaRaft.Messages;
+using Google.Protobuf;
 using Grpc.Core;
 
 namespace AkkaRaft.Etcd.Services;
@@ -12,6 +14,11 @@ internal static class AuthService
 {
     /// <summary>Hashes wait for a free core, so they get more time than other requests.</summary>
     private static readonly TimeSpan HashTimeout = 4 * LocalClient.Timeout;
+
+    /// <summary>
+    /// A login takes the lane of its address before it waits for a core. So a flood of logins from one address leaves room for the others.
+    /// </summary>
+    private static readonly SemaphoreSlim[] LoginLanes = [.. Enumerable.Range(0, 256).Select(_ => new SemaphoreSlim(2))];
 
     public static async ValueTask<AuthEnableResponse> EnableAsync(EtcdCall call, AuthEnableRequest request) =>
         new() { Header = await call.CommitAsync(new EnableAuth { Secret = Passwords.NewToken() }) };
@@ -27,14 +34,18 @@ internal static class AuthService
 
     public static async ValueTask<AuthenticateResponse> AuthenticateAsync(EtcdCall call, AuthenticateRequest request)
     {
-        if (request.Name.Length > AuthTable.MaxRequestBytes)
+        if (request.Name.Length > AuthTable.MaxRequestBytes || request.Password.Length > Passwords.MaxPasswordLength)
         {
+            call.LogRefusal(StoreErrors.WrongPassword);
             throw EtcdErrors.Of(StoreErrors.WrongPassword);
         }
 
-        var client = call.Member.RaftClient;
-        var issued = await WithHashTimeoutAsync(call, timeout => Passwords.LoginAsync(client, request.Name, request.Password, timeout));
-        return new AuthenticateResponse { Header = call.Header(issued.Revision), Token = issued.Token };
+        var salt = (await call.QueryAsync(new GetSalt { Name = request.Name })).As<PasswordHash>().Salt;
+        var key = await WithHashTimeoutAsync(call, timeout => KeyOfAsync(call, request.Password, salt, timeout));
+        var login = Passwords.LoginOf(request.Name, key);
+        var header = await call.CommitAsync(login);
+        EtcdConnection.Of(call.Http)!.Ticket.Admit();
+        return new AuthenticateResponse { Header = header, Token = login.Token };
     }
 
     public static async ValueTask<AuthUserAddResponse> AddUserAsync(EtcdCall call, AuthUserAddRequest request)
@@ -120,11 +131,22 @@ internal static class AuthService
         }
     }
 
-    private static async Task<PasswordHash> HashAsync(EtcdCall call, string password)
+    private static Task<PasswordHash> HashAsync(EtcdCall call, Secret password) => password.Length > Passwords.MaxPasswordLength
+        ? throw EtcdErrors.Of(StatusCode.InvalidArgument, $"a password may have at most {Passwords.MaxPasswordLength} characters")
+        : WithHashTimeoutAsync(call, timeout => Passwords.HashAsync(password, timeout));
+
+    private static async Task<ByteString> KeyOfAsync(EtcdCall call, Secret password, ByteString salt, CancellationToken timeout)
     {
-        // The store would refuse other users too, but only after the hash has cost its time.
-        await call.RequireRootAsync();
-        return await WithHashTimeoutAsync(call, timeout => Passwords.HashAsync(password, timeout));
+        var lane = LoginLanes[(uint)EtcdConnection.Of(call.Http)!.Address.GetHashCode() % LoginLanes.Length];
+        await lane.WaitAsync(timeout);
+        try
+        {
+            return await Passwords.KeyOfAsync(call.Member.RaftClient, password, salt, timeout);
+        }
+        finally
+        {
+            lane.Release();
+        }
     }
 
     private static async Task<T> WithHashTimeoutAsync<T>(EtcdCall call, Func<CancellationToken, Task<T>> hash)

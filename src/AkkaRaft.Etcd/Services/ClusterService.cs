@@ -10,9 +10,9 @@ namespace AkkaRaft.Etcd.Services;
 /// <summary>etcd's service <c>Cluster</c>. A member's peer URL has the host and port of its Akka.Remote address.</summary>
 internal static class ClusterService
 {
-    /// <summary>This needs no token, because clients such as Patroni list the members before they log in.</summary>
     public static async ValueTask<MemberListResponse> ListAsync(EtcdCall call, MemberListRequest request)
     {
+        call.Store.KeepAlive(call.Token);
         var members = await MembersAsync(call.Member, request.Linearizable);
         return new MemberListResponse { Header = call.Header(), Members = { members } };
     }

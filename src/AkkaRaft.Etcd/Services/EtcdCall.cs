@@ -1,6 +1,9 @@
+using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
+using AkkaRaft.Messages;
+using AkkaRaft.Security;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 
@@ -10,13 +13,21 @@ namespace AkkaRaft.Etcd.Services;
 internal delegate Task Send<in T>(T message, bool hasMore = false);
 
 /// <summary>One call of a client, over gRPC or JSON.</summary>
-internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, string Token, HttpContext Http)
+internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, Secret Token, HttpContext Http)
 {
     /// <summary>etcd's limit on the size of a request includes the header of its log entry.</summary>
     private const int EntryHeaderBytes = 17;
 
     /// <summary>Cancelled when the call ends or the member stops serving. Set only for streams, locks and elections.</summary>
     public CancellationToken Ended { get; init; }
+
+    /// <summary>The service and the method, such as <c>KV/Put</c>.</summary>
+    public required string Method { get; init; }
+
+    /// <summary>Null without a valid token.</summary>
+    public required UserLogin? Login { get; init; }
+
+    public required AccessLog Log { get; init; }
 
     public LocalClient Store => Member.Store;
 
@@ -31,7 +42,7 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, string 
             throw EtcdErrors.Of(StoreErrors.TooLarge);
         }
 
-        return Store.WriteAsync(command, Token);
+        return Member.Local.Check(command, Token).Error is null ? Store.WriteAsync(command, Token) : WriteIfAdmittedAsync(command);
     }
 
     /// <summary>Commits a command whose response consists of a header. Throws if the store refuses it.</summary>
@@ -44,4 +55,25 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, string 
     public ValueTask<StoreResponse> QueryAsync(IMessage query) => Store.QueryAsync(query, Token);
 
     public Task RequireRootAsync() => Store.RequireRootAsync(Token);
+
+    public void LogRefusal(StoreError error, UserLogin? login = null, string advice = "")
+    {
+        if (AccessChecks.KindOf(error) is { } kind)
+        {
+            Log.Refused(kind, EtcdConnection.Of(Http)!.CallerOf((login ?? Login)?.User), Method, error.Text + advice);
+        }
+    }
+
+    /// <summary>The leader would refuse the command too, but only this member knows the caller's address.</summary>
+    private async ValueTask<StoreResponse> WriteIfAdmittedAsync(IMessage command)
+    {
+        var admission = await Store.CheckAsync(command, Token);
+        if (admission.Error is not { } error)
+        {
+            return await Store.WriteAsync(command, Token);
+        }
+
+        LogRefusal(error, admission.Login);
+        return new StoreResponse(error, Revision: 0);
+    }
 }

@@ -20,6 +20,7 @@ internal static class MaintenanceService
 
     public static async ValueTask<StatusResponse> StatusAsync(EtcdCall call, StatusRequest request)
     {
+        call.Store.KeepAlive(call.Token);
         var status = await call.Member.StatusAsync();
         var store = call.Member.Local.Status();
 

@@ -13,6 +13,24 @@ internal abstract record EtcdMethod(string Name, MethodSignature Signature, IRea
 {
     /// <summary>Whether the method is served even by a member that is unfit, because it is how clients find that out.</summary>
     public bool ReportsHealth { get; init; }
+
+    public EtcdAccess Access { get; init; }
+}
+
+/// <summary>What <see cref="EtcdGate"/> asks of a caller while authentication is on. The store may then ask for more.</summary>
+internal enum EtcdAccess
+{
+    /// <summary>A valid token.</summary>
+    User,
+
+    /// <summary>The role root. The call is logged as an administrative act.</summary>
+    Root,
+
+    /// <summary>A valid token, unless <see cref="EtcdOptions.AllowAnonymousStatus"/> is set.</summary>
+    Status,
+
+    /// <summary>Nothing. Without a valid token, the request may have only a few kilobytes.</summary>
+    Anyone,
 }
 
 /// <summary>The message types of a method, and which of them are streams.</summary>
@@ -23,7 +41,7 @@ internal abstract record UnaryMethod(string Name, MethodSignature Signature, IRe
     : EtcdMethod(Name, Signature, JsonPaths)
 {
     /// <summary>Serves a call. Every failure becomes an <see cref="RpcException"/>.</summary>
-    public abstract Task<IMessage> ServeAsync(EtcdServer server, ValueTask<IMessage> reading, HttpContext http);
+    public abstract Task<IMessage> ServeAsync(EtcdServer server, Func<ValueTask<IMessage>> read, HttpContext http);
 }
 
 /// <summary>A unary method whose handler returns a result, from which <c>Respond</c> makes the response.</summary>
@@ -35,12 +53,12 @@ internal sealed record UnaryMethod<TRequest, TResult, TResponse>(
     : UnaryMethod(Name, new MethodSignature(typeof(TRequest), typeof(TResponse), MethodType.Unary), JsonPaths)
     where TResponse : IMessage
 {
-    public override async Task<IMessage> ServeAsync(EtcdServer server, ValueTask<IMessage> reading, HttpContext http)
+    public override async Task<IMessage> ServeAsync(EtcdServer server, Func<ValueTask<IMessage>> read, HttpContext http)
     {
         try
         {
-            var request = (TRequest)await reading;
             var call = await server.AdmitAsync(this, http);
+            var request = (TRequest)await read();
             var result = await Handle(call, request);
             return Respond(call, result);
         }

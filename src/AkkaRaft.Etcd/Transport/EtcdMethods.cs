@@ -6,6 +6,7 @@ using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 using Google.Protobuf;
 using Grpc.Core;
+using static AkkaRaft.Etcd.Transport.EtcdAccess;
 
 namespace AkkaRaft.Etcd.Transport;
 
@@ -22,10 +23,11 @@ internal static class EtcdMethods
         Unary<DeleteRangeRequest, DeleteRangeResponse>(
             "KV/DeleteRange", KeyService.DeleteAsync, KeyService.ToDeleteResponse, "kv/deleterange"),
         Unary<TxnRequest, TxnResponse>("KV/Txn", KeyService.TxnAsync, KeyService.ToTxnResponse, "kv/txn"),
-        Unary<CompactionRequest, CompactionResponse>("KV/Compact", KeyService.CompactAsync, "kv/compaction"),
+        Unary<CompactionRequest, CompactionResponse>("KV/Compact", KeyService.CompactAsync, "kv/compaction") with { Access = Root },
         ServerStream<RangeRequest, RangeStreamResponse>("KV/RangeStream", KeyService.RangeStreamAsync, "kv/rangestream"),
 
-        Duplex<WatchRequest, WatchResponse>("Watch/Watch", WatchStream.RunAsync, "watch"),
+        // As in etcd, the stream opens for anyone, and each watch on it is refused by itself.
+        Duplex<WatchRequest, WatchResponse>("Watch/Watch", WatchStream.RunAsync, "watch") with { Access = Anyone },
 
         Unary<LeaseGrantRequest, LeaseGrantResponse>("Lease/LeaseGrant", LeaseService.GrantAsync, "lease/grant", "kv/lease/grant"),
         Unary<LeaseRevokeRequest, LeaseRevokeResponse>("Lease/LeaseRevoke", LeaseService.RevokeAsync, "lease/revoke", "kv/lease/revoke"),
@@ -35,45 +37,55 @@ internal static class EtcdMethods
             "Lease/LeaseTimeToLive", LeaseService.TimeToLiveAsync, "lease/timetolive", "kv/lease/timetolive"),
         Unary<LeaseLeasesRequest, LeaseLeasesResponse>("Lease/LeaseLeases", LeaseService.ListAsync, "lease/leases", "kv/lease/leases"),
 
-        Unary<MemberListRequest, MemberListResponse>("Cluster/MemberList", ClusterService.ListAsync, "cluster/member/list"),
-        Unary<MemberAddRequest, MemberAddResponse>("Cluster/MemberAdd", ClusterService.AddAsync, "cluster/member/add"),
-        Unary<MemberRemoveRequest, MemberRemoveResponse>("Cluster/MemberRemove", ClusterService.RemoveAsync, "cluster/member/remove"),
-        Unary<MemberUpdateRequest, MemberUpdateResponse>("Cluster/MemberUpdate", ClusterService.UpdateAsync, "cluster/member/update"),
+        Unary<MemberListRequest, MemberListResponse>(
+            "Cluster/MemberList", ClusterService.ListAsync, "cluster/member/list") with { Access = EtcdAccess.Status },
+        Unary<MemberAddRequest, MemberAddResponse>(
+            "Cluster/MemberAdd", ClusterService.AddAsync, "cluster/member/add") with { Access = Root },
+        Unary<MemberRemoveRequest, MemberRemoveResponse>(
+            "Cluster/MemberRemove", ClusterService.RemoveAsync, "cluster/member/remove") with { Access = Root },
+        Unary<MemberUpdateRequest, MemberUpdateResponse>(
+            "Cluster/MemberUpdate", ClusterService.UpdateAsync, "cluster/member/update") with { Access = Root },
         Unary<MemberPromoteRequest, MemberPromoteResponse>(
-            "Cluster/MemberPromote", ClusterService.PromoteAsync, "cluster/member/promote"),
+            "Cluster/MemberPromote", ClusterService.PromoteAsync, "cluster/member/promote") with { Access = Root },
 
         Unary<StatusRequest, StatusResponse>(
-            "Maintenance/Status", MaintenanceService.StatusAsync, "maintenance/status") with { ReportsHealth = true },
+            "Maintenance/Status", MaintenanceService.StatusAsync, "maintenance/status") with { ReportsHealth = true, Access = EtcdAccess.Status },
         Unary<AlarmRequest, AlarmResponse>("Maintenance/Alarm", MaintenanceService.AlarmAsync, "maintenance/alarm"),
         Unary<DefragmentRequest, DefragmentResponse>(
-            "Maintenance/Defragment", MaintenanceService.DefragmentAsync, "maintenance/defragment"),
-        Unary<HashRequest, HashResponse>("Maintenance/Hash", MaintenanceService.HashAsync, "maintenance/hash"),
-        Unary<HashKVRequest, HashKVResponse>("Maintenance/HashKV", MaintenanceService.HashKeysAsync, "maintenance/hashkv"),
-        ServerStream<SnapshotRequest, SnapshotResponse>("Maintenance/Snapshot", MaintenanceService.SnapshotAsync, "maintenance/snapshot"),
+            "Maintenance/Defragment", MaintenanceService.DefragmentAsync, "maintenance/defragment") with { Access = Root },
+        Unary<HashRequest, HashResponse>("Maintenance/Hash", MaintenanceService.HashAsync, "maintenance/hash") with { Access = Root },
+        Unary<HashKVRequest, HashKVResponse>(
+            "Maintenance/HashKV", MaintenanceService.HashKeysAsync, "maintenance/hashkv") with { Access = Root },
+        ServerStream<SnapshotRequest, SnapshotResponse>(
+            "Maintenance/Snapshot", MaintenanceService.SnapshotAsync, "maintenance/snapshot") with { Access = Root },
         Unary<MoveLeaderRequest, MoveLeaderResponse>(
-            "Maintenance/MoveLeader", MaintenanceService.MoveLeaderAsync, "maintenance/transfer-leadership"),
+            "Maintenance/MoveLeader", MaintenanceService.MoveLeaderAsync, "maintenance/transfer-leadership") with { Access = Root },
 
-        Unary<AuthEnableRequest, AuthEnableResponse>("Auth/AuthEnable", AuthService.EnableAsync, "auth/enable"),
-        Unary<AuthDisableRequest, AuthDisableResponse>("Auth/AuthDisable", AuthService.DisableAsync, "auth/disable"),
-        Unary<AuthStatusRequest, AuthStatusResponse>("Auth/AuthStatus", AuthService.StatusAsync, "auth/status"),
-        Unary<AuthenticateRequest, AuthenticateResponse>("Auth/Authenticate", AuthService.AuthenticateAsync, "auth/authenticate"),
-        Unary<AuthUserAddRequest, AuthUserAddResponse>("Auth/UserAdd", AuthService.AddUserAsync, "auth/user/add"),
+        Unary<AuthEnableRequest, AuthEnableResponse>("Auth/AuthEnable", AuthService.EnableAsync, "auth/enable") with { Access = Root },
+        Unary<AuthDisableRequest, AuthDisableResponse>("Auth/AuthDisable", AuthService.DisableAsync, "auth/disable") with { Access = Root },
+        Unary<AuthStatusRequest, AuthStatusResponse>("Auth/AuthStatus", AuthService.StatusAsync, "auth/status") with { Access = Anyone },
+        Unary<AuthenticateRequest, AuthenticateResponse>(
+            "Auth/Authenticate", AuthService.AuthenticateAsync, "auth/authenticate") with { Access = Anyone },
+        Unary<AuthUserAddRequest, AuthUserAddResponse>("Auth/UserAdd", AuthService.AddUserAsync, "auth/user/add") with { Access = Root },
         Unary<AuthUserGetRequest, AuthUserGetResponse>("Auth/UserGet", AuthService.GetUserAsync, "auth/user/get"),
         Unary<AuthUserListRequest, AuthUserListResponse>("Auth/UserList", AuthService.ListUsersAsync, "auth/user/list"),
-        Unary<AuthUserDeleteRequest, AuthUserDeleteResponse>("Auth/UserDelete", AuthService.DeleteUserAsync, "auth/user/delete"),
+        Unary<AuthUserDeleteRequest, AuthUserDeleteResponse>(
+            "Auth/UserDelete", AuthService.DeleteUserAsync, "auth/user/delete") with { Access = Root },
         Unary<AuthUserChangePasswordRequest, AuthUserChangePasswordResponse>(
-            "Auth/UserChangePassword", AuthService.ChangePasswordAsync, "auth/user/changepw"),
-        Unary<AuthUserGrantRoleRequest, AuthUserGrantRoleResponse>("Auth/UserGrantRole", AuthService.GrantRoleAsync, "auth/user/grant"),
+            "Auth/UserChangePassword", AuthService.ChangePasswordAsync, "auth/user/changepw") with { Access = Root },
+        Unary<AuthUserGrantRoleRequest, AuthUserGrantRoleResponse>(
+            "Auth/UserGrantRole", AuthService.GrantRoleAsync, "auth/user/grant") with { Access = Root },
         Unary<AuthUserRevokeRoleRequest, AuthUserRevokeRoleResponse>(
-            "Auth/UserRevokeRole", AuthService.RevokeRoleAsync, "auth/user/revoke"),
-        Unary<AuthRoleAddRequest, AuthRoleAddResponse>("Auth/RoleAdd", AuthService.AddRoleAsync, "auth/role/add"),
+            "Auth/UserRevokeRole", AuthService.RevokeRoleAsync, "auth/user/revoke") with { Access = Root },
+        Unary<AuthRoleAddRequest, AuthRoleAddResponse>("Auth/RoleAdd", AuthService.AddRoleAsync, "auth/role/add") with { Access = Root },
         Unary<AuthRoleGetRequest, AuthRoleGetResponse>("Auth/RoleGet", AuthService.GetRoleAsync, "auth/role/get"),
         Unary<AuthRoleListRequest, AuthRoleListResponse>("Auth/RoleList", AuthService.ListRolesAsync, "auth/role/list"),
-        Unary<AuthRoleDeleteRequest, AuthRoleDeleteResponse>("Auth/RoleDelete", AuthService.DeleteRoleAsync, "auth/role/delete"),
+        Unary<AuthRoleDeleteRequest, AuthRoleDeleteResponse>(
+            "Auth/RoleDelete", AuthService.DeleteRoleAsync, "auth/role/delete") with { Access = Root },
         Unary<AuthRoleGrantPermissionRequest, AuthRoleGrantPermissionResponse>(
-            "Auth/RoleGrantPermission", AuthService.GrantPermissionAsync, "auth/role/grant"),
+            "Auth/RoleGrantPermission", AuthService.GrantPermissionAsync, "auth/role/grant") with { Access = Root },
         Unary<AuthRoleRevokePermissionRequest, AuthRoleRevokePermissionResponse>(
-            "Auth/RoleRevokePermission", AuthService.RevokePermissionAsync, "auth/role/revoke"),
+            "Auth/RoleRevokePermission", AuthService.RevokePermissionAsync, "auth/role/revoke") with { Access = Root },
 
         Contention<LockRequest, LockResponse>("Lock/Lock", LockService.LockAsync, "lock/lock"),
         Contention<UnlockRequest, UnlockResponse>("Lock/Unlock", LockService.UnlockAsync, "lock/unlock"),
@@ -83,8 +95,10 @@ internal static class EtcdMethods
         Contention<ResignRequest, ResignResponse>("Election/Resign", ElectionService.ResignAsync, "election/resign"),
         ServerStream<LeaderRequest, LeaderResponse>("Election/Observe", ElectionService.ObserveAsync, "election/observe"),
 
-        Unary<HealthCheckRequest, HealthCheckResponse>("Health/Check", HealthService.CheckAsync) with { ReportsHealth = true },
-        ServerStream<HealthCheckRequest, HealthCheckResponse>("Health/Watch", HealthService.WatchAsync) with { ReportsHealth = true },
+        Unary<HealthCheckRequest, HealthCheckResponse>(
+            "Health/Check", HealthService.CheckAsync) with { ReportsHealth = true, Access = Anyone },
+        ServerStream<HealthCheckRequest, HealthCheckResponse>(
+            "Health/Watch", HealthService.WatchAsync) with { ReportsHealth = true, Access = Anyone },
     ];
 
     private static EtcdMethod Unary<TRequest, TResponse>(

@@ -1,18 +1,14 @@
-using System.Net;
 using System.Net.Security;
 using Akka.Actor;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Etcd.Services;
-using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.DependencyInjection;
@@ -22,19 +18,15 @@ using Microsoft.Extensions.Logging;
 namespace AkkaRaft.Etcd.Transport;
 
 /// <summary>What all calls share: admission, the lifetime of streams, and errors. It also publishes this member's URLs.</summary>
-internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options, IHostApplicationLifetime lifetime, ILoggerFactory loggers)
-    : BackgroundService
+internal sealed class EtcdServer(
+    IServiceProvider services, EtcdOptions options, EtcdGate gate, EtcdListeners listeners, IHostApplicationLifetime lifetime,
+    ILoggerFactory loggers) : BackgroundService
 {
     /// <summary>Hosts filter their logs by this name, so it does not follow the namespace.</summary>
     public const string LogCategory = "AkkaRaft.Etcd.EtcdServer";
 
     /// <summary>As in etcd, a stream that requires a leader outlasts an ordinary election.</summary>
     private const int ElectionTimeoutsWithoutLeader = 3;
-
-    /// <summary>A token that the store will refuse as invalid.</summary>
-    private const string MalformedToken = "malformed";
-
-    private const string BearerPrefix = "Bearer ";
 
     /// <summary>Tokens last five minutes, so this is early enough.</summary>
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromMinutes(1);
@@ -46,6 +38,8 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
     private readonly TaskCompletionSource _hasServed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public EtcdOptions Options => options;
+
+    public EtcdGate Gate => gate;
 
     /// <summary>Whether the member list has this member's client URLs.</summary>
     public bool IsPublished { get; private set; }
@@ -76,7 +70,7 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
         await next();
     }
 
-    /// <summary>Checks that this member may serve a call, and reads the caller's token.</summary>
+    /// <summary>Checks that this member may serve a call, and that the caller may make it. Call this before reading the request.</summary>
     public async ValueTask<EtcdCall> AdmitAsync(EtcdMethod method, HttpContext http)
     {
         var member = await MemberAsync();
@@ -86,26 +80,12 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
             throw EtcdErrors.Of(StatusCode.Unavailable, why);
         }
 
-        var needsUser = IsRemoteWithoutTls(http);
-        if (needsUser && !member.Local.IsAuthEnabled)
-        {
-            throw EtcdErrors.Of(StatusCode.Unavailable, "only local clients are served until TLS or authentication is enabled");
-        }
-
         if (NeedsLeader(http) && !await member.HasLeaderAsync())
         {
             throw EtcdErrors.NoLeader;
         }
 
-        var token = TokenOf(http, needsUser);
-        if (token.Length > 0 && !needsUser && !method.ReportsHealth && !member.Local.IsAuthEnabled)
-        {
-            // As in etcd, a token is ignored while authentication is off. But this member may not know yet that it was turned on.
-            await member.Store.CatchUpAsync();
-            token = member.Local.IsAuthEnabled ? token : "";
-        }
-
-        return new EtcdCall(member, options, token, http);
+        return await gate.AdmitAsync(member, method, http);
     }
 
     /// <summary>Serves a stream. Every failure becomes an <see cref="RpcException"/>.</summary>
@@ -144,6 +124,16 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
             return EtcdErrors.Stopped;
         }
 
+        if (failure is BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge })
+        {
+            return EtcdErrors.Of(StoreErrors.TooLarge);
+        }
+
+        if (failure is AccessRefusedException refused)
+        {
+            http.Features.Get<EtcdCall>()?.LogRefusal(refused.Error);
+        }
+
         if (http.RequestAborted.IsCancellationRequested || failure is IOException)
         {
             return EtcdErrors.Of(StatusCode.Cancelled, "request canceled");
@@ -170,6 +160,17 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
         return EtcdErrors.Unknown("Exception was thrown by handler.");
     }
 
+    /// <exception cref="InvalidOperationException">The API has no port, so it would answer nobody.</exception>
+    public override Task StartAsync(CancellationToken cancellationToken)
+    {
+        // Kestrel runs the host's configuration of its ports when it is created.
+        services.GetRequiredService<IServer>();
+        return listeners.Listeners.Count > 0
+            ? base.StartAsync(cancellationToken)
+            : throw new InvalidOperationException(
+                "The etcd API has no port. Call builder.WebHost.ConfigureKestrel(kestrel => kestrel.ListenEtcd(endpoint)).");
+    }
+
     public override void Dispose()
     {
         Member?.Dispose();
@@ -187,6 +188,7 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
         var member = new LocalMember(local);
         _member.SetResult(member);
         await member.Store.WhenCaughtUpAsync(stoppingToken);
+        gate.OnCaughtUp(local);
 
         // A cluster that cannot write its first limits, for example on full disks, must still serve reads.
         await Task.WhenAny(local.WhenLimited, Task.Delay(LocalClient.Timeout, stoppingToken));
@@ -203,30 +205,22 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
     private static bool NeedsLeader(HttpContext http) =>
         http.Request.Headers["hasleader"] == "true" || http.Request.Headers["Grpc-Metadata-Hasleader"] == "true";
 
-    private static bool IsRemoteWithoutTls(HttpContext http) =>
-        http.Connection.RemoteIpAddress is { } peer && !IPAddress.IsLoopback(peer) && http.Features.Get<ITlsHandshakeFeature>() is null;
-
-    private static string TokenOf(HttpContext http, bool needsUser)
-    {
-        var token = (string?)http.Request.Headers["token"] ?? (string?)http.Request.Headers.Authorization ?? "";
-        token = token.StartsWith(BearerPrefix, StringComparison.Ordinal) ? token[BearerPrefix.Length..] : token;
-        if (token.Length == 0)
-        {
-            return needsUser ? AuthTable.Anonymous : "";
-        }
-
-        // Accept only user tokens. This excludes the tokens of members, and passwords.
-        return Passwords.IsToken(token) ? token : MalformedToken;
-    }
-
-    /// <summary>Keeps a stream's token alive. If the client requires a leader, ends the stream when the leader is lost.</summary>
+    /// <summary>Keeps a stream's token alive. Ends the stream with its user's password, or with the leader if it requires one.</summary>
     private static async Task MonitorAsync(EtcdCall call, bool needsLeader)
     {
-        var interval = needsLeader ? call.Member.Local.Server.Settings.Protocol.ElectionTimeoutMax : KeepAliveInterval;
+        var local = call.Member.Local;
+        var interval = needsLeader ? local.Server.Settings.Protocol.ElectionTimeoutMax : KeepAliveInterval;
         var misses = 0;
         while (misses < ElectionTimeoutsWithoutLeader)
         {
-            await Task.Delay(interval, call.Ended);
+            var change = local.WhenUsersChange;
+            if (local.HasEnded(call.Login))
+            {
+                throw new AccessRefusedException(StoreErrors.InvalidToken);
+            }
+
+            await change.WaitAsync(interval, call.Ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            call.Ended.ThrowIfCancellationRequested();
             var lacksLeader = needsLeader && !await call.Member.HasLeaderAsync();
             misses = lacksLeader ? misses + 1 : 0;
             call.Store.KeepAlive(call.Token);
@@ -235,15 +229,7 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
         throw EtcdErrors.NoLeader;
     }
 
-    private List<string> ClientUrls()
-    {
-        if (options.AdvertiseUrl is { } url)
-        {
-            return [url];
-        }
-
-        return [.. services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()?.Addresses ?? []];
-    }
+    private List<string> ClientUrls() => options.AdvertiseUrl is { } url ? [url] : [.. listeners.Urls];
 
     private async Task<bool> TryPublishAsync(LocalMember member, List<string> urls)
     {
@@ -257,7 +243,7 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
                 return true;
             }
 
-            var token = member.Local.IsAuthEnabled ? server.MemberTokens.OfLeader : "";
+            var token = member.Local.IsAuthEnabled ? server.MemberTokens.OfLeader : default;
             var publish = new StoreRequest(new PublishMember { Name = id.Value, ClientUrls = { urls } }, token);
             var committed = await member.RaftClient.ProposeAsync<StoreResponse>(publish);
             return committed.Result.Body is Ok;

@@ -45,18 +45,15 @@ internal sealed class GrpcBinding(EtcdOptions options, MethodTable table) : ISer
             {
                 case UnaryMethod unary:
                     context.AddClientStreamingMethod(bound, [], (server, requests, call) =>
-                        unary.ServeAsync(server, ReadOneAsync(requests), call.GetHttpContext()));
+                        unary.ServeAsync(server, () => ReadOneAsync(requests), call.GetHttpContext()));
                     break;
                 case StreamMethod stream when descriptor.IsClientStreaming:
                     context.AddDuplexStreamingMethod(bound, [], (server, requests, responses, call) =>
                         server.StreamAsync(stream, ReadAllAsync(requests), SenderOf(responses), call.GetHttpContext()));
                     break;
                 case StreamMethod stream:
-                    context.AddDuplexStreamingMethod(bound, [], async (server, requests, responses, call) =>
-                    {
-                        var request = await ReadOneAsync(requests);
-                        await server.StreamAsync(stream, AsyncEnumerable.Repeat(request, 1), SenderOf(responses), call.GetHttpContext());
-                    });
+                    context.AddDuplexStreamingMethod(bound, [], (server, requests, responses, call) =>
+                        server.StreamAsync(stream, ReadOneLaterAsync(requests), SenderOf(responses), call.GetHttpContext()));
                     break;
             }
         }
@@ -71,10 +68,17 @@ internal sealed class GrpcBinding(EtcdOptions options, MethodTable table) : ISer
         }
     }
 
-    private static async ValueTask<IMessage> ReadOneAsync(IAsyncStreamReader<IMessage> requests)
+    /// <summary>Reads nothing until the call has been admitted.</summary>
+    private static async IAsyncEnumerable<IMessage> ReadOneLaterAsync(
+        IAsyncStreamReader<IMessage> requests, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var request = await NextAsync(requests);
-        if (request is null || await NextAsync(requests) is not null)
+        yield return await ReadOneAsync(requests, cancellationToken);
+    }
+
+    private static async ValueTask<IMessage> ReadOneAsync(IAsyncStreamReader<IMessage> requests, CancellationToken cancellation = default)
+    {
+        var request = await NextAsync(requests, cancellation);
+        if (request is null || await NextAsync(requests, cancellation) is not null)
         {
             throw new RpcException(new(StatusCode.Internal, "grpc: exactly one request is expected"));
         }

@@ -3,6 +3,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using AkkaRaft.Etcd.Services;
+using AkkaRaft.Security;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
@@ -105,6 +106,8 @@ internal static class JsonGateway
         // Refuse browsers, because any web page can make them post to a loopback port. Only browsers send Origin.
         if (http.Request.Headers.Origin.Count > 0)
         {
+            var caller = EtcdConnection.Of(http)!.CallerOf(user: null);
+            server.Gate.Log.Refused(RefusalKind.Closed, caller, bound.Method.Name, "it comes from a web page");
             return RefuseAsync(http, Status403Forbidden);
         }
 
@@ -126,8 +129,8 @@ internal static class JsonGateway
         try
         {
             // An empty body stands for an empty request.
-            var request = await requests.FirstOrDefaultAsync() ?? type.Parser.ParseFrom([]);
-            var response = await method.ServeAsync(server, ValueTask.FromResult(request), http);
+            var response = await method.ServeAsync(
+                server, async () => await requests.FirstOrDefaultAsync() ?? type.Parser.ParseFrom([]), http);
             await WriteAsync(http, ToJson(response));
         }
         catch (RpcException error)

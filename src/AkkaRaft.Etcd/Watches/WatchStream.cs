@@ -145,6 +145,7 @@ internal sealed class WatchStream(EtcdCall call, WatchConnection connection, Bur
         }
         catch (AccessRefusedException refused)
         {
+            call.LogRefusal(refused.Error);
             return Refusal(EtcdErrors.CancelReasonOf(EtcdErrors.Of(refused.Error)));
         }
 
@@ -248,8 +249,9 @@ internal sealed class WatchStream(EtcdCall call, WatchConnection connection, Bur
         }
         else
         {
+            var error = progress.Outcome == WatchOutcome.LoggedOut ? StoreErrors.InvalidToken : StoreErrors.Denied;
             response.Header = call.Header(progress.Revision);
-            response.CancelReason = EtcdErrors.CancelReasonOf(EtcdErrors.Of(StoreErrors.Denied));
+            response.CancelReason = EtcdErrors.CancelReasonOf(EtcdErrors.Of(error));
         }
 
         return response;

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using AkkaRaft.Messages;
 
 namespace AkkaRaft.Hosting.Tls;
 
@@ -16,8 +17,8 @@ internal sealed record TlsIdentity(X509Certificate2Collection Authorities, X509C
         ReadCertificates(files.Ca, "a PEM file with one or more CA certificates"),
         files switch
         {
-            { Certificate: { } certificate, Key: { } key } => ReadWithKey(certificate, key, files.Password),
-            { Certificate: { } certificate } => ReadPfx(certificate, files.Password),
+            { Certificate: { } certificate, Key: { } key } => ReadWithKey(certificate, key, files.Password?.Reveal()),
+            { Certificate: { } certificate } => ReadPfx(certificate, files.Password?.Reveal()),
             _ => Placeholder(),
         },
         files);
@@ -148,10 +149,7 @@ internal sealed record TlsIdentity(X509Certificate2Collection Authorities, X509C
 internal sealed record TlsFiles(TlsFile Ca, TlsFile? Certificate, TlsFile? Key, bool ValidateHostName)
 {
     /// <summary>The password of the PFX file or of the key.</summary>
-    public string? Password { get; init; }
-
-    /// <summary>Leaves out the password.</summary>
-    public override string ToString() => $"{Certificate?.Path}, signed by {Ca.Path}";
+    public Secret? Password { get; init; }
 }
 
 /// <summary>A path and the setting or option that it came from.</summary>

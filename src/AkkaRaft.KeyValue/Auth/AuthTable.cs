@@ -9,7 +9,7 @@ namespace AkkaRaft.KeyValue.Auth;
 /// Users and roles, with the commands and queries about them. Callers hash passwords and tokens (<see cref="Passwords"/>), so nothing here
 /// is slow or secret.
 /// </summary>
-internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
+internal sealed class AuthTable
 {
     public const string Root = "root";
 
@@ -19,25 +19,50 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
     /// <summary>A placeholder token that permits only a login, even if authentication is turned off during the call.</summary>
     public const string Anonymous = "anonymous";
 
-    private readonly AuthState _state = metadata.Auth;
+    private readonly StoreMetadata _metadata;
+    private readonly AuthState _state;
+    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public AuthTable(StoreMetadata metadata, LeaseTable leases)
+    {
+        _metadata = metadata;
+        _state = metadata.Auth;
+        Tokens = new TokenTable(metadata, Gate);
+        Permissions = new PermissionRules(_state, leases);
+        WithoutLeases = new PermissionRules(_state, new LeaseTable());
+        Access = new AccessChecks(this);
+    }
+
+    /// <summary>A change holds this lock and the store's. So a reader needs only one of them, and this one is never held for long.</summary>
+    public Lock Gate { get; } = new();
 
     public bool IsEnabled => _state.Secret.Length > 0;
 
-    public TokenTable Tokens { get; } = new(metadata);
+    public TokenTable Tokens { get; }
 
-    public PermissionRules Permissions { get; } = new(metadata.Auth, leases);
+    /// <summary>Use this under the store's lock.</summary>
+    public PermissionRules Permissions { get; }
+
+    /// <summary>The same rules as if no lease had keys. Use this under <see cref="Gate"/>.</summary>
+    public PermissionRules WithoutLeases { get; }
+
+    public AccessChecks Access { get; }
+
+    /// <summary>Completes at the next change of users or roles.</summary>
+    public Task WhenChanged => Volatile.Read(ref _changed).Task;
 
     private bool IsFull =>
-        _state.Users.Count + _state.Roles.Values.Sum(role => 1 + role.Permissions.Count) >= metadata.Limits.MaxAuthEntries;
+        _state.Users.Count + _state.Roles.Values.Sum(role => 1 + role.Permissions.Count) >= _metadata.Limits.MaxAuthEntries;
 
     /// <summary>Every command, query and direct read passes this check. Returns null if the request is allowed.</summary>
     public StoreError? Check(IMessage request, string tokenId)
     {
-        if (metadata.RunningImport is not null && StoreImport.Blocks(request))
-        {
-            return StoreErrors.Importing;
-        }
+        var isBlocked = _metadata.RunningImport is not null && StoreImport.Blocks(request);
+        return isBlocked ? StoreErrors.Importing : CheckUser(request, tokenId, Permissions);
+    }
 
+    public StoreError? CheckUser(IMessage request, string tokenId, PermissionRules permissions)
+    {
         // As in etcd 3.7, a client can ask whether it must log in.
         if (request is AuthStatusRequest && tokenId is ("" or Anonymous))
         {
@@ -64,10 +89,21 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
             return StoreErrors.InvalidToken;
         }
 
-        return Permissions.Allows(user, request) ? null : StoreErrors.Denied;
+        return permissions.Allows(user, request) ? null : StoreErrors.Denied;
     }
 
     public PasswordHash? PasswordOf(string name) => _state.Users.TryGetValue(name, out var user) ? user.Password : null;
+
+    /// <summary>Returns null for an invalid token.</summary>
+    public UserLogin? LoginOf(string tokenId) =>
+        Tokens.UserOf(tokenId) is { } user && PasswordOf(user) is { } password ? new UserLogin(user, password.Salt) : null;
+
+    public bool HasVerifier(string name, ByteString verifier) =>
+        PasswordOf(name) is { } password && CryptographicOperations.FixedTimeEquals(password.Verifier.Span, verifier.Span);
+
+    /// <summary>Completes <see cref="WhenChanged"/>.</summary>
+    public void SignalChange() =>
+        Interlocked.Exchange(ref _changed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
 
     public IMessage Status() => new AuthStatusResponse { Enabled = IsEnabled, AuthRevision = _state.Revision };
 
@@ -102,8 +138,8 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
     }
 
     /// <summary>An unknown name gets a stable salt too, so that the response does not reveal which users exist.</summary>
-    public IMessage SaltOf(string name) =>
-        new PasswordHash { Salt = PasswordOf(name)?.Salt ?? Passwords.Sign(ByteString.CopyFromUtf8(_state.Secret), name) };
+    public PasswordHash SaltOf(string name) =>
+        new() { Salt = PasswordOf(name)?.Salt ?? Passwords.Sign(ByteString.CopyFromUtf8(_state.Secret), name) };
 
     public IMessage LogIn(HashedLogin login)
     {
@@ -112,7 +148,7 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
             return StoreErrors.AuthIsOff;
         }
 
-        if (!IsProven(login))
+        if (!Passwords.IsId(login.TokenId) || !HasVerifier(login.Name, login.Verifier))
         {
             return StoreErrors.WrongPassword;
         }
@@ -326,16 +362,13 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
         return found is not null && role.Permissions.Remove(found);
     }
 
-    private bool IsProven(HashedLogin login) =>
-        Passwords.IsId(login.TokenId)
-        && PasswordOf(login.Name) is { } password
-        && CryptographicOperations.FixedTimeEquals(password.Verifier.Span, login.Verifier.Span);
-
     /// <summary>Completes a change of users or roles.</summary>
     private Ok Changed()
     {
         _state.Revision++;
         Permissions.ClearCache();
+        WithoutLeases.ClearCache();
+        SignalChange();
         return new Ok();
     }
 }

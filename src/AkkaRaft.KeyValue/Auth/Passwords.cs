@@ -2,13 +2,10 @@ using System.Security.Cryptography;
 using System.Text;
 using AkkaRaft.Dispatch;
 using AkkaRaft.KeyValue.Proto;
-using AkkaRaft.KeyValue.Store;
+using AkkaRaft.Messages;
 using Google.Protobuf;
 
 namespace AkkaRaft.KeyValue.Auth;
-
-/// <summary>A new token, and the store's revision at the login.</summary>
-internal sealed record IssuedToken(string Token, long Revision);
 
 /// <summary>
 /// Hashes passwords outside the state machine, so that hashing never delays commands. Clients present a token or a password's key. The log
@@ -17,6 +14,9 @@ internal sealed record IssuedToken(string Token, long Revision);
 internal static class Passwords
 {
     public const int TokenLength = 32;
+
+    /// <summary>A login must fit into the few kilobytes that a caller without a token may send.</summary>
+    public const int MaxPasswordLength = 1024;
 
     /// <summary>The id of any member's token.</summary>
     public const string MemberId = "#member";
@@ -38,8 +38,9 @@ internal static class Passwords
     public static bool IsId(string text) => text.StartsWith('#');
 
     /// <summary>The name of a token in the log and in the state. Placeholders for a missing token are their own ids.</summary>
-    public static string IdOf(string token)
+    public static string IdOf(Secret secret)
     {
+        var token = secret.Reveal();
         if (token is "" or AuthTable.Anonymous)
         {
             return token;
@@ -56,35 +57,24 @@ internal static class Passwords
         ByteString.CopyFrom(HMACSHA256.HashData(key.Span, Encoding.UTF8.GetBytes(text)));
 
     /// <summary>Creates a random salt unless one is given.</summary>
-    public static async Task<PasswordHash> HashAsync(string password, CancellationToken cancellationToken, ByteString? salt = null)
+    public static async Task<PasswordHash> HashAsync(Secret password, CancellationToken cancellationToken, ByteString? salt = null)
     {
         salt ??= ByteString.CopyFrom(RandomNumberGenerator.GetBytes(HashBytes));
         var key = await KeyOfAsync(password, salt, cancellationToken).ConfigureAwait(false);
         return new PasswordHash { Salt = salt, Verifier = VerifierOf(key) };
     }
 
-    /// <summary>Proves the password to the store without sending it, and registers a new token.</summary>
-    public static async Task<IssuedToken> LoginAsync(
-        RaftClient client, string user, string password, CancellationToken cancellationToken)
-    {
-        var stored = await client.QueryAsync<StoreResponse>(new StoreRequest(new GetSalt { Name = user }), cancellationToken)
-            .ConfigureAwait(false);
-        var salt = stored.As<PasswordHash>().Salt;
+    /// <summary>Returns a login with a new token. It proves the password to the store without sending it.</summary>
+    public static Login LoginOf(string user, ByteString key) => new() { Name = user, Token = NewToken(), Key = key };
 
-        // A spec's virtual time would not wait for another thread, and the caller's deadline would pass meanwhile.
-        var key = client.System.Scheduler is ITaskRunner
-            ? KeyOf(password, salt)
-            : await KeyOfAsync(password, salt, cancellationToken).ConfigureAwait(false);
-        var token = NewToken();
-        var login = new StoreRequest(new Login { Name = user, Token = token, Key = key });
-        var committed = await client.ProposeAsync<StoreResponse>(login, cancellationToken).ConfigureAwait(false);
-        return new IssuedToken(token, committed.Result.OrThrow().Revision);
-    }
+    /// <summary>Derives the key of a password, for a client. A spec's virtual time would not wait for another thread.</summary>
+    public static Task<ByteString> KeyOfAsync(RaftClient client, Secret password, ByteString salt, CancellationToken cancellationToken) =>
+        client.System.Scheduler is ITaskRunner ? Task.FromResult(KeyOf(password, salt)) : KeyOfAsync(password, salt, cancellationToken);
 
-    private static ByteString KeyOf(string password, ByteString salt) =>
-        ByteString.CopyFrom(Rfc2898DeriveBytes.Pbkdf2(password, salt.Span, Iterations, HashAlgorithmName.SHA512, HashBytes));
+    private static ByteString KeyOf(Secret password, ByteString salt) =>
+        ByteString.CopyFrom(Rfc2898DeriveBytes.Pbkdf2(password.Reveal(), salt.Span, Iterations, HashAlgorithmName.SHA512, HashBytes));
 
-    private static async Task<ByteString> KeyOfAsync(string password, ByteString salt, CancellationToken cancellationToken)
+    private static async Task<ByteString> KeyOfAsync(Secret password, ByteString salt, CancellationToken cancellationToken)
     {
         await Cores.WaitAsync(cancellationToken).ConfigureAwait(false);
         try

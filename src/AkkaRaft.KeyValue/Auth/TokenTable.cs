@@ -4,7 +4,7 @@ using Google.Protobuf.Collections;
 namespace AkkaRaft.KeyValue.Auth;
 
 /// <summary>The logins, in order of expiry. It knows tokens only by their ids (<see cref="Passwords.IdOf"/>).</summary>
-internal sealed class TokenTable(StoreMetadata metadata)
+internal sealed class TokenTable(StoreMetadata metadata, Lock gate)
 {
     /// <summary>A token is renewed at most once a minute, so it expires five to six minutes after its last use.</summary>
     private const long TokenLife = 6 * TimeSpan.TicksPerMinute;
@@ -31,6 +31,8 @@ internal sealed class TokenTable(StoreMetadata metadata)
     /// <summary>If the table is full, the user with the most tokens loses the oldest, so that one user cannot log out the others.</summary>
     public void Issue(string id, string user)
     {
+        using var scope = gate.EnterScope();
+
         // Removing the token first moves it to the end, which keeps the order of expiry.
         End(id);
         _tokens.Add(id, new StoredToken { User = user, ExpiresAt = metadata.Now + TokenLife });
@@ -48,6 +50,7 @@ internal sealed class TokenTable(StoreMetadata metadata)
 
     public void Clear()
     {
+        using var scope = gate.EnterScope();
         _tokens.Clear();
         _countsByUser.Clear();
     }
@@ -67,6 +70,7 @@ internal sealed class TokenTable(StoreMetadata metadata)
             return;
         }
 
+        using var scope = gate.EnterScope();
         _tokens.Remove(id);
         _countsByUser[token.User]--;
         if (_countsByUser[token.User] == 0)

@@ -79,7 +79,7 @@ internal static class ConfiguredLimits
         await client.CatchUpAsync().ConfigureAwait(false);
         if (local.InitializedLimits() is null)
         {
-            var token = local.IsAuthEnabled ? local.Server.MemberTokens.OfLeader : "";
+            var token = local.IsAuthEnabled ? local.Server.MemberTokens.OfLeader : default;
             var request = new StoreRequest(new InitialLimits { Limits = limits.ToMessage() }, token);
             await client.RaftClient.ProposeAsync(request).ConfigureAwait(false);
             await client.CatchUpAsync().ConfigureAwait(false);

@@ -2,6 +2,7 @@ using Akka.Actor;
 using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
+using AkkaRaft.Messages;
 using Google.Protobuf;
 
 namespace AkkaRaft.KeyValue.Client;
@@ -57,14 +58,21 @@ internal sealed class LocalClient : IDisposable
     /// <summary>The path of the local server.</summary>
     public string Contact { get; }
 
-    public async ValueTask<StoreResponse> WriteAsync(IMessage command, string token)
+    /// <summary>Checks a request without running it. Before a refusal it catches up, because a token or a permission may be new.</summary>
+    public async ValueTask<Admission> CheckAsync(IMessage request, Secret token)
     {
-        // The store checks the token again, but unauthenticated clients must not be able to fill the log.
-        if (Local.IsAuthEnabled || token is AuthTable.Anonymous)
+        var admission = Local.Check(request, token);
+        if (admission.Error is null)
         {
-            await ReadLockedAsync(new CheckToken(), token, isSerializable: true, static (_, _) => true).ConfigureAwait(false);
+            return admission;
         }
 
+        await CatchUpAsync().ConfigureAwait(false);
+        return Local.Check(request, token);
+    }
+
+    public async ValueTask<StoreResponse> WriteAsync(IMessage command, Secret token)
+    {
         var committed = await RaftClient.ProposeAsync<StoreResponse>(new StoreRequest(command, token)).ConfigureAwait(false);
         lock (_gate)
         {
@@ -75,11 +83,11 @@ internal sealed class LocalClient : IDisposable
     }
 
     /// <summary>Runs one of the store's queries as a linearizable read.</summary>
-    public ValueTask<StoreResponse> QueryAsync(IMessage query, string token) => ReadLockedAsync(
+    public ValueTask<StoreResponse> QueryAsync(IMessage query, Secret token) => ReadLockedAsync(
         query, token, isSerializable: false, static (store, query) => new StoreResponse(store.Read(query), store.State.Keys.Revision));
 
     /// <summary>Reads a whole range, with all the options of etcd.</summary>
-    public ValueTask<StoreResponse> RangeAsync(RangeRequest range, string token)
+    public ValueTask<StoreResponse> RangeAsync(RangeRequest range, Secret token)
     {
         // Most reads are of one key. They skip the method that can capture, because each async method in between allocates.
         if (range is { RangeEnd.IsEmpty: true, Revision: <= 0 })
@@ -94,7 +102,7 @@ internal sealed class LocalClient : IDisposable
     /// Reads a range in parts, so that no message holds all its values. Only the last part has a header, the count and more.
     /// </summary>
     /// <exception cref="KeyValueRefusedException">The request is invalid, or its revision is not there.</exception>
-    public async IAsyncEnumerable<RangeResponse> RangeInPartsAsync(RangeRequest range, string token)
+    public async IAsyncEnumerable<RangeResponse> RangeInPartsAsync(RangeRequest range, Secret token)
     {
         using var keys = await ReadLockedAsync(range, token, range.Serializable, static (store, _) => store.State.Keys.Capture())
             .ConfigureAwait(false);
@@ -127,7 +135,7 @@ internal sealed class LocalClient : IDisposable
     }
 
     /// <summary>Runs a transaction without writes. As in etcd, it is serializable if it has reads and all of them ask for that.</summary>
-    public ValueTask<StoreResponse> ReadTransactionAsync(TxnRequest txn, string token)
+    public ValueTask<StoreResponse> ReadTransactionAsync(TxnRequest txn, Secret token)
     {
         var reads = RequestRules.PartsOf(txn).OfType<RangeRequest>();
         var isSerializable = reads.Any() && reads.All(range => range.Serializable);
@@ -136,7 +144,7 @@ internal sealed class LocalClient : IDisposable
 
     /// <summary>Hashes the keys as they were at a revision; 0 means the newest. This needs the role root.</summary>
     /// <exception cref="KeyValueRefusedException">The revision is compacted, or does not exist yet.</exception>
-    public async Task<KeysHash> HashKeysAsync(long revision, string token)
+    public async Task<KeysHash> HashKeysAsync(long revision, Secret token)
     {
         var needsRoot = new CheckToken { NeedsRoot = true };
         using var keys = await ReadLockedAsync(needsRoot, token, isSerializable: true, static (store, _) => store.State.Keys.Capture())
@@ -153,7 +161,7 @@ internal sealed class LocalClient : IDisposable
     }
 
     /// <summary>Lists the leases, starting with the one that expires first.</summary>
-    public ValueTask<LeaseList> ListLeasesAsync(string token)
+    public ValueTask<LeaseList> ListLeasesAsync(Secret token)
     {
         return ReadLockedAsync(new ListLeases(), token, isSerializable: false, List);
 
@@ -170,24 +178,24 @@ internal sealed class LocalClient : IDisposable
     }
 
     /// <summary>Checks that a token may watch a range. The permit names the user, because a watch outlives its token.</summary>
-    public ValueTask<WatchPermit> PermitWatchAsync(KeyRange range, string token)
+    public ValueTask<WatchPermit> PermitWatchAsync(KeyRange range, Secret token)
     {
         var tokenId = Passwords.IdOf(token);
         return ReadLockedAsync(new WatchKeys { Key = range.Key, RangeEnd = range.End }, token, isSerializable: true, Permit);
 
         WatchPermit Permit(KeyValueStore store, WatchKeys keys) =>
-            new(store.Auth.Tokens.UserOf(tokenId) ?? "", keys, store.State.Keys.Revision);
+            new(store.Auth.LoginOf(tokenId), keys, store.State.Keys.Revision);
     }
 
     /// <summary>Checks that the caller is root, and lets <see cref="RaftClient"/> administer with the caller's token.</summary>
-    public async Task RequireRootAsync(string token)
+    public async Task RequireRootAsync(Secret token)
     {
         await QueryAsync(new CheckToken { NeedsRoot = true }, token).ConfigureAwait(false);
         RaftClient.Token = token;
     }
 
     /// <summary>Renews a token if it is old, for a stream that makes no other requests.</summary>
-    public void KeepAlive(string token)
+    public void KeepAlive(Secret token)
     {
         var tokenId = Passwords.IdOf(token);
         using var scope = Local.Enter(out var store);
@@ -247,7 +255,7 @@ internal sealed class LocalClient : IDisposable
 
     /// <summary>Runs a small read under the lock, and any other on a capture.</summary>
     private async ValueTask<StoreResponse> ReadKeysAsync<TRequest>(
-        TRequest request, string token, bool isSerializable, Func<VersionedKeys, TRequest, StoreResponse> read)
+        TRequest request, Secret token, bool isSerializable, Func<VersionedKeys, TRequest, StoreResponse> read)
         where TRequest : IMessage
     {
         var outcome = await ReadLockedAsync(request, token, isSerializable, ReadOrCapture).ConfigureAwait(false);
@@ -271,7 +279,7 @@ internal sealed class LocalClient : IDisposable
     /// even a serializable read sees the writes that this client has acknowledged.
     /// </summary>
     private async ValueTask<TResult> ReadLockedAsync<TRequest, TResult>(
-        TRequest request, string token, bool isSerializable, Func<KeyValueStore, TRequest, TResult> read)
+        TRequest request, Secret token, bool isSerializable, Func<KeyValueStore, TRequest, TResult> read)
         where TRequest : IMessage
     {
         var tokenId = Passwords.IdOf(token);
@@ -299,7 +307,7 @@ internal sealed class LocalClient : IDisposable
         }
     }
 
-    private void KeepAlive(KeyValueStore store, string token, string tokenId)
+    private void KeepAlive(KeyValueStore store, Secret token, string tokenId)
     {
         if (store.Auth.Tokens.IsOld(tokenId))
         {

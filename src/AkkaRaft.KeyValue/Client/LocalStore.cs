@@ -3,7 +3,9 @@ using AkkaRaft.Core;
 using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
+using AkkaRaft.Messages;
 using AkkaRaft.Rules;
+using Google.Protobuf;
 
 namespace AkkaRaft.KeyValue.Client;
 
@@ -28,6 +30,9 @@ internal sealed class LocalStore : IExtension
     /// <summary>This takes no lock, because every write asks, and it reads only one reference.</summary>
     public bool IsAuthEnabled => Current.Auth.IsEnabled;
 
+    /// <summary>Completes at the next change of users or roles, or when the store is replaced.</summary>
+    public Task WhenUsersChange => Current.Auth.WhenChanged;
+
     public long Revision => Status().Revision;
 
     /// <summary>A restart or a snapshot replaces the store. Only for this package.</summary>
@@ -51,6 +56,7 @@ internal sealed class LocalStore : IExtension
             Server = server;
             _store = store;
             former.State.Watchers.WakeAll(former.State.Keys.Revision + 1);
+            former.Auth.SignalChange();
             if (isFirst && ConfiguredLimits.In(server.System.Settings.Config) is { } limits)
             {
                 WhenLimited = Task.Run(() => ConfiguredLimits.ApplyAsync(this, limits));
@@ -59,6 +65,12 @@ internal sealed class LocalStore : IExtension
             _attached.TrySetResult();
         }
     }
+
+    /// <inheritdoc cref="AccessChecks" />
+    public Admission Check(IMessage request, Secret token) => Current.Auth.Access.Check(request, token);
+
+    /// <inheritdoc cref="AccessChecks.HasEnded" />
+    public bool HasEnded(UserLogin? login) => Current.Auth.Access.HasEnded(login);
 
     public StoreStatus Status()
     {

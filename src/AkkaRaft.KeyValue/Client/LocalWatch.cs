@@ -1,3 +1,4 @@
+using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 
@@ -41,9 +42,14 @@ internal sealed class LocalWatch : IDisposable
                 return new WatchProgress(WatchOutcome.Compacted, keys.CompactedRevision);
             }
 
+            if (store.Auth.Access.HasEnded(_permit.Login))
+            {
+                return new WatchProgress(WatchOutcome.LoggedOut, keys.Revision);
+            }
+
             // The user may have lost the permission since the watch began.
             var hasChanges = _watcher.NextRevision <= keys.Revision;
-            if (hasChanges && store.Auth.IsEnabled && !store.Auth.Permissions.Allows(_permit.User, _permit.Keys))
+            if (hasChanges && store.Auth.IsEnabled && !store.Auth.Permissions.Allows(_permit.Login?.User ?? "", _permit.Keys))
             {
                 return new WatchProgress(WatchOutcome.Denied, keys.Revision);
             }
@@ -94,8 +100,8 @@ internal sealed class LocalWatch : IDisposable
     }
 }
 
-/// <summary>Says that a user was allowed to watch these keys at this revision. The user is empty without authentication.</summary>
-internal sealed record WatchPermit(string User, WatchKeys Keys, long Revision);
+/// <summary>Says that a user was allowed to watch these keys at this revision. The login is null without authentication.</summary>
+internal sealed record WatchPermit(UserLogin? Login, WatchKeys Keys, long Revision);
 
 /// <summary>The result of reading a watch. <c>Revision</c> is the store's newest, or its oldest if the watch is compacted.</summary>
 internal readonly record struct WatchProgress(WatchOutcome Outcome, long Revision);
@@ -106,4 +112,7 @@ internal enum WatchOutcome
     Read,
     Compacted,
     Denied,
+
+    /// <summary>The user has a new password, or was deleted.</summary>
+    LoggedOut,
 }

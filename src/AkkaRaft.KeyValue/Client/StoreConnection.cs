@@ -4,32 +4,56 @@ using AkkaRaft.Diagnostics;
 using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
+using AkkaRaft.Messages;
 using Google.Protobuf;
 
 namespace AkkaRaft.KeyValue.Client;
 
-/// <summary>A user of the store. The text form leaves out the password.</summary>
-internal sealed record Credentials(string Name, string Password)
-{
-    public override string ToString() => Name;
-}
+/// <summary>A user of the store.</summary>
+internal sealed record Credentials(string Name, Secret Password);
 
-/// <summary>Sends requests as one user. It logs in when the store first requires a token, and again when the token has expired.</summary>
+/// <summary>Sends requests as one user. It logs in before the first one, and again when the token has ended.</summary>
 internal sealed class StoreConnection(RaftClient client, Credentials? user = null)
 {
     private readonly Lock _gate = new();
-    private readonly HashSet<string> _renewing = [];
+    private readonly HashSet<Secret> _renewing = [];
     private long _lastWriteHistory;
     private Task _login = Task.CompletedTask;
     private volatile string _token = "";
 
+    /// <summary>A request without a token would count as a refusal at the server, and raise a false alarm for each new client.</summary>
+    private volatile bool _hasAskedForToken;
+
     public LogIndex LastWriteIndex { get; private set; }
 
-    /// <summary>The user's name and password as the token of an administrative request; empty without a user.</summary>
-    public string PasswordToken => user is null ? "" : PasswordChecks.TokenOf(user.Name, user.Password);
+    /// <summary>Returns what an administrative request can carry instead of a token. It is empty without a user.</summary>
+    /// <param name="contactPoint">The server that will check it; null for the leader.</param>
+    /// <param name="cancellationToken">Stops the wait.</param>
+    public async Task<Secret> ProveAsync(string? contactPoint, CancellationToken cancellationToken)
+    {
+        if (user is null)
+        {
+            return default;
+        }
+
+        var answer = await client.CallAsync(new SaltRequest(user.Name), cancellationToken, contactPoint).ConfigureAwait(false);
+        var salt = ByteString.FromBase64(answer.Status!.Salt);
+        if (salt.IsEmpty)
+        {
+            return default;
+        }
+
+        var key = await Passwords.KeyOfAsync(client, user.Password, salt, cancellationToken).ConfigureAwait(false);
+        return AccessChecks.ProofOf(user.Name, key);
+    }
 
     public async Task<StoreResponse> ProposeAsync(IMessage command, CancellationToken cancellationToken)
     {
+        if (user is not null && !_hasAskedForToken)
+        {
+            await LoginForCommandAsync(user, refusedToken: default, cancellationToken).ConfigureAwait(false);
+        }
+
         var hasLoggedIn = false;
         while (true)
         {
@@ -41,7 +65,7 @@ internal sealed class StoreConnection(RaftClient client, Credentials? user = nul
                 return committed.Result;
             }
 
-            await LoginAsync(user, request.Token).WaitAsync(cancellationToken).ConfigureAwait(false);
+            await LoginForCommandAsync(user, request.Token, cancellationToken).ConfigureAwait(false);
             hasLoggedIn = true;
         }
     }
@@ -49,6 +73,12 @@ internal sealed class StoreConnection(RaftClient client, Credentials? user = nul
     public async Task<StoreResponse> QueryAsync(
         IMessage query, CancellationToken cancellationToken, Consistency consistency = default, string? contactPoint = null)
     {
+        // A login needs a leader. A local read must work without one if the store has no users.
+        if (user is not null && !_hasAskedForToken && !consistency.IsLocal)
+        {
+            await LoginAsync(user, refusedToken: default).WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+
         var hasLoggedIn = false;
         while (true)
         {
@@ -76,7 +106,7 @@ internal sealed class StoreConnection(RaftClient client, Credentials? user = nul
     }
 
     /// <summary>Makes the Raft client send this user's token with administrative requests, and returns the token.</summary>
-    public string ShareToken()
+    public Secret ShareToken()
     {
         var token = _token;
         client.Token = token;
@@ -84,7 +114,7 @@ internal sealed class StoreConnection(RaftClient client, Credentials? user = nul
     }
 
     /// <summary>Only commands renew a token, so a client that only reads needs this. One renewal per token runs at a time.</summary>
-    public void RenewInBackground(string token)
+    public void RenewInBackground(Secret token)
     {
         lock (_gate)
         {
@@ -97,7 +127,7 @@ internal sealed class StoreConnection(RaftClient client, Credentials? user = nul
         _ = RenewAsync(token);
     }
 
-    private async Task RenewAsync(string token)
+    private async Task RenewAsync(Secret token)
     {
         try
         {
@@ -128,8 +158,22 @@ internal sealed class StoreConnection(RaftClient client, Credentials? user = nul
     private static bool NeedsLogin(StoreResponse response) =>
         response.Body is StoreError && (response.Is(StoreErrors.NoUser) || response.Is(StoreErrors.InvalidToken));
 
+    /// <summary>Whatever has become of the login, the caller's command is not in the log.</summary>
+    private async Task LoginForCommandAsync(Credentials credentials, Secret refusedToken, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await LoginAsync(credentials, refusedToken).WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (RaftRequestException failure) when (failure is not ProposalRejectedException)
+        {
+            var reason = (failure as QueryFailedException)?.Reason ?? RejectionReason.NoLeaderKnown;
+            throw new ProposalRejectedException(reason, "the login before it did not succeed", failure.Facts, failure);
+        }
+    }
+
     /// <summary>Concurrent requests share one login.</summary>
-    private Task LoginAsync(Credentials credentials, string refusedToken)
+    private Task LoginAsync(Credentials credentials, Secret refusedToken)
     {
         lock (_gate)
         {
@@ -146,12 +190,20 @@ internal sealed class StoreConnection(RaftClient client, Credentials? user = nul
     {
         try
         {
-            var issued = await Passwords.LoginAsync(client, credentials.Name, credentials.Password, default).ConfigureAwait(false);
-            _token = issued.Token;
+            var stored = await client.QueryAsync<StoreResponse>(new StoreRequest(new GetSalt { Name = credentials.Name }))
+                .ConfigureAwait(false);
+            var key = await Passwords.KeyOfAsync(client, credentials.Password, stored.As<PasswordHash>().Salt, CancellationToken.None)
+                .ConfigureAwait(false);
+            var login = Passwords.LoginOf(credentials.Name, key);
+            var committed = await client.ProposeAsync<StoreResponse>(new StoreRequest(login)).ConfigureAwait(false);
+            committed.Result.OrThrow();
+            _token = login.Token;
         }
         catch (KeyValueRefusedException refused) when (refused.Reason == StoreErrors.AuthIsOff.Text)
         {
             _token = "";
         }
+
+        _hasAskedForToken = true;
     }
 }

@@ -1,3 +1,4 @@
+using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.Messages;
 using AkkaRaft.Wire;
 using Google.Protobuf;
@@ -9,12 +10,17 @@ internal interface IKeyValueMessage;
 
 /// <summary>A command or a query. The token is empty without authentication. In the log, it is replaced by its id.</summary>
 [RequiresSerializer(KeyValueConfiguration.Advice)]
-internal sealed record StoreRequest(IMessage Body, string Token = "") : IKeyValueMessage, IPrintableCommand
+internal sealed record StoreRequest(IMessage Body, Secret Token = default) : IKeyValueMessage, IPrintableCommand, IUserRequest
 {
     /// <summary>Set by a leader that is short of memory. It is in the log, so that all servers treat the quota as exceeded.</summary>
     public bool IsMemoryFull { get; init; }
 
+    bool IUserRequest.IsLogin => Body is Login;
+
     string INamedRequest.Name => Body.Descriptor.Name;
 
     string IPrintableCommand.ToJson() => CommandPrinter.ToJson(Body).ToJsonString();
+
+    /// <summary>Protobuf's own text would show the secrets of a login or of a new user.</summary>
+    public override string ToString() => $"{Body.Descriptor.Name} {CommandPrinter.ToJson(Body).ToJsonString()}";
 }

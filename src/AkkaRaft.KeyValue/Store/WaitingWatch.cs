@@ -1,4 +1,5 @@
 using AkkaRaft.KeyValue.Proto;
+using AkkaRaft.Messages;
 
 namespace AkkaRaft.KeyValue.Store;
 
@@ -8,10 +9,10 @@ internal sealed class WaitingWatch : BlockingQuery
     private readonly StoreState _state;
     private readonly Lock _gate;
     private readonly WatchKeys _query;
-    private readonly string _token;
+    private readonly Secret _token;
     private readonly Watcher _watcher;
 
-    public WaitingWatch(StoreState state, Lock gate, WatchKeys query, string token)
+    public WaitingWatch(StoreState state, Lock gate, WatchKeys query, Secret token)
     {
         _state = state;
         _gate = gate;

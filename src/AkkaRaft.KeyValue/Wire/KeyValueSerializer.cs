@@ -56,7 +56,7 @@ internal sealed class KeyValueSerializer(ExtendedActorSystem system) : Serialize
     /// <summary>A public message is written as the request that it stands for, so the log does not depend on who sent it.</summary>
     private static StoreRequest RequestOf(object message) => message switch
     {
-        KeyValueRequest request => new StoreRequest(request.ToMessage(), request.Login?.Token ?? ""),
+        KeyValueRequest request => new StoreRequest(request.ToMessage(), request.Login?.Token ?? default),
         KeyOperation operation => new StoreRequest(operation.ToTransaction()),
         _ => (StoreRequest)message,
     };
@@ -64,7 +64,7 @@ internal sealed class KeyValueSerializer(ExtendedActorSystem system) : Serialize
     private static byte[] Write(StoreRequest request)
     {
         var bytes = WriteAfter(TokenOffset + request.Token.Length, request.Body);
-        var tokenLength = Encoding.ASCII.GetBytes(request.Token, bytes.AsSpan(TokenOffset));
+        var tokenLength = Encoding.ASCII.GetBytes(request.Token.Reveal(), bytes.AsSpan(TokenOffset));
         bytes[0] = checked((byte)tokenLength);
         return bytes;
     }

@@ -22,6 +22,9 @@ internal sealed record StoreMessage(string Manifest, Type Type, Func<IMessage> C
     /// <summary>Whether clients may propose this message.</summary>
     public bool IsAccepted { get; init; }
 
+    /// <summary>Whether the server logs who has sent this command.</summary>
+    public bool IsAdministrative { get; init; }
+
     /// <summary>Null unless this message can be in the log.</summary>
     public MessageHandler? Apply { get; init; }
 

@@ -20,18 +20,18 @@ internal static class StoreMessages
     [
         Command<PutRequest>("PutRequest", (state, put) => state.Put(put)) with { Query = RefuseWrite },
         Command<TxnRequest>("TxnRequest", (state, txn) => new Transaction(state).Run(txn)) with { Query = RefuseWrite },
-        Command<CompactionRequest>("CompactionRequest", (state, compaction) => state.Compact(compaction.Revision)),
+        Administration<CompactionRequest>("CompactionRequest", (state, compaction) => state.Compact(compaction.Revision)),
         Command<GrantLease>("GrantLease", (state, grant) => state.Grant(grant)),
         Command<KeepLeaseAlive>("KeepLeaseAlive", (state, keep) => state.KeepAlive(keep.Id)),
         Command<RevokeLease>("RevokeLease", (state, revoke) => state.Revoke(revoke.Id)),
-        Command<StoreLimits>("StoreLimits", (state, limits) => state.SetLimits(limits)),
-        Command<SetAlarm>("SetAlarm", (state, alarm) => state.SetAlarm(alarm.IsRaised)),
+        Administration<StoreLimits>("StoreLimits", (state, limits) => state.SetLimits(limits)),
+        Administration<SetAlarm>("SetAlarm", (state, alarm) => state.SetAlarm(alarm.IsRaised)),
         Command<PublishMember>("PublishMember", (state, member) => state.Publish(member)),
         Command<InitialLimits>("InitialLimits", (state, initial) => state.SetInitialLimits(initial.Limits)),
-        Command<BeginImport>("BeginImport", (state, begin) => state.Import.Begin(begin.Id)),
+        Administration<BeginImport>("BeginImport", (state, begin) => state.Import.Begin(begin.Id)),
         Command<ImportPart>("ImportPart", (state, part) => state.Import.Add(part)),
-        Command<FinishImport>("FinishImport", (state, finish) => state.Import.Finish(finish)),
-        Command<CancelImport>("CancelImport", (state, cancel) => state.Import.Cancel(cancel.Id)),
+        Administration<FinishImport>("FinishImport", (state, finish) => state.Import.Finish(finish)),
+        Administration<CancelImport>("CancelImport", (state, cancel) => state.Import.Cancel(cancel.Id)),
 
         // Every request has its token checked before its handler runs, so nothing is left to do.
         Command<CheckToken>("CheckToken", (_, _) => new Ok()) with { Query = (_, _, _) => new Ok() },
@@ -100,13 +100,31 @@ internal static class StoreMessages
         where T : IMessage, new() =>
         Message<T>(manifest) with { IsAccepted = true, Apply = (state, _, command) => apply(state, (T)command) };
 
+    private static StoreMessage Administration<T>(string manifest, Func<StoreState, T, IMessage> apply)
+        where T : IMessage, new() => Command(manifest, apply) with { IsAdministrative = true };
+
     private static StoreMessage AuthCommand<T>(string manifest, Func<AuthTable, T, IMessage> apply)
-        where T : IMessage, new() => Message<T>(manifest) with
+        where T : IMessage, new()
+    {
+        return Message<T>(manifest) with { IsAccepted = true, IsAdministrative = true, Apply = Apply };
+
+        IMessage Apply(StoreState state, AuthTable auth, IMessage command)
         {
-            IsAccepted = true,
-            Apply = (_, auth, command) =>
-                command.CalculateSize() > AuthTable.MaxRequestBytes ? StoreErrors.TooLarge : apply(auth, (T)command),
-        };
+            if (command.CalculateSize() > AuthTable.MaxRequestBytes)
+            {
+                return StoreErrors.TooLarge;
+            }
+
+            if (command is ChangePassword or AuthUserDeleteRequest)
+            {
+                // A watch checks its login only when it reads. It cannot do that before this command has ended.
+                state.Watchers.WakeAll(state.Keys.Revision + 1);
+            }
+
+            using var scope = auth.Gate.EnterScope();
+            return apply(auth, (T)command);
+        }
+    }
 
     private static StoreMessage Query<T>(string manifest, Func<StoreState, T, IMessage> read)
         where T : IMessage, new() => Message<T>(manifest) with { Query = (state, _, query) => read(state, (T)query) };

@@ -23,7 +23,7 @@ internal sealed record EtcdSettings(
         akkaraft.etcd {
           port = 0, hostname = "127.0.0.1", advertise-url = "", cert-file = "", key-file = "", trusted-ca-file = ""
           max-request-size = 1536KiB, max-txn-ops = 128, max-streams = 10000, max-watches = 100000, progress-interval = 10m
-          max-connections = 10000
+          max-connections = 10000, max-pending-connections = 64, allow-anyone = off, allow-anonymous-status = off
         }
         """;
 
@@ -56,6 +56,9 @@ internal sealed record EtcdSettings(
             MaxRequestBytes = (int)reader.Size($"{Section}.max-request-size", max: LargestRequestBytes),
             MaxTxnOperations = reader.Number($"{Section}.max-txn-ops"),
             MaxConnections = reader.Number($"{Section}.max-connections"),
+            MaxPendingConnections = reader.Number($"{Section}.max-pending-connections"),
+            AllowAnyone = reader.Switch($"{Section}.allow-anyone"),
+            AllowAnonymousStatus = reader.Switch($"{Section}.allow-anonymous-status"),
             MaxStreamsPerConnection = reader.Number($"{Section}.max-streams"),
             MaxWatchesPerConnection = reader.Number($"{Section}.max-watches"),
             ProgressInterval = reader.Time($"{Section}.progress-interval"),

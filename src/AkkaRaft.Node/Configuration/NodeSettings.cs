@@ -32,7 +32,7 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server, RaftJour
         try
         {
             AkkaChecks.CheckForms(file.Config);
-            var config = NodeRemoting.AddTo(file.Config).WithKeyValue().WithFallback(RaftLogJournal.DefaultConfig);
+            var config = NodeRemoting.AddTo(file.Config).WithRaftGuards().WithKeyValue().WithFallback(RaftLogJournal.DefaultConfig);
             CheckOwnSections(config);
             RequireDataDirectory(config);
             var journal = NodeJournal.Of(config);

@@ -60,7 +60,7 @@ internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identit
         try
         {
             var client = KeyValueClient.Create(system, settings, contacts);
-            return new ClusterConnection(system, identity, user is null ? client : client.WithUser(user.Name, user.Password))
+            return new ClusterConnection(system, identity, user is null ? client : client.WithUser(user.Name, user.Password.Reveal()))
             {
                 Settings = settings,
             };

@@ -14,6 +14,7 @@ internal sealed class DashboardLogins
     /// <summary>Valid credentials, by their hash. A browser sends them with each request, and checking a password is slow.</summary>
     private readonly ConcurrentDictionary<string, RootUser> _verified = new();
     private volatile AccessView? _state;
+    private long _failures;
 
     public bool IsKnown => _state is not null;
 
@@ -73,6 +74,12 @@ internal sealed class DashboardLogins
         var matches = CryptographicOperations.FixedTimeEquals(hash.Verifier.Span, Convert.FromBase64String(user?.Verifier ?? ""));
         if (user is null || !matches)
         {
+            // Powers of two keep a flood of attempts out of the output.
+            if (Interlocked.Increment(ref _failures) is var failures && long.IsPow2(failures))
+            {
+                Console.WriteLine($"The dashboard refused a login as {user?.Name ?? "an unknown user"} ({failures} so far).");
+            }
+
             return null;
         }
 

@@ -3,9 +3,10 @@ using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Actor;
 using AkkaRaft.Etcd;
-using AkkaRaft.KeyValue.Client;
+using AkkaRaft.Etcd.Transport;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Errors;
+using AkkaRaft.Security;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
@@ -19,22 +20,17 @@ internal static class EtcdHost
 {
     public const string Serves = "serves etcd clients on ";
 
+    public static Listener Describe(EtcdSettings settings) =>
+        EtcdListeners.Describe(settings.Endpoint, HttpsOf(settings), settings.Options);
+
     public static async Task RunAsync(EtcdSettings settings, ActorSystem system, string node, CancellationToken stop)
     {
-        if (!IPAddress.IsLoopback(settings.Endpoint.Address) && settings.Chain.Count == 0 && !await HasPasswordsAsync(system, stop))
-        {
-            Console.WriteLine($"{node} uses loopback instead of {settings.Endpoint}, because neither TLS nor a password protects it."
-                + $" Set {EtcdSettings.Section}.cert-file or run 'etcdctl auth enable', then restart the node.");
-            var loopback = new IPEndPoint(IPAddress.Loopback, settings.Endpoint.Port);
-            settings = settings with { Endpoint = loopback, Options = settings.Options with { AdvertiseUrl = null } };
-        }
-
         var keys = new ListenKeys($"{EtcdSettings.Section}.port", $"{EtcdSettings.Section}.hostname and port");
         await using var http = await HttpHost.StartAsync(settings.Endpoint, keys, application => application.MapEtcd(), builder =>
         {
             builder.Services.AddSingleton(system).AddEtcd(settings.Options);
 
-            // Log only unexpected exceptions and refused connections. gRPC's own log reports every malformed message as an error.
+            // Log only unexpected exceptions. gRPC's own log reports every malformed message as an error.
             builder.Logging.AddSimpleConsole()
                 .AddFilter((category, level) => level >= LogLevel.Warning && category is "AkkaRaft.Etcd.EtcdServer");
             builder.WebHost.UseKestrelHttpsConfiguration()
@@ -58,15 +54,6 @@ internal static class EtcdHost
             Console.WriteLine($"{node} picks a free port for etcd clients, because port {settings.Endpoint.Port} is taken.");
             return SocketTransportOptions.CreateDefaultBoundListenSocket(new IPEndPoint(settings.Endpoint.Address, 0));
         }
-    }
-
-    private static async Task<bool> HasPasswordsAsync(ActorSystem system, CancellationToken stop)
-    {
-        var local = LocalStore.Of(system);
-        await local.WhenAttached.WaitAsync(stop);
-        using var client = new LocalClient(local);
-        await client.WhenCaughtUpAsync(stop);
-        return local.IsAuthEnabled;
     }
 
     private static HttpsConnectionAdapterOptions? HttpsOf(EtcdSettings settings) => settings.Chain.Count == 0 ? null : new()

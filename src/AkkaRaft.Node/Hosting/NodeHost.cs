@@ -10,6 +10,7 @@ using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Observer;
 using AkkaRaft.Node.Terminal;
+using AkkaRaft.Security;
 using AkkaRaft.Server.Host;
 
 namespace AkkaRaft.Node.Hosting;
@@ -69,15 +70,17 @@ internal static class NodeHost
         await using var dashboard = await NodeObserver.ConnectAsync(config);
         var system = CreateSystem(file, node, identity);
         await using var observer = dashboard is null ? null : await NodeObserver.StartAsync(dashboard, system, settings);
+        var etcd = EtcdSettings.In(config);
         var host = new SingleServerHost(RaftSettings.From(system.Settings.Config))
         {
             Data = directory,
             Repair = repair,
             Hooks = observer?.Hooks ?? ServerHooks.None,
-            Certificates = [.. CertificatesOf(EtcdSettings.In(config))],
+            Certificates = [.. CertificatesOf(etcd)],
         };
+        Exposure.Of(system).Add(etcd is null ? services.Listeners : [EtcdHost.Describe(etcd), .. services.Listeners]);
         var raft = await StartServerAsync(file, system, host);
-        services.Watch(raft);
+        services.Watch(system, raft);
         observer?.Watch();
         await using var stopping = stop.Register(() => StopInBackground(system, raft));
         var started = Raft.WhenStarted(raft, stop);
@@ -93,7 +96,7 @@ internal static class NodeHost
         }
 
         // Stop the etcd API before the Raft server. In-flight calls still need the server, for example to remove a waiter from a lock.
-        if (EtcdSettings.In(config) is { } etcd && stopping.Unregister())
+        if (etcd is not null && stopping.Unregister())
         {
             await using var handingOver = stop.Register(() => raft.Tell(new HostIsStopping(), ActorRefs.NoSender));
             await ServeEtcdAsync(etcd, system, raft, settings, stop);

@@ -1,19 +1,31 @@
+using System.Net;
 using Akka.Actor;
 using Akka.Configuration;
+using AkkaRaft.Etcd.Transport;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Errors;
+using AkkaRaft.Security;
 using AkkaRaft.Server.Health;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace AkkaRaft.Node.Hosting;
 
 /// <summary>A node's HTTP endpoints and telemetry. Their assemblies are loaded only if they are configured.</summary>
 internal sealed class NodeServices : IAsyncDisposable
 {
+    /// <summary>Probes and scrapers need few connections. None of them logs in, so all stay pending and end after a few seconds.</summary>
+    private static readonly ConnectionLimits HttpLimits = new(Total: 512, PendingPerAddress: 64);
+
     private readonly ServerHealth _health = new();
     private NodeTelemetry? _telemetry;
     private HttpHost? _http;
+    private volatile AccessLog? _accessLog;
+
+    public IReadOnlyList<Listener> Listeners { get; private set; } = [];
 
     /// <summary>Starts the configured services. Call it before starting the server, so that a port conflict is detected early.</summary>
     public static async Task<NodeServices> StartAsync(Config config, RaftSettings settings)
@@ -29,7 +41,11 @@ internal sealed class NodeServices : IAsyncDisposable
         return services;
     }
 
-    public void Watch(IActorRef raft) => _health.Watch(raft);
+    public void Watch(ActorSystem system, IActorRef raft)
+    {
+        _health.Watch(raft);
+        _accessLog = _http is null ? null : new AccessLog(system, AccessLog.HttpPort);
+    }
 
     public void Wait(string why) => _health.Wait(why);
 
@@ -42,7 +58,17 @@ internal sealed class NodeServices : IAsyncDisposable
         if (http is not null)
         {
             var keys = new ListenKeys("akkaraft.http.port", "akkaraft.http.hostname and port");
-            _http = await HttpHost.StartAsync(http.Address, http.Port, keys, Map);
+            var endpoint = new IPEndPoint(http.Address, http.Port);
+            _http = await HttpHost.StartAsync(endpoint, keys, Map, builder => builder.WebHost.ConfigureKestrel(Listen));
+            var audience = IPAddress.IsLoopback(http.Address) ? Listener.ThisMachine : Listener.Anyone;
+            Listeners = [new Listener("metrics and health checks", $"{endpoint}", audience)];
+
+            void Listen(KestrelServerOptions kestrel)
+            {
+                var gate = new ConnectionGate(HttpLimits.WithinDescriptors(parts: 16), () => _accessLog, TimeProvider.System);
+                kestrel.Listen(endpoint, listen => listen.Use(
+                    (ConnectionContext connection, Func<Task> next) => GatedConnections.ServeAsync(gate, connection, (_, _) => next())));
+            }
         }
     }
 

@@ -112,7 +112,7 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
     private async Task ProposeAsync(ProposedValue proposed, bool asRoot)
     {
         await Task.WhenAll(_started.Task, _store.WhenAttached);
-        var token = asRoot ? _store.Server.MemberTokens.OfLeader : "";
+        var token = asRoot ? _store.Server.MemberTokens.OfLeader : default;
         var put = new PutRequest { Key = ByteString.CopyFromUtf8(proposed.Key), Value = ByteString.CopyFromUtf8(proposed.Value) };
         var reply = await _raft.Ask<Raft.Reply>(new Raft.Propose(new StoreRequest(put, token)), Timeout.InfiniteTimeSpan);
         var outcome = reply switch

@@ -13,6 +13,7 @@ using AkkaRaft.Hosting.Tls;
 using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
 using AkkaRaft.Rules;
+using AkkaRaft.Security;
 using AkkaRaft.Server.Events;
 using AkkaRaft.Server.Host;
 using AkkaRaft.Sharding.Entities;
@@ -131,6 +132,7 @@ internal sealed class HostedRegion(
         Associations.Of(system);
         var handlers = HostedServers.Of(system).HandlersOf(name).Select(handler => handler.Create(services).PausedBy(Handlers.WaitAsync));
         var (common, client) = Config.Read(system);
+        Exposure.Of(system).Check();
         var settings = common with { EventHandlers = [.. handlers] };
         var codec = new PayloadCodec(system, settings.AllowJsonPayloads);
         var sample = CreateRules(services);

@@ -7,6 +7,7 @@ using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Hosting;
 using AkkaRaft.Messages;
+using AkkaRaft.Security;
 using AkkaRaft.Server.Backups;
 using AkkaRaft.Settings;
 using AkkaRaft.Sharding.Client;
@@ -73,9 +74,9 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
         Receive<RequestEnded>(OnEnded);
         Receive<BackupEnded>(ended => _node.Tell(ended));
         Receive<RegionRequest>(GroupLookup.IsAsked, request => GroupLookup.AnswerAsync(_region, request).PipeTo(Sender));
-        Receive<RegionRequest>(request => AnswerAsync(request).PipeTo(Sender));
+        Receive<RegionRequest>(OnRegionRequest);
         Receive<ListStateMachines>(_ => Sender.Tell(HostedServers.Of(Context.System).Listed));
-        Receive<BackupQuery>(query => _downloads.Forward(query));
+        Receive<BackupQuery>(OnBackupQuery);
 
         // Answering a reply would start an endless exchange.
         Receive<Raft.Reply>(Unhandled);
@@ -83,6 +84,33 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
         Receive<AskMessage>(request => OnMessage(request, request.ClusterId, request.CorrelationId));
         ReceiveAny(message => OnMessage(message, clusterId: "", correlationId: null));
     }
+
+    private void OnRegionRequest(RegionRequest request)
+    {
+        if (request.NodeToRemove.Length > 0)
+        {
+            LogAct("the removal of a node", request.NodeToRemove);
+        }
+        else if (request.LostNodes.Count > 0)
+        {
+            LogAct("a recovery", $"without {string.Join(", ", request.LostNodes)}");
+        }
+
+        AnswerAsync(request).PipeTo(Sender);
+    }
+
+    private void OnBackupQuery(BackupQuery query)
+    {
+        if (query is TakeBackup backup)
+        {
+            LogAct("a backup", backup.Label);
+        }
+
+        _downloads.Forward(query);
+    }
+
+    private void LogAct(string act, string details) =>
+        AccessLog.OfRemoting(Context.System).AdmittedPoll(AccessLog.CallerOf(Sender), act, $"for {_region.Name} {details}");
 
     /// <summary>One file holds all regions of the host, so only the first of them keeps the schedule.</summary>
     private void ScheduleBackups(NodeSetup setup)

@@ -8,6 +8,7 @@ using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
+using AkkaRaft.Security;
 using AkkaRaft.Server.Backups;
 using AkkaRaft.Server.Health;
 using AkkaRaft.Server.Host;
@@ -81,11 +82,12 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         _client = new RegionClient(setup, _peers, _outbox, _core.Replicas, WhyWaiting);
         _placement = new PlacementClient(ClientOf(RegionGroup.Placement));
         _admission = new NodeAdmission(setup, _peers);
-        _condition = new NodeCondition(setup, _core, _peers, [.. CertificateInUse.OfRemoting(system)], _log);
+        _condition = new NodeCondition(setup, _core, _peers, [.. CertificateInUse.OfRemoting(system)], Exposure.Of(system), _log);
         _metrics = new RegionMetrics(_core.Replicas, _peers, series);
 
         // From the other nodes, and from this node's callers.
         Receive<LinkMessage>(message => OnEnvelope(message.Envelope));
+        Receive<ForReplica>(message => Context.Child(message.Name).Forward(message.Message));
         Receive<Outbox>(_ => EndOfTurn.Tell(Context, new FlushOutbox()));
         Receive<FlushOutbox>(_ => _outbox.Flush(_peers, (group, message) => Deliver(setup.Self, group, message)));
         Receive<CallQueue>(_ => _calls.MoveTo(_client.Add));
@@ -576,6 +578,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
         var report = RegionSurvey.ReportOf(_core, _condition.JournalFailure, _setup.Build);
         report.IsDowned = _peers.Cluster.IsDowned;
+        report.Exposure = Exposure.Of(Context.System).Problem?.Description ?? "";
         report.IsPaused = _handlers.OnRequest(request, _peers.Now);
         return report;
     }

@@ -2,6 +2,7 @@ using Akka.Event;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Remoting;
+using AkkaRaft.Security;
 using AkkaRaft.Server.Health;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Links;
@@ -12,7 +13,7 @@ namespace AkkaRaft.Sharding.Node;
 
 /// <summary>Describes a node for the health checks, and keeps the problems that belong to the node and not to one of its groups.</summary>
 internal sealed class NodeCondition(
-    NodeSetup setup, NodeCore core, PeerNodes peers, IReadOnlyList<CertificateInUse> certificates, ILoggingAdapter log)
+    NodeSetup setup, NodeCore core, PeerNodes peers, IReadOnlyList<CertificateInUse> certificates, Exposure exposure, ILoggingAdapter log)
 {
     /// <summary>For how many election timeouts after its start a replica without a leader keeps the node from being ready.</summary>
     private const int ElectionsToWait = 20;
@@ -62,6 +63,7 @@ internal sealed class NodeCondition(
 
         Problems.Update(ProblemKind.CertificateExpires, CertificateInUse.ProblemOf(certificates, setup.Self.Name, now)?.Description);
         Problems.Update(ProblemKind.Downed, peers.Cluster.IsDowned ? DownedNode.Description : null);
+        Problems.Update(ProblemKind.Exposed, exposure.Problem?.Description);
         _log.Update([.. Problems.All]);
     }
 

@@ -205,6 +205,7 @@ internal static class RegionSurvey
         {
             _ when NodeFacts.IsGrave(report.Trouble) => NodeFacts.Describe(report.Trouble),
             { IsDowned: true } => DownedNode.Description,
+            { Exposure.Length: > 0 } => report.Exposure,
             _ => null,
         };
 

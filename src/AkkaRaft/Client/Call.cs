@@ -30,6 +30,12 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
     /// <summary>Replaces the client's timeout for this call.</summary>
     public TimeSpan? Timeout { get; init; }
 
+    /// <summary>The token of a command's user.</summary>
+    public Secret Token { get; init; }
+
+    /// <summary>See <see cref="IUserRequest.IsLogin"/>.</summary>
+    public bool IsLogin { get; init; }
+
     public long Id { get; set; }
 
     public TimeSpan AskedAt { get; set; }
@@ -65,9 +71,14 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
 
     public bool IsOpening => request is ProposeRequest { Entry: OpenSession };
 
-    public bool NeedsLeader => request is not (ServerRequest or QueryRequest { Consistency.IsLocal: true });
+    public bool NeedsLeader => request switch
+    {
+        SaltRequest => contactPath is null,
+        ServerRequest or QueryRequest { Consistency.IsLocal: true } => false,
+        _ => true,
+    };
 
-    public bool IsRepeatable => InSession is not null || request is QueryRequest or ServerRequest || IsOpening;
+    public bool IsRepeatable => InSession is not null || request is QueryRequest or ServerRequest || IsOpening || IsLogin;
 
     /// <summary>Records that the call is sent to a path, or to the leader if the path is null.</summary>
     public void BeginAttempt(TimeSpan now, string? path, KnownLeader leader)

@@ -79,8 +79,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         _calls.FailAll();
         if (_calls.Session is { } session && Leader.Path is { } leader)
         {
-            var close = new ClientMessage(new ProposeRequest(new CloseSession(session))) { ClusterId = _contacts.ClusterId };
-            _contacts[leader].Tell(close, ActorRefs.NoSender);
+            var close = new ProposeRequest(new CloseSession(session)) { Token = _calls.LastToken };
+            _contacts[leader].Tell(new ClientMessage(close) { ClusterId = _contacts.ClusterId }, ActorRefs.NoSender);
         }
     }
 
@@ -155,7 +155,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         var request = _calls.BeginAttempt(call, now, path);
         if (request is ServerRequest)
         {
-            _contacts.LiftBan(path!);
+            _contacts.LiftBan(path ?? Leader.Path!);
             server.Tell(request, Self);
         }
         else if (batches.TryGetValue(server, out var batch))

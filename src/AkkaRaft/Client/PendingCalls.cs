@@ -29,6 +29,9 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
 
     public SessionId? Session => _session?.Id;
 
+    /// <summary>The last token that the leader has accepted. It serves to close the session.</summary>
+    public Secret LastToken { get; private set; }
+
     public void Add(Call call)
     {
         call.AskedAt = clock();
@@ -60,9 +63,9 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
 
     public void OpenSessionIfNeeded()
     {
-        if (_session is null && _opening is not { IsDone: false } && Waiting.Exists(call => NeedsSession(call) && !call.IsDone))
+        if (_session is null && _opening is not { IsDone: false } && Waiting.Find(AwaitsSession) is { } first)
         {
-            _opening = new Call(new ProposeRequest(new OpenSession(settings.SessionTimeout)));
+            _opening = new Call(new ProposeRequest(new OpenSession(settings.SessionTimeout)) { Token = first.Token });
             Add(_opening);
         }
     }
@@ -110,12 +113,21 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
 
         switch (answer)
         {
+            case ResultAnswer { Index.Value: 0, Result: { } refusal } when call.Request is ProposeRequest:
+                OnCallerRefused(call, new CallResult(LogIndex.Zero, refusal, FactsOf(call)));
+                break;
             case ResultAnswer result:
                 var facts = new RequestFacts(answers.Server, answers.Term, answers.Server, [], now - call.AskedAt);
                 call.Succeed(new CallResult(result.Index, result.Result, facts));
+                if (call is { IsCommand: true, IsLogin: false })
+                {
+                    LastToken = call.Token;
+                }
+
                 if (call == _opening)
                 {
                     _session = new ClientSession(result.OpenedSession ?? new SessionId(result.Index.Value));
+                    LastToken = call.Request.Token;
                     _opening = null;
                     _openingRefusal = null;
                 }
@@ -243,7 +255,29 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         ? settings.ProbeInterval * (1 << Math.Min(call.Attempt.Count, MaxDoublings))
         : settings.QueryResendAfter * (1 << Math.Min(call.Attempt.Count - 1, MaxDoublings));
 
-    private bool NeedsSession(Call call) => settings.Session && call is { InSession: null, IsCommand: true };
+    private bool NeedsSession(Call call) => settings.Session && call is { InSession: null, IsCommand: true, IsLogin: false };
+
+    private bool AwaitsSession(Call call) => NeedsSession(call) && !call.IsDone;
+
+    /// <summary>The leader has kept a command out of the log, or has refused to open a session for its token.</summary>
+    private void OnCallerRefused(Call call, CallResult refusal)
+    {
+        if (call.IsOpening)
+        {
+            // Other users may share this client. The next opening tries one of their tokens.
+            call.Fail(cause: null);
+            Waiting.FindAll(each => AwaitsSession(each) && each.Token == call.Request.Token).ForEach(each => each.Succeed(refusal));
+        }
+        else if (call.MayBeInLog && !call.IsLogin)
+        {
+            // The earlier attempt may itself have ended the login, or have turned authentication on.
+            Fail(call, "an earlier attempt may have been applied, and the retry was refused because of its login or its permissions");
+        }
+        else
+        {
+            call.Succeed(refusal);
+        }
+    }
 
     private void OnFailure(Answers answers, Call call, FailureAnswer answer)
     {

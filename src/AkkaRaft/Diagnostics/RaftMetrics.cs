@@ -47,6 +47,12 @@ internal static class RaftMetrics
     public static readonly Counter<long> HandlerFailures = Meter.CreateCounter<long>(
         "raft.event_handler.failures", "{attempt}", "Attempts of an event handler that threw an exception.");
 
+    public static readonly Counter<long> Refusals = Meter.CreateCounter<long>(
+        "raft.access.refusals", "{refusal}", "Requests and connections that a listener has refused.");
+
+    public static readonly Counter<long> AdministrativeActs = Meter.CreateCounter<long>(
+        "raft.access.administration", "{request}", "Administrative requests that a listener has admitted.");
+
     public static readonly Counter<long> Reads = Meter.CreateCounter<long>("raft.reads", "{read}", "Queries that the server has served.");
 
     public static readonly Histogram<double> WriteDuration = Histogram(

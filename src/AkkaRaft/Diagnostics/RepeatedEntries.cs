@@ -14,6 +14,9 @@ internal sealed class RepeatedEntries
     /// <summary>A warning often reports a change, such as a peer that is down again. The operator must see several of those.</summary>
     public const int WarningsPerWindow = 10;
 
+    /// <summary>Administrative acts are logged at this level. A script that adds hundreds of users must leave a line for each.</summary>
+    public const int InfosPerWindow = 1000;
+
     /// <summary>Enough to get past the framework's own methods that throw.</summary>
     private const int ComparedFrames = 8;
 
@@ -51,14 +54,19 @@ internal sealed class RepeatedEntries
     /// <summary>Whether to log an entry now. If so, append <c>note</c>, which tells the reader about the ones that are left out.</summary>
     public bool Admits(LogLevel level, string entry, Exception? cause, TimeSpan now, out string note)
     {
-        var allowed = level == LogLevel.ErrorLevel ? 1 : WarningsPerWindow;
+        var (allowed, entries) = level switch
+        {
+            LogLevel.ErrorLevel => (1, "errors"),
+            LogLevel.InfoLevel => (InfosPerWindow, "entries"),
+            _ => (WarningsPerWindow, "warnings"),
+        };
         var key = new Fingerprint(entry.GetHashCode(), entry.Length, OriginOf(cause));
         using var scope = _gate.EnterScope();
         if (_seen.TryGetValue(key, out var seen) && now - seen.Since < Window)
         {
             var count = seen.Count + 1;
             _seen[key] = seen with { Count = count };
-            note = count == allowed ? " (further such warnings are left out for up to five minutes)" : "";
+            note = count == allowed ? $" (further such {entries} are left out for up to five minutes)" : "";
             return count <= allowed;
         }
 

@@ -19,13 +19,13 @@ internal abstract record ClientRequest
 
     public bool IsForwarded { get; init; }
 
-    /// <summary>The token that authorizes an administrative request if authentication is on.</summary>
-    public string Token { get; init; } = "";
+    /// <summary>Authorizes an administrative request, or the opening or closing of a session. A command has its own.</summary>
+    public Secret Token { get; init; }
 
     /// <summary>An upper estimate of the serialized size. The constants cover ids, tags and lengths.</summary>
     public int SizeBytes() => this switch
     {
-        ProposeRequest proposal => 68 + proposal.Entry.SizeBytes + (proposal.TraceParent?.Length ?? 0),
+        ProposeRequest proposal => 68 + Token.Length + proposal.Entry.SizeBytes + (proposal.TraceParent?.Length ?? 0),
         QueryRequest query => 90 + Token.Length + (query.Query?.SizeBytes ?? 0),
         _ => 4096,
     };

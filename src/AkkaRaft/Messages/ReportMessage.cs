@@ -11,8 +11,8 @@ internal interface IMonitorMessage;
 internal sealed record ReportMessage(string ClusterId, StateReport Report, IReadOnlyList<StateDigest> Digests)
     : IRaftWireMessage, IMonitorMessage, IDeadLetterSuppression
 {
-    /// <summary>The sender's token for its members. Empty if the state machine has no users. Never log it.</summary>
-    public string Token { get; init; } = "";
+    /// <summary>The sender's token for its members. Empty if the state machine has no users.</summary>
+    public Secret Token { get; init; }
 
     public Forwarding Route => new(ClusterId, Report.From, Report.To);
 }

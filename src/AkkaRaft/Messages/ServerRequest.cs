@@ -22,6 +22,12 @@ internal sealed record ReadLogRequest(LogIndex From, LogIndex To) : ServerReques
     public string Entity { get; init; } = "";
 }
 
+/// <summary>
+/// Requests the salt of a user's password. Unlike a query, it works while the state machine has halted, so that an operator can still prove
+/// a password without sending it.
+/// </summary>
+internal sealed record SaltRequest(string User) : ServerRequest;
+
 /// <summary>Requests a server's status. It changes nothing.</summary>
 internal sealed record GetStatus(bool WithDigest = false) : ServerRequest
 {
@@ -33,6 +39,9 @@ internal sealed record StatusAnswer(long Id, RaftStatus Status, string? Refusal 
 {
     /// <summary>The answer to a <see cref="ReadLogRequest"/>. Null if the server cannot check the client's permission yet.</summary>
     public LogPage? Log { get; init; }
+
+    /// <summary>The answer to a <see cref="SaltRequest"/>, in Base64. Empty if the server has no users.</summary>
+    public string Salt { get; init; } = "";
 }
 
 internal sealed record LogPage(IReadOnlyList<RaftLogEntry> Entries)

@@ -7,6 +7,9 @@ internal sealed record ListStateMachines : IRaftWireMessage, IDeadLetterSuppress
 
 internal sealed record StateMachineList(IReadOnlyList<ListedStateMachine> Items) : IRaftWireMessage, IDeadLetterSuppression
 {
+    /// <summary>Where a host answers whatever it runs: its default server or a stand-in for that, and its regions.</summary>
+    public static readonly string[] AnyHostPaths = ["/user/raft", $"/user/{RegionRequest.ActorNameOf("*")}"];
+
     /// <summary>The names of the host's regions.</summary>
     public IReadOnlyList<string> Regions { get; init; } = [];
 }

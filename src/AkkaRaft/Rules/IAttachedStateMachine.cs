@@ -1,4 +1,6 @@
 using Akka.Configuration;
+using AkkaRaft.Messages;
+using AkkaRaft.Security;
 using AkkaRaft.Storage;
 
 namespace AkkaRaft.Rules;
@@ -20,11 +22,19 @@ internal interface IAttachedStateMachine : IHasStateFormat
     /// <summary>Called when this instance becomes the server's state.</summary>
     void Attach(LocalServer server);
 
-    /// <summary>
-    /// Whether a client may send administrative requests, or null if that is not known yet. Any thread can call this, and it never waits
-    /// for long.
-    /// </summary>
-    bool? MayAdminister(string token);
+    // Any thread can use the next four members. They never wait for a long command.
+
+    /// <summary>Whether authentication is on.</summary>
+    bool HasUsers { get; }
+
+    /// <summary>Judges a decoded command or query. It may let one pass that the state machine refuses later.</summary>
+    Verdict Judge(object request);
+
+    /// <summary>Judges the token of a request that the server handles itself.</summary>
+    Verdict JudgeToken(Secret token, bool needsRoot);
+
+    /// <summary>See <see cref="SaltRequest"/>.</summary>
+    string SaltOf(string user);
 
     /// <summary>
     /// Returns an accepted command as it must enter the log: without secrets. Returns the same instance if nothing changes. The leader

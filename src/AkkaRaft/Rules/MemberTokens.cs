@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using AkkaRaft.Messages;
 
@@ -12,15 +11,14 @@ internal sealed class MemberTokens
 {
     private volatile string _ofLeader = "";
 
-    public string Own { get; } = "member." + RandomNumberGenerator.GetHexString(32, lowercase: true);
+    public Secret Own { get; } = "member." + RandomNumberGenerator.GetHexString(32, lowercase: true);
 
     /// <summary>The token for a command. It is empty while no leader is known, and may be outdated just after an election.</summary>
-    public string OfLeader
+    public Secret OfLeader
     {
         get => _ofLeader;
-        set => _ofLeader = value;
+        set => _ofLeader = value.Reveal();
     }
 
-    public bool IsOwn(string token) =>
-        CryptographicOperations.FixedTimeEquals(MemoryMarshal.AsBytes(token.AsSpan()), MemoryMarshal.AsBytes(Own.AsSpan()));
+    public bool IsOwn(Secret token) => token == Own;
 }

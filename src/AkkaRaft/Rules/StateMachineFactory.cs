@@ -92,17 +92,6 @@ internal sealed class StateMachineFactory : ISpareSource
         return ReferenceEquals(spare, _latest) ? null : spare;
     }
 
-    /// <summary>Whether a token may administer this server, or null if that is not known yet.</summary>
-    public bool? MayAdminister(string token)
-    {
-        if (Attached is not { } machine || MemberTokens.IsOwn(token))
-        {
-            return true;
-        }
-
-        return machine.MayAdminister(token);
-    }
-
     public Acceptance Accepts(object command) => _latest.Accepts(command);
 
     public int RulesFor(object command) => (_latest as IVersionedStateMachine)?.RulesFor(command) ?? 1;
@@ -150,6 +139,11 @@ internal sealed class StateMachineFactory : ISpareSource
             return expected.ByName.TryGetValue(manifest, out var type)
                 ? PayloadCodec.Read(data, type, RaftJson.Commands)
                 : throw Unknown($"'{manifest}'", other.ByName.ContainsKey(manifest));
+        }
+
+        if (PayloadCodec.IsForAkkasMessages(serializerId))
+        {
+            throw Unknown($"a message of Akka's serializer {serializerId}", isOther: false);
         }
 
         var value = Codec.Decode(serialized);

@@ -189,6 +189,9 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             case ReadLogRequest request:
                 OnReadLog(request);
                 break;
+            case SaltRequest request:
+                Sender.Tell(new StatusAnswer(request.Id, _status.Current()) { Salt = _requests.Access.SaltOf(request.User) });
+                break;
 
             // From the state machine, the snapshot store and the journal.
             case Applied applied:
@@ -351,7 +354,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     private void OnTakeSnapshot(TakeSnapshotRequest request)
     {
-        var denial = _requests.Access.WhyDenied(request);
+        var denial = _requests.Access.WhyDenied(request with { Client = Sender });
         if (denial is null && _snapshots.Lacks(request.Covering))
         {
             Step(new SnapshotWanted(_server.Now));
@@ -363,13 +366,14 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     private void OnReadLog(ReadLogRequest request)
     {
-        var denial = _requests.Access.WhyDenied(request);
+        var denial = _requests.Access.WhyDenied(request with { Client = Sender });
         _status.Answer(request, Sender, denial?.Detail, denial is null ? _logReader.Read(request) : null);
     }
 
     private void OnFormCluster(FormClusterRequest request)
     {
-        var refusal = _start.WhyNotForm(request.Absent);
+        var denial = _requests.Access.WhyDenied(request with { Client = Sender });
+        var refusal = denial?.Detail ?? _start.WhyNotForm(request.Absent);
         if (refusal is null && _server.Protocol.Formation is not null)
         {
             Step(new FormCluster(_server.Now, request.Absent));

@@ -9,6 +9,9 @@ namespace AkkaRaft.Settings;
 /// </summary>
 internal static class NodeAddress
 {
+    public static bool IsLoopback(string host) =>
+        host == "localhost" || (IPAddress.TryParse(host.Trim('[', ']'), out var address) && IPAddress.IsLoopback(address));
+
     private const string Loopback = "127.0.0.1";
 
     public static string Normal(string path)

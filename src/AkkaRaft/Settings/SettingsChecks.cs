@@ -1,4 +1,3 @@
-using System.Net;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
@@ -17,9 +16,9 @@ internal static class SettingsChecks
     public const int DefaultFrameBytes = 128_000;
 
     public const string FrameKey = "akka.remote.dot-netty.tcp.maximum-frame-size";
-    private const string HostKey = "akka.remote.dot-netty.tcp.hostname";
+    private const string HostKey = RemotePort.HostKey;
     private const string PublicHostKey = "akka.remote.dot-netty.tcp.public-hostname";
-    private const string TlsKey = "akka.remote.dot-netty.tcp.enable-ssl";
+    private const string TlsKey = RemotePort.TlsKey;
     private const string UntrustedKey = "akka.remote.untrusted-mode";
     private const string TrustedKey = "akka.remote.trusted-selection-paths";
     private const string ExecutorKey = "akka.actor.default-dispatcher.executor";
@@ -76,6 +75,7 @@ internal static class SettingsChecks
             $"it must be at least twice akka-raft.heartbeat-interval, which is {SettingsReader.ToText(protocol.HeartbeatInterval)}");
         PluginChecks.CheckJournal(reader.Config, settings);
         CheckNetwork(reader, settings);
+        RemotePort.CheckLimits(reader);
         CheckTiming(reader, protocol);
         AkkaChecks.RefuseSerializedMessages(reader.Config);
     }
@@ -254,11 +254,10 @@ internal static class SettingsChecks
         const string expected = "it must be an address such as 127.0.0.1. Without one, Akka.Remote listens on all interfaces";
         var bound = ReadHost(reader, HostKey) ?? throw new RaftConfigurationException(HostKey, "missing or empty", expected);
         publicHost ??= bound;
-        var isProtected = reader.Config.GetBoolean(TlsKey) || reader.Switch("akka-raft.allow-plaintext");
-        if (!isProtected && !(IsLoopback(publicHost) && IsLoopback(bound)))
+        var isPublic = !NodeAddress.IsLoopback(publicHost) || !NodeAddress.IsLoopback(bound);
+        if (isPublic && RemotePort.WhyOpen(reader.Config) is { } opening)
         {
-            var why = $"{self} listens on {bound} and is reached at {publicHost}, which is not loopback";
-            throw new RaftConfigurationException(TlsKey, "off", $"{why}. Turn TLS on, or set akka-raft.allow-plaintext = on");
+            RemotePort.RequireConsent(reader, opening, $"{self} listens on {bound} and is reached at {publicHost}");
         }
     }
 
@@ -272,9 +271,6 @@ internal static class SettingsChecks
         reader.Config.GetString(ProviderKey, "local").Contains(name, StringComparison.OrdinalIgnoreCase);
 
     private static Address AddressOf(RaftMember member) => ActorPath.Parse(member.ServerPath).Address;
-
-    private static bool IsLoopback(string host) =>
-        host == "localhost" || (IPAddress.TryParse(host.Trim('[', ']'), out var address) && IPAddress.IsLoopback(address));
 
     public static bool IsName(string text) =>
         text.Length is > 0 and <= 64 && text.Any(char.IsAsciiLetterOrDigit)

@@ -2,17 +2,18 @@ using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Remote;
 using Akka.Remote.Serialization;
+using AkkaRaft.Messages;
 
 namespace AkkaRaft.Wire;
 
 /// <summary>
 /// Akka's serializer of actor selections, except that it reads nothing but heartbeats for <c>/system/remote-watcher</c>. A system in
 /// <c>untrusted-mode</c> must trust that path, or remote watchers take it for dead. Akka would then pass on other messages too, including
-/// some that stop the actor. Set this class as <c>akka.actor.serializers.akka-containers</c> if you trust that path.
+/// some that stop the actor. <see cref="RemoteGuards"/> sets this class as <c>akka.actor.serializers.akka-containers</c>.
 /// </summary>
 public sealed class GuardedSelectionSerializer : MessageContainerSerializer
 {
-    private const string WatcherPath = "/system/remote-watcher";
+    internal const string WatcherPath = "/system/remote-watcher";
 
     /// <summary>Called by Akka.</summary>
     public GuardedSelectionSerializer(ExtendedActorSystem system)
@@ -35,6 +36,13 @@ public sealed class GuardedSelectionSerializer : MessageContainerSerializer
             throw new SerializationException($"Refused {selection.Message.GetType()} for {WatcherPath}, which accepts only heartbeats.");
         }
 
-        return selection;
+        return ToNodeIfForReplica(selection);
     }
+
+    /// <summary>Akka trusts only fixed paths, but replicas come and go. So their messages go through the node, whose path is fixed.</summary>
+    private static ActorSelectionMessage ToNodeIfForReplica(ActorSelectionMessage selection) =>
+        selection is { Message: IRaftWireMessage message, Elements: [_, SelectChildName region, _, SelectChildName replica] }
+        && region.Name.StartsWith(RegionRequest.ActorNameOf(""), StringComparison.Ordinal)
+            ? new ActorSelectionMessage(new ForReplica(replica.Name, message), selection.Elements[..^1], selection.WildCardFanOut)
+            : selection;
 }

@@ -34,6 +34,12 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
     private readonly ConcurrentDictionary<Type, RequestFormat> _requests = new();
     private readonly ConcurrentDictionary<Type, Serializer?> _serializers = new();
 
+    /// <summary>
+    /// Whether an id is one that Akka reserves, other than those for JSON, Protobuf, bytes and primitives. Those serializers read Akka's
+    /// own messages. They resolve actors and run further serializers, so they must not even begin to read a caller's command.
+    /// </summary>
+    public static bool IsForAkkasMessages(int serializerId) => serializerId is >= 0 and <= 40 and not (JsonSerializerId or 2 or 4 or 17);
+
     /// <summary>Checks that a command or query type and its result type can be serialized.</summary>
     public void Check(Type request) => FormatOf(request);
 

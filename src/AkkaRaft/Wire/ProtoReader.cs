@@ -172,6 +172,7 @@ internal static partial class ProtoReader
             { HasTakeSnapshot: true } => new TakeSnapshotRequest(Index(request.TakeSnapshot)),
             { ReadLog: { } read } => new ReadLogRequest(Index(read.From), Index(read.To)) { Entity = read.Entity },
             { FormCluster: { } form } => new FormClusterRequest([.. form.Absent.Select(Server)]),
+            { HasSaltOf: true } => new SaltRequest(request.SaltOf),
             _ => throw Unknown("A request"),
         };
         return result with { Id = request.Id, MaxAnswerBytes = request.MaxAnswerBytes, Token = request.Token };

@@ -41,7 +41,7 @@ internal static partial class ProtoWriter
         new() { Format = format, FirstIndex = record.Entries[0].Index.Value, Entries = { record.Entries.Select(Write) } };
 
     public static Proto.StateReport Write(ReportMessage message) =>
-        Write(message.Report, message.Route, message.Digests, message.Token);
+        Write(message.Report, message.Route, message.Digests, message.Token.Reveal());
 
     public static Proto.Status Write(Raft.StatusReply reply)
     {
@@ -144,11 +144,12 @@ internal static partial class ProtoWriter
             TakeSnapshotRequest take => new() { TakeSnapshot = take.Covering.Value },
             ReadLogRequest read => new() { ReadLog = new() { From = read.From.Value, To = read.To.Value, Entity = read.Entity } },
             FormClusterRequest form => new() { FormCluster = new() { Absent = { form.Absent.Select(member => member.Value) } } },
+            SaltRequest salt => new() { SaltOf = salt.User },
             _ => throw NoSchema(request),
         };
         result.Id = request.Id;
         result.MaxAnswerBytes = request.MaxAnswerBytes;
-        result.Token = request.Token;
+        result.Token = request.Token.Reveal();
         return result;
     }
 

@@ -7,7 +7,7 @@ namespace AkkaRaft.Wire;
 
 /// <summary>
 /// A serializer that refuses to read or write. It replaces Akka's fallback JSON serializer, which lets a remote sender instantiate any
-/// type. Set this class as <c>akka.actor.serializers.json</c> if all your types have serializers.
+/// type. <see cref="RemoteGuards"/> sets this class as <c>akka.actor.serializers.json</c>.
 /// </summary>
 public sealed class RefusedJsonSerializer : SerializerWithStringManifest
 {

@@ -38,7 +38,7 @@ public sealed class SecretsTests(SecretsTests.Fixture fixture) : IClassFixture<S
         var disk = Encoding.Latin1.GetString([.. backup.ToArray(), .. Read(journal), .. Read(journal + "-wal")]);
 
         Assert.Contains("with a token", disk, StringComparison.Ordinal);
-        Assert.DoesNotContain(login.Token, disk, StringComparison.Ordinal);
+        Assert.DoesNotContain(login.Token.Reveal(), disk, StringComparison.Ordinal);
         Assert.DoesNotContain(Encoding.Latin1.GetString(key), disk, StringComparison.Ordinal);
         var found = Regex.Matches(disk, "[0-9a-f]{32}|#[0-9A-Za-z+/]{24}").Select(match => match.Value).Distinct().ToList();
         foreach (var token in found.Concat(found.Select(each => "server." + each)).Append("#member"))
@@ -87,7 +87,9 @@ public sealed class SecretsTests(SecretsTests.Fixture fixture) : IClassFixture<S
 
         await Assert.ThrowsAsync<KeyValueRefusedException>(
             () => Cluster.Session.KeyValue.GetAsync("private", Consistency.Local, Cluster.Contacts[0]));
+        using var etcd = new Stubs(Cluster.EtcdUrls[0]);
         using var http = new HttpClient();
+        http.DefaultRequestHeaders.Add("token", (await etcd.Auth.AuthenticateAsync(new() { Name = "guest", Password = Password })).Token);
         await Eventually.IsTrueAsync("both members to publish their URLs", async () =>
         {
             using var list = await http.PostAsync(new Uri($"{Cluster.EtcdUrls[0]}/v3/cluster/member/list"), new StringContent("{}"));

@@ -1,6 +1,7 @@
 using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
+using AkkaRaft.Messages;
 using AkkaRaft.Rules;
 using Google.Protobuf;
 using static AkkaRaft.KeyValue.Tests.TestStore;
@@ -122,10 +123,10 @@ public sealed class StoreAuthTests
         AssertAllowed(true, _store.Query(new AuthUserGetRequest { Name = "alice" }));
         IAttachedStateMachine machine = _store.Machine;
         string[] tokens = ["", "server.shared", _store.Token, _root, Passwords.IdOf(_root), Passwords.MemberId];
-        Assert.Equal([_root], tokens.Where(token => machine.MayAdminister(token) != false));
+        Assert.Equal([_root], tokens.Where(token => machine.JudgeToken(token, needsRoot: true).Refusal is null));
 
         var members = new MemberTokens();
-        StoreResponse ApplyWith(string token) =>
+        StoreResponse ApplyWith(Secret token) =>
             (StoreResponse)_store.Machine.Apply(default, machine.ForLog(new StoreRequest(new SetAlarm(), token), members))!;
         Assert.IsType<Ok>(ApplyWith(members.Own).Body);
         Assert.Equal(StoreErrors.InvalidToken, ApplyWith(new MemberTokens().Own).Body);
@@ -232,7 +233,7 @@ public sealed class StoreAuthTests
 
         var newest = LogIn("root");
 
-        var ids = new[] { alice[0], alice[1], _root, newest }.Select(Passwords.IdOf);
+        var ids = new[] { alice[0], alice[1], _root, newest }.Select(token => Passwords.IdOf(token));
         Assert.Equal([null, "alice", "root", "root"], ids.Select(_store.Machine.Auth.Tokens.UserOf));
         Assert.Equal(new KeyValueLimits().MaxTokens, _store.Machine.State.Metadata.Auth.Tokens.Count);
     }

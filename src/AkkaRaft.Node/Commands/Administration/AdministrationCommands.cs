@@ -89,6 +89,8 @@ internal static class AdministrationCommands
             throw new NodeException($"{formed.Server} already belongs to a cluster. Nothing was changed.", ExitCodes.Failure);
         }
 
+        // A restored server has users already, but cannot commit a login before it has a cluster.
+        client.Token = await call.Store.Connection.ProveAsync(waiting.Contact, CancellationToken.None);
         try
         {
             ServerId[] absent = [.. without.Select(name => new ServerId(name))];

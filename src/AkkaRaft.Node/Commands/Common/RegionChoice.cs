@@ -123,7 +123,7 @@ internal static class RegionChoice
             }
 
             listed.TryAdd(address, []);
-            listed[address].AddRange(StateMachineChoice.Ask(system, address, StateMachineChoice.AnyHostPaths, over.Token));
+            listed[address].AddRange(StateMachineChoice.Ask(system, address, StateMachineList.AnyHostPaths, over.Token));
         }
 
         await over.CancelAsync();

@@ -11,9 +11,6 @@ internal static class StateMachineChoice
 {
     public const string Option = "--name";
 
-    /// <summary>Where a host answers whatever it runs: its default server or a stand-in for that, and its regions.</summary>
-    public static readonly string[] AnyHostPaths = [NamedSettings.PathOf(null), $"/user/{RegionRequest.ActorNameOf("*")}"];
-
     /// <summary>A host that is starting drops messages, so the question is repeated.</summary>
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(1);
 
@@ -65,7 +62,7 @@ internal static class StateMachineChoice
             asked.RemoveAll(answer => answer.IsCompleted);
 
             // Regions are asked last, because they know nothing of a server that the host has started with Raft.Start.
-            paths = [.. paths.Union(AnyHostPaths)];
+            paths = [.. paths.Union(StateMachineList.AnyHostPaths)];
         }
 
         throw new NodeException($"No node is reachable; tried {string.Join(", ", contacts)}.", ExitCodes.Failure)

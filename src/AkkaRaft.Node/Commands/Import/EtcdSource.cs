@@ -19,7 +19,7 @@ internal sealed class EtcdSource(IReadOnlyList<Uri> endpoints, SslClientAuthenti
 
     public async Task LogInAsync(Credentials user)
     {
-        var request = new AuthenticateRequest { Name = user.Name, Password = user.Password };
+        var request = new AuthenticateRequest { Name = user.Name, Password = user.Password.Reveal() };
         var response = await CallAsync<AuthenticateRequest, AuthenticateResponse>("Auth", "Authenticate", request);
         _headers = new Metadata { { "token", response.Token } };
     }

@@ -61,9 +61,10 @@ internal sealed class LogCommand
         var source = await call.NewView().LogSourceAsync();
         var status = source.Status!;
 
-        // A store that has failed cannot commit a login, so the request carries the password.
+        // A store that has failed cannot commit a login, so the request carries a proof of the password.
+        var proof = await call.Store.Connection.ProveAsync(source.Contact, CancellationToken.None);
         var range = RangeOf(call, status.LastIncludedIndex, status.LastLogIndex);
-        var request = range with { Token = call.Store.Connection.PasswordToken, Entity = call.Entity ?? "" };
+        var request = range with { Token = proof, Entity = call.Entity ?? "" };
         var entries = call.Client.ReadLogAsync(source.Contact, request, CancellationToken.None);
         try
         {

@@ -8,6 +8,7 @@ using AkkaRaft.Remoting;
 using AkkaRaft.Rules;
 using AkkaRaft.Server.Backups;
 using AkkaRaft.Server.Events;
+using AkkaRaft.Server.Requests;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.Server.Applying;
@@ -18,7 +19,7 @@ namespace AkkaRaft.Server.Applying;
 /// </summary>
 internal sealed class QueryRunner(
     RaftSettings settings, StateMachineFactory stateMachines, UserStateMachine user, BackupService backups, EventFeed events,
-    ReplyBatcher replies, List<WaitingQuery> due, ITimeProvider clock, ITimerScheduler timers)
+    ReplyBatcher replies, List<WaitingQuery> due, ITimeProvider clock, ITimerScheduler timers, RequestGate gate)
 {
     /// <summary>The blocking queries that have no answer yet, ordered by deadline. Removing one does not visit the others.</summary>
     private readonly SortedSet<WaitingQuery> _waiting = new(WaitingQuery.ByDeadline);
@@ -36,7 +37,9 @@ internal sealed class QueryRunner(
             var result = decoded switch
             {
                 null => new ResultAnswer(0, user.LastApplied, null),
-                TakeBackup when WhyNoBackup(query) is { } refusal => refusal,
+                TakeBackup backup when !gate.MayAdminister(query, backup) =>
+                    new NoResultAnswer(0, user.LastApplied, IAttachedStateMachine.Denied),
+                IUserRequest when RefusalOf(query, decoded) is { } refusal => user.AnswerOf(user.LastApplied, decoded, refusal),
                 _ => Run(decoded),
             };
             replies.Add(query, result as Answer ?? Hold(query, decoded!, (BlockingQuery)result));
@@ -86,13 +89,12 @@ internal sealed class QueryRunner(
 
     public void Stop() => backups.Stop();
 
-    /// <summary>The client retries if its permission is not known yet.</summary>
-    private Answer? WhyNoBackup(QueryRequest query) => stateMachines.MayAdminister(query.Token) switch
+    private object? RefusalOf(QueryRequest query, object decoded)
     {
-        true => null,
-        false => new NoResultAnswer(0, user.LastApplied, IAttachedStateMachine.Denied),
-        null => TimedOut("the permission is still being checked"),
-    };
+        var verdict = gate.Judge(query, decoded);
+        gate.Record(query, decoded, verdict);
+        return verdict.Refusal;
+    }
 
     /// <summary>Returns an <see cref="Answer"/>, or a <see cref="BlockingQuery"/> if the query has to wait.</summary>
     private object Run(object query)

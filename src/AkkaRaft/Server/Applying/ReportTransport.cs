@@ -27,7 +27,7 @@ internal sealed class ReportTransport(RaftSettings settings, ServerContext serve
     {
         var message = new ReportMessage(settings.ClusterId, report, [.. Digests])
         {
-            Token = stateMachines.Attached is null ? "" : stateMachines.MemberTokens.Own,
+            Token = stateMachines.Attached is null ? default : stateMachines.MemberTokens.Own,
         };
         peers.Directory.Tell(report.To, message, server.Self);
     }

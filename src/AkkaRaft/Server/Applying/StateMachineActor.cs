@@ -68,8 +68,9 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         var backups = new BackupService(settings, _user, Context.System.Tasks(), () => self.Tell(new RunDueQueries(), self));
         _events = new EventFeed(settings, _user);
         _origins = stateMachines.EventOrigins;
+        var gate = new RequestGate(Context.System, host, stateMachines);
         _queries = new QueryRunner(
-            settings, stateMachines, _user, backups, _events, _replies, _dueQueries, Context.System.Scheduler, Timers);
+            settings, stateMachines, _user, backups, _events, _replies, _dueQueries, Context.System.Scheduler, Timers, gate);
         _restorer = new SnapshotRestorer(settings, stateMachines, host.Background);
         _server = new LocalServer(Context.System, settings, Context.Parent.Path.Parent, () => (_replies.Term, _replies.History))
         {

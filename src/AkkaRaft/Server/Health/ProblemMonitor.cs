@@ -3,6 +3,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Remoting;
 using AkkaRaft.Rules;
+using AkkaRaft.Security;
 using AkkaRaft.Server.Applying;
 using AkkaRaft.Server.Host;
 using AkkaRaft.Server.Peers;
@@ -172,6 +173,12 @@ internal sealed class ProblemMonitor(
         if (CertificateInUse.ProblemOf(host.Certificates, Id, system.Scheduler.Now) is { } expiry)
         {
             yield return expiry;
+        }
+
+        // A region's node reports this once for all its replicas.
+        if (host.MemberManager is null && Exposure.Of(system).Problem is { } exposed)
+        {
+            yield return exposed;
         }
 
         if (host.IsDowned(system))

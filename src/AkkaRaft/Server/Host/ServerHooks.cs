@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Akka.Actor;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Replicated;
@@ -14,8 +15,8 @@ internal sealed record ServerHooks
     /// <summary>Seeds the election timeouts.</summary>
     public Func<ulong> Seed { get; init; } = () => (ulong)Random.Shared.NextInt64();
 
-    /// <summary>Generates an id that is unique across clusters and histories.</summary>
-    public Func<long> NewId { get; init; } = () => Random.Shared.NextInt64(1, SessionLimits.HighestId);
+    /// <summary>Generates an id that is unique across clusters and histories. A session's id must also be impossible to guess.</summary>
+    public Func<long> NewId { get; init; } = RandomId;
 
     public IInterceptor? Interceptor { get; init; }
 
@@ -30,4 +31,10 @@ internal sealed record ServerHooks
     public StatusSources? Status { get; init; }
 
     public IScheduler SchedulerOf(ActorSystem system) => Interceptor?.Scheduler ?? system.Scheduler;
+
+    private static long RandomId()
+    {
+        var bits = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
+        return 1 + (long)(bits % (SessionLimits.HighestId - 1));
+    }
 }

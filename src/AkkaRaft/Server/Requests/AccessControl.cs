@@ -3,58 +3,89 @@ using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
 using AkkaRaft.Rules;
-using AkkaRaft.Server.Applying;
+using AkkaRaft.Security;
 using AkkaRaft.Server.Protocol;
 
 namespace AkkaRaft.Server.Requests;
 
 /// <summary>
-/// Guards a state machine that has users (<see cref="IAttachedStateMachine"/>). It decides which requests are administrative, asks the
-/// state machine about them, and keeps reads away from a state that may lack the current permissions. It allows everything for other state
-/// machines.
+/// Decides when a request must pass the <see cref="RequestGate"/>: on which server, and with how current a state. It also keeps reads away
+/// from a state that may lack the current permissions.
 /// </summary>
-internal sealed class AccessControl(ServerContext server, StateMachineFactory stateMachines, PendingRequests pending)
+internal sealed class AccessControl(
+    ServerContext server, StateMachineFactory stateMachines, PendingRequests pending, RequestGate gate, Exposure exposure)
 {
     /// <summary>Whether the state has been current once since the start. Until then, it may lack users and permissions.</summary>
     private bool _hasCaughtUp;
 
+    private bool CanHaveUsers => stateMachines.Attached is not null;
+
     private bool HasHalted => server.Protocol.Halt is not null;
 
-    /// <summary>Returns why a request is denied, or null. Backups are checked where they run, in <see cref="QueryRunner"/>.</summary>
+    /// <summary>A new leader may lack users and tokens until it has applied the entries of earlier terms.</summary>
+    private bool KnowsUsers => !CanHaveUsers || server.Protocol.IsStateCurrent || HasHalted;
+
+    /// <summary>Returns why a request is denied, or null. Each kind of request must be listed here.</summary>
     public Denial? WhyDenied(ClientRequest request)
     {
-        if (stateMachines.Attached is null)
-        {
-            return null;
-        }
-
         switch (request)
         {
+            case GetStatus or SaltRequest:
+                // Clients need these to find the leader and to log in.
+                return null;
+            case QueryRequest:
+                // Queries and backups pass the gate where they run, in QueryRunner.
+                return null;
+            case ProposeRequest { Entry: SessionCommand or Command or OpenSession or CloseSession }:
+                // These pass it in WhyNoWrite, once a leader has decoded them.
+                return null;
             case TransferRequest or ChangeMembersRequest or ProposeRequest { Entry: SkipEntry or ActivateRules or HandlerChange }:
-                // Followers forward these. The leader checks them once it has applied the entries of earlier terms.
+                // Followers forward these.
                 if (server.Role != RaftRole.Leader)
                 {
                     return null;
                 }
 
-                return server.Protocol.IsStateCurrent || HasHalted ? Check(request) : new Denial(RejectionReason.LeaderNotReady);
-            case ProposeRequest { Entry: CompareStates, IsForwarded: false }:
+                return KnowsUsers ? Check(request) : new Denial(RejectionReason.LeaderNotReady);
+            case ProposeRequest { Entry: CompareStates }:
                 // Followers request comparisons too, and forward them without a token.
-                return Check(request);
-            case TakeSnapshotRequest:
+                return request.IsForwarded ? null : Check(request);
+            case TakeSnapshotRequest or FormClusterRequest:
                 return Check(request);
             case ReadLogRequest:
                 // A state that is not current may lack the entry that turned authentication on. A failed one gets no further.
-                return _hasCaughtUp || HasHalted ? Check(request) : new Denial(RejectionReason.NotCaughtUp);
+                return !CanHaveUsers || _hasCaughtUp || HasHalted ? Check(request) : new Denial(RejectionReason.NotCaughtUp);
             default:
-                return null;
+                return new Denial(RejectionReason.InvalidCommand, "a client cannot propose this kind of entry");
         }
     }
+
+    /// <summary>Keeps the writes of strangers out of a leader's log. The state machine checks again when it applies one.</summary>
+    public Denial? WhyNoWrite(ProposeRequest request)
+    {
+        if (!CanHaveUsers || (request.Decoded is null && request.Entry is not (OpenSession or CloseSession)))
+        {
+            return null;
+        }
+
+        var verdict = gate.Judge(request, request.Decoded);
+        if (verdict.Refusal is not null && !KnowsUsers)
+        {
+            return new Denial(RejectionReason.LeaderNotReady);
+        }
+
+        gate.Record(request, request.Decoded, verdict);
+        return verdict.Refusal is { } refusal
+            ? new Denial(RejectionReason.InvalidCommand) { Result = stateMachines.Codec.EncodeResult(refusal, request.Decoded) }
+            : null;
+    }
+
+    public string SaltOf(string user) => stateMachines.Attached?.SaltOf(user) ?? "";
 
     /// <summary>Makes a local read wait for the leader, until this server has caught up once.</summary>
     public QueryRequest Guard(QueryRequest query)
     {
-        if (_hasCaughtUp || stateMachines.Attached is null || query.Query is null || !query.Consistency.IsLocal)
+        if (_hasCaughtUp || !CanHaveUsers || query.Query is null || !query.Consistency.IsLocal)
         {
             return query;
         }
@@ -72,9 +103,16 @@ internal sealed class AccessControl(ServerContext server, StateMachineFactory st
     /// </summary>
     public IReadOnlyList<RaftInput> CatchUp()
     {
+        if (stateMachines.Attached is not { } machine)
+        {
+            return [];
+        }
+
+        exposure.OnUsers(machine.HasUsers);
+
         // A leader that has applied the first entry of its term has everything that was committed before.
         _hasCaughtUp |= server.Role == RaftRole.Leader && server.Protocol.IsStateCurrent;
-        if (_hasCaughtUp || stateMachines.Attached is null || server.Leader is null || pending.Queries > 0)
+        if (_hasCaughtUp || server.Leader is null || pending.Queries > 0)
         {
             return [];
         }
@@ -101,10 +139,6 @@ internal sealed class AccessControl(ServerContext server, StateMachineFactory st
         return request.Entry is SessionCommand inSession ? inSession with { Command = encoded } : encoded;
     }
 
-    private Denial? Check(ClientRequest request) => stateMachines.MayAdminister(request.Token) switch
-    {
-        true => null,
-        false => new Denial(RejectionReason.InvalidChange, IAttachedStateMachine.Denied),
-        null => new Denial(RejectionReason.LeaderNotReady),
-    };
+    private Denial? Check(ClientRequest request) =>
+        gate.MayAdminister(request) ? null : new Denial(RejectionReason.InvalidChange, IAttachedStateMachine.Denied);
 }

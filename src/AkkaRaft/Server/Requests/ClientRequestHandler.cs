@@ -8,6 +8,7 @@ using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 using AkkaRaft.Rules;
+using AkkaRaft.Security;
 using AkkaRaft.Server.Events;
 using AkkaRaft.Server.Host;
 using AkkaRaft.Server.Peers;
@@ -37,7 +38,8 @@ internal sealed class ClientRequestHandler(
 
     public MemberChanges Members => field ??= new(context, host, server, peers.Directory, Pending);
 
-    public AccessControl Access => field ??= new(server, stateMachines, Pending);
+    public AccessControl Access =>
+        field ??= new(server, stateMachines, Pending, new RequestGate(context.System, host, stateMachines), Exposure.Of(context.System));
 
     public EventHandlerTable EventHandlers { get; } = new(host.Settings, server);
 
@@ -92,9 +94,9 @@ internal sealed class ClientRequestHandler(
         foreach (var request in _proposals)
         {
             var index = server.LastLogIndex + (proposals.Count + 1);
-            if (isLeader && (WhyRejected(request) ?? FailingCallers.WhyHeldBack(request, index)) is { } denial)
+            if (isLeader && WhyNotInLog(request, index) is { } denial)
             {
-                Pending.Refuse(request, denial.Reason, denial.Detail);
+                Pending.Refuse(request, denial);
                 continue;
             }
 
@@ -174,7 +176,7 @@ internal sealed class ClientRequestHandler(
     {
         if ((WhyNotHere(message) ?? Access.WhyDenied(request) ?? WhyNotStorable(request)) is { } denial)
         {
-            Pending.Refuse(request, denial.Reason, denial.Detail);
+            Pending.Refuse(request, denial);
             return [];
         }
 
@@ -227,6 +229,9 @@ internal sealed class ClientRequestHandler(
     private Activity? StartReplicationSpan(ProposeRequest request) => RaftTracing.Read(request.TraceParent) is { } parent
         ? RaftTracing.Start("raft.replicate", ActivityKind.Server, parent, server.Diagnostics)
         : null;
+
+    private Denial? WhyNotInLog(ProposeRequest request, LogIndex index) =>
+        WhyRejected(request) ?? Access.WhyNoWrite(request) ?? FailingCallers.WhyHeldBack(request, index);
 
     /// <summary>Keeps commands that cannot be applied out of the log. The protocol rejects those that are too large.</summary>
     private Denial? WhyRejected(ProposeRequest request)
@@ -304,4 +309,8 @@ internal sealed class ClientRequestHandler(
 internal readonly record struct ProposalBatch(Propose Input, IReadOnlyList<ActivityContext> Traces);
 
 /// <summary>Why a request is refused before it reaches the protocol.</summary>
-internal sealed record Denial(RejectionReason Reason, string? Detail = null);
+internal sealed record Denial(RejectionReason Reason, string? Detail = null)
+{
+    /// <summary>The state machine's own answer to a caller that it has refused.</summary>
+    public Payload? Result { get; init; }
+}

@@ -67,6 +67,18 @@ internal sealed class PendingRequests(RaftSettings settings, ServerContext serve
     public void Refuse(ClientRequest request, RejectionReason reason, string? detail = null) =>
         Fail(request, new Rejection(server.CurrentTerm, server.Leader, reason) { Detail = detail });
 
+    public void Refuse(ClientRequest request, Denial denial)
+    {
+        if (denial.Result is null)
+        {
+            Refuse(request, denial.Reason, denial.Detail);
+            return;
+        }
+
+        // The caller gets the same result as if the state machine had refused the command in the log.
+        Reply(request, new ResultAnswer(0, LogIndex.Zero, denial.Result));
+    }
+
     public void Forward(RequestId id, ServerId leader) => Remove(id).ForEach(request => Forward(request, leader));
 
     public void Forward(ClientRequest request, ServerId leader)

@@ -1,0 +1,32 @@
+using System.Net;
+using AkkaRaft.Security;
+using Microsoft.AspNetCore.Http;
+
+namespace AkkaRaft.Etcd.Services;
+
+/// <summary>
+/// Marks a connection of <see cref="EtcdExtensions.ListenEtcd"/>. Its facts come from the socket and from TLS. Those of a request would
+/// not do: a host's middleware replaces them with what a header says.
+/// </summary>
+internal sealed class EtcdConnection(IPAddress address, ConnectionGate.Ticket ticket)
+{
+    private int _pendingCalls;
+
+    public IPAddress Address => address;
+
+    public ConnectionGate.Ticket Ticket => ticket;
+
+    /// <summary>The subject of the client's certificate, or null.</summary>
+    public string? Certificate { get; set; }
+
+    /// <summary>Returns null for a request on one of the host's own ports.</summary>
+    public static EtcdConnection? Of(HttpContext http) => http.Features.Get<EtcdConnection>();
+
+    public string CallerOf(string? user) =>
+        AccessLog.CallerOf(Certificate is null ? $"{address}" : $"{address} with the certificate {Certificate}", user);
+
+    /// <summary>Counts a call that began before the connection was admitted. Returns how many are open.</summary>
+    public int BeginPendingCall() => Interlocked.Increment(ref _pendingCalls);
+
+    public void EndPendingCall() => Interlocked.Decrement(ref _pendingCalls);
+}

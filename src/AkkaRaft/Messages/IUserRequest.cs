@@ -1,0 +1,10 @@
+namespace AkkaRaft.Messages;
+
+/// <summary>A command of a state machine that has users. Its client needs the token too, because opening a session is a write.</summary>
+internal interface IUserRequest
+{
+    Secret Token { get; }
+
+    /// <summary>A login cannot have a session, because it has no token yet. It needs none: applying it twice does no harm.</summary>
+    bool IsLogin { get; }
+}

@@ -1,0 +1,76 @@
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Remote;
+using AkkaRaft.Security;
+using AkkaRaft.Settings;
+using AkkaRaft.Wire;
+
+namespace AkkaRaft;
+
+/// <summary>Limits what a caller of the Akka.Remote port can do. <c>akkaraft</c> always uses these guards.</summary>
+public static class RemoteGuards
+{
+    internal const string PathsKey = "akka.remote.trusted-selection-paths";
+    internal const string UntrustedKey = "akka.remote.untrusted-mode";
+
+    private const string Adapter = "raft-gate";
+    private const string JsonKey = "akka.actor.serializers.json";
+
+    /// <summary>The one guard that a host may have to do without: its own messages and events may need the JSON serializer.</summary>
+    internal static Config NoJson => new HoconLines().Add(JsonKey, NameOf(typeof(RefusedJsonSerializer))).ToConfig();
+
+    /// <summary>
+    /// Adds the guards as a fallback, for an actor system without Akka.Hosting. Remote systems can then select only the default server and
+    /// <paramref name="trustedPaths"/>, cannot stop, watch or deploy actors, and cannot choose a type for the JSON serializer to create.
+    /// The port also limits its connections (<c>akka-raft.max-connections</c>).
+    /// </summary>
+    /// <param name="config">The configuration of a server's actor system.</param>
+    /// <param name="trustedPaths">Your own actors that remote systems may select, such as <c>/user/orders</c>.</param>
+    /// <remarks>Your own remote messages and stored events need serializers then, because the JSON fallback is off.</remarks>
+    /// <exception cref="ArgumentException">A path does not begin with a slash.</exception>
+    public static Config WithRaftGuards(this Config config, params IEnumerable<string> trustedPaths)
+    {
+        ArgumentNullException.ThrowIfNull(config);
+        return config.WithFallback(Trusting([.. PathsOf(name: null), .. trustedPaths])).WithFallback(NoJson);
+    }
+
+    /// <summary>The paths of a server: one for clients, and one for its peers.</summary>
+    internal static string[] PathsOf(string? name) => [NamedSettings.PathOf(name), $"{NamedSettings.PathOf(name)}/server"];
+
+    /// <summary>All guards but <see cref="NoJson"/>.</summary>
+    internal static Config Trusting(IReadOnlyList<string> paths)
+    {
+        if (paths.FirstOrDefault(path => !path.StartsWith('/')) is { } wrong)
+        {
+            throw new ArgumentException($"'{wrong}' is not an actor's path without an address, such as /user/orders.");
+        }
+
+        // Without the heartbeats of the remote watcher, Context.Watch reports a node as terminated although it is running.
+        return new HoconLines()
+            .Add(UntrustedKey, true)
+            .Add(PathsKey, paths.Append(GuardedSelectionSerializer.WatcherPath).Distinct())
+            .Add("akka.actor.serializers.akka-containers", NameOf(typeof(GuardedSelectionSerializer)))
+            .Add($"akka.remote.adapters.{Adapter}", NameOf(typeof(GatedTransport.Provider)))
+            .Add($"{AkkaChecks.Tcp}.applied-adapters", new[] { Adapter })
+            .ToConfig();
+    }
+
+    /// <summary>Says what a remote caller can do because a guard is missing, and through which setting.</summary>
+    internal static IReadOnlyList<string> MissingIn(ActorSystem system)
+    {
+        List<string> missing = [];
+        if (((ExtendedActorSystem)system).Provider is IRemoteActorRefProvider { RemoteSettings.UntrustedMode: false })
+        {
+            missing.Add($"select and stop any actor ({UntrustedKey})");
+        }
+
+        if (system.Settings.Config.GetString(JsonKey) != NameOf(typeof(RefusedJsonSerializer)))
+        {
+            missing.Add($"choose a type to create ({JsonKey})");
+        }
+
+        return missing;
+    }
+
+    private static string NameOf(Type type) => $"{type.FullName}, {type.Assembly.GetName().Name}";
+}

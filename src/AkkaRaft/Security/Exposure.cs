@@ -1,0 +1,138 @@
+using System.Runtime.CompilerServices;
+using Akka.Actor;
+using Akka.Event;
+using Akka.Remote.Transport.DotNetty;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Settings;
+
+namespace AkkaRaft.Security;
+
+/// <summary>
+/// Knows who can reach each listener of an actor system's servers. It says so once at the start, and reports a listener that is open to
+/// strangers as a problem. The program, a host and a region all use it. Thread-safe.
+/// </summary>
+internal sealed class Exposure(ActorSystem system)
+{
+    private static readonly ConditionalWeakTable<ActorSystem, Exposure> BySystem = [];
+
+    private readonly Lock _gate = new();
+    private volatile IReadOnlyList<Listener> _listeners = [];
+    private volatile bool _hasUsers;
+    private bool _isChecked;
+    private bool _hasWarned;
+
+    /// <summary>Null unless a listener gives data to anyone who can reach it.</summary>
+    public ServerProblem? Problem
+    {
+        get
+        {
+            var open = _listeners
+                .Where(listener => listener.Remedy is not null && !(listener.UsersCloseIt && _hasUsers))
+                .Select(listener => $"{listener.Name} at {listener.Address} lets in {Listener.Anyone}. {listener.Remedy}")
+                .ToList();
+            return open.Count == 0 ? null : new ServerProblem(ProblemKind.Exposed, string.Join("; ", open));
+        }
+    }
+
+    private Address Address => ((ExtendedActorSystem)system).Provider.DefaultAddress;
+
+    public static Exposure Of(ActorSystem system) => BySystem.GetValue(system, _ => new Exposure(system));
+
+    /// <summary>Adds the ports that are not Akka's. Call it before the first server starts.</summary>
+    public void Add(IEnumerable<Listener> listeners)
+    {
+        using var scope = _gate.EnterScope();
+        _listeners = [.. _listeners, .. listeners];
+    }
+
+    /// <summary>Each server and each region calls this at its start. The first call logs the listeners.</summary>
+    /// <exception cref="RaftConfigurationException">The port of Akka.Remote is open to strangers without consent.</exception>
+    public void Check()
+    {
+        using var scope = _gate.EnterScope();
+        if (_isChecked)
+        {
+            return;
+        }
+
+        if (Address.HasGlobalScope)
+        {
+            _listeners = [Remoting(), .. _listeners];
+        }
+
+        _isChecked = true;
+        if (_listeners.Count > 0)
+        {
+            var lines = _listeners.Select(listener => $"{listener.Name} at {listener.Address}: {listener.Audience}");
+            BoundedLog.For(system, typeof(Exposure)).Info("Who can get in: {Listeners}", string.Join("; ", lines));
+        }
+
+        if (RemotePort.HasTls(system.Settings.Config))
+        {
+            WarnIfUnguarded("uses TLS");
+        }
+    }
+
+    /// <summary>The store's server says whether authentication is on. That can change at any time.</summary>
+    public void OnUsers(bool hasUsers)
+    {
+        if (_hasUsers == hasUsers)
+        {
+            return;
+        }
+
+        _hasUsers = hasUsers;
+        if (hasUsers)
+        {
+            WarnIfUnguarded("has users");
+        }
+    }
+
+    private Listener Remoting()
+    {
+        var reader = SettingsReader.WithDefaults(system.Settings.Config);
+        var bound = reader.Config.GetString(RemotePort.HostKey) is { Length: > 0 } host ? host : "0.0.0.0";
+        var port = reader.Config.GetInt($"{AkkaChecks.Tcp}.port") is > 0 and var configured ? configured : Address.Port;
+        var listener = new Listener("Akka.Remote", $"{bound}:{port}", Listener.Certified);
+        if ((RemotePort.WhyOpen(reader.Config) ?? WhySetupIsOpen()) is not { } opening)
+        {
+            return listener;
+        }
+
+        if (NodeAddress.IsLoopback(bound) && NodeAddress.IsLoopback($"{Address.Host}"))
+        {
+            return listener with { Audience = Listener.ThisMachine };
+        }
+
+        // The check of the settings has asked for consent already, but it cannot see a setup.
+        if (opening.Key == nameof(DotNettySslSetup))
+        {
+            RemotePort.RequireConsent(reader, opening, $"this system listens on {bound} and is reached at {Address.Host}");
+        }
+
+        return listener with { Audience = Listener.Anyone, Remedy = opening.Remedy };
+    }
+
+    /// <summary>Akka prefers this setup to its settings.</summary>
+    private PortOpening? WhySetupIsOpen() => system.Settings.Setup.Get<DotNettySslSetup>() is
+    {
+        HasValue: true, Value: { RequireMutualAuthentication: false } or { SuppressValidation: true, CustomValidator: null },
+    }
+        ? new PortOpening(nameof(DotNettySslSetup), "set to accept any caller", "Let it require and validate certificates")
+        : null;
+
+    private void WarnIfUnguarded(string reason)
+    {
+        using var scope = _gate.EnterScope();
+        if (_hasWarned || !Address.HasGlobalScope || RemoteGuards.MissingIn(system) is not { Count: > 0 } missing)
+        {
+            return;
+        }
+
+        _hasWarned = true;
+        BoundedLog.For(system, typeof(Exposure)).Warning(
+            "This system {Reason}, but any caller of its Akka.Remote port can {Gaps}. Call WithRaftGuards, and leave those settings to it",
+            reason,
+            string.Join(", and ", missing));
+    }
+}

@@ -1,0 +1,126 @@
+using Akka.Actor;
+using Akka.Remote.Transport;
+using AkkaRaft.Settings;
+using Google.Protobuf;
+
+namespace AkkaRaft.Security;
+
+/// <summary>
+/// Puts a <see cref="ConnectionGate"/> in front of any transport of Akka.Remote. Unlike Akka's own adapters, it changes no address. A
+/// connection is admitted with its first frame: Akka closes it unless that is a handshake, and with TLS it has shown its certificate.
+/// </summary>
+internal sealed class GatedTransport : Transport
+{
+    /// <summary>The etcd port may take half of the file descriptors.</summary>
+    private const int DescriptorParts = 4;
+
+    private readonly Transport _transport;
+    private readonly ConnectionGate _gate;
+
+    private GatedTransport(Transport transport, ActorSystem system)
+    {
+        var reader = SettingsReader.WithDefaults(system.Settings.Config);
+        var limits = new ConnectionLimits(reader.Number(RemotePort.TotalKey), reader.Number(RemotePort.PendingKey))
+        {
+            TotalAdvice = $". Raise {RemotePort.TotalKey}, and the process's limit on open files",
+            PendingAdvice = $". Raise {RemotePort.PendingKey} if many clients share it",
+        };
+        _gate = new ConnectionGate(limits.WithinDescriptors(DescriptorParts), () => AccessLog.OfRemoting(system), TimeProvider.System);
+        _transport = transport;
+        System = system;
+        Config = transport.Config;
+        SchemeIdentifier = transport.SchemeIdentifier;
+        MaximumPayloadBytes = transport.MaximumPayloadBytes;
+    }
+
+    public override async Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
+    {
+        var (address, inner) = await _transport.Listen().ConfigureAwait(false);
+        var outer = new TaskCompletionSource<IAssociationEventListener>();
+        WhenSet(outer, listener => inner.TrySetResult(new Acceptor(_gate, listener)));
+        return (address, outer);
+    }
+
+    public override bool IsResponsibleFor(Address remote) => _transport.IsResponsibleFor(remote);
+
+    public override Task<AssociationHandle> Associate(Address remoteAddress) => _transport.Associate(remoteAddress);
+
+    public override Task<bool> Shutdown() => _transport.Shutdown();
+
+    public override Task<bool> ManagementCommand(object message) => _transport.ManagementCommand(message);
+
+    private static void WhenSet<T>(TaskCompletionSource<T> source, Action<T> use) => source.Task.ContinueWith(
+        set => use(set.Result),
+        CancellationToken.None,
+        TaskContinuationOptions.OnlyOnRanToCompletion | TaskContinuationOptions.ExecuteSynchronously,
+        TaskScheduler.Default);
+
+    /// <summary>Akka.Remote creates this class by its name in <c>akka.remote.adapters</c>.</summary>
+    internal sealed class Provider : ITransportAdapterProvider
+    {
+        public Transport Create(Transport wrappedTransport, ExtendedActorSystem system) => new GatedTransport(wrappedTransport, system);
+    }
+
+    private sealed class Acceptor(ConnectionGate gate, IAssociationEventListener akka) : IAssociationEventListener
+    {
+        public void Notify(IAssociationEvent ev)
+        {
+            if (ev is not InboundAssociation inbound)
+            {
+                akka.Notify(ev);
+                return;
+            }
+
+            var connection = new GatedConnection(inbound.Association);
+            if (connection.TryEnter(gate))
+            {
+                akka.Notify(new InboundAssociation(connection));
+            }
+        }
+    }
+
+#pragma warning disable CS0672, CS0618 // Akka calls the overload of Disassociate with a reason, which delegates to the obsolete one.
+    private sealed class GatedConnection(AssociationHandle connection)
+        : AssociationHandle(connection.LocalAddress, connection.RemoteAddress), IHandleEventListener
+    {
+        private ConnectionGate.Ticket? _ticket;
+
+        /// <summary>Closes the connection if the gate refuses it.</summary>
+        public bool TryEnter(ConnectionGate gate)
+        {
+            // Akka gives up a connection without a handshake by itself, so it need not be told that the gate has closed one.
+            _ticket = gate.TryEnter($"{RemoteAddress.Host}", connection.Disassociate);
+            if (_ticket is null)
+            {
+                connection.Disassociate();
+                return false;
+            }
+
+            WhenSet(ReadHandlerSource, _ => connection.ReadHandlerSource.TrySetResult(this));
+            return true;
+        }
+
+        public override bool Write(ByteString payload) => connection.Write(payload);
+
+        public override void Disassociate()
+        {
+            _ticket!.Dispose();
+            connection.Disassociate();
+        }
+
+        public void Notify(IHandleEvent ev)
+        {
+            if (ev is InboundPayload)
+            {
+                _ticket!.Admit();
+            }
+            else if (ev is Disassociated)
+            {
+                _ticket!.Dispose();
+            }
+
+            ReadHandlerSource.Task.Result.Notify(ev);
+        }
+    }
+#pragma warning restore CS0672, CS0618
+}

@@ -1,0 +1,55 @@
+using Akka.Configuration;
+
+namespace AkkaRaft.Settings;
+
+/// <summary>Says whether the port of Akka.Remote asks its callers for a certificate. Encryption alone keeps nobody out.</summary>
+internal static class RemotePort
+{
+    public const string HostKey = $"{AkkaChecks.Tcp}.hostname";
+    public const string TlsKey = $"{AkkaChecks.Tcp}.enable-ssl";
+    public const string TotalKey = "akka-raft.max-connections";
+    public const string PendingKey = "akka-raft.max-pending-connections";
+
+    private const string MutualKey = $"{AkkaChecks.Tcp}.ssl.require-mutual-authentication";
+    private const string SuppressKey = $"{AkkaChecks.Tcp}.ssl.suppress-validation";
+    private const string ConsentKey = "akka-raft.allow-plaintext";
+
+    /// <summary>The transport reads these later, where a mistake would not name its file.</summary>
+    public static void CheckLimits(SettingsReader reader)
+    {
+        reader.Number(TotalKey);
+        reader.Number(PendingKey);
+    }
+
+    public static bool HasTls(Config config) => config.GetBoolean(TlsKey);
+
+    /// <summary>Returns the setting that lets anyone in, or null if callers need a valid certificate.</summary>
+    public static PortOpening? WhyOpen(Config config)
+    {
+        if (!HasTls(config))
+        {
+            return new PortOpening(TlsKey, "off", "Turn TLS on");
+        }
+
+        if (!config.GetBoolean(MutualKey, @default: true))
+        {
+            return new PortOpening(MutualKey, "off", $"Set {MutualKey} = on");
+        }
+
+        return config.GetBoolean(SuppressKey) ? new PortOpening(SuppressKey, "on", $"Set {SuppressKey} = off") : null;
+    }
+
+    /// <summary>Call this for an open port that other machines can reach. <c>where</c> says where it is.</summary>
+    /// <exception cref="RaftConfigurationException">The user has not allowed that.</exception>
+    public static void RequireConsent(SettingsReader reader, PortOpening opening, string where)
+    {
+        if (!reader.Switch(ConsentKey))
+        {
+            throw new RaftConfigurationException(
+                opening.Key, opening.Value, $"{where}, which is not loopback. {opening.Remedy}, or set {ConsentKey} = on");
+        }
+    }
+}
+
+/// <summary>A setting that opens a port to anyone, and how to close it.</summary>
+internal sealed record PortOpening(string Key, string Value, string Remedy);
