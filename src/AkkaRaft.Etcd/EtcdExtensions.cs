@@ -38,6 +38,7 @@ public static class EtcdExtensions
             .AddSingleton<EtcdGate>()
             .AddSingleton<EtcdListeners>()
             .AddSingleton<IHasListeners>(provider => provider.GetRequiredService<EtcdListeners>())
+            .AddSingleton<MatcherPolicy, OwnRoutesFirst>()
             .AddSingleton<OwnPortRates>()
             .AddSingleton<IStartupFilter>(provider => provider.GetRequiredService<OwnPortRates>())
             .AddSingleton<EtcdServer>()
@@ -90,7 +91,7 @@ public static class EtcdExtensions
     /// <summary>
     /// Maps the gRPC services and the JSON gateway. It also maps <c>/version</c>, <c>/health</c>, <c>/livez</c>, <c>/readyz</c> and
     /// <c>/metrics</c>, but the host's own endpoints with those paths take precedence. All of them answer only on the ports of
-    /// <see cref="ListenEtcd"/>. On the host's other ports, their status is 404.
+    /// <see cref="ListenEtcd"/>. On the host's other ports, those paths go to its own routes, or get the status 404.
     /// </summary>
     /// <exception cref="InvalidOperationException"><see cref="AddEtcd"/> was not called.</exception>
     public static IEndpointConventionBuilder MapEtcd(this IEndpointRouteBuilder endpoints)
@@ -99,6 +100,7 @@ public static class EtcdExtensions
         var table = Required<MethodTable>(endpoints.ServiceProvider);
         var group = endpoints.MapGroup("");
         var gate = Required<EtcdGate>(endpoints.ServiceProvider);
+        group.WithMetadata(gate);
         ((IEndpointConventionBuilder)group).Finally(endpoint =>
         {
             var serve = endpoint.RequestDelegate!;

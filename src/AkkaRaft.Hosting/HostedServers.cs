@@ -100,7 +100,7 @@ internal sealed class HostedServers : Setup
     {
         _hasGuards = true;
         akka.AddDefaults(RemoteGuards.NoJson);
-        Trust([.. StateMachineList.AnyHostPaths, .. ClusterPaths, .. ownPaths], akka);
+        Trust([.. RemoteGuards.PathsOf(name: null), .. StateMachineList.AnyHostPaths, .. ClusterPaths, .. ownPaths], akka);
     }
 
     /// <summary>Lets remote systems select these paths if the host has guards.</summary>

@@ -117,14 +117,15 @@ public static class RaftHostingExtensions
 
     /// <summary>
     /// Limits what a caller of the Akka.Remote port can do, as <c>akkaraft</c> does. Remote systems can then select only this host's
-    /// servers, its regions, Akka.Cluster and <paramref name="trustedPaths"/>. They cannot stop, watch or deploy actors, and cannot choose a
-    /// type for the JSON serializer to create. The port also limits its connections (<c>akka-raft.max-connections</c>).
+    /// servers, its regions, Akka.Cluster and <paramref name="trustedPaths"/>. They cannot stop, watch or deploy actors, and cannot choose
+    /// a type for the JSON serializer to create. The port also limits its connections (<c>akka-raft.max-connections</c>).
     /// </summary>
     /// <param name="akka">The system's builder.</param>
     /// <param name="trustedPaths">Your own actors that remote systems may select, such as <c>/user/orders</c>.</param>
     /// <remarks>
     /// This applies to the whole actor system. Akka's Sharding and Singleton do not work with it, because they watch remote actors. Your
-    /// own remote messages and stored events need serializers, unless you set <c>akka.actor.serializers.json</c> yourself.
+    /// own remote messages and stored events need serializers, unless you set <c>akka.actor.serializers.json</c> yourself. Akka checks
+    /// only selections: a caller who builds a reference from an actor's path can still send that actor ordinary messages.
     /// </remarks>
     /// <exception cref="ArgumentException">A path does not begin with a slash.</exception>
     public static AkkaConfigurationBuilder WithRaftGuards(this AkkaConfigurationBuilder akka, params IEnumerable<string> trustedPaths)

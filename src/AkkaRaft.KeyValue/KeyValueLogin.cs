@@ -4,8 +4,8 @@ namespace AkkaRaft.KeyValue;
 
 /// <summary>
 /// A user's login, for <see cref="KeyValueRequest.Login"/>. It is valid on all nodes, for at least five minutes after
-/// <see cref="KeyValueClient.LoginAsync"/> or the last command that carried it. Queries do not renew it. A new password or a restore ends it
-/// early. The store then refuses requests with <see cref="KeyValueError.Unauthenticated"/>, and you must log in again.
+/// <see cref="KeyValueClient.LoginAsync"/> or the last command that carried it. Queries do not renew it. A new password or a restore
+/// ends it early. The store then refuses requests with <see cref="KeyValueError.Unauthenticated"/>, and you must log in again.
 /// </summary>
 public sealed class KeyValueLogin
 {

@@ -26,7 +26,10 @@ public static class RemoteGuards
     /// </summary>
     /// <param name="config">The configuration of a server's actor system.</param>
     /// <param name="trustedPaths">Your own actors that remote systems may select, such as <c>/user/orders</c>.</param>
-    /// <remarks>Your own remote messages and stored events need serializers then, because the JSON fallback is off.</remarks>
+    /// <remarks>
+    /// Your own remote messages and stored events need serializers then, because the JSON fallback is off. Akka checks only selections: a
+    /// caller who builds a reference from an actor's path can still send that actor ordinary messages.
+    /// </remarks>
     /// <exception cref="ArgumentException">A path does not begin with a slash.</exception>
     public static Config WithRaftGuards(this Config config, params IEnumerable<string> trustedPaths)
     {
@@ -45,12 +48,15 @@ public static class RemoteGuards
             throw new ArgumentException($"'{wrong}' is not an actor's path without an address, such as /user/orders.");
         }
 
+        // Akka reads an adapter's name with its quotes if it has a space (Akka.Remote 1.5.75).
+        var adapter = NameOf(typeof(GatedTransport.Provider)).Replace(" ", "", StringComparison.Ordinal);
+
         // Without the heartbeats of the remote watcher, Context.Watch reports a node as terminated although it is running.
         return new HoconLines()
             .Add(UntrustedKey, true)
             .Add(PathsKey, paths.Append(GuardedSelectionSerializer.WatcherPath).Distinct())
             .Add("akka.actor.serializers.akka-containers", NameOf(typeof(GuardedSelectionSerializer)))
-            .Add($"akka.remote.adapters.{Adapter}", NameOf(typeof(GatedTransport.Provider)))
+            .Add($"akka.remote.adapters.{Adapter}", adapter)
             .Add($"{AkkaChecks.Tcp}.applied-adapters", new[] { Adapter })
             .ToConfig();
     }

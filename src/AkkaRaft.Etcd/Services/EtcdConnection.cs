@@ -10,8 +10,6 @@ namespace AkkaRaft.Etcd.Services;
 /// </summary>
 internal sealed class EtcdConnection(IPAddress address, ConnectionGate.Ticket ticket)
 {
-    private int _pendingCalls;
-
     public IPAddress Address => address;
 
     public ConnectionGate.Ticket Ticket => ticket;
@@ -24,9 +22,4 @@ internal sealed class EtcdConnection(IPAddress address, ConnectionGate.Ticket ti
 
     public string CallerOf(string? user) =>
         AccessLog.CallerOf(Certificate is null ? $"{address}" : $"{address} with the certificate {Certificate}", user);
-
-    /// <summary>Counts a call that began before the connection was admitted. Returns how many are open.</summary>
-    public int BeginPendingCall() => Interlocked.Increment(ref _pendingCalls);
-
-    public void EndPendingCall() => Interlocked.Decrement(ref _pendingCalls);
 }

@@ -121,7 +121,11 @@ internal sealed class EtcdGate
         var token = await TokenOfAsync(member, method, http, needsUser);
         var isOpen = method.Access == EtcdAccess.Anyone || (method.Access == EtcdAccess.Status && _options.AllowAnonymousStatus);
         var check = new CheckToken { NeedsRoot = method.Access == EtcdAccess.Root };
-        var admission = isOpen ? member.Local.Check(check, token) : await member.Store.CheckAsync(check, token);
+
+        // A watch may carry a token that this member does not know yet. Its connection must be admitted all the same.
+        var hasToken = !token.IsEmpty && token != AuthTable.Anonymous;
+        var mayCatchUp = !isOpen || (hasToken && !method.ReportsHealth);
+        var admission = mayCatchUp ? await member.Store.CheckAsync(check, token) : member.Local.Check(check, token);
         var call = new EtcdCall(member, _options, token, http) { Method = method.Name, Login = admission.Login, Log = Log };
         http.Features.Set(call);
         if (admission.Login is not null || (admission.Error is null && _store is not null))
@@ -184,7 +188,7 @@ internal sealed class EtcdGate
     {
         try
         {
-            if (connection.BeginPendingCall() <= MaxPendingCalls)
+            if (connection.Ticket.BeginCall() <= MaxPendingCalls)
             {
                 await serve(http);
                 return;
@@ -196,7 +200,7 @@ internal sealed class EtcdGate
         }
         finally
         {
-            connection.EndPendingCall();
+            connection.Ticket.EndCall();
         }
     }
 }

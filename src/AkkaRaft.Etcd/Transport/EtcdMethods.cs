@@ -48,8 +48,11 @@ internal static class EtcdMethods
         Unary<MemberPromoteRequest, MemberPromoteResponse>(
             "Cluster/MemberPromote", ClusterService.PromoteAsync, "cluster/member/promote") with { Access = Root },
 
-        Unary<StatusRequest, StatusResponse>(
-            "Maintenance/Status", MaintenanceService.StatusAsync, "maintenance/status") with { ReportsHealth = true, Access = EtcdAccess.Status },
+        Unary<StatusRequest, StatusResponse>("Maintenance/Status", MaintenanceService.StatusAsync, "maintenance/status") with
+        {
+            ReportsHealth = true,
+            Access = EtcdAccess.Status,
+        },
         Unary<AlarmRequest, AlarmResponse>("Maintenance/Alarm", MaintenanceService.AlarmAsync, "maintenance/alarm"),
         Unary<DefragmentRequest, DefragmentResponse>(
             "Maintenance/Defragment", MaintenanceService.DefragmentAsync, "maintenance/defragment") with { Access = Root },

@@ -5,15 +5,17 @@ using AkkaRaft.Etcd.Services;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
+using AkkaRaft.Security;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using KestrelServerOptions = Microsoft.AspNetCore.Server.Kestrel.Core.KestrelServerOptions;
 
 namespace AkkaRaft.Etcd.Transport;
 
@@ -102,12 +104,13 @@ internal sealed class EtcdServer(
 
             var serving = method.Handle(call, requests, send);
             var monitoring = MonitorAsync(call, NeedsLeader(http));
-            var finished = await Task.WhenAny(serving, monitoring);
+            var loggedIn = EndWithLoginAsync(call);
+            var finished = await Task.WhenAny(serving, monitoring, loggedIn);
             await end.CancelAsync();
 
             // A send to a client that has stopped reading ends only when the request is aborted.
             await using var abort = new Timer(_ => http.Abort(), null, LocalClient.Timeout, Timeout.InfiniteTimeSpan);
-            await Task.WhenAll(serving, monitoring).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(serving, monitoring, loggedIn).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await finished;
         }
         catch (Exception failure) when (failure is not RpcException)
@@ -163,8 +166,8 @@ internal sealed class EtcdServer(
     /// <exception cref="InvalidOperationException">The API has no port, so it would answer nobody.</exception>
     public override Task StartAsync(CancellationToken cancellationToken)
     {
-        // Kestrel runs the host's configuration of its ports when it is created.
-        services.GetRequiredService<IServer>();
+        // Reading the options runs the host's calls of ListenEtcd, also if a test server has replaced Kestrel.
+        _ = services.GetRequiredService<IOptions<KestrelServerOptions>>().Value;
         return listeners.Listeners.Count > 0
             ? base.StartAsync(cancellationToken)
             : throw new InvalidOperationException(
@@ -183,7 +186,11 @@ internal sealed class EtcdServer(
         await Task.Delay(Timeout.Infinite, lifetime.ApplicationStarted).WaitAsync(stoppingToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         stoppingToken.ThrowIfCancellationRequested();
-        var local = LocalStore.Of(services.GetRequiredService<ActorSystem>());
+        var system = services.GetRequiredService<ActorSystem>();
+
+        // WithRaft and akkaraft have done this already, but a plain Raft.Start cannot know of these ports.
+        Exposure.Of(system).Add(listeners.Listeners);
+        var local = LocalStore.Of(system);
         await local.WhenAttached.WaitAsync(stoppingToken);
         var member = new LocalMember(local);
         _member.SetResult(member);
@@ -205,22 +212,30 @@ internal sealed class EtcdServer(
     private static bool NeedsLeader(HttpContext http) =>
         http.Request.Headers["hasleader"] == "true" || http.Request.Headers["Grpc-Metadata-Hasleader"] == "true";
 
-    /// <summary>Keeps a stream's token alive. Ends the stream with its user's password, or with the leader if it requires one.</summary>
-    private static async Task MonitorAsync(EtcdCall call, bool needsLeader)
+    /// <summary>Fails when the stream's user gets a new password, or is deleted.</summary>
+    private static async Task EndWithLoginAsync(EtcdCall call)
     {
         var local = call.Member.Local;
-        var interval = needsLeader ? local.Server.Settings.Protocol.ElectionTimeoutMax : KeepAliveInterval;
-        var misses = 0;
-        while (misses < ElectionTimeoutsWithoutLeader)
+        while (true)
         {
-            var change = local.WhenUsersChange;
+            var change = call.Login is null ? Task.Delay(Timeout.Infinite, call.Ended) : local.WhenUsersChange;
             if (local.HasEnded(call.Login))
             {
                 throw new AccessRefusedException(StoreErrors.InvalidToken);
             }
 
-            await change.WaitAsync(interval, call.Ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            call.Ended.ThrowIfCancellationRequested();
+            await change.WaitAsync(call.Ended);
+        }
+    }
+
+    /// <summary>Keeps a stream's token alive. If the client requires a leader, ends the stream when the leader is lost.</summary>
+    private static async Task MonitorAsync(EtcdCall call, bool needsLeader)
+    {
+        var interval = needsLeader ? call.Member.Local.Server.Settings.Protocol.ElectionTimeoutMax : KeepAliveInterval;
+        var misses = 0;
+        while (misses < ElectionTimeoutsWithoutLeader)
+        {
+            await Task.Delay(interval, call.Ended);
             var lacksLeader = needsLeader && !await call.Member.HasLeaderAsync();
             misses = lacksLeader ? misses + 1 : 0;
             call.Store.KeepAlive(call.Token);

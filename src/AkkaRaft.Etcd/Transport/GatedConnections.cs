@@ -12,7 +12,8 @@ internal static class GatedConnections
     private static readonly TimeSpan AskToLeaveAfter = ConnectionGate.PendingTimeout - TimeSpan.FromSeconds(5);
 
     /// <summary>A connection middleware. Kestrel closes the connection when it returns.</summary>
-    public static async Task ServeAsync(ConnectionGate gate, ConnectionContext connection, Func<IPAddress, ConnectionGate.Ticket, Task> serve)
+    public static async Task ServeAsync(
+        ConnectionGate gate, ConnectionContext connection, Func<IPAddress, ConnectionGate.Ticket, Task> serve)
     {
         var remote = ((IPEndPoint)connection.RemoteEndPoint!).Address;
         var address = remote.IsIPv4MappedToIPv6 ? remote.MapToIPv4() : remote;

@@ -33,7 +33,7 @@ internal sealed class AuthTable
         Access = new AccessChecks(this);
     }
 
-    /// <summary>A change holds this lock and the store's. So a reader needs only one of them, and this one is never held for long.</summary>
+    /// <summary>A change holds this lock and the store's, so a reader needs only one. This one is never held for long.</summary>
     public Lock Gate { get; } = new();
 
     public bool IsEnabled => _state.Secret.Length > 0;

@@ -67,7 +67,9 @@ internal sealed class LocalClient : IDisposable
             return admission;
         }
 
-        await CatchUpAsync().ConfigureAwait(false);
+        // A caller without a token could only gain if authentication has just been turned off. That is not worth a wait for a leader.
+        var catchingUp = admission.Error.Equals(StoreErrors.NoUser) ? TryCatchUpAsync(RetryAfter) : CatchUpAsync();
+        await catchingUp.ConfigureAwait(false);
         return Local.Check(request, token);
     }
 

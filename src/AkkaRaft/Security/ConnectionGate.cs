@@ -13,6 +13,9 @@ internal sealed class ConnectionGate(ConnectionLimits limits, Func<AccessLog?> l
     /// <summary>Enough for a TLS handshake and a login on a busy machine.</summary>
     public static readonly TimeSpan PendingTimeout = TimeSpan.FromSeconds(15);
 
+    /// <summary>After this time, a pending connection without a call gives way to a new one from its address.</summary>
+    public static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(1);
+
     private readonly Lock _gate = new();
 
     /// <summary>The oldest comes first.</summary>
@@ -25,9 +28,9 @@ internal sealed class ConnectionGate(ConnectionLimits limits, Func<AccessLog?> l
     /// <param name="close">Closes the connection, on any thread.</param>
     public Ticket? TryEnter(string address, Action close)
     {
-        var ticket = new Ticket(this, address, close);
+        var ticket = new Ticket(this, address, close) { EnteredAt = time.GetTimestamp() };
         var refusal = Enter(ticket, out var evicted);
-        evicted?.Close($"it has not logged in, and the port is full{limits.TotalAdvice}");
+        evicted?.Close("it has not logged in, and a new connection needs its place");
         if (refusal is not null)
         {
             LogRefusal(address, refusal);
@@ -45,10 +48,16 @@ internal sealed class ConnectionGate(ConnectionLimits limits, Func<AccessLog?> l
         var pending = _pendingByAddress.GetValueOrDefault(ticket.Address);
         if (pending >= limits.PendingPerAddress)
         {
-            return $"that address has {pending} connections that have not logged in{limits.PendingAdvice}";
-        }
+            // A gRPC client connects to all its endpoints, and leaves the connections that it does not need idle.
+            evicted = _pending.FirstOrDefault(each => each.Address == ticket.Address && IsIdle(each));
+            if (evicted is null)
+            {
+                return $"that address has {pending} connections that have not logged in{limits.PendingAdvice}";
+            }
 
-        if (_open >= limits.Total)
+            Leave(evicted);
+        }
+        else if (_open >= limits.Total)
         {
             evicted = _pending.First?.Value;
             if (evicted is null)
@@ -65,6 +74,8 @@ internal sealed class ConnectionGate(ConnectionLimits limits, Func<AccessLog?> l
         ticket.Deadline = time.CreateTimer(_ => OnDeadline(ticket), state: null, PendingTimeout, Timeout.InfiniteTimeSpan);
         return null;
     }
+
+    private bool IsIdle(Ticket ticket) => !ticket.HasCalls && time.GetElapsedTime(ticket.EnteredAt) >= IdleAfter;
 
     private void OnDeadline(Ticket ticket)
     {
@@ -121,9 +132,15 @@ internal sealed class ConnectionGate(ConnectionLimits limits, Func<AccessLog?> l
     /// <summary>One connection's place at the gate. Only the gate sets its properties, under its lock.</summary>
     internal sealed class Ticket(ConnectionGate gate, string address, Action close) : IDisposable
     {
+        private int _calls;
+
         public string Address => address;
 
         public bool IsPending => Place is not null;
+
+        internal bool HasCalls => Volatile.Read(ref _calls) > 0;
+
+        internal long EnteredAt { get; init; }
 
         internal LinkedListNode<Ticket>? Place { get; set; }
 
@@ -140,6 +157,11 @@ internal sealed class ConnectionGate(ConnectionLimits limits, Func<AccessLog?> l
                 gate.EndPending(this);
             }
         }
+
+        /// <summary>Counts a call that begins while the connection is pending. Returns how many are open.</summary>
+        public int BeginCall() => Interlocked.Increment(ref _calls);
+
+        public void EndCall() => Interlocked.Decrement(ref _calls);
 
         public void Dispose() => gate.Leave(this);
 

@@ -38,11 +38,11 @@ internal sealed class Exposure(ActorSystem system)
 
     public static Exposure Of(ActorSystem system) => BySystem.GetValue(system, _ => new Exposure(system));
 
-    /// <summary>Adds the ports that are not Akka's. Call it before the first server starts.</summary>
+    /// <summary>Adds the ports that are not Akka's. Those that come after the first server's start are not in its log entry.</summary>
     public void Add(IEnumerable<Listener> listeners)
     {
         using var scope = _gate.EnterScope();
-        _listeners = [.. _listeners, .. listeners];
+        _listeners = [.. _listeners, .. listeners.Where(added => !_listeners.Any(known => known.Name == added.Name))];
     }
 
     /// <summary>Each server and each region calls this at its start. The first call logs the listeners.</summary>

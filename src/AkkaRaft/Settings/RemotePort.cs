@@ -14,9 +14,10 @@ internal static class RemotePort
     private const string SuppressKey = $"{AkkaChecks.Tcp}.ssl.suppress-validation";
     private const string ConsentKey = "akka-raft.allow-plaintext";
 
-    /// <summary>The transport reads these later, where a mistake would not name its file.</summary>
-    public static void CheckLimits(SettingsReader reader)
+    /// <summary>These are read only later or on a public address, but a mistake must stop any start.</summary>
+    public static void CheckValues(SettingsReader reader)
     {
+        reader.Switch(ConsentKey);
         reader.Number(TotalKey);
         reader.Number(PendingKey);
     }

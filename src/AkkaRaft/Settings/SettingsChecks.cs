@@ -75,7 +75,7 @@ internal static class SettingsChecks
             $"it must be at least twice akka-raft.heartbeat-interval, which is {SettingsReader.ToText(protocol.HeartbeatInterval)}");
         PluginChecks.CheckJournal(reader.Config, settings);
         CheckNetwork(reader, settings);
-        RemotePort.CheckLimits(reader);
+        RemotePort.CheckValues(reader);
         CheckTiming(reader, protocol);
         AkkaChecks.RefuseSerializedMessages(reader.Config);
     }

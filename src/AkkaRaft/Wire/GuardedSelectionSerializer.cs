@@ -39,7 +39,7 @@ public sealed class GuardedSelectionSerializer : MessageContainerSerializer
         return ToNodeIfForReplica(selection);
     }
 
-    /// <summary>Akka trusts only fixed paths, but replicas come and go. So their messages go through the node, whose path is fixed.</summary>
+    /// <summary>Akka trusts only fixed paths, but replicas come and go. So their messages go through their node.</summary>
     private static ActorSelectionMessage ToNodeIfForReplica(ActorSelectionMessage selection) =>
         selection is { Message: IRaftWireMessage message, Elements: [_, SelectChildName region, _, SelectChildName replica] }
         && region.Name.StartsWith(RegionRequest.ActorNameOf(""), StringComparison.Ordinal)
