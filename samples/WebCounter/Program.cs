@@ -21,7 +21,7 @@ builder.Services.AddAkka("counter", akka =>
     akka.WithRemoting(hostname: settings["BindAddress"], publicHostname: settings["PublicName"]);
     if (settings["Tls"] is { } tls)
     {
-        akka.WithRaftTls($"{tls}/ca.crt", $"{tls}/tls.crt", $"{tls}/tls.key");
+        akka.WithRaftTls($"{tls}/ca.crt", $"{tls}/tls.crt", $"{tls}/tls.key").WithRaftGuards();
     }
 });
 builder.Services.AddRaftClient().AddHealthChecks().AddRaft();
