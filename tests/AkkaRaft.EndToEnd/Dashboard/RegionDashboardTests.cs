@@ -64,7 +64,7 @@ public sealed class RegionDashboardTests : IAsyncLifetime, IDisposable
 
     private WebApplication Build(int port)
     {
-        var builder = WebApplication.CreateSlimBuilder();
+        var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { EnvironmentName = "Development" });
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         var extractor = HashCodeMessageExtractor.Create(8, _ => null);

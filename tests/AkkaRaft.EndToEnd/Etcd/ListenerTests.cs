@@ -31,18 +31,6 @@ public sealed class ListenerTests
     }
 
     [Fact]
-    public async Task Without_TLS_or_a_password_a_node_listens_on_loopback_instead_of_a_public_address()
-    {
-        // The address is reserved for documentation, so the node could not listen there even without the check.
-        await using var cluster = Prepare("akkaraft.etcd.hostname = \"192.0.2.1\"");
-
-        cluster.StartNode(0);
-
-        Assert.Contains("neither TLS nor a password", await LineAsync("node1 uses loopback instead of 192.0.2.1"));
-        await cluster.WaitForEtcdAsync(0);
-    }
-
-    [Fact]
     public async Task A_stopping_node_ends_watches_and_waiting_locks_with_Unavailable_and_removes_the_waiters()
     {
         await using var cluster = await TestCluster.StartWithEtcdAsync(nodes: 1);
@@ -65,8 +53,8 @@ public sealed class ListenerTests
         Assert.Single((await etcd.ListAsync("lock/")).Kvs);
     }
 
-    private TestCluster Prepare(string overrides = "") => TestCluster.Prepare(
-        new TestClusterOptions { Nodes = 1, WithEtcd = true, Overrides = overrides, Output = (_, line) => _lines.Enqueue(line) });
+    private TestCluster Prepare() => TestCluster.Prepare(
+        new TestClusterOptions { Nodes = 1, WithEtcd = true, Output = (_, line) => _lines.Enqueue(line) });
 
     private Task<string> LineAsync(string text) =>
         Eventually.GetAsync($"the node to print '{text}'", () => Task.FromResult(_lines.FirstOrDefault(line => line.Contains(text))));

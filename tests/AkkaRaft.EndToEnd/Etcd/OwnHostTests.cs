@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Akka.Hosting;
 using AkkaRaft.Coordination;
 using AkkaRaft.Etcd;
@@ -8,7 +9,10 @@ using AkkaRaft.Testing;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using static AkkaRaft.EndToEnd.Etcd.Stubs;
 
 namespace AkkaRaft.EndToEnd.Etcd;
@@ -17,19 +21,30 @@ namespace AkkaRaft.EndToEnd.Etcd;
 [Trait("Lane", "nightly-etcd")]
 public sealed class OwnHostTests : IAsyncLifetime, IDisposable
 {
-    /// <summary>Makes the host treat a call as if it came from another machine.</summary>
-    private static readonly Metadata Remote = new() { { "remote", "yes" } };
-
     private readonly TemporaryFolder _folder = new();
     private readonly WebApplication _app;
+    private readonly int _etcdPort;
     private readonly Stubs _etcd;
+
+    /// <summary>The host takes the connections to this client's port for those of another machine.</summary>
+    private readonly Stubs _remote;
 
     public OwnHostTests()
     {
-        var ports = Ports.Free(2);
+        var ports = Ports.Free(3);
+        _etcdPort = ports[0];
         var builder = WebApplication.CreateBuilder();
         builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(kestrel => kestrel.ListenEtcd(new IPEndPoint(IPAddress.Loopback, ports[0])));
+        builder.WebHost.ConfigureKestrel(kestrel =>
+        {
+            kestrel.ListenEtcd(new IPEndPoint(IPAddress.Loopback, ports[0]));
+            kestrel.ConfigureEndpointDefaults(listen => listen.Use(next => connection =>
+            {
+                connection.RemoteEndPoint = IPEndPoint.Parse("192.0.2.1:1");
+                return next(connection);
+            }));
+            kestrel.ListenEtcd(new IPEndPoint(IPAddress.Loopback, ports[2]));
+        });
         builder.Services.AddEtcd().AddAkka("app", akka => akka.WithRaftLease().WithRaft<KeyValueStore>(raft =>
         {
             raft.ServerId = "node1";
@@ -38,11 +53,13 @@ public sealed class OwnHostTests : IAsyncLifetime, IDisposable
         _app = builder.Build();
         _app.Use((http, next) =>
         {
-            http.Connection.RemoteIpAddress = IPAddress.Parse(http.Request.Headers.ContainsKey("remote") ? "192.0.2.1" : "127.0.0.1");
+            // UseForwardedHeaders does this if a header says so.
+            http.Connection.RemoteIpAddress = IPAddress.Loopback;
             return next(http);
         });
         _app.MapEtcd();
         _etcd = new Stubs($"http://127.0.0.1:{ports[0]}");
+        _remote = new Stubs($"http://127.0.0.1:{ports[2]}");
     }
 
     [Fact]
@@ -51,16 +68,62 @@ public sealed class OwnHostTests : IAsyncLifetime, IDisposable
         await _etcd.PutAsync("key", 1_000_000);
 
         Assert.Equal(1_000_000, Assert.Single((await _etcd.ListAsync("key")).Kvs).Value.Length);
+        var refusal = await Assert.ThrowsAsync<RpcException>(() => _remote.PutAsync("key"));
+        Assert.Equal(StatusCode.Unavailable, refusal.StatusCode);
+        Assert.Contains("set allow-anyone (AllowAnyone)", refusal.Status.Detail);
+    }
+
+    [Fact]
+    public async Task A_new_password_ends_the_streams_of_its_user_and_no_others()
+    {
+        var app = await EnableAuthAsync(loginAs: "app");
+        Metadata root = new() { { "token", (await _etcd.Auth.AuthenticateAsync(new() { Name = "root", Password = "secret" })).Token } };
+        await _etcd.Auth.UserGrantRoleAsync(new() { User = "app", Role = "root" }, root);
+        using WatchCall ofApp = _remote.Watch(app), ofRoot = _remote.Watch(root);
+        using var renewals = _remote.Leases.LeaseKeepAlive(app);
+        await renewals.RequestStream.WriteAsync(new());
+        await Task.WhenAll(ofApp.CreateAsync("key"), ofRoot.CreateAsync("key"), renewals.ResponseStream.MoveNext());
+
+        await _etcd.Auth.UserChangePasswordAsync(new() { Name = "app", Password = "other" }, root);
+        await _etcd.Kv.PutAsync(PutOf("key"), root);
+
+        Assert.Single((await ofRoot.NextAsync()).Events);
+        await AssertFailsAsync(StatusCode.Unauthenticated, "etcdserver: invalid auth token", renewals.ResponseStream.MoveNext());
+
+        // The watch may be canceled just before its stream ends.
         await AssertFailsAsync(
-            StatusCode.Unavailable, "etcdserver: only local clients are served until TLS or authentication is enabled",
-            _etcd.Kv.PutAsync(PutOf("key"), Remote).ResponseAsync);
+            StatusCode.Unauthenticated, "etcdserver: invalid auth token", Task.Run(async () =>
+            {
+                Assert.True((await ofApp.NextAsync()).Canceled);
+                await ofApp.NextAsync();
+            }));
+    }
+
+    [Fact]
+    public async Task A_call_without_a_token_is_refused_before_its_body_and_a_login_may_have_only_a_few_kilobytes()
+    {
+        await EnableAuthAsync(loginAs: "root");
+        using var socket = new TcpClient("127.0.0.1", _etcdPort);
+        using var reader = new StreamReader(socket.GetStream());
+
+        await socket.GetStream().WriteAsync("POST /v3/kv/put HTTP/1.1\r\nHost: a\r\nContent-Length: 100\r\n\r\n"u8.ToArray());
+
+        Assert.Equal("HTTP/1.1 400 Bad Request", await reader.ReadLineAsync().WaitAsync(Patience));
+        var large = _remote.Auth.AuthenticateAsync(new() { Name = "root", Password = new string('x', 20_000) });
+        Assert.Contains("too large", (await Assert.ThrowsAsync<RpcException>(() => large.ResponseAsync)).Status.Detail);
+    }
+
+    [Fact]
+    public void The_hosts_own_ports_keep_their_minimum_rate_of_requests()
+    {
+        Assert.NotNull(_app.Services.GetRequiredService<IOptions<KestrelServerOptions>>().Value.Limits.MinRequestBodyDataRate);
     }
 
     [Fact]
     public async Task A_remote_stream_without_a_user_gains_no_access_when_authentication_is_turned_off()
     {
         var root = await EnableAuthAsync(loginAs: "root");
-        using var stream = _etcd.Watch(Remote);
+        using var stream = _remote.Watch();
         Assert.True((await stream.CreateAsync("key")).Canceled);
 
         await _etcd.Auth.AuthDisableAsync(new(), root);
@@ -94,6 +157,7 @@ public sealed class OwnHostTests : IAsyncLifetime, IDisposable
     public void Dispose()
     {
         _etcd.Dispose();
+        _remote.Dispose();
         _folder.Dispose();
     }
 

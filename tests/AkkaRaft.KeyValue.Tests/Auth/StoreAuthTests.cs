@@ -32,6 +32,18 @@ public sealed class StoreAuthTests
         LogIn("alice");
     }
 
+    [Fact]
+    public void A_new_history_ends_all_logins()
+    {
+        _store.Token = _root;
+
+        _store.Machine.BeginHistory(default, new HistoryStart(1L << 40));
+
+        _store.AssertRefused(StoreErrors.InvalidToken, Put("k", "v"));
+        LogIn("root");
+        _store.Apply(Put("k", "v")).OrThrow();
+    }
+
     [Theory]
     [InlineData("a", "", true, false)]
     [InlineData("a", "e", true, false)]

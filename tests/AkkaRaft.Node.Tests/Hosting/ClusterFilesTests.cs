@@ -12,6 +12,20 @@ namespace AkkaRaft.Node.Tests.Hosting;
 public sealed class ClusterFilesTests
 {
     [Fact]
+    public void A_node_has_the_guards_of_its_port_although_no_file_sets_them()
+    {
+        using var folder = new TemporaryFolder();
+        var file = NodeConfiguration.Load(ClusterFiles.For(1, 5101, folder.Path, JournalKind.Sqlite)[0].ConfigFile);
+
+        var config = NodeSettings.Load(file).Config;
+
+        Assert.False(file.Config.HasPath("akka.remote.untrusted-mode"));
+        Assert.True(config.GetBoolean("akka.remote.untrusted-mode"));
+        Assert.Equal(["/user/raft", "/user/raft/server", "/system/remote-watcher"], config.GetStringList(RemoteGuards.PathsKey));
+        Assert.Contains("RefusedJsonSerializer", config.GetString("akka.actor.serializers.json"));
+    }
+
+    [Fact]
     public void A_cluster_on_other_ports_keeps_its_files_with_its_data_and_no_other_cluster_starts_on_that_data()
     {
         using var folder = new TemporaryFolder();

@@ -75,6 +75,8 @@ public sealed class SettingsTableTests
         new("allow-volatile-journal", "off", "on", Switches),
         new("allow-json-payloads", "off", "on", Switches),
         new("allow-plaintext", "off", "on", Switches),
+        new("max-connections", "1", "2147483647", ["0", "2147483648", "many"]),
+        new("max-pending-connections", "1", "2147483647", ["0", "2147483648", "many"]),
         new("disk-directory", "\"\"", "\"some/folder\"", []),
         new("min-free-disk", "0", "1024TiB", ["-1", "1025TiB", "16EiB", "much", "\"\""]),
         new("keep-background-gc-alive", "off", "on", Switches),

@@ -1,0 +1,148 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Messages;
+using static AkkaRaft.EndToEnd.Access.Caller;
+
+namespace AkkaRaft.EndToEnd.Access;
+
+/// <summary>The kinds of caller. Each has all that those before it have.</summary>
+public enum Caller
+{
+    /// <summary>It has no certificate.</summary>
+    Stranger,
+
+    /// <summary>It has a certificate, but no login.</summary>
+    Certified,
+
+    /// <summary>It is logged in as a user who may read and write all keys.</summary>
+    User,
+    Root,
+
+    /// <summary>In a row: no caller gets in.</summary>
+    Nobody,
+}
+
+public enum ListenerKind
+{
+    Akka,
+    Etcd,
+
+    /// <summary>The metrics and health checks of the program.</summary>
+    Http,
+
+    /// <summary>The application's own port, in a host.</summary>
+    Own,
+}
+
+/// <summary>
+/// Each kind of request on each listener of a closed cluster, with the weakest caller that gets in. A region has no users, so there a
+/// certificate is enough for whatever a user or root may do.
+/// </summary>
+internal static class AccessTable
+{
+    private static readonly ServerId Unknown = new("unknown");
+
+    /// <summary>Requests to a server. Those that get in change nothing that matters.</summary>
+    public static readonly IReadOnlyList<(ClientRequest Request, Caller Weakest)> Requests =
+    [
+        (new GetStatus(), Certified),
+        (new SaltRequest("root"), Certified),
+        (new QueryRequest(Query: null), Certified),
+        (new ProposeRequest(new OpenSession(TimeSpan.FromSeconds(10))), User),
+        (new ProposeRequest(new CloseSession(new SessionId(1))), User),
+        (new ProposeRequest(new SkipEntry(new LogIndex(1))), Root),
+        (new ProposeRequest(new ActivateRules(1)), Root),
+        (new ProposeRequest(new HandlerChange("unknown", HandlerAction.Remove)), Root),
+        (new ProposeRequest(new CompareStates()), Root),
+        (new TransferRequest(Unknown), Root),
+        (new ChangeMembersRequest([new RemoveMember(Unknown)]), Root),
+        (new TakeSnapshotRequest(LogIndex.Zero), Root),
+        (new FormClusterRequest([Unknown]), Root),
+        (new ReadLogRequest(new LogIndex(1), new LogIndex(1)), Root),
+    ];
+
+    /// <summary>The other things that reach the Akka port. <see cref="AkkaCaller"/> knows how to try each.</summary>
+    public static readonly IReadOnlyList<(string Action, Caller Weakest)> Actions =
+    [
+        (AkkaCaller.Read, User),
+        (AkkaCaller.Write, User),
+        (AkkaCaller.Backup, Root),
+        (AkkaCaller.ListServers, Certified),
+        (AkkaCaller.SelectInnerActor, Nobody),
+        (AkkaCaller.SelectOwnActor, Nobody),
+    ];
+
+    /// <summary>The RPCs of the etcd API, in the order in which they are tried. <c>NAME</c> stands for a key of the caller.</summary>
+    public static readonly IReadOnlyList<(string Method, Caller Weakest, string Body)> Calls =
+    [
+        ("Health/Check", Certified, ""),
+        ("Health/Watch", Certified, ""),
+        ("Auth/AuthStatus", Certified, "{}"),
+        ("Auth/Authenticate", Certified, $$"""{"name": "user", "password": "{{ClosedNodes.Password}}"}"""),
+        ("KV/Put", User, """{"key": "NAME"}"""),
+        ("KV/Range", User, """{"key": "NAME"}"""),
+        ("KV/RangeStream", User, """{"key": "NAME"}"""),
+        ("KV/DeleteRange", User, """{"key": "NAME"}"""),
+        ("KV/Txn", User, "{}"),
+        ("Watch/Watch", User, """{"create_request": {"key": "NAME"}}"""),
+        ("Lease/LeaseGrant", User, """{"TTL": 2}"""),
+        ("Lease/LeaseRevoke", User, "{}"),
+        ("Lease/LeaseKeepAlive", User, "{}"),
+        ("Lease/LeaseTimeToLive", User, "{}"),
+        ("Lease/LeaseLeases", User, "{}"),
+        ("Lock/Lock", User, """{"name": "bG9ja3MvNAME"}"""),
+        ("Lock/Unlock", User, """{"key": "NAME"}"""),
+        ("Election/Campaign", User, """{"name": "NAME"}"""),
+        ("Election/Leader", User, """{"name": "NAME"}"""),
+        ("Election/Observe", User, """{"name": "NAME"}"""),
+        ("Election/Proclaim", User, "{}"),
+        ("Election/Resign", User, "{}"),
+        ("Cluster/MemberList", User, "{}"),
+        ("Maintenance/Status", User, "{}"),
+        ("Maintenance/Alarm", User, "{}"),
+        ("Auth/UserGet", User, """{"name": "user"}"""),
+        ("Auth/RoleGet", User, """{"role": "keys"}"""),
+        ("KV/Compact", Root, "{}"),
+        ("Cluster/MemberAdd", Root, "{}"),
+        ("Cluster/MemberRemove", Root, "{}"),
+        ("Cluster/MemberUpdate", Root, "{}"),
+        ("Cluster/MemberPromote", Root, "{}"),
+        ("Maintenance/Defragment", Root, "{}"),
+        ("Maintenance/Hash", Root, "{}"),
+        ("Maintenance/HashKV", Root, "{}"),
+        ("Maintenance/Snapshot", Root, "{}"),
+        ("Maintenance/MoveLeader", Root, "{}"),
+        ("Auth/AuthEnable", Root, "{}"),
+        ("Auth/UserAdd", Root, """{"name": "root"}"""),
+        ("Auth/UserList", Root, "{}"),
+        ("Auth/UserDelete", Root, "{}"),
+        ("Auth/UserChangePassword", Root, "{}"),
+        ("Auth/UserGrantRole", Root, "{}"),
+        ("Auth/UserRevokeRole", Root, "{}"),
+        ("Auth/RoleAdd", Root, """{"name": "keys"}"""),
+        ("Auth/RoleList", Root, "{}"),
+        ("Auth/RoleDelete", Root, "{}"),
+        ("Auth/RoleGrantPermission", Root, "{}"),
+        ("Auth/RoleRevokePermission", Root, "{}"),
+
+        // Root's call succeeds, so this row must be the last.
+        ("Auth/AuthDisable", Root, "{}"),
+    ];
+
+    /// <summary>Plain HTTP. A path that begins with <c>/v3</c> is posted to.</summary>
+    public static readonly IReadOnlyList<(ListenerKind Listener, string Path, Caller Weakest)> Pages =
+    [
+        (ListenerKind.Etcd, "/health", Certified),
+        (ListenerKind.Etcd, "/metrics", Certified),
+        (ListenerKind.Http, "/livez", Stranger),
+        (ListenerKind.Http, "/metrics", Stranger),
+        (ListenerKind.Http, "/v3/auth/status", Nobody),
+        (ListenerKind.Own, "/hello", Stranger),
+        (ListenerKind.Own, "/v3/docs/index", Stranger),
+        (ListenerKind.Own, "/raft", Nobody),
+        (ListenerKind.Own, "/metrics", Nobody),
+        (ListenerKind.Own, "/v3/auth/status", Nobody),
+        (ListenerKind.Own, "/v3/maintenance/status", Nobody),
+    ];
+}

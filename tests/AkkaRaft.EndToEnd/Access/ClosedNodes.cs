@@ -1,0 +1,217 @@
+using System.Collections.Concurrent;
+using System.Net;
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Cluster.Sharding;
+using Akka.Hosting;
+using Akka.Remote.Hosting;
+using AkkaRaft.Dashboard;
+using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.EndToEnd.Hosts;
+using AkkaRaft.EndToEnd.Safeguards;
+using AkkaRaft.Etcd;
+using AkkaRaft.Hosting;
+using AkkaRaft.KeyValue;
+using AkkaRaft.Sharding;
+using AkkaRaft.Testing;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace AkkaRaft.EndToEnd.Access;
+
+/// <summary>The program, a host or a region, closed as the guide says: mutual TLS, the guards, and users where there can be any.</summary>
+internal sealed class ClosedNodes : IAsyncDisposable
+{
+    public const string Password = "correct horse";
+    public const string Region = "guests";
+
+    private const string ForTests = "akka-raft.client.timeout = 60s, akka.coordinated-shutdown.run-by-actor-system-terminate = off";
+
+    private readonly TestAuthority _authority = new("members");
+    private readonly TemporaryFolder _folder = new();
+    private readonly List<WebApplication> _hosts = [];
+    private TestCluster? _program;
+
+    public ClosedNodes(NodeKind kind)
+    {
+        Kind = kind;
+        Tls = new TestTls(_authority);
+    }
+
+    public NodeKind Kind { get; }
+
+    public TestTls Tls { get; }
+
+    /// <summary>The ports of the first node.</summary>
+    public Dictionary<ListenerKind, int> Ports { get; } = [];
+
+    public ConcurrentQueue<string> Log { get; } = new();
+
+    public int ProcessId => _program?.ProcessId(0) ?? Environment.ProcessId;
+
+    public string Address => $"akka.ssl.tcp://akkaraft@127.0.0.1:{Ports[ListenerKind.Akka]}";
+
+    public async Task StartAsync()
+    {
+        if (Kind == NodeKind.Program)
+        {
+            StartProgram();
+        }
+        else
+        {
+            await StartHostsAsync(Kind == NodeKind.Region ? 3 : 1);
+        }
+
+        if (Kind == NodeKind.Region)
+        {
+            var region = RaftRegion.Get(_hosts[0].Services.GetRequiredService<ActorSystem>());
+            await region.ProposeAsync(RegionNodes.Entity, new Invite("first"));
+            return;
+        }
+
+        await AddUsersAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await (_program?.DisposeAsync() ?? ValueTask.CompletedTask);
+        await Task.WhenAll(_hosts.Select(host => host.Services.GetRequiredService<ActorSystem>().Terminate()));
+        foreach (var host in _hosts)
+        {
+            await host.DisposeAsync();
+        }
+
+        Tls.Dispose();
+        _authority.Dispose();
+        _folder.Dispose();
+    }
+
+    private void StartProgram()
+    {
+        var etcd = $$"""
+            akkaraft.etcd {
+              cert-file = ${akkaraft.tls.certificate}, key-file = ${akkaraft.tls.key}, trusted-ca-file = ${akkaraft.tls.ca}
+            }
+            akka.loglevel = DEBUG
+            akka.remote { log-received-messages = on, log-sent-messages = on }
+            """;
+        _program = TestCluster.Prepare(
+            new TestClusterOptions { Nodes = 1, Tls = Tls, WithEtcd = true, Output = (_, line) => Log.Enqueue(line) });
+        File.AppendAllText(_program.Nodes[0].ConfigFile, $"{etcd}\n");
+        Ports[ListenerKind.Akka] = new Uri(_program.Contacts[0]).Port;
+        Ports[ListenerKind.Etcd] = new Uri(_program.EtcdUrls[0]).Port;
+        Ports[ListenerKind.Http] = _program.ServeHttp()[0];
+        _program.StartNode(0);
+    }
+
+    private async Task StartHostsAsync(int count)
+    {
+        var ports = Testing.Ports.Free((2 * count) + 1);
+        Ports[ListenerKind.Akka] = ports[0];
+        Ports[ListenerKind.Own] = ports[count];
+        if (Kind == NodeKind.Host)
+        {
+            Ports[ListenerKind.Etcd] = ports[^1];
+        }
+
+        _hosts.AddRange(Enumerable.Range(0, count).Select(node => CreateHost(node, [.. ports.Take(count)], ports[count + node])));
+        await Task.WhenAll(_hosts.Select(host => Task.Run(() => host.StartAsync())));
+    }
+
+    private WebApplication CreateHost(int node, int[] akkaPorts, int ownPort)
+    {
+        var builder = WebApplication.CreateBuilder();
+        builder.Logging.ClearProviders().AddProvider(new LineLogger(node == 0 ? Log : new()));
+        builder.WebHost.ConfigureKestrel(kestrel =>
+        {
+            kestrel.Listen(IPAddress.Loopback, ownPort);
+            if (Ports.TryGetValue(ListenerKind.Etcd, out var port))
+            {
+                kestrel.ListenEtcd(new IPEndPoint(IPAddress.Loopback, port), RequireCertificates());
+            }
+        });
+        var name = $"node{node + 1}";
+        builder.Services.AddAkka("akkaraft", akka =>
+        {
+            // The guards come first, so they must also cover the servers that are added later.
+            akka.WithRaftLogging().WithRaftGuards().WithRaftTls(Tls.FileOf("ca.pem"), Tls.FileOf($"{name}.pem"), Tls.FileOf($"{name}.key"))
+                .AddHocon(ForTests, HoconAddMode.Prepend)
+                .WithActors((system, _) => system.ActorOf(Props.Empty, "orders"));
+            AddServers(akka, node, akkaPorts, Path.Combine(_folder.Path, name));
+        });
+        if (Kind == NodeKind.Host)
+        {
+            builder.Services.AddEtcd();
+        }
+
+        var app = builder.Build();
+        app.MapGet("/hello", () => "hello");
+        app.MapFallback("/v3/docs/{*page}", () => "the host's own");
+        app.MapRaftDashboard();
+        if (Kind == NodeKind.Host)
+        {
+            app.MapEtcd();
+        }
+
+        return app;
+    }
+
+    private void AddServers(AkkaConfigurationBuilder akka, int node, int[] ports, string data)
+    {
+        if (Kind == NodeKind.Host)
+        {
+            akka.WithRaft<KeyValueStore>(raft =>
+            {
+                raft.ServerId = "node1";
+                raft.AddMembers($"node1=127.0.0.1:{ports[0]}").UseSqlite(data);
+            });
+            return;
+        }
+
+        akka.WithRemoting("127.0.0.1", ports[node])
+            .WithClustering(new ClusterOptions { SeedNodes = [.. ports.Select(port => $"akka.ssl.tcp://akkaraft@127.0.0.1:{port}")] })
+            .AddHocon(RegionNodes.QuickCluster, HoconAddMode.Prepend)
+            .WithRaftRegion(Region, _ => new GuestList(), HashCodeMessageExtractor.Create(1, _ => null), region => region.UseSqlite(data));
+    }
+
+    private HttpsConnectionAdapterOptions RequireCertificates() => new()
+    {
+        ServerCertificate = Tls.Certificate("node1"),
+        ClientCertificateMode = ClientCertificateMode.RequireCertificate,
+        OnAuthenticate = (_, tls) => tls.CertificateChainPolicy = WebCaller.Trusting(Tls),
+    };
+
+    private async Task AddUsersAsync()
+    {
+        using var etcd = new WebCaller(this, Caller.Certified);
+        await Eventually.IsTrueAsync("the etcd port", () => etcd.TryPageAsync(ListenerKind.Etcd, "/health"));
+        await etcd.PostAsync("auth/user/add", $$"""{"name": "root", "password": "{{Password}}"}""");
+        await etcd.PostAsync("auth/user/add", $$"""{"name": "user", "password": "{{Password}}"}""");
+        await etcd.PostAsync("auth/role/add", """{"name": "keys"}""");
+        await etcd.PostAsync("auth/role/grant", """{"name": "keys", "perm": {"permType": 2, "key": "AA==", "range_end": "AA=="}}""");
+        await etcd.PostAsync("auth/user/grant", """{"user": "user", "role": "keys"}""");
+        await etcd.PostAsync("auth/user/grant", """{"user": "root", "role": "root"}""");
+        await etcd.PostAsync("auth/enable", "{}");
+    }
+
+    private sealed class LineLogger(ConcurrentQueue<string> lines) : ILoggerProvider, ILogger
+    {
+        public ILogger CreateLogger(string categoryName) => this;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public void Log<TState>(
+            LogLevel level, EventId id, TState state, Exception? cause,
+            Func<TState, Exception?, string> formatter) => lines.Enqueue(formatter(state, cause));
+
+        public void Dispose()
+        {
+        }
+    }
+}
