@@ -48,7 +48,7 @@ public static class RemoteGuards
             throw new ArgumentException($"'{wrong}' is not an actor's path without an address, such as /user/orders.");
         }
 
-        // Akka reads an adapter's name with its quotes if it has a space (Akka.Remote 1.5.75).
+        // Akka.Remote 1.5.75 needs the name of an adapter's class in its shortest form.
         var adapter = NameOf(typeof(GatedTransport.Provider)).Replace(" ", "", StringComparison.Ordinal);
 
         // Without the heartbeats of the remote watcher, Context.Watch reports a node as terminated although it is running.

@@ -1,3 +1,4 @@
+using System.Net;
 using Akka.Actor;
 using Akka.Remote.Transport;
 using AkkaRaft.Settings;
@@ -49,6 +50,10 @@ internal sealed class GatedTransport : Transport
 
     public override Task<bool> ManagementCommand(object message) => _transport.ManagementCommand(message);
 
+    /// <summary>DotNetty writes an IPv4 caller's address in the form of IPv6.</summary>
+    private static string IpOf(Address caller) =>
+        IPAddress.TryParse(caller.Host, out var ip) && ip.IsIPv4MappedToIPv6 ? $"{ip.MapToIPv4()}" : $"{caller.Host}";
+
     private static void WhenSet<T>(TaskCompletionSource<T> source, Action<T> use) => source.Task.ContinueWith(
         set => use(set.Result),
         CancellationToken.None,
@@ -89,7 +94,7 @@ internal sealed class GatedTransport : Transport
         public bool TryEnter(ConnectionGate gate)
         {
             // Akka gives up a connection without a handshake by itself, so it need not be told that the gate has closed one.
-            _ticket = gate.TryEnter($"{RemoteAddress.Host}", connection.Disassociate);
+            _ticket = gate.TryEnter(IpOf(RemoteAddress), connection.Disassociate);
             if (_ticket is null)
             {
                 connection.Disassociate();

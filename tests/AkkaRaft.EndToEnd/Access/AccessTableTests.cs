@@ -100,7 +100,11 @@ public sealed class AccessTableTests
 
             // A socket is readable without data once the node has closed it.
             await Eventually.IsTrueAsync("the node to close them all", () => idle.All(socket => socket.Poll(0, SelectMode.SelectRead)));
-            Assert.InRange(nodes.Log.Count(line => line.Contains("refused a connection from a caller at 127.0.0.2")), 1, 30);
+            foreach (var listener in nodes.Ports.Keys.Where(each => each != ListenerKind.Own))
+            {
+                var refusal = $"{listener} port refused a connection from a caller at 127.0.0.2:";
+                Assert.InRange(nodes.Log.Count(line => line.Contains(refusal, StringComparison.OrdinalIgnoreCase)), 1, 10);
+            }
         }
         finally
         {
