@@ -19,6 +19,7 @@ KNOWN_DIFFERENCES = {
     'lease timetolive 5': '^exit 2.*user name is empty',
     'lease keep-alive --once {lease}': '^exit 2.*user name is empty',
     'alarm list -w simple': '^exit 1.*user name is empty',
+    'member list --write-out simple': '^exit 1.*user name is empty',
     'compaction 1': '^exit 1.*user name is empty',
 }
 
@@ -157,7 +158,8 @@ def users(c):
         get a; get a --user u:wrong; get a --user certified:p; get a --user u:p; put p/1 1 --user u:p; watch a --user u:p
         user list --user u:p; defrag --user u:p; endpoint health --user u:p; role get root --user root:secret
         user delete root --user root:secret; lease timetolive 5; lease keep-alive --once {lease}; alarm list -w simple; compaction 1''')
-    c.run('member list', unordered=True)
+    c.run('member list --write-out simple', unordered=True)
+    c.run('member list --user u:p', unordered=True)
     c.run('user passwd u --interactive=false --user root:secret', 'q\n')
     c.each('get p/1 --user u:p; get p/1 --user u:q; auth disable --user u:q; auth disable --user root:secret; get a')
 

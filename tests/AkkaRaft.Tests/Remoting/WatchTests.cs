@@ -34,6 +34,7 @@ public sealed class WatchTests : IAsyncLifetime
         _node = _hosts.StartSystem(ConfigurationFactory.ParseString(
             $"akka {{ stdout-loglevel = OFF, loglevel = OFF, remote.dot-netty.tcp.port = {_hosts.PortOf(0)} }}")
             .WithFallback(ConfigurationFactory.ParseString("akka-raft.server-id = node1\n" + cluster))
+            .WithRaftGuards()
             .WithFallback(Raft.DefaultConfig));
         _node.ActorOf(Props.Empty, "raft");
         _client = _hosts.StartSystem(ConfigurationFactory.ParseString(QuickWatch).WithFallback(Raft.ClientConfig));
