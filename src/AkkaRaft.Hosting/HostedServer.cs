@@ -72,9 +72,9 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
             StopWithSystem(system, settings);
             data = new HostedData(options, system, settings, StateFormats.Of(first));
             var starting = StartServerAsync();
-            if (await Task.WhenAny(starting, outage.Task).ConfigureAwait(false) != starting)
+            if (await Task.WhenAny(starting, outage.Task, system.WhenTerminated).ConfigureAwait(false) != starting)
             {
-                // Let the host start meanwhile, so that its health checks are served.
+                // During an outage, the host must serve its health checks. And a journal that has stopped with its system never answers.
                 _ = WatchLateStartAsync(system, host, starting);
                 return;
             }

@@ -96,6 +96,15 @@ public sealed class StartTests
     }
 
     [Fact]
+    public async Task The_start_fails_instead_of_waiting_if_the_actor_of_the_region_never_starts()
+    {
+        await using var cluster = new RegionCluster();
+        cluster.Hocon = "akka.actor.deployment { /raft-region-wallets/node { dispatcher = missing } }";
+
+        Assert.Contains("has stopped during the start", await cluster.RefusalAsync(1).WaitAsync(Eventually.Patience));
+    }
+
+    [Fact]
     public async Task One_old_node_among_empty_ones_prevents_a_second_region()
     {
         await using var cluster = new RegionCluster();

@@ -79,6 +79,7 @@ internal sealed class HostedRegion(
         var queryType = setup.CreateEntities().QueryType;
         var props = Props.Create(() => new RegionActor(region, extractor, queryType, setup, node, started));
         var actor = system.ActorOf(props.WithMailbox(GuardedMailbox.Id), RegionRequest.ActorNameOf(name));
+        await AwaitActorAsync(system, actor, started.Task).ConfigureAwait(false);
         _running = new RunningRegion(system, setup, calls, actor, await started.Task.ConfigureAwait(false))
         {
             Recovery = new RegionRecovery(region, system),
@@ -118,6 +119,20 @@ internal sealed class HostedRegion(
         finally
         {
             notice?.Cancel();
+        }
+    }
+
+    private async Task AwaitActorAsync(ActorSystem system, IActorRef actor, Task started)
+    {
+        using var over = new CancellationTokenSource();
+
+        // An actor that is created just as its system terminates may never start, and is not reported as stopped either.
+        await Task.WhenAny(started, actor.WatchAsync(over.Token), system.WhenTerminated).ConfigureAwait(false);
+        await over.CancelAsync().ConfigureAwait(false);
+        if (!started.IsCompleted)
+        {
+            var why = $"{name}: the region's actor or its actor system has stopped during the start. The log before this line says why.";
+            throw new HostFailures(system).CannotStart(why, new InvalidOperationException(why));
         }
     }
 
