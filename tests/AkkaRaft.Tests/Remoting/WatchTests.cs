@@ -7,7 +7,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.Tests.Remoting;
 
-/// <summary>A client watches an actor in a system that has the guards of <c>hocon/cluster.conf</c>.</summary>
+/// <summary>A client watches an actor in a system that has the guards (<see cref="RemoteGuards"/>).</summary>
 [Trait("Lane", "ci")]
 #pragma warning disable CA1001 // xunit calls DisposeAsync.
 public sealed class WatchTests : IAsyncLifetime
