@@ -1,3 +1,4 @@
+using Akka.Hosting;
 using AkkaRaft.Hosting;
 using AkkaRaft.Storage;
 using AkkaRaft.Testing;
@@ -114,6 +115,21 @@ public sealed class RegionSafeguardTests
 
         await cluster.AwaitHealthAsync(2, HealthStatus.Healthy);
         Assert.Single(cluster.Log, line => line.Contains(nameof(ProblemKind.CertificateExpires)));
+    }
+
+    [Fact]
+    public async Task A_public_address_without_TLS_needs_consent_and_is_then_a_problem_of_the_node()
+    {
+        // The node only names this address. It listens on loopback, and joins no cluster.
+        const string advertised = "akka.remote.dot-netty.tcp.public-hostname = \"192.0.2.1\"";
+        await using var cluster = new RegionCluster { Joins = false };
+        cluster.ConfigureAkka = akka => akka.AddHocon(advertised, HoconAddMode.Prepend);
+        Assert.Contains("akka-raft.allow-plaintext = on", await cluster.RefusalAsync(1));
+
+        cluster.Hocon = "akka-raft.allow-plaintext = on";
+        await cluster.LaunchAsync(1);
+
+        await cluster.AwaitLogAsync("lets in anyone who can reach it. Turn TLS on");
     }
 
     [Fact]

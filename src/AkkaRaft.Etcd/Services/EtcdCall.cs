@@ -54,6 +54,7 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, Secret 
 
     public ValueTask<StoreResponse> QueryAsync(IMessage query) => Store.QueryAsync(query, Token);
 
+    /// <summary>The gate has asked only this member, which may lag. This check is linearizable.</summary>
     public Task RequireRootAsync() => Store.RequireRootAsync(Token);
 
     public void LogRefusal(StoreError error, UserLogin? login = null, string advice = "")

@@ -76,8 +76,8 @@ public sealed class OwnHostTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task A_new_password_ends_the_streams_of_its_user_and_no_others()
     {
-        var app = await EnableAuthAsync(loginAs: "app");
-        Metadata root = new() { { "token", (await _etcd.Auth.AuthenticateAsync(new() { Name = "root", Password = "secret" })).Token } };
+        var app = await _etcd.EnableAuthAsync(loginAs: "app");
+        var root = await _etcd.LoginAsync("root");
         await _etcd.Auth.UserGrantRoleAsync(new() { User = "app", Role = "root" }, root);
         using WatchCall ofApp = _remote.Watch(app), ofRoot = _remote.Watch(root);
         using var renewals = _remote.Leases.LeaseKeepAlive(app);
@@ -102,7 +102,7 @@ public sealed class OwnHostTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task A_call_without_a_token_is_refused_before_its_body_and_a_login_may_have_only_a_few_kilobytes()
     {
-        await EnableAuthAsync(loginAs: "root");
+        await _etcd.EnableAuthAsync(loginAs: "root");
         using var socket = new TcpClient("127.0.0.1", _etcdPort);
         using var reader = new StreamReader(socket.GetStream());
 
@@ -122,7 +122,7 @@ public sealed class OwnHostTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task A_remote_stream_without_a_user_gains_no_access_when_authentication_is_turned_off()
     {
-        var root = await EnableAuthAsync(loginAs: "root");
+        var root = await _etcd.EnableAuthAsync(loginAs: "root");
         using var stream = _remote.Watch();
         Assert.True((await stream.CreateAsync("key")).Canceled);
 
@@ -134,7 +134,7 @@ public sealed class OwnHostTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Any_user_can_list_alarms_as_the_health_check_of_newer_clients_does()
     {
-        var user = await EnableAuthAsync(loginAs: "app");
+        var user = await _etcd.EnableAuthAsync(loginAs: "app");
 
         Assert.Empty((await _etcd.Maintenance.AlarmAsync(new(), user)).Alarms);
         await AssertFailsAsync(
@@ -159,17 +159,5 @@ public sealed class OwnHostTests : IAsyncLifetime, IDisposable
         _etcd.Dispose();
         _remote.Dispose();
         _folder.Dispose();
-    }
-
-    private async Task<Metadata> EnableAuthAsync(string loginAs)
-    {
-        foreach (var name in new[] { "root", loginAs }.Distinct())
-        {
-            await _etcd.Auth.UserAddAsync(new() { Name = name, Password = "secret" });
-        }
-
-        await _etcd.Auth.UserGrantRoleAsync(new() { User = "root", Role = "root" });
-        await _etcd.Auth.AuthEnableAsync(new());
-        return new() { { "token", (await _etcd.Auth.AuthenticateAsync(new() { Name = loginAs, Password = "secret" })).Token } };
     }
 }

@@ -52,6 +52,22 @@ internal sealed class Stubs(string url) : IDisposable
 
     public async Task<long> GrantAsync() => (await Leases.LeaseGrantAsync(new() { TTL = 600 })).ID;
 
+    /// <summary>Adds root and one more user, turns authentication on, and returns the headers of that user.</summary>
+    public async Task<Metadata> EnableAuthAsync(string loginAs)
+    {
+        foreach (var name in new[] { "root", loginAs }.Distinct())
+        {
+            await Auth.UserAddAsync(new() { Name = name, Password = "secret" });
+        }
+
+        await Auth.UserGrantRoleAsync(new() { User = "root", Role = "root" });
+        await Auth.AuthEnableAsync(new());
+        return await LoginAsync(loginAs);
+    }
+
+    public async Task<Metadata> LoginAsync(string user) =>
+        new() { { "token", (await Auth.AuthenticateAsync(new() { Name = user, Password = "secret" })).Token } };
+
     public Task WaitForKeysAsync(string prefix, int count) =>
         Eventually.IsTrueAsync($"{count} keys under {prefix}", async () => (await ListAsync(prefix)).Count == count);
 

@@ -1,3 +1,5 @@
+using Akka.Actor;
+using Akka.Configuration;
 using Akka.Hosting;
 using Akka.Remote.Transport.DotNetty;
 using AkkaRaft.Hosting;
@@ -97,11 +99,48 @@ public sealed class ExposureTests : IDisposable
         Assert.Contains("pass your own paths to WithRaftGuards", refusal.Message);
     }
 
+    [Fact]
+    public async Task A_host_with_the_guards_can_be_selected_at_its_own_paths_and_at_no_others()
+    {
+        await using var host = Create("127.0.0.1", akka => akka.WithRaftGuards("/user/orders"));
+        await host.StartAsync();
+
+        await AssertOnlyOrdersAnswersAsync(host.System);
+    }
+
+    [Fact]
+    public async Task The_guards_work_without_Akka_Hosting()
+    {
+        await using var hosts = new TestHosts();
+
+        await AssertOnlyOrdersAnswersAsync(hosts.StartSystem(Remoting(_port).WithRaftGuards("/user/orders")));
+    }
+
     public void Dispose()
     {
         _tls.Dispose();
         _authority.Dispose();
         _folder.Dispose();
+    }
+
+    private static Config Remoting(int port) => ConfigurationFactory.ParseString(
+        $"akka.actor.provider = remote, akka.loglevel = OFF, {Tcp} {{ hostname = \"127.0.0.1\", port = {port} }}");
+
+    private async Task AssertOnlyOrdersAnswersAsync(ActorSystem guarded)
+    {
+        guarded.ActorOf(Props.Empty, "orders");
+        guarded.ActorOf(Props.Empty, "payments");
+        await using var hosts = new TestHosts();
+        var caller = hosts.StartSystem(Remoting(port: 0));
+
+        // Two later round trips leave enough time for an answer about payments.
+        var payments = Identify("payments");
+        Assert.NotNull((await Identify("orders")).Subject);
+        Assert.NotNull((await Identify("orders")).Subject);
+        Assert.False(payments.IsCompleted);
+
+        Task<ActorIdentity> Identify(string name) => caller.ActorSelection($"akka.tcp://app@127.0.0.1:{_port}/user/{name}")
+            .Ask<ActorIdentity>(new Identify(null), Eventually.Patience);
     }
 
     private AkkaConfigurationBuilder WithTls(AkkaConfigurationBuilder akka) =>

@@ -1,0 +1,126 @@
+using System.Net;
+using System.Net.Sockets;
+using Akka.Hosting;
+using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Etcd;
+using AkkaRaft.Etcd.Transport;
+using AkkaRaft.Hosting;
+using AkkaRaft.KeyValue;
+using AkkaRaft.Testing;
+using Grpc.Core;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.TestHost;
+using Microsoft.Extensions.Logging;
+using static AkkaRaft.EndToEnd.Etcd.Stubs;
+
+namespace AkkaRaft.EndToEnd.Etcd;
+
+/// <summary>The gate of the etcd port where it meets followers, lost leaders and the tests of an application.</summary>
+[Trait("Lane", "nightly-etcd")]
+public sealed class EtcdGateTests
+{
+    [Fact]
+    public async Task A_watch_with_a_token_that_its_follower_does_not_know_yet_outlasts_the_deadline_for_strangers()
+    {
+        await using var cluster = await TestCluster.StartWithEtcdAsync();
+        var leader = await ClusterChecks.LeaderAsync(cluster);
+        var follower = (leader + 1) % 3;
+        using Stubs atLeader = new(cluster.EtcdUrls[leader]), atFollower = new(cluster.EtcdUrls[follower]);
+        await atLeader.EnableAuthAsync(loginAs: "root");
+
+        // The follower gets the call before the entry with the token.
+        cluster.Pause(follower);
+        var root = await atLeader.LoginAsync("root");
+        using var watch = atFollower.Watch(root);
+        var created = watch.CreateAsync("key");
+        cluster.Resume(follower);
+        Assert.False((await created).Canceled);
+
+        // This connection is younger, so the watch's own deadline has passed once the node closes it.
+        using var stranger = new TcpClient("127.0.0.1", new Uri(cluster.EtcdUrls[follower]).Port);
+        await Eventually.IsTrueAsync("the stranger's deadline", () => stranger.Client.Poll(0, SelectMode.SelectRead));
+        await atLeader.Kv.PutAsync(PutOf("key"), root);
+
+        Assert.Single((await watch.NextAsync()).Events);
+    }
+
+    [Fact]
+    public async Task A_call_without_a_token_does_not_wait_for_a_leader()
+    {
+        await using var cluster = await TestCluster.StartWithEtcdAsync();
+        using var etcd = new Stubs(cluster.EtcdUrls[0]);
+        await etcd.EnableAuthAsync(loginAs: "root");
+
+        await Task.WhenAll(cluster.KillAsync(1), cluster.KillAsync(2));
+
+        await AssertFailsAsync(StatusCode.InvalidArgument, "etcdserver: user name is empty", etcd.PutAsync("key"));
+    }
+
+    [Fact]
+    public async Task A_host_with_the_API_starts_on_the_test_server_of_ASP_NET_Core()
+    {
+        using var folder = new TemporaryFolder();
+        var endpoint = new IPEndPoint(IPAddress.Loopback, Ports.Free(1)[0]);
+        await using var app = CreateHost(
+            folder, new EtcdOptions(), web => web.UseTestServer().ConfigureKestrel(kestrel => kestrel.ListenEtcd(endpoint)));
+
+        await app.StartAsync();
+
+        using var http = app.GetTestClient();
+        Assert.Equal("hello", await http.GetStringAsync("/hello"));
+        Assert.Equal(HttpStatusCode.NotFound, (await http.PostAsync("/v3/maintenance/status", null)).StatusCode);
+        await app.StopAsync();
+    }
+
+    [Fact]
+    public async Task With_consent_a_caller_on_another_machine_needs_no_login()
+    {
+        using var folder = new TemporaryFolder();
+        var port = Ports.Free(1)[0];
+        await using var app = CreateHost(folder, new EtcdOptions { AllowAnyone = true }, web => web.ConfigureKestrel(kestrel =>
+        {
+            kestrel.ConfigureEndpointDefaults(listen => listen.Use(next => connection =>
+            {
+                connection.RemoteEndPoint = IPEndPoint.Parse("192.0.2.1:1");
+                return next(connection);
+            }));
+            kestrel.ListenEtcd(new IPEndPoint(IPAddress.Loopback, port));
+        }));
+        using var etcd = new Stubs($"http://127.0.0.1:{port}");
+
+        await app.StartAsync();
+
+        await Eventually.IsTrueAsync("a write", async () => await Record.ExceptionAsync(() => etcd.PutAsync("key")) is null);
+        await app.StopAsync();
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1", true, false)]
+    [InlineData("192.0.2.1", false, false)]
+    [InlineData("192.0.2.1", true, true)]
+    public void Only_a_public_port_that_allows_anyone_is_exposed(string address, bool allowsAnyone, bool isExposed)
+    {
+        var options = new EtcdOptions { AllowAnyone = allowsAnyone };
+
+        var listener = EtcdListeners.Describe(new IPEndPoint(IPAddress.Parse(address), 2379), https: null, options);
+
+        Assert.Equal(isExposed ? EtcdListeners.HowToClose : null, listener.Remedy);
+    }
+
+    private static WebApplication CreateHost(TemporaryFolder folder, EtcdOptions options, Action<IWebHostBuilder> web)
+    {
+        var builder = WebApplication.CreateBuilder();
+        builder.Logging.ClearProviders();
+        web(builder.WebHost);
+        builder.Services.AddEtcd(options).AddAkka("app", akka => akka.WithRaft<KeyValueStore>(raft =>
+        {
+            raft.ServerId = "node1";
+            raft.AddMembers($"node1=127.0.0.1:{Ports.Free(1)[0]}").UseSqlite(folder.Path);
+        }));
+        var app = builder.Build();
+        app.MapGet("/hello", () => "hello");
+        app.MapEtcd();
+        return app;
+    }
+}
