@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.ServerSentEvents;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Testing;
@@ -43,7 +44,12 @@ public sealed class SeatsSampleTests : IDisposable
 
         await BookAsync();
         await SkipATicketThatCannotBeSentAsync();
-        Assert.All(_hosts, host => Assert.DoesNotMatch("akkaraft-client|dead letters|Disassociated|AssociationError", host.Output));
+
+        // The commands leave the record of the skip in the hosts' logs, and nothing else.
+        const string record = "(?m)^.* port admitted .* from a caller at akka.tcp://akkaraft-client@.*$";
+        Assert.Contains(_hosts, host => Regex.IsMatch(host.Output, record));
+        Assert.All(_hosts, host => Assert.DoesNotMatch(
+            "akkaraft-client|dead letters|Disassociated|AssociationError", Regex.Replace(host.Output, record, "")));
         await ResumeTheFeedAsync();
         await RemoveTheHandlerAsync();
         await StopWithAnOpenFeedAsync();

@@ -94,7 +94,9 @@ internal sealed class RequestGate(ActorSystem system, IServerHost host, StateMac
         ReadLogRequest => ("a read of the log", ""),
         ProposeRequest { Entry: SkipEntry skip } => ("a skip", $"of entry {skip.Skipped}"),
         ProposeRequest { Entry: ActivateRules rules } => ("an activation", $"of version {rules.Version}"),
-        ProposeRequest { Entry: HandlerChange change } => ("a change of an event handler", $"{change}"),
+        ProposeRequest { Entry: HandlerChange { Action: HandlerAction.Skip } skip } =>
+            ("a skip", $"of event {skip.Position} for the handler '{skip.Handler}'"),
+        ProposeRequest { Entry: HandlerChange change } => ("a change of an event handler", $"({change.Action} '{change.Handler}')"),
         _ => ("a comparison of states", ""),
     };
 }
