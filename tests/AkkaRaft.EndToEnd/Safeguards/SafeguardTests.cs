@@ -317,16 +317,14 @@ public sealed class SafeguardTests
         await using var nodes = Of(kind);
         await FillAsync(nodes);
 
-        Assert.Contains("leader", await OutputAsync("status"), StringComparison.OrdinalIgnoreCase);
-        Assert.Contains("\"ann\"", await OutputAsync("log", "--from", "1"));
-        Assert.Equal(3, (await OutputAsync("endpoint", "health")).AsSpan().Count("is healthy"));
-        Assert.Equal(3, (await OutputAsync("member", "list")).AsSpan().Count("127.0.0.1"));
-        Assert.Equal(3, (await OutputAsync("snapshot", "take")).AsSpan().Count("has a snapshot"));
-        Assert.Contains("no event handlers", await OutputAsync("handler", "list"));
-        Assert.Contains("is active", await OutputAsync("activate", "1"));
-        Assert.Contains("leads.", await OutputAsync("transfer"));
-
-        async Task<string> OutputAsync(params string[] command) => (await nodes.RunAsync(command)).AssertSucceeded();
+        Assert.Contains("leader", await nodes.OutputAsync("status"), StringComparison.OrdinalIgnoreCase);
+        Assert.Contains("\"ann\"", await nodes.OutputAsync("log", "--from", "1"));
+        Assert.Equal(3, (await nodes.OutputAsync("endpoint", "health")).AsSpan().Count("is healthy"));
+        Assert.Equal(3, (await nodes.OutputAsync("member", "list")).AsSpan().Count("127.0.0.1"));
+        Assert.Equal(3, (await nodes.OutputAsync("snapshot", "take")).AsSpan().Count("has a snapshot"));
+        Assert.Contains("no event handlers", await nodes.OutputAsync("handler", "list"));
+        Assert.Contains("is active", await nodes.OutputAsync("activate", "1"));
+        Assert.Contains("leads.", await nodes.OutputAsync("transfer"));
     }
 
     /// <summary>Runs node 0 until its directory has a journal and an owner.</summary>

@@ -84,6 +84,14 @@ internal abstract class ThreeNodes : IAsyncDisposable
 
     public Task<CommandLineRun> RunAsync(params string[] command) => CommandLineRun.RunAsync([.. command, "--timeout", "45", .. Target]);
 
+    /// <summary>Runs a command that must succeed. If it does not, the nodes' log usually says why.</summary>
+    public async Task<string> OutputAsync(params string[] command)
+    {
+        var run = await RunAsync(command);
+        Assert.True(run.ExitCode == 0, $"Exit code {run.ExitCode}. It printed: {run.Output}{run.Error}{LastLines()}");
+        return run.Output;
+    }
+
     /// <summary>Runs statements in the journal of node 0, and keeps their locks until the connection is disposed.</summary>
     public SqliteConnection Execute(string statements)
     {
