@@ -131,7 +131,8 @@ internal sealed class HostedRegion(
         await over.CancelAsync().ConfigureAwait(false);
         if (!started.IsCompleted)
         {
-            var why = $"{name}: the region's actor or its actor system has stopped during the start. The log before this line says why.";
+            var why = $"{name}: the region's actor or its system has stopped during the start."
+                + " If the actor has failed, its error is in the log.";
             throw new HostFailures(system).CannotStart(why, new InvalidOperationException(why));
         }
     }
