@@ -24,7 +24,7 @@ internal sealed record CommandLine
           --seconds S          virtual seconds of faults in a run (60)
           --servers N          3, 4, 5 or 7 servers (drawn by the seed)
           --only-faults 1,7    of the run's faults only these (`none` for none)
-          --mutation NAME      puts a fault into the core
+          --mutation NAME      runs a copy of the core that has this deliberate bug
           --acts               timers, events and failing commands in each run (a third of the runs)
           --trace N            prints the last N steps in any case
           --hash               with --seeds: prints the hash of each seed's trace, and one over all of them

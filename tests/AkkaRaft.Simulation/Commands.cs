@@ -34,7 +34,7 @@ internal static class Commands
         }
 
         return line.Mutations
-            ? Mutations.RecordAll(line, output) ? 0 : 1
+            ? MutationSeeds.RecordAll(line, output) ? 0 : 1
             : throw new ArgumentException("Nothing to do: say --seed, --seeds, --minutes, --scenario or --mutations.");
     }
 

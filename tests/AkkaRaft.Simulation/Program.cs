@@ -1,3 +1,5 @@
+using AkkaRaft.Core;
+
 namespace AkkaRaft.Simulation;
 
 internal static class Program
@@ -6,7 +8,8 @@ internal static class Program
     {
         try
         {
-            return Commands.Execute(CommandLine.Parse(arguments), Console.Out);
+            var mutation = CommandLine.Parse(arguments).Run.CoreFaults;
+            return mutation == RaftFault.None ? Execute(arguments) : new Mutant(mutation).Find(Execute)(arguments);
         }
         catch (ArgumentException wrongUse)
         {
@@ -15,4 +18,6 @@ internal static class Program
             return 2;
         }
     }
+
+    private static int Execute(string[] arguments) => Commands.Execute(CommandLine.Parse(arguments), Console.Out);
 }

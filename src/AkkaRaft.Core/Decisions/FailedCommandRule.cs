@@ -21,7 +21,7 @@ internal sealed class FailedCommandRule(ServerState state, EntryFailure failure)
     public FailureVerdict Judge()
     {
         // Only a snapshot removes an entry from the log, so a server has applied it in that case too.
-        if ((WasApplied() && state.Hooks.ProtectsSuccesses) || Index <= state.Log.LastIncludedIndex)
+        if (WasApplied() || Index <= state.Log.LastIncludedIndex)
         {
             return FailureVerdict.Applied;
         }
@@ -33,7 +33,7 @@ internal sealed class FailedCommandRule(ServerState state, EntryFailure failure)
         }
 
         var unheard = LeadersSince().Where(leader => !reports.Exists(report => Denies(report, leader))).Select(each => each.NoOp).ToList();
-        if (unheard.Count == 0 || !state.Hooks.AsksFormerLeaders || !state.Hooks.ProtectsSuccesses)
+        if (unheard.Count == 0)
         {
             return FailureVerdict.Failed;
         }
@@ -52,7 +52,7 @@ internal sealed class FailedCommandRule(ServerState state, EntryFailure failure)
         return areOnlySlow ? FailureVerdict.Undecided : FailureVerdict.LeaderUnheard;
     }
 
-    public bool WasApplied() => (Index <= state.LeaderApplied && state.Hooks.HeedsLeadersProgress) || state.Reports.All.Any(HasEverApplied);
+    public bool WasApplied() => Index <= state.LeaderApplied || state.Reports.All.Any(HasEverApplied);
 
     /// <summary>Whether a member has thrown too, or has other code and waits for the leader's outcome.</summary>
     public bool Agrees(StateReport report) => Threw(report) || state.Reports.IsHeldBefore(Index, report);

@@ -43,7 +43,7 @@ internal sealed class FailedCommands(ServerState state, ProgressTracker follower
         var isPresumed = verdict == FailureVerdict.PresumedFailed && !FormerLeaderMayStillReport();
         if ((isPresumed || verdict == FailureVerdict.Failed) && !MustWaitForOthers(failure, rule))
         {
-            log.TryAppend(new SkipEntry(failure.Index) { Error = failure.Error, IsPresumed = isPresumed && state.Hooks.KeepsPresumed });
+            log.TryAppend(new SkipEntry(failure.Index) { Error = failure.Error, IsPresumed = isPresumed });
         }
     }
 

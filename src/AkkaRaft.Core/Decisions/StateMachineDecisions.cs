@@ -135,8 +135,7 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
         }
 
         // A silent member counts as version 0, which blocks the activation.
-        var silent = state.Hooks.AsksAllForRules ? 0 : int.MaxValue;
-        var supported = state.Configuration.Members.Min(member => Reports.Of(member, _rulesRound.Value)?.LatestRulesVersion ?? silent);
+        var supported = state.Configuration.Members.Min(member => Reports.Of(member, _rulesRound.Value)?.LatestRulesVersion ?? 0);
         if (supported > ActiveRules && log.TryAppend(new ActivateRules(supported)))
         {
             _lastActivation = state.Log.LastIndex;

@@ -16,7 +16,7 @@ internal sealed class PeerLinks(ServerState state)
 
     /// <summary>Whether this server and the linked peers are a quorum.</summary>
     public bool ReachQuorum =>
-        Quorum.Reached(state.QuorumConfiguration, this, static (links, voter) => links.Reaches(voter) ? 1 : 0) == 1;
+        Quorum.Reached(state.Configuration, this, static (links, voter) => links.Reaches(voter) ? 1 : 0) == 1;
 
     private bool Reaches(ServerId voter) => voter == state.Id || Linked.Contains(voter);
 }

@@ -8,8 +8,6 @@ internal class ProtocolRules
 {
     public static readonly ProtocolRules Correct = new();
 
-    public virtual FaultHooks Hooks => FaultHooks.None;
-
     /// <summary>Election restriction: the candidate's log must be at least as up-to-date as ours (Raft paper, section 5.4.1).</summary>
     public virtual bool IsUpToDate(RaftLog log, LogIndex lastLogIndex, Term lastLogTerm) =>
         lastLogTerm > log.LastTerm || (lastLogTerm == log.LastTerm && lastLogIndex >= log.LastIndex);

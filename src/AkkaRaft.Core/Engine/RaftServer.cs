@@ -558,16 +558,10 @@ public sealed class RaftServer
     /// </summary>
     private bool IsAdmitted(MessageReceived received) =>
         received.Message is not (RequestVoteReply or PreVoteReply or AppendEntriesReply or InstallSnapshotReply or ReadIndexRequest)
-        || !_state.Hooks.ChecksIncarnations
         || _state.IncarnationOf(received.Message.From) == received.Incarnation;
 
     private void AssertInvariants(Before before)
     {
-        if (!_state.Hooks.AreAsserted)
-        {
-            return;
-        }
-
         _state.Require(CurrentTerm >= before.Term, $"the term decreased from {before.Term}");
         _state.Require(
             CurrentTerm > before.Term || before.Vote is null || VotedFor == before.Vote, $"this term's vote changed from {before.Vote}");

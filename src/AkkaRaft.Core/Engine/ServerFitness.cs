@@ -49,13 +49,13 @@ internal sealed class ServerFitness(ServerState state)
     {
         get
         {
-            if (!IsFit && !OnlyWaitsForDecision && state.Hooks.DeclinesWhenUnfit)
+            if (!IsFit && !OnlyWaitsForDecision)
             {
                 return Fitness.Unfit;
             }
 
             var wasSlow = state.Now < _applyStrainEnds || state.Now < _journalStrainEnds;
-            return IsDraining || (wasSlow && state.Hooks.ReportsStrain) ? Fitness.Strained : Fitness.Fit;
+            return IsDraining || wasSlow ? Fitness.Strained : Fitness.Fit;
         }
     }
 

@@ -48,8 +48,6 @@ internal sealed class ServerState
 
     public ProtocolRules Rules { get; set; } = ProtocolRules.Correct;
 
-    public FaultHooks Hooks => Rules.Hooks;
-
     public TimeSpan Now { get; set; }
 
     public TermState Term { get; }
@@ -91,8 +89,6 @@ internal sealed class ServerState
 
     public ClusterConfiguration Configuration => Rules.ConfigurationInForce(this);
 
-    public ClusterConfiguration QuorumConfiguration => Hooks.QuorumConfiguration(Configuration);
-
     public bool IsChangingMembers => Configurations.Latest.IsJoint || Configurations.LatestIndex > Commits.CommitIndex;
 
     public IEnumerable<ServerId> OtherMembers => Configuration.Members.Where(member => member != Id);
@@ -110,8 +106,7 @@ internal sealed class ServerState
     public bool BlocksCandidate { get; set; }
 
     /// <summary>Whether this server's data directory id differs from the configuration's. If so, it cannot vote or campaign.</summary>
-    public bool HasStaleIncarnation =>
-        Hooks.ChecksIncarnations && Configuration.IsMember(Id) && IncarnationOf(Id) != History.Identity.Incarnation;
+    public bool HasStaleIncarnation => Configuration.IsMember(Id) && IncarnationOf(Id) != History.Identity.Incarnation;
 
     /// <summary>
     /// Whether this server must refuse to vote because a leader may still hold a lease. Also true just after a restart, because the server
@@ -145,8 +140,7 @@ internal sealed class ServerState
     /// because the candidate may have lost its data too.
     /// </summary>
     public bool MayVoteAs(long incarnation) =>
-        !Hooks.ChecksIncarnations
-        || (!HasStaleIncarnation && !Configuration.Voters.IsEmpty && incarnation == History.Identity.Incarnation);
+        !HasStaleIncarnation && !Configuration.Voters.IsEmpty && incarnation == History.Identity.Incarnation;
 
     public void Emit(RaftEffect effect) => (_effects ??= []).Add(effect);
 
@@ -249,7 +243,7 @@ internal sealed class ServerState
 
     public void Require(bool condition, [InterpolatedStringHandlerArgument("condition")] InvariantFacts facts)
     {
-        if (!condition && Hooks.AreAsserted)
+        if (!condition)
         {
             throw Broken(facts.ToString());
         }

@@ -36,7 +36,7 @@ internal sealed class StateMachineView(ServerState state, StateMachineProfile pr
     /// <summary>The last entry that this server has left out, in this run or an earlier one.</summary>
     public LogIndex LastLeftOut { get; private set; } = profile.Mark.LeftOut;
 
-    public bool IsOtherCode(long code) => code != profile.Code && code != 0 && state.Hooks.HoldsOtherCode;
+    public bool IsOtherCode(long code) => code != profile.Code && code != 0;
 
     /// <summary>Adds what a leader records with a batch of new entries: the last applied entry, and the time if it is needed.</summary>
     public void Stamp(List<LogEntry> batch, LogIndex applied)

@@ -32,7 +32,7 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
     private bool IsWaiting => state.History.Id == 0 && members.Count > 0;
 
     /// <summary>Whether this server has listened for long enough, and has found no cluster.</summary>
-    private bool KnowsOfNoCluster => _found.Count == 0 && (state.Now >= ListensUntil || !state.Hooks.ListensBeforeForming);
+    private bool KnowsOfNoCluster => _found.Count == 0 && state.Now >= ListensUntil;
 
     private TimeSpan ListensUntil => state.Term.StartedAt + state.Options.ListenBeforeForming;
 
@@ -157,7 +157,7 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
     /// </summary>
     private void NoteHistoryOf(ServerId sender, long history)
     {
-        if (IsWaiting && history != 0 && _found.Count < MaxFound && state.Hooks.ListensBeforeForming)
+        if (IsWaiting && history != 0 && _found.Count < MaxFound)
         {
             _confirmations.Remove(sender);
             _found.TryAdd(sender, new HistoryFound(sender, history, ClusterConfiguration.Empty));

@@ -45,8 +45,6 @@ public sealed class HistoryChoice(TimeSpan patience, ServerId? home = null)
     /// <summary>Whether a server has reported another history since the last report of a leader. If so, keep asking the servers.</summary>
     public bool IsInDoubt => _doubtedSince is not null;
 
-    internal FaultHooks Hooks { get; init; } = FaultHooks.None;
-
     /// <summary>Whether the voters that remain in the current history are too few to elect a leader.</summary>
     private bool HasLostItsMajority => _latest is null || _latest.Voters.Count - _departed.Count < Quorum.Majority(_latest.Voters.Count);
 
@@ -104,11 +102,6 @@ public sealed class HistoryChoice(TimeSpan patience, ServerId? home = null)
 
     private bool ShouldMoveTo(HistoryReport other, TimeSpan now)
     {
-        if (!Hooks.KeepsWorkingHistory)
-        {
-            return other.History > Current;
-        }
-
         if (other.Server == home)
         {
             return true;

@@ -36,7 +36,7 @@ internal sealed class HistoryState(ServerState state, ServerIdentity identity, P
     /// <summary>The older history that has stopped this one, or null. See <see cref="NoteRequestFrom"/>.</summary>
     public HistoryFound? OlderHistory { get; private set; }
 
-    public bool IsOther(long history) => state.Hooks.ChecksHistories && history != Id && history != 0 && Id != 0;
+    public bool IsOther(long history) => history != Id && history != 0 && Id != 0;
 
     public void Join(long history)
     {
@@ -84,7 +84,7 @@ internal sealed class HistoryState(ServerState state, ServerIdentity identity, P
     public void NoteRequestFrom(HistoryFound other)
     {
         NoteOther(other);
-        if (other.History < Id && !IsNew && !IsRestored && !state.Configuration.IsMember(other.Member) && state.Hooks.StopsSecondCluster)
+        if (other.History < Id && !IsNew && !IsRestored && !state.Configuration.IsMember(other.Member))
         {
             OlderHistory ??= other;
         }

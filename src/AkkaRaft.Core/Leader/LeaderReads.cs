@@ -20,7 +20,7 @@ internal sealed class LeaderReads(ServerState state, ProgressTracker progress, R
 
     public void OnRead(PendingRead read, bool mayUseLease)
     {
-        if (state.Hooks.MayAnswerAtOnce(mayUseLease && HasLease))
+        if (mayUseLease && HasLease)
         {
             Answer(read, state.Commits.CommitIndex);
         }

@@ -140,7 +140,7 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
     /// <summary>Hands over if this leader is unfit and a follower would do better.</summary>
     public void BeginIfUnfit()
     {
-        if (state.Fitness.IsFit || Current is not null || state.Now < _nextAttemptIfUnfit || !state.Hooks.HandsOverWhenUnfit)
+        if (state.Fitness.IsFit || Current is not null || state.Now < _nextAttemptIfUnfit)
         {
             return;
         }

@@ -89,9 +89,7 @@ internal sealed class MembershipChanges(
         {
             if (progress.Of(member) is { } peer && progress.IsSilent(peer))
             {
-                var target = state.Hooks.ReadmitsAsLearner
-                    ? MembershipArithmetic.Readmit(state.Configuration, member, incarnation)
-                    : MembershipArithmetic.WithIncarnation(state.Configuration, member, incarnation);
+                var target = MembershipArithmetic.Readmit(state.Configuration, member, incarnation);
                 return HasQuorum(target, out _) ? MembershipArithmetic.StepTowards(state.Configuration, target) : null;
             }
         }

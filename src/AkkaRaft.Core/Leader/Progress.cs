@@ -92,9 +92,6 @@ internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex
 
     public void BeginInstall(SnapshotMetadata snapshot, TimeSpan time) => Enter(ProgressState.Snapshot, new(snapshot, time));
 
-    /// <summary>Overwrites the match index. Used only to inject a bug through <see cref="FaultHooks.AfterMatch"/>.</summary>
-    public void LetMatchFall(LogIndex matchIndex) => MatchIndex = matchIndex;
-
     private void Enter(ProgressState next, SnapshotInstall? install = null)
     {
         State = next;

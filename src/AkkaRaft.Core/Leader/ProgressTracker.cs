@@ -26,12 +26,12 @@ internal sealed class ProgressTracker : ISnapshotInstalls
     public long Sequence { get; private set; }
 
     public TimeSpan LastQuorumContact => TimeSpan.FromTicks(
-        Quorum.Reached(_state.QuorumConfiguration, this, static (tracker, id) => tracker.LastContactOf(id).Ticks));
+        Quorum.Reached(_state.Configuration, this, static (tracker, id) => tracker.LastContactOf(id).Ticks));
 
     public LogIndex QuorumMatch =>
-        new(Quorum.Reached(_state.QuorumConfiguration, this, static (tracker, id) => tracker.MatchOf(id).Value));
+        new(Quorum.Reached(_state.Configuration, this, static (tracker, id) => tracker.MatchOf(id).Value));
 
-    public long QuorumSequence => Quorum.Reached(_state.QuorumConfiguration, this, static (tracker, id) => tracker.SequenceOf(id));
+    public long QuorumSequence => Quorum.Reached(_state.Configuration, this, static (tracker, id) => tracker.SequenceOf(id));
 
     public long NextSequence() => ++Sequence;
 

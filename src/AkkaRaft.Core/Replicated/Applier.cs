@@ -215,7 +215,7 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
     private StateSummary StoreMark()
     {
         var summary = state.Summary;
-        if (_keeper.Update(state.LastApplied, summary.LastLeftOut, summary.Presumed) && state.Hooks.StoresMark)
+        if (_keeper.Update(state.LastApplied, summary.LastLeftOut, summary.Presumed))
         {
             shell.Store(_keeper.Mark);
         }

@@ -10,15 +10,13 @@ namespace AkkaRaft.Core.Replicated;
 [Experimental("RAFT100")]
 public sealed class CommandContext
 {
-    private readonly FaultHooks _hooks;
     private readonly List<TimerChange> _timerChanges = [];
     private readonly List<Command> _published = [];
     private ReplicatedTimer? _firing;
     private bool _isOpen;
 
-    internal CommandContext(ContextCapture restored, long eventRetentionBytes, FaultHooks hooks)
+    internal CommandContext(ContextCapture restored, long eventRetentionBytes)
     {
-        _hooks = hooks;
         Now = DateTime.SpecifyKind(restored.Now, DateTimeKind.Utc);
         Timers = new TimerTable(restored.Timers);
         Events = new EventLog(eventRetentionBytes, restored.Events);
@@ -36,12 +34,12 @@ public sealed class CommandContext
     internal TimerTable Timers { get; }
 
     /// <summary>The timer that a <see cref="FireTimer"/> entry fires, or null.</summary>
-    internal ReplicatedTimer? DueTimer => _hooks.WaitsUntilTimersAreDue ? Timers.FirstDue(Now) : Timers.First;
+    internal ReplicatedTimer? DueTimer => Timers.FirstDue(Now);
 
     /// <summary>Advances the time. An entry without a time, or from a leader whose clock is behind, leaves it as it is.</summary>
     public void AdvanceTo(DateTime time)
     {
-        if (time > Now || (!_hooks.KeepsTimeMonotonic && time != default))
+        if (time > Now)
         {
             Now = time;
         }
@@ -97,7 +95,7 @@ public sealed class CommandContext
     }
 
     /// <summary>Returns an immutable copy.</summary>
-    public ContextCapture Capture() => new(Now, _hooks.CapturesTimers ? Timers.Capture() : [], Events.Capture());
+    public ContextCapture Capture() => new(Now, Timers.Capture(), Events.Capture());
 
     /// <summary>Call this before the user's code runs.</summary>
     internal void Begin(ReplicatedTimer? firing = null)
@@ -121,7 +119,7 @@ public sealed class CommandContext
         // The timer that has fired comes first, because its command may start it again.
         if (_firing is { } fired)
         {
-            Timers.OnFired(fired, _hooks.SkipsMissedPeriods ? Now : fired.Due);
+            Timers.OnFired(fired, Now);
         }
 
         foreach (var (name, command, delay, period, isPrefix) in _timerChanges)

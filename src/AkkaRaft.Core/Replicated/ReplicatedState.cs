@@ -40,16 +40,11 @@ public sealed class ReplicatedState<TAnswer>
     /// <summary>Creates the state before the first entry.</summary>
     /// <param name="code">The user's state machine.</param>
     /// <param name="eventRetentionBytes">How many bytes of events to keep for subscribers.</param>
-    public ReplicatedState(IStateMachineCode<TAnswer> code, long eventRetentionBytes) : this(code, eventRetentionBytes, FaultHooks.None)
-    {
-    }
-
-    internal ReplicatedState(IStateMachineCode<TAnswer> code, long eventRetentionBytes, FaultHooks hooks)
+    public ReplicatedState(IStateMachineCode<TAnswer> code, long eventRetentionBytes)
     {
         _code = code;
         _eventRetentionBytes = eventRetentionBytes;
-        Hooks = hooks;
-        Context = new CommandContext(ContextCapture.Empty, eventRetentionBytes, hooks);
+        Context = new CommandContext(ContextCapture.Empty, eventRetentionBytes);
     }
 
     /// <summary>The last applied entry.</summary>
@@ -96,8 +91,6 @@ public sealed class ReplicatedState<TAnswer>
         Handlers = Context.Events.Handlers,
     };
 
-    internal FaultHooks Hooks { get; }
-
     internal int SessionCount => _sessions.Count;
 
     /// <summary>
@@ -107,21 +100,17 @@ public sealed class ReplicatedState<TAnswer>
     private ReplicatedTimer? TimerToFire => _leftOut.Contains(_lastFailedTimer) ? null : Context.DueTimer;
 
     /// <summary>Returns an immutable copy.</summary>
-    public ReplicatedCapture<TAnswer> Capture()
+    public ReplicatedCapture<TAnswer> Capture() => new(LastApplied, _lastTerm, Configuration, _sessions.Capture())
     {
-        var sessions = Hooks.CapturesSessions ? _sessions : new SessionTable<TAnswer>();
-        return new ReplicatedCapture<TAnswer>(LastApplied, _lastTerm, Configuration, sessions.Capture())
-        {
-            RulesVersion = Hooks.CapturesRules ? RulesVersion : 1,
-            StateMachineTime = _stateMachineTime,
-            LeftOut = [.. _leftOut],
-            LastDecided = _lastDecided,
-            LastFailedTimer = _lastFailedTimer,
-            Leader = Hooks.CapturesLeaderCode ? _leader : NoOp.Instance,
-            Presumed = _presumed,
-            Context = Context.Capture(),
-        };
-    }
+        RulesVersion = RulesVersion,
+        StateMachineTime = _stateMachineTime,
+        LeftOut = [.. _leftOut],
+        LastDecided = _lastDecided,
+        LastFailedTimer = _lastFailedTimer,
+        Leader = _leader,
+        Presumed = _presumed,
+        Context = Context.Capture(),
+    };
 
     /// <summary>Replaces this state. The caller has already replaced the user's state with that of the same snapshot.</summary>
     public void Restore(ReplicatedCapture<TAnswer> capture)
@@ -139,7 +128,7 @@ public sealed class ReplicatedState<TAnswer>
         _lastCommand = capture.LastIncludedIndex;
         _lastCompared = LogIndex.Zero;
         _lastTerm = capture.LastIncludedTerm;
-        Context = new CommandContext(capture.Context, _eventRetentionBytes, Hooks);
+        Context = new CommandContext(capture.Context, _eventRetentionBytes);
         Configuration = capture.Configuration;
         LastApplied = capture.LastIncludedIndex;
         RestoredAt = capture.LastIncludedIndex;
@@ -180,16 +169,12 @@ public sealed class ReplicatedState<TAnswer>
         }
         catch (Exception cause) when (cause is not InvariantViolationException)
         {
-            if (Hooks.DiscardsFailedCommands)
-            {
-                Context.Discard();
-            }
-
+            Context.Discard();
             outcome = default;
 
             // The command may be valid, and succeed with more memory.
             var isOfCommand = _isInApply && !OutOfMemory.IsCauseOf(cause);
-            var isIntact = isOfCommand && (_code.ApplyIsAtomic || !Hooks.RebuildsChangedState);
+            var isIntact = isOfCommand && _code.ApplyIsAtomic;
             return _code.Describe(entry, _command, cause) with { IsOfCommand = isOfCommand, NeedsRebuild = !isIntact, Leader = _leader };
         }
     }
@@ -293,7 +278,7 @@ public sealed class ReplicatedState<TAnswer>
         var wasLeftOut = _leftOut.Remove(decision.Skipped);
 
         // Entries fail in the order of the log, so their first decisions come in that order too.
-        var isRepeated = decision.Skipped <= _lastDecided && Hooks.IgnoresRepeatedDecisions;
+        var isRepeated = decision.Skipped <= _lastDecided;
         if (!wasLeftOut && !isRepeated && decision.Error is not null)
         {
             throw new InvariantViolationException(SkipDecisions.IncludedInSnapshot(decision.Skipped) + ".");

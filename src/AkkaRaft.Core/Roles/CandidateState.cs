@@ -78,9 +78,8 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
     /// <summary>Counts a vote, and changes role once the result is known. A late rejection does not undo a granted vote.</summary>
     private void Count(ServerId from, bool granted)
     {
-        var voter = State.Hooks.Voter(from, granted, _votes, State.Configuration);
-        _votes[voter] = granted || _votes.GetValueOrDefault(voter);
-        switch (Quorum.Tally(State.QuorumConfiguration, _votes))
+        _votes[from] = granted || _votes.GetValueOrDefault(from);
+        switch (Quorum.Tally(State.Configuration, _votes))
         {
             case VoteResult.Won when isPreVote:
                 Server.BecomeCandidate();

@@ -229,8 +229,7 @@ internal sealed class FollowerState(
     private void Acknowledge(AppendEntries request, LogIndex lastCovered)
     {
         var isHeartbeat = request.Entries.Count == 0;
-        var covered = isHeartbeat ? LogIndex.Min(lastCovered, State.Writes.DurableIndex) : lastCovered;
-        var match = State.Hooks.Acknowledged(covered, State.Writes.DurableIndex);
+        var match = isHeartbeat ? LogIndex.Min(lastCovered, State.Writes.DurableIndex) : lastCovered;
         var reply = new AppendEntriesReply(
             State.Id, request.From, State.CurrentTerm, request.HeartbeatSequence, true, match, LogIndex.Zero, LogIndex.Zero, Term.Zero)
         {

@@ -259,8 +259,8 @@ internal sealed class LeaderState : RoleState, IOwnEntries
     /// Handles a read. Once this leader has sent TimeoutNow, it stops using its lease for the rest of the term, because that message could
     /// arrive late and start an election while the lease is valid.
     /// </summary>
-    public void OnRead(PendingRead read) => _reads.OnRead(
-        read, mayUseLease: _proposals.HasCommittedInItsTerm && !(_transfers.HasSentTimeoutNow && State.Hooks.LeaseEndsWithTransfer));
+    public void OnRead(PendingRead read) =>
+        _reads.OnRead(read, mayUseLease: _proposals.HasCommittedInItsTerm && !_transfers.HasSentTimeoutNow);
 
     private void OnHeartbeatTimer()
     {
@@ -305,9 +305,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
             peer.Contact.Priority = reply.Priority;
             peer.Contact.HasOtherCode = State.Machine.IsOtherCode(reply.Code);
             State.Require(reply.MatchIndex <= State.Log.LastIndex, $"{peer.Id} acknowledged entry {reply.MatchIndex}, beyond the log");
-            var match = LogIndex.Min(reply.MatchIndex, State.Log.LastIndex);
-            OnMatch(peer, reply.HeartbeatSequence, match);
-            State.Hooks.AfterMatch(peer, match);
+            OnMatch(peer, reply.HeartbeatSequence, reply.MatchIndex);
             return;
         }
 

@@ -10,8 +10,7 @@ namespace AkkaRaft.Simulation;
 /// </summary>
 internal sealed class HistoryFinder(World world, string client, SimulationRandom random)
 {
-    private readonly HistoryChoice _choice =
-        new(world.Servers[0].Options.ElectionTimeoutMax) { Hooks = FaultyRules.Of(world.CoreFaults).Hooks };
+    private readonly HistoryChoice _choice = new(world.Servers[0].Options.ElectionTimeoutMax);
 
     /// <summary>Asks the servers in a random order. Some do not answer, and now and then only the founders do.</summary>
     public ClusterHistory Choose()

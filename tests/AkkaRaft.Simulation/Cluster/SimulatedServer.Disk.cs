@@ -126,5 +126,5 @@ internal sealed partial class SimulatedServer
     }
 
     private RaftEvent Remembered(RaftEvent written) =>
-        written is TermAndVote vote && (_world.CoreFaults & RaftFault.ForgetVoteAtRestart) != 0 ? vote with { VotedFor = null } : written;
+        written is TermAndVote vote && _world.CoreFaults == RaftFault.ForgetVoteAtRestart ? vote with { VotedFor = null } : written;
 }

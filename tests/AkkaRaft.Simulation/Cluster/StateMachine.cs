@@ -26,7 +26,7 @@ internal sealed class StateMachine : IStateMachineCode<StoredAnswer>
     {
         _world = world;
         _server = server;
-        State = new ReplicatedState<StoredAnswer>(this, eventRetentionBytes, FaultyRules.Of(world.CoreFaults).Hooks);
+        State = new ReplicatedState<StoredAnswer>(this, eventRetentionBytes);
     }
 
     public ReplicatedState<StoredAnswer> State { get; }

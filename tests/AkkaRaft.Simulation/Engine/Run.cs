@@ -165,7 +165,7 @@ internal sealed class Run
 
     /// <summary>Without leases there is nothing to be found; the seeds of such a run are worth more with them.</summary>
     private static bool IsOfLeases(RaftFault coreFaults) =>
-        (coreFaults & (RaftFault.LeaseWithoutBound | RaftFault.LeaseOutlivesTransfer | RaftFault.DoubtLeaderDespiteLease)) != 0;
+        coreFaults is RaftFault.LeaseWithoutBound or RaftFault.LeaseOutlivesTransfer or RaftFault.DoubtLeaderDespiteLease;
 
     /// <summary>These are found when the leader changes while a snapshot is on its way.</summary>
     private static bool IsOfSnapshots(RaftFault coreFaults) =>

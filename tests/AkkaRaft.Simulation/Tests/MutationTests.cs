@@ -2,29 +2,44 @@ using AkkaRaft.Core;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>Do the tests bite? Each fault that is put into the core on purpose is found, and by the invariant that it breaks.</summary>
+/// <summary>The simulator's invariants catch each bug that is put into a copy of the core on purpose.</summary>
 public class MutationTests
 {
-    public static TheoryData<string> All => [.. Mutations.All.Select(mutation => mutation.ToString())];
+    public static TheoryData<string> All => [.. MutationSeeds.All.Select(mutation => mutation.ToString())];
 
     [Fact]
     public void Each_has_a_recorded_seed_among_the_first_200()
     {
-        var seeds = Mutations.RecordedSeeds();
+        var seeds = MutationSeeds.Recorded();
 
-        var isComplete = Mutations.All.Select(mutation => $"{mutation}").ToHashSet().SetEquals(seeds.Keys);
-        Assert.True(isComplete, $"The mutations have changed. Record their seeds with:\n  {Mutations.RecordCommand}");
-        Assert.All(seeds.Values, seed => Assert.InRange(seed, 1, Mutations.MaxSeeds));
+        var isComplete = MutationSeeds.All.Select(mutation => $"{mutation}").ToHashSet().SetEquals(seeds.Keys);
+        Assert.True(isComplete, $"The mutations have changed. Record their seeds with:\n  {MutationSeeds.RecordCommand}");
+        Assert.All(seeds.Values, seed => Assert.InRange(seed, 1, MutationSeeds.MaxSeeds));
     }
 
+    [Fact]
+    public void Each_original_text_occurs_once_in_its_file() => Assert.All(
+        MutationSeeds.All.SelectMany(MutationTable.EditsOf).Distinct(), edit => edit.ApplyTo(File.ReadAllText(edit.FullPath)));
+
     [Theory]
-    [Trait("Lane", "ci")]
+    [InlineData("b")]
+    [InlineData("a a")]
+    public void A_text_that_is_missing_or_ambiguous_is_refused(string source) =>
+        Assert.Throws<InvalidOperationException>(() => new SourceEdit("File.cs", "a", "c").ApplyTo(source));
+
+    /// <summary>Otherwise a fault of the copy itself could pass for the catch of a mutation.</summary>
+    [Fact]
+    [Trait("Lane", "nightly-mutations")]
+    public void A_copy_without_a_bug_breaks_no_invariant() => Assert.Null(MutationSeeds.Find(RaftFault.None, [1, 2, 3, 4]));
+
+    [Theory]
+    [Trait("Lane", "nightly-mutations")]
     [MemberData(nameof(All))]
     public void Is_found_by_its_recorded_seed(string mutation)
     {
-        var report = Mutations.Replay(Enum.Parse<RaftFault>(mutation));
+        var found = MutationSeeds.Find(Enum.Parse<RaftFault>(mutation), [MutationSeeds.Recorded()[mutation]]);
 
-        Assert.True(report is not null, $"The recorded seed no longer finds {mutation}. Find a new one:\n  {Mutations.RecordCommand}");
-        Assert.DoesNotContain(report.Broken!.Invariant, new[] { "CoreAssertion", "Unexpected" });
+        Assert.True(found is not null, $"The recorded seed no longer finds {mutation}. Find a new one:\n  {MutationSeeds.RecordCommand}");
+        Assert.DoesNotContain(found.Invariant, new[] { "CoreAssertion", "Unexpected" });
     }
 }

@@ -42,9 +42,10 @@ public class PlacementTests
     public void A_missing_rule_is_found(GroupFault fault, string invariant)
     {
         // This stops at the first seed that finds it.
-        var broken = Enumerable.Range(1, Mutations.MaxSeeds).Select(seed => new PlacementRun((ulong)seed, fault).Execute()?.Invariant);
+        var broken = Enumerable.Range(1, MutationSeeds.MaxSeeds)
+            .Select(seed => new PlacementRun((ulong)seed, fault).Execute()?.Invariant);
 
-        Assert.True(broken.Any(name => name == invariant), $"No seed up to {Mutations.MaxSeeds} breaks {invariant}.");
+        Assert.True(broken.Any(name => name == invariant), $"No seed up to {MutationSeeds.MaxSeeds} breaks {invariant}.");
     }
 
     [Fact]

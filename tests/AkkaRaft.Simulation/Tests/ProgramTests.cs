@@ -119,7 +119,8 @@ public sealed class ProgramTests : IDisposable
     [Trait("Lane", "ci")]
     public void A_failing_run_is_shrunk_to_a_shorter_one_that_breaks_the_same()
     {
-        var failing = Mutations.Find(RaftFault.SkipUpToDateCheck)!;
+        var seed = MutationSeeds.Recorded()[nameof(RaftFault.SkipUpToDateCheck)];
+        var failing = Run.Of(new RunSettings { Seed = (ulong)seed, CoreFaults = RaftFault.SkipUpToDateCheck });
 
         var shrunk = new Shrinker(failing, _output).Shrink();
 

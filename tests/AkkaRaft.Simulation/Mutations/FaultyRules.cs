@@ -5,15 +5,12 @@ using AkkaRaft.Core.Membership;
 namespace AkkaRaft.Core;
 
 /// <summary>The protocol's rules, some of them broken on purpose: a mutation that the simulation must find.</summary>
-internal sealed class FaultyRules(RaftFault faults) : ProtocolRules
+internal sealed class FaultyRules(RaftFault fault) : ProtocolRules
 {
-    public override FaultHooks Hooks { get; } = new FaultyHooks(faults);
+    public static ProtocolRules Of(RaftFault fault) => fault == RaftFault.None ? Correct : new FaultyRules(fault);
 
     public override bool MayForm(int confirmed, int members) =>
         base.MayForm(confirmed, members) || (Has(RaftFault.FormWithMajority) && 2 * confirmed > members);
-
-    /// <summary>The rules for faults: the correct ones where there are none.</summary>
-    public static ProtocolRules Of(RaftFault faults) => faults == RaftFault.None ? Correct : new FaultyRules(faults);
 
     public override bool MayCommit(Term entryTerm, Term currentTerm) =>
         Has(RaftFault.CommitEarlierTerm) || base.MayCommit(entryTerm, currentTerm);
@@ -58,5 +55,5 @@ internal sealed class FaultyRules(RaftFault faults) : ProtocolRules
     public override bool MayDoubtLeader(RaftOptions options) =>
         base.MayDoubtLeader(options) || (Has(RaftFault.DoubtLeaderDespiteLease) && options.PreVote);
 
-    private bool Has(RaftFault fault) => (faults & fault) != 0;
+    private bool Has(RaftFault wanted) => fault == wanted;
 }

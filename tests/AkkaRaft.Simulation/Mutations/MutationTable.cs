@@ -1,0 +1,102 @@
+using AkkaRaft.Core;
+
+namespace AkkaRaft.Simulation;
+
+/// <summary>The changes to the core's source that make each deliberate bug.</summary>
+/// <remarks>A bug without a row breaks one of the paper's rules in <see cref="FaultyRules"/>, or is a fault of the simulated disk.</remarks>
+internal static class MutationTable
+{
+    /// <summary>Turns the core's own assertions off, so that the simulator's invariants have to find the bug.</summary>
+    private static readonly SourceEdit[] WithoutAssertions =
+    [
+        new("Engine/ServerState.cs", "throw Broken(facts.ToString());", "return;"),
+        new("Roles/LeaderState.cs", "HeartbeatSequence, reply.MatchIndex);",
+            "HeartbeatSequence, LogIndex.Min(reply.MatchIndex, State.Log.LastIndex));"),
+    ];
+
+    public static IEnumerable<SourceEdit> EditsOf(RaftFault fault) => WithoutAssertions.Concat(BugOf(fault));
+
+    private static SourceEdit[] BugOf(RaftFault fault) => fault switch
+    {
+        // Votes and quorums
+        RaftFault.CountVoteTwice => [CountAsAnotherVoter(when: "granted && _votes.ContainsKey(from)")],
+        RaftFault.LearnerCountsOwnVote => [CountAsAnotherVoter(when: "State.Configuration.Learners.Contains(from)")],
+        RaftFault.DecideByOneMajority => [new("Membership/Quorum.cs", "return configuration.IsJoint ?", "return false ?")],
+        RaftFault.CountLearners =>
+        [
+            new("Membership/Quorum.cs", "ReachedByMajority(configuration.Voters,",
+                "ReachedByMajority([.. configuration.Voters, .. configuration.Learners],"),
+        ],
+
+        // Replication and reads
+        RaftFault.LetMatchFall => [new("Leader/Progress.cs", "return risen;", "MatchIndex = matchIndex; return risen;")],
+        RaftFault.AcknowledgeBeyondRequest =>
+        [
+            new("Roles/FollowerState.cs", "isHeartbeat ? LogIndex.Min(lastCovered, State.Writes.DurableIndex) : lastCovered",
+                "State.Writes.DurableIndex"),
+        ],
+        RaftFault.ReadWithoutQuorum => [new("Leader/LeaderReads.cs", "mayUseLease && HasLease", "true")],
+        RaftFault.LeaseOutlivesTransfer => [new("Roles/LeaderState.cs", " && !_transfers.HasSentTimeoutNow", "")],
+
+        // Identity
+        RaftFault.IgnoreIncarnations =>
+        [
+            new("Engine/RaftServer.cs", "_state.IncarnationOf(received.Message.From) == received.Incarnation", "true"),
+            new("Engine/ServerState.cs", "IncarnationOf(Id) != History.Identity.Incarnation", "false"),
+            new("Engine/ServerState.cs", "!Configuration.Voters.IsEmpty && incarnation == History.Identity.Incarnation", "true"),
+        ],
+        RaftFault.IgnoreHistories => [new("Identity/HistoryState.cs", "history != Id && history != 0 && Id != 0", "false")],
+        RaftFault.ReadmitAsVoter =>
+            [new("Leader/MembershipChanges.cs", "MembershipArithmetic.Readmit(", "MembershipArithmetic.WithIncarnation(")],
+        RaftFault.FormWithoutListening =>
+        [
+            new("Identity/ClusterFormation.cs", "_found.Count == 0 && state.Now >= ListensUntil", "_found.Count == 0"),
+            new("Identity/ClusterFormation.cs", "IsWaiting && history != 0 && _found.Count < MaxFound", "false"),
+        ],
+        RaftFault.SecondClusterContinues => [new("Identity/HistoryState.cs", "OlderHistory ??= other;", "")],
+        RaftFault.ClientFollowsNewestHistory =>
+        [
+            new("Identity/HistoryChoice.cs", "if (other.Server == home)", "return other.History > Current; if (other.Server == home)"),
+        ],
+
+        // Fitness
+        RaftFault.UnfitLeaderStays => [new("Leader/LeadershipTransfers.cs", "state.Fitness.IsFit || Current is not null", "true")],
+        RaftFault.UnfitFollowerTakesOver => [new("Engine/ServerFitness.cs", "if (!IsFit && !OnlyWaitsForDecision)", "if (false)")],
+        RaftFault.HandOverToEquallySlow => [new("Engine/ServerFitness.cs", "IsDraining || wasSlow", "IsDraining")],
+
+        // Snapshots
+        RaftFault.SnapshotWithoutSessions =>
+            [new("Replicated/ReplicatedState.cs", "_sessions.Capture()", "new SessionTable<TAnswer>().Capture()")],
+        RaftFault.SnapshotWithoutRules => [new("Replicated/ReplicatedState.cs", "UseRules(capture.RulesVersion);", "UseRules(1);")],
+        RaftFault.SnapshotWithoutLeaderCode => [new("Replicated/ReplicatedState.cs", "Leader = _leader,", "Leader = NoOp.Instance,")],
+        RaftFault.SnapshotWithoutTimers => [new("Replicated/CommandContext.cs", "Timers.Capture()", "[]")],
+
+        // Rules, time and timers
+        RaftFault.ActivateWithoutAll =>
+            [new("Decisions/StateMachineDecisions.cs", "?.LatestRulesVersion ?? 0", "?.LatestRulesVersion ?? int.MaxValue")],
+        RaftFault.TimeGoesBack => [new("Replicated/CommandContext.cs", "if (time > Now)", "if (time != default)")],
+        RaftFault.FireTimerEarly => [new("Replicated/CommandContext.cs", "Timers.FirstDue(Now)", "Timers.First")],
+        RaftFault.PeriodicTimerCatchesUp => [new("Replicated/CommandContext.cs", "OnFired(fired, Now)", "OnFired(fired, fired.Due)")],
+
+        // Failed commands
+        RaftFault.FailedCommandActs => [new("Replicated/ReplicatedState.cs", "Context.Discard();", "")],
+        RaftFault.KeepChangedState => [new("Replicated/ReplicatedState.cs", "isOfCommand && _code.ApplyIsAtomic", "isOfCommand")],
+        RaftFault.StopAtRepeatedDecision => [new("Replicated/ReplicatedState.cs", "decision.Skipped <= _lastDecided", "false")],
+        RaftFault.IgnoreFormerLeaders => [new("Decisions/FailedCommandRule.cs", "unheard.Count == 0", "true")],
+        RaftFault.LeaveOutOnMajority =>
+        [
+            new("Decisions/FailedCommandRule.cs", "unheard.Count == 0", "true"),
+            new("Decisions/FailedCommandRule.cs", "WasApplied() || ", ""),
+        ],
+        RaftFault.IgnoreLeadersProgress => [new("Decisions/FailedCommandRule.cs", "Index <= state.LeaderApplied || ", "")],
+        RaftFault.ForgetPresumedFailures => [new("Decisions/FailedCommands.cs", "IsPresumed = isPresumed", "IsPresumed = false")],
+        RaftFault.ForgetMarkAtRestart => [new("Replicated/Applier.cs", "shell.Store(_keeper.Mark);", "")],
+        RaftFault.ApplyBeforeTheLeader => [new("Engine/StateMachineView.cs", "code != profile.Code && code != 0", "false")],
+        _ => [],
+    };
+
+    private static SourceEdit CountAsAnotherVoter(string when) => new(
+        "Roles/CandidateState.cs",
+        "_votes[from] =",
+        $"if ({when}) from = State.Configuration.Voters.FirstOrDefault(other => !_votes.ContainsKey(other), from); _votes[from] =");
+}
