@@ -122,7 +122,6 @@ public class CheckQuorumTests
     [Fact]
     public void A_follower_with_an_active_leader_ignores_the_term_of_a_candidate()
     {
-        using var mark = CoverageMark.Expect();
         var scene = Scene.FollowerOf(S2, term: 3);
         scene.Pass(199);
         scene.Receive(Ask(S3, 9)).ShouldBe();

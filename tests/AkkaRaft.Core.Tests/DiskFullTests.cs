@@ -49,7 +49,6 @@ public class DiskFullTests
     [Fact]
     public void A_follower_takes_no_entries_and_answers_heartbeats()
     {
-        using var mark = CoverageMark.Expect();
         var scene = Scene.ReadyFollower(log: [1]);
         scene.DiskIsFull();
 

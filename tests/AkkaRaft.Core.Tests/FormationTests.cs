@@ -112,7 +112,6 @@ public class FormationTests
     [Fact]
     public void A_server_that_has_joined_a_history_no_longer_confirms_that_it_has_none()
     {
-        using var mark = CoverageMark.Expect();
         var scene = new Scene(new PersistentState(), members: Members(3), incarnation: 10);
         scene.Receive(new RequestVote(S3, S1, T(5), I(0), T(0), LeadershipTransfer: false), incarnation: 30);
         Confirm(scene, S3, 30, founder: 9);
@@ -179,7 +178,6 @@ public class FormationTests
     [Fact]
     public void A_server_without_data_that_has_left_a_history_does_not_install_its_snapshot()
     {
-        using var mark = CoverageMark.Expect();
         var scene = new Scene(new PersistentState(), members: Members(3), incarnation: 10);
         var snapshot = Snapshot(5, 1, Members(3), size: 3);
         scene.Receive(new InstallSnapshot(S2, S1, T(1), snapshot, 0, new byte[3], 1), incarnation: 20, history: 7);

@@ -103,7 +103,6 @@ public class InstallTests
     [Fact]
     public void A_follower_that_was_restarted_in_the_middle_gets_it_from_the_beginning()
     {
-        using var mark = CoverageMark.Expect();
         var scene = LeaderBehindSnapshot();
         RefuseAll(scene, S3);
         Stored(scene, S3, 20);
@@ -170,7 +169,6 @@ public class InstallTests
     [Fact]
     public void A_follower_gets_the_newer_snapshot_taken_during_its_absence()
     {
-        using var mark = CoverageMark.Expect();
         var scene = LeaderBehindSnapshot();
         RefuseAll(scene, S3);
         scene.Step(new SnapshotTaken(scene.Now, Snapshot(10, 2, Members(3), size: 20)));

@@ -135,17 +135,7 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
             {
                 _held[kept++] = held;
             }
-            else if (held.Message is JoinRequest && state.History.Id != 0)
-            {
-                // Drop the request: it says that this server has no history, which is no longer true.
-                CoverageMark.Hit("FormationTests.A_server_that_has_joined_a_history_no_longer_confirms_that_it_has_none");
-            }
-            else if (IsObsolete(held.Message))
-            {
-                // Drop the vote request: the campaign ended while the request was waiting for the disk.
-                CoverageMark.Hit("DurabilityTests.Requests_for_votes_that_waited_for_the_disk_are_not_sent_once_a_leader_is_followed");
-            }
-            else
+            else if (!IsObsolete(held.Message))
             {
                 SendNow(held.Message);
             }
@@ -170,10 +160,18 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
 
     private long SequenceThatWrites(LogIndex index) => _pending.Find(write => write.LastIndex >= index).Sequence;
 
-    private bool IsObsolete(RaftMessage message) => message is PreVote or RequestVote
-        && (message.Term != state.CurrentTerm
-            || state.Term.Role != (message is PreVote ? RaftRole.PreCandidate : RaftRole.Candidate)
-            || !state.MayBeNeededAsLeader);
+    /// <summary>Whether a request has become untrue while it was waiting for the disk.</summary>
+    private bool IsObsolete(RaftMessage message) => message switch
+    {
+        // This request says that the server has no history.
+        JoinRequest => state.History.Id != 0,
+        PreVote => !IsStillCampaigning(RaftRole.PreCandidate, message.Term),
+        RequestVote => !IsStillCampaigning(RaftRole.Candidate, message.Term),
+        _ => false,
+    };
+
+    private bool IsStillCampaigning(RaftRole role, Term term) =>
+        term == state.CurrentTerm && state.Term.Role == role && state.MayBeNeededAsLeader;
 
     /// <summary>A message that waits until the write with the given sequence number is durable.</summary>
     private readonly record struct HeldMessage(long Sequence, RaftMessage Message);

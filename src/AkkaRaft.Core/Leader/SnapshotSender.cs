@@ -19,7 +19,6 @@ internal sealed class SnapshotSender(ServerState state, SnapshotKeeper keeper, P
             if (!progress.IsResponsive(peer))
             {
                 // After a long outage, the follower would need the newest snapshot anyway.
-                CoverageMark.Hit("InstallTests.A_follower_gets_the_newer_snapshot_taken_during_its_absence");
                 BeginWithNewest(peer);
             }
 

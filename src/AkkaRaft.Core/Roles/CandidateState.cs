@@ -52,7 +52,6 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
             case TimerElapsed { Timer: RaftTimer.Election }
                 when !isPreVote && State.Now >= State.Timer.Deadline && !State.Writes.TermAndVoteAreDurable:
                 // The vote requests are still waiting for the disk. Starting another term would not help.
-                CoverageMark.Hit("ElectionTests.A_candidate_whose_own_vote_is_not_durable_waits_for_its_disk_and_not_for_another_term");
                 State.Timer.Reset();
                 break;
             default:

@@ -143,7 +143,6 @@ internal sealed class FollowerState(
         if (State.Writes.DiskIsFull && !LetsANewLeaderServe(request))
         {
             // Drop the request. The leader resends it until there is space.
-            CoverageMark.Hit("DiskFullTests.A_follower_takes_no_entries_and_answers_heartbeats");
             return;
         }
 

@@ -340,8 +340,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         var hasCommitted = hasRisen && AdvanceCommit();
         if (hasCommitted && IsRemoved)
         {
-            CoverageMark.Hit(
-                "MembershipTests.A_leader_that_is_removed_leads_until_it_is_committed_without_counting_itself_then_hands_over_and_leaves");
+            // This reply has committed the leader's own removal, so it no longer leads.
             return;
         }
 

@@ -127,7 +127,7 @@ internal sealed class LocalReads(ServerState state, long firstReadContext)
             return;
         }
 
-        CoverageMark.Hit("LocalReadTests.A_server_that_has_become_leader_answers_itself_what_it_had_not_been_told");
+        // There is no other server to ask. These reads start again, and this server confirms them itself if it now leads.
         _unasked.InsertRange(0, _asked);
         _asked.Clear();
     }

@@ -26,7 +26,6 @@ internal static class TermRule
             && (role.HasLiveLeader || state.MustHonorLease))
         {
             // A server with a live leader ignores disruptive candidates (dissertation, section 4.2.3).
-            CoverageMark.Hit("CheckQuorumTests.A_follower_with_an_active_leader_ignores_the_term_of_a_candidate");
             return false;
         }
 

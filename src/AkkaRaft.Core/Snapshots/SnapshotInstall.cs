@@ -28,7 +28,6 @@ internal sealed class SnapshotInstall(SnapshotMetadata snapshot, TimeSpan now)
         else if (bytes < StoredBytes && (bytes == 0 || _isResent))
         {
             // The follower restarted or discarded its chunks, or a late reply overstated its progress.
-            CoverageMark.Hit("InstallTests.A_follower_that_was_restarted_in_the_middle_gets_it_from_the_beginning");
             SendAgainFrom(bytes, time);
             _isResent = false;
         }

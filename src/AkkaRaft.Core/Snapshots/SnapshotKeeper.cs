@@ -119,7 +119,6 @@ internal sealed class SnapshotKeeper(ServerState state, PersistentState persiste
         if (_dropsPending || (!IsReplacement(snapshot) && (index <= LastIndex || !state.Log.HasEntry(index))))
         {
             // A snapshot from the leader or a committed SkipEntry has made this one obsolete.
-            CoverageMark.Hit("SnapshotTests.A_snapshot_that_one_from_the_leader_has_overtaken_is_let_go");
             Compact();
             return;
         }
@@ -129,7 +128,6 @@ internal sealed class SnapshotKeeper(ServerState state, PersistentState persiste
         if (_unreadable.Remove(snapshot))
         {
             // The file was rewritten with the same bytes, and the journal already refers to it.
-            CoverageMark.Hit("UnreadableSnapshotTests.The_same_bytes_written_again_are_readable_again");
             Compact();
             return;
         }
@@ -177,7 +175,6 @@ internal sealed class SnapshotKeeper(ServerState state, PersistentState persiste
         if (_recordSequence > 0)
         {
             // Compaction runs again once the newer snapshot's record is durable.
-            CoverageMark.Hit("SnapshotTests.Nothing_is_let_go_while_the_record_of_the_last_snapshot_is_not_durable");
             return;
         }
 

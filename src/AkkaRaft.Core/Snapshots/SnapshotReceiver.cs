@@ -32,6 +32,7 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
 
         if (_incoming is null || _incoming.Snapshot != request.Snapshot || _incoming.History != state.History.Id)
         {
+            // This server has no data, and has left the snapshot's history during the transfer.
             _incoming = new IncomingSnapshot(request.Snapshot, state.History.Id);
         }
 
@@ -78,7 +79,6 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
 
         if (state.History.IsNew && received?.History != state.History.Id)
         {
-            CoverageMark.Hit("FormationTests.A_server_without_data_that_has_left_a_history_does_not_install_its_snapshot");
             keeper.Compact();
             return;
         }
@@ -86,8 +86,7 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
         var index = snapshot.LastIncludedIndex;
         if (state.Rules.IsSuperseded(index, state.Commits.CommitIndex) || state.Term.Role == RaftRole.Leader)
         {
-            CoverageMark.Hit(
-                "ReceivedSnapshotTests.A_snapshot_of_what_is_committed_already_is_answered_at_once_and_never_takes_the_state_back");
+            // Installing the snapshot would take the state back.
             keeper.Compact();
             return;
         }
