@@ -12,12 +12,16 @@ namespace AkkaRaft.Hosting;
 /// </summary>
 internal sealed class ClientHealth(string? name) : IAkkaHealthCheck
 {
-    /// <summary>Outlasts an election, and ends before the 3 seconds of the recommended probe.</summary>
+    /// <summary>
+    /// How long the check waits for its read. This outlasts an election, and ends before the 3 seconds of the recommended probe.
+    /// </summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     private readonly Lock _gate = new();
 
-    /// <summary>Not the application's client, whose limit on pending requests would turn load into a failed check.</summary>
+    /// <summary>
+    /// The check's own client. With the application's client, the limit on pending requests would turn load into a failed check.
+    /// </summary>
     private RaftClient? _client;
 
     public string Name => name is null ? "raft-client-ready" : $"raft-client-{name}-ready";

@@ -63,7 +63,7 @@ internal sealed class HostFailures
         return new RaftStartException(why, cause, isLogged: log?.IsEnabled(LogLevel.Critical) == true);
     }
 
-    /// <summary>Keeps an exit code that the application has already set.</summary>
+    /// <summary>Sets the process's exit code, unless the application has already set one.</summary>
     private static void SetFirstExitCode(int code)
     {
         if (Environment.ExitCode == 0)

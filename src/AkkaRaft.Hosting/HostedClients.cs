@@ -39,7 +39,10 @@ internal static class HostedClients
         }
     }
 
-    /// <summary>Returns null for the default state machine. A misspelled name fails here, instead of timing out in each request.</summary>
+    /// <summary>
+    /// Returns the name of the state machine that a service key selects, or null for the default one. A misspelled name fails here, instead
+    /// of timing out in each request.
+    /// </summary>
     private static string? NameFor(string? key, HostedServers servers)
     {
         var known = string.Join(", ", servers.All.Select(server => $"'{server.Name}'"));

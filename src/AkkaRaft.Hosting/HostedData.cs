@@ -29,7 +29,7 @@ internal sealed class HostedData
         }
     }
 
-    /// <summary>Null if HOCON selects the journal.</summary>
+    /// <summary>The locked data directory; null if HOCON selects the journal.</summary>
     public DataDirectory? Directory { get; }
 
     public DataRepair? Repair { get; }

@@ -16,7 +16,7 @@ namespace AkkaRaft.Hosting;
 /// <summary>The servers and clients of a host. It carries them from the builder to the services, which see only the actor system.</summary>
 internal sealed class HostedServers : Setup
 {
-    /// <summary>What the members of an Akka.Cluster select, for gossip and for heartbeats.</summary>
+    /// <summary>The actors that the members of an Akka.Cluster select, for gossip and for heartbeats.</summary>
     private static readonly string[] ClusterPaths = ["/system/cluster/core/daemon", "/system/cluster/heartbeatReceiver"];
 
     private readonly List<HostedServer> _servers = [];
@@ -47,7 +47,10 @@ internal sealed class HostedServers : Setup
     /// <summary>Whether the application has asked its services for the default client.</summary>
     public bool UsesDefaultClient { get; set; }
 
-    /// <summary>Named clients and regions inherit the default client's options, so there may be no default state machine.</summary>
+    /// <summary>
+    /// Whether the default client's options may exist only to be inherited. Named clients and regions inherit them, so there may be no
+    /// default state machine.
+    /// </summary>
     public bool MayOnlyShareClientOptions =>
         !UsesDefaultClient && (ClientNames.Any(MayNeedDefaultClient) || _regions.Count > 0 || (_servers.Count > 0 && !HasDefault));
 
@@ -71,7 +74,7 @@ internal sealed class HostedServers : Setup
     public HostedServer? Find(string name) => _servers.Find(server => server.Name == name);
 
     /// <summary>
-    /// Returns false if the server cannot be added. The host's start reports why, as it does for any other wrong setting.
+    /// Adds a server, or returns false if that is not possible. The host's start reports why, as it does for any other wrong setting.
     /// </summary>
     public bool TryAdd(HostedServer server, AkkaConfigurationBuilder akka)
     {
@@ -88,7 +91,7 @@ internal sealed class HostedServers : Setup
         return true;
     }
 
-    /// <summary>AkkaRaft.Sharding calls this for each of its regions.</summary>
+    /// <summary>Adds a region and its health checks. AkkaRaft.Sharding calls this for each of its regions.</summary>
     public void AddRegion(string name, HostHealth health, AkkaConfigurationBuilder akka)
     {
         _regions.Add(name);
@@ -163,7 +166,10 @@ internal sealed class HostedServers : Setup
         }
     }
 
-    /// <summary>If both have contact points, the default client's are not there to be inherited.</summary>
+    /// <summary>
+    /// Whether a named client may rely on the default client's options. If both have contact points, the default client's are not there to
+    /// be inherited.
+    /// </summary>
     private bool MayNeedDefaultClient(string? name) => name is not null && !(HasContactPoints(name) && HasContactPoints(null));
 
     private bool HasContactPoints(string? name) => ClientOptionsOf(name) is { ContactPoints.Count: > 0 };
@@ -203,7 +209,10 @@ internal sealed class HostedServers : Setup
 
     private bool IsOrphan(HostedHandler handler) => !_servers.Exists(handler.BelongsTo) && !_regions.Contains(handler.StateMachine ?? "");
 
-    /// <summary>The application may have hidden the list of the guards, or have set <c>untrusted-mode</c> with a list of its own.</summary>
+    /// <summary>
+    /// Returns why remote systems could not select this host's actors, or null. The application may have hidden the list of the guards, or
+    /// have set <c>untrusted-mode</c> with a list of its own.
+    /// </summary>
     private string? WhyUnreachable(ActorSystem system)
     {
         var config = system.Settings.Config;

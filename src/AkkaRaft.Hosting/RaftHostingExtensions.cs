@@ -9,7 +9,7 @@ namespace AkkaRaft.Hosting;
 /// <summary>Adds Raft servers and clients to Akka.Hosting.</summary>
 public static class RaftHostingExtensions
 {
-    /// <summary>Akka.NET reserves the lower ids for its own serializers.</summary>
+    /// <summary>The lowest id of a user's serializer. Akka.NET reserves the lower ids for its own serializers.</summary>
     private const int FirstUserSerializerId = 100;
 
     internal static readonly Lazy<Config> Reference = new(() =>

@@ -1,8 +1,8 @@
 namespace AkkaRaft.Hosting;
 
 /// <summary>
-/// Thrown at startup if a setting is invalid, or if the port, a certificate or the journal is unusable. <see cref="Exception.Message"/>
-/// says why, and <see cref="Exception.InnerException"/> is the cause. If nothing catches it, the process exits with 1.
+/// The host cannot start: a setting is invalid, or the port, a certificate or the journal is unusable. <see cref="Exception.Message"/> says
+/// why, and <see cref="Exception.InnerException"/> is the cause. If nothing catches this exception, the process exits with 1.
 /// </summary>
 public sealed class RaftStartException : Exception
 {
@@ -16,8 +16,8 @@ public sealed class RaftStartException : Exception
     internal bool IsLogged { get; }
 
     /// <summary>
-    /// Omits the stack trace if the reason has already been logged. Akka.Hosting, the host and the runtime print this exception four
-    /// times in total, and four stack traces would bury the reason.
+    /// Returns the exception as text, without the stack trace if the reason has already been logged. Akka.Hosting, the host and the runtime
+    /// print this exception four times in total, and four stack traces would bury the reason.
     /// </summary>
     public override string ToString() => IsLogged ? $"{GetType()}: see \"Raft cannot start\" in the log." : base.ToString();
 }

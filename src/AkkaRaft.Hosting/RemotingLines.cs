@@ -12,7 +12,9 @@ namespace AkkaRaft.Hosting;
 /// <param name="seeds">The seed nodes of Akka.Cluster. A region's hosts look for them before they know each other.</param>
 internal sealed partial class RemotingLines(IEnumerable<string> seeds)
 {
-    /// <summary>Enough for the largest region. Akka's lines about further nodes keep their level.</summary>
+    /// <summary>
+    /// The most servers that are tracked, which is enough for the largest region. Akka's lines about further nodes keep their level.
+    /// </summary>
     public const int MaxServers = 1024;
 
     /// <summary>How long after this host the others may start, for example by hand in further terminals.</summary>
@@ -69,8 +71,8 @@ internal sealed partial class RemotingLines(IEnumerable<string> seeds)
     }
 
     /// <summary>
-    /// The actors of a closed connection still get their timers. The source of such a line is the recipient, which for a lost message of
-    /// the application is never one of these actors.
+    /// Whether a line reports a dead letter to one of Akka.Remote's own actors. The actors of a closed connection still get their timers.
+    /// The source of such a line is the recipient, which for a lost message of the application is never one of these actors.
     /// </summary>
     private static bool IsOwnDeadLetter(string source, string text) =>
         text.Contains("dead letters encountered") && (source.Contains("/system/endpointManager") || source.Contains("/system/transports"));
@@ -82,7 +84,10 @@ internal sealed partial class RemotingLines(IEnumerable<string> seeds)
         + @"|Removing receive buffers for \[\S+\]->\[)([a-z.]+://[^@\s]+@(?:\[[^\]]+\]|[^:\s]+):\d+)")]
     private static partial Regex AboutConnection();
 
-    /// <summary>A name that does not resolve, or a failed handshake, is more likely a mistake than a late start.</summary>
+    /// <summary>
+    /// Matches the lines about a node that does not listen yet. A name that does not resolve, or a failed handshake, is more likely a
+    /// mistake than a late start.
+    /// </summary>
     [GeneratedRegex("Connection refused|actively refused|^Removing receive buffers")]
     private static partial Regex NotListening();
 }

@@ -1,8 +1,8 @@
 namespace AkkaRaft;
 
 /// <summary>
-/// Return this from <see cref="IStateMachine.Query"/> if there is no answer yet. The server reruns the query until it has an answer or
-/// 30 seconds have passed.
+/// The result of a query that has to wait. Return it from <see cref="IStateMachine.Query"/> if there is no answer yet. The server reruns
+/// the query until it has an answer or 30 seconds have passed.
 /// </summary>
 /// <remarks>
 /// <see cref="Instance"/> reruns the query after each batch of commands, so thousands of waiting queries slow down writes. To avoid that,
@@ -29,7 +29,9 @@ public class BlockingQuery
         woken?.Invoke(query);
     }
 
-    /// <summary>Called when the wait ends and the query will not run again. Release any references to this object.</summary>
+    /// <summary>
+    /// Ends the wait. It is called when the wait is over and the query will not run again. Release any references to this object.
+    /// </summary>
     /// <returns>The query's result, or null to fail the query with a timeout.</returns>
     protected internal virtual object? End() => null;
 }

@@ -24,7 +24,7 @@ public sealed class CommandFailedException : RaftRequestException
     /// <summary>The exception's message, shortened to 2,000 characters. The servers' logs have the stack trace.</summary>
     public string ExceptionMessage { get; }
 
-    /// <summary>The form in which the log and the wire carry an exception.</summary>
+    /// <summary>Returns the text in which the log and the wire carry an exception.</summary>
     internal static string ErrorOf(Exception cause) =>
         FailureText.Shortened($"{cause.GetType().FullName}") + Separator + FailureText.MessageOf(cause);
 }

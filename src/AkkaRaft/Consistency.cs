@@ -31,10 +31,10 @@ public readonly record struct Consistency
     /// <summary>The consistency level.</summary>
     public ReadConsistency Kind { get; }
 
-    /// <summary>For <see cref="Stale"/>: how old the answer may be.</summary>
+    /// <summary>How old the answer may be, for <see cref="Stale"/>.</summary>
     public TimeSpan MaxAge { get; }
 
-    /// <summary>For <see cref="AtIndex"/>: the entry that the result must reflect.</summary>
+    /// <summary>The entry that the result must reflect, for <see cref="AtIndex"/>.</summary>
     public LogIndex Index { get; }
 
     internal bool IsLocal => Kind != ReadConsistency.Linearizable;

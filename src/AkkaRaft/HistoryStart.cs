@@ -7,7 +7,9 @@ public readonly record struct HistoryStart(long Id)
     /// <summary>How many of the id's low bits are random. The others are Unix time in milliseconds.</summary>
     internal const int RandomBits = 20;
 
-    /// <summary>A time in the year 2109. A later one would make an id that is too large for journals and messages.</summary>
+    /// <summary>
+    /// The latest time in an id, which is in the year 2109. A later time would make an id that is too large for journals and messages.
+    /// </summary>
     private const long MaxMilliseconds = (long.MaxValue / 2) >> RandomBits;
 
     private const long NumbersPerMillisecond = 1_000;

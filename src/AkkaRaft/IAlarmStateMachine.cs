@@ -7,8 +7,8 @@ namespace AkkaRaft;
 public interface IAlarmStateMachine : IStateMachine
 {
     /// <summary>
-    /// What is wrong and what to do, or null. The server reports it as the problem <see cref="ProblemKind.Alarm"/>, and keeps serving. It
-    /// reads this on the state machine's thread after each batch of entries, so it must be quick, and must not change the state.
+    /// What is wrong and what to do, or null. The server reports it as the problem <see cref="ProblemKind.Alarm"/>, and keeps serving. This
+    /// property is read on the state machine's thread after each batch of entries, so it must be quick, and must not change the state.
     /// </summary>
     string? Alarm { get; }
 }

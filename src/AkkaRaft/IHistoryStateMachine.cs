@@ -8,7 +8,10 @@ namespace AkkaRaft;
 /// </summary>
 public interface IHistoryStateMachine : IStateMachine
 {
-    /// <summary>Called at the log index where a new history begins, before any command of that history.</summary>
+    /// <summary>
+    /// Tells the state machine that the cluster was restored or recovered. It is called at the log index where a new history begins, before
+    /// any command of that history.
+    /// </summary>
     /// <param name="index">The log index.</param>
     /// <param name="history">The new history. Pass your counters to <see cref="HistoryStart.ContinueAfter"/>.</param>
     void BeginHistory(LogIndex index, HistoryStart history);

@@ -5,7 +5,10 @@ namespace AkkaRaft;
 /// </summary>
 public interface IWithContext : IStateMachine
 {
-    /// <summary>Set by the server before the first command. To test <c>Apply</c> without a server, set your own.</summary>
+    /// <summary>
+    /// The time, timers and events. The server sets this property before the first command. To test <c>Apply</c> without a server, set your
+    /// own.
+    /// </summary>
     IStateMachineContext Context { get; set; }
 }
 

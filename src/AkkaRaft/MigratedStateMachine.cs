@@ -27,10 +27,14 @@ public abstract class MigratedStateMachine<TOldState, TState, TCommand, TQuery> 
         _name = previous.StateMachineName;
     }
 
-    /// <summary>One more than that of the previous class.</summary>
+    /// <summary>
+    /// The latest version of the rules that this code supports. By default, it is one more than that of the previous class.
+    /// </summary>
     public override int LatestRulesVersion => _firstVersion;
 
-    /// <summary>The name of the previous class, so that its backups can be restored.</summary>
+    /// <summary>
+    /// The name that backups carry. It is the name of the previous class, so that the backups of that class can be restored.
+    /// </summary>
     public override string StateMachineName => _name;
 
     private protected override IStateRules Previous => _previous;

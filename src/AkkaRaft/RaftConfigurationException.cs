@@ -13,6 +13,6 @@ public sealed class RaftConfigurationException : Exception
     /// <summary>The full path of the invalid key.</summary>
     public string Key { get; }
 
-    /// <summary>The key that <see cref="Key"/> contradicts, if the mistake may as well be there.</summary>
+    /// <summary>The key that <see cref="Key"/> contradicts, if the mistake could be in either key.</summary>
     internal string? OtherKey { get; init; }
 }

@@ -96,9 +96,9 @@ public sealed class RaftEventHandler
 /// <param name="Backlog">The number of events after that.</param>
 public sealed record EventHandlerStatus(string Name, long Position, long Backlog)
 {
-    /// <summary>The event at which it fails, or 0. Only the leader knows.</summary>
+    /// <summary>The event at which the handler fails, or 0. Only the leader knows.</summary>
     public long FailedPosition { get; init; }
 
-    /// <summary>The type and message of its last exception at that event, or null.</summary>
+    /// <summary>The type and message of the handler's last exception at <c>FailedPosition</c>, or null.</summary>
     public string? Error { get; init; }
 }

@@ -44,7 +44,7 @@ public class RaftJournal(string plugin, Config settings, Config defaults)
     /// </summary>
     protected internal long LastConfirmed { get; internal set; }
 
-    /// <summary>Null unless the journal is in local files that AkkaRaft can copy and repair.</summary>
+    /// <summary>The journal's local files, which AkkaRaft can copy and repair; null if it has none.</summary>
     internal IJournalFiles? Files { get; init; }
 
     /// <summary>Returns the settings for a journal on Akka.Persistence.Sql.</summary>

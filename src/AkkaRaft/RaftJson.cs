@@ -62,7 +62,10 @@ public static class RaftJson
         return options;
     }
 
-    /// <summary>System.Text.Json throws for an <see cref="ImmutableArray{T}"/> that was never set.</summary>
+    /// <summary>
+    /// Makes an unset immutable array serialize as an empty one. System.Text.Json throws for an <see cref="ImmutableArray{T}"/> that was
+    /// never set.
+    /// </summary>
     private static void WriteUnsetArraysAsEmpty(JsonTypeInfo info)
     {
         foreach (var property in info.Properties)

@@ -29,6 +29,6 @@ public sealed record RaftLogEntry(LogIndex Index, Term Term, string Kind, string
     /// <summary>When the leader accepted the command, or 0. The log has times only for a state machine that can read them.</summary>
     internal long UtcTicks { get; init; }
 
-    /// <summary>Whether it has a command of the state machine, from a client or from a timer.</summary>
+    /// <summary>Whether the entry has a command of the state machine, from a client or from a timer.</summary>
     internal bool IsCommand => Kind is EntryPrinter.CommandKind or EntryPrinter.TimerKind;
 }

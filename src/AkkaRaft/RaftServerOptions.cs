@@ -178,7 +178,9 @@ public sealed record RaftServerOptions : IJournalOptions
         let parts = member.Split('=', 2, StringSplitOptions.TrimEntries)
         select new RaftMember(new(parts[0]), parts is [_, var address] ? address : "");
 
-    /// <summary>A configuration binder adds each element of an array under its position.</summary>
+    /// <summary>
+    /// Returns the members in one entry of <c>Members</c>. A configuration binder adds each element of an array under its position.
+    /// </summary>
     private static IEnumerable<RaftMember> MembersIn(KeyValuePair<string, string> entry) =>
         int.TryParse(entry.Key, out _) && entry.Value?.Contains('=') == true
             ? Parse(entry.Value)

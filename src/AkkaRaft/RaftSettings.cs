@@ -220,7 +220,10 @@ public sealed record RaftSettings
             : TimeSpan.Zero;
     }
 
-    /// <summary>The log in memory reaches back to the previous snapshot, so it could fill a small process.</summary>
+    /// <summary>
+    /// Reads <c>snapshot-size</c>. With <c>auto</c>, the size depends on the available memory: the log in memory reaches back to the
+    /// previous snapshot, so it could fill a small process.
+    /// </summary>
     private static long SnapshotBytes(SettingsReader reader) => reader.Text("akka-raft.snapshot-size") == "auto"
         ? Math.Min(64L << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16)
         : reader.Size("akka-raft.snapshot-size", min: 0, what: "auto or a size");

@@ -14,19 +14,19 @@ public sealed record RaftStatus
     /// <summary>The server's name.</summary>
     public required ServerId Server { get; init; }
 
-    /// <summary>Its role.</summary>
+    /// <summary>The server's role.</summary>
     public RaftRole Role { get; init; }
 
-    /// <summary>The latest term it has seen.</summary>
+    /// <summary>The latest term that the server has seen.</summary>
     public Term Term { get; init; }
 
-    /// <summary>Index of the last entry in its log.</summary>
+    /// <summary>Index of the last entry in the server's log.</summary>
     public LogIndex LastLogIndex { get; init; }
 
-    /// <summary>Index of the last entry that it knows to be committed.</summary>
+    /// <summary>Index of the last entry that the server knows to be committed.</summary>
     public LogIndex CommitIndex { get; init; }
 
-    /// <summary>Index of the last entry that its state machine has applied.</summary>
+    /// <summary>Index of the last entry that the server's state machine has applied.</summary>
     public LogIndex LastApplied { get; init; }
 
     /// <summary>The number of journal writes that are not yet durable. If it never drops, the disk has stalled.</summary>
@@ -95,7 +95,10 @@ public sealed record RaftStatus
     /// <summary>The server's lasting problems; empty if it has none.</summary>
     public IReadOnlyList<ServerProblem> Problems { get; init; } = [];
 
-    /// <summary>False if the server has no snapshot directory, or has found that its state machine does not support snapshots.</summary>
+    /// <summary>
+    /// Whether the server takes snapshots. False if it has no snapshot directory, or has found that its state machine does not support
+    /// them.
+    /// </summary>
     public bool TakesSnapshots { get; init; }
 
     /// <summary>The number of snapshots that could not be taken since the server started.</summary>
@@ -185,7 +188,10 @@ public sealed record StateMachineFailure(LogIndex Index, string Error, IReadOnly
     /// <summary>The members that have applied the entry. If there are any, it cannot be skipped.</summary>
     public IReadOnlyList<ServerId> AppliedBy { get; init; } = [];
 
-    /// <summary>See <see cref="OperatorCommands.Options"/>. A client gets them too, because it writes the text itself.</summary>
+    /// <summary>
+    /// The options for the command that the advice names (<see cref="OperatorCommands.Options"/>). A client gets them too, because it
+    /// writes the text itself.
+    /// </summary>
     internal string CommandOptions { get; init; } = "";
 
     private string Advice

@@ -43,26 +43,28 @@ public sealed record RegionStatus(string Name, string Node, IReadOnlyList<Region
 /// <param name="IsReachable">Whether the answering node has a working link to it.</param>
 public sealed record RegionNode(string Id, string Address, RegionNodeState State, bool IsReachable)
 {
-    /// <summary>See <see cref="RaftStatus.Build"/>. Empty if the node is unreachable.</summary>
+    /// <summary>The node's build (see <see cref="RaftStatus.Build"/>). Empty if the node is unreachable.</summary>
     public string Build { get; init; } = "";
 
-    /// <summary>Why it cannot store replicas, such as a full disk, or that Akka.Cluster has downed it; otherwise null.</summary>
+    /// <summary>Why the node cannot store replicas, such as a full disk, or that Akka.Cluster has downed it; otherwise null.</summary>
     public string? Problem { get; init; }
 }
 
 /// <summary>Whether a node of a region should hold replicas.</summary>
 public enum RegionNodeState
 {
-    /// <summary>It holds its share.</summary>
+    /// <summary>The node holds its share of the replicas.</summary>
     Active,
 
     /// <summary>
-    /// It has been unreachable for too long, or a new node has its address. Its replicas are being replaced. It becomes active if it
+    /// The node has been unreachable for too long, or a new node has its address. Its replicas are being replaced. It becomes active if it
     /// returns.
     /// </summary>
     Lost,
 
-    /// <summary>An operator has removed it. Its replicas move to other nodes, and it gets no new ones, even if it returns later.</summary>
+    /// <summary>
+    /// An operator has removed the node. Its replicas move to other nodes, and it gets no new ones, even if it returns later.
+    /// </summary>
     Removed,
 }
 
@@ -76,37 +78,39 @@ public sealed record RegionGroup(int Number, IReadOnlyList<string> Nodes, string
     /// <summary>The number of the group that stores the placement.</summary>
     public const int Placement = -1;
 
-    /// <summary>Whether one of its replicas is being replaced, or is being filled after a restore or a recovery.</summary>
+    /// <summary>Whether one of the group's replicas is being replaced, or is being filled after a restore or a recovery.</summary>
     public bool IsMoving { get; init; }
 
     /// <summary>The ids of the nodes whose replicas are being replaced. They may still vote.</summary>
     public IReadOnlyList<string> Leaving { get; init; } = [];
 
-    /// <summary>How many of its voters are reachable, caught up with the leader, and fit. It needs three to be healthy.</summary>
+    /// <summary>
+    /// How many of the group's voters are reachable, caught up with the leader, and fit. The group needs three to be healthy.
+    /// </summary>
     public int WorkingVoters { get; init; }
 
-    /// <summary>How grave its <see cref="Problem"/> is.</summary>
+    /// <summary>How grave the group's <see cref="Problem"/> is.</summary>
     public GroupCondition Condition { get; init; }
 
-    /// <summary>Its gravest problem; null if it is healthy.</summary>
+    /// <summary>The group's gravest problem; null if the group is healthy.</summary>
     public string? Problem { get; init; }
 }
 
 /// <summary>How well a group of a region works, from the best to the worst.</summary>
 public enum GroupCondition
 {
-    /// <summary>It has a leader and three working voters, so any one of its nodes may stop.</summary>
+    /// <summary>The group has a leader and three working voters, so any one of its nodes may stop.</summary>
     Healthy,
 
-    /// <summary>It has those too, but a replica reports a problem, such as snapshots that fail.</summary>
+    /// <summary>The group has a leader and three working voters, but a replica reports a problem, such as snapshots that fail.</summary>
     Warning,
 
-    /// <summary>It has fewer than three working voters, because a node is unreachable or a replica is catching up.</summary>
+    /// <summary>The group has fewer than three working voters, because a node is unreachable or a replica is catching up.</summary>
     Degraded,
 
     /// <summary>A replica is down or unfit, or the group rejects commands.</summary>
     Faulty,
 
-    /// <summary>No reachable node leads it.</summary>
+    /// <summary>No reachable node leads the group.</summary>
     Leaderless,
 }

@@ -16,7 +16,10 @@ public static class RemoteGuards
     private const string Adapter = "raft-gate";
     private const string JsonKey = "akka.actor.serializers.json";
 
-    /// <summary>The one guard that a host may have to do without: its own messages and events may need the JSON serializer.</summary>
+    /// <summary>
+    /// The guard that turns off Akka's JSON serializer. It is the only guard that a host may have to do without: the host's own messages
+    /// and events may need that serializer.
+    /// </summary>
     internal static Config NoJson => new HoconLines().Add(JsonKey, NameOf(typeof(RefusedJsonSerializer))).ToConfig();
 
     /// <summary>
@@ -40,7 +43,7 @@ public static class RemoteGuards
     /// <summary>The paths of a server: one for clients, and one for its peers.</summary>
     internal static string[] PathsOf(string? name) => [NamedSettings.PathOf(name), $"{NamedSettings.PathOf(name)}/server"];
 
-    /// <summary>All guards but <see cref="NoJson"/>.</summary>
+    /// <summary>Returns all guards except <see cref="NoJson"/>. Remote systems may select the given paths.</summary>
     internal static Config Trusting(IReadOnlyList<string> paths)
     {
         if (paths.FirstOrDefault(path => !path.StartsWith('/')) is { } wrong)

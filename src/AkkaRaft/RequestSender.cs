@@ -5,8 +5,8 @@ using AkkaRaft.Remoting;
 namespace AkkaRaft;
 
 /// <summary>
-/// Keeps the links of a system that sends <see cref="Raft.Request"/> working. <see cref="Raft.ClientConfig"/> starts this extension. Its
-/// first request does so too, because a system may lack that configuration or have its own list in <c>akka.extensions</c>.
+/// Keeps the links of a system that sends <see cref="Raft.Request"/> working. <see cref="Raft.ClientConfig"/> starts this extension. The
+/// system's first request does so too, because a system may lack that configuration or have its own list in <c>akka.extensions</c>.
 /// </summary>
 internal sealed class RequestSender : ExtensionIdProvider<RequestSender>, IExtension
 {

@@ -18,7 +18,9 @@ public sealed record ServerProblem(ProblemKind Kind, string Description)
     internal bool IsGrave => MakesUnfit
         || Kind is ProblemKind.EventBacklogFull or ProblemKind.JournalFails or ProblemKind.CommandLost or ProblemKind.Alarm;
 
-    /// <summary>Orders problems from the mildest to the gravest. Those that make a server unfit are declared in that order.</summary>
+    /// <summary>
+    /// A rank that orders problems from the mildest to the gravest. Those that make a server unfit are declared in that order.
+    /// </summary>
     internal int Gravity => MakesUnfit ? 2 + (int)Kind : IsGrave ? 1 : 0;
 }
 
@@ -34,7 +36,9 @@ public enum ProblemKind
     /// <summary>A committed entry has waited for the state machine for <c>akka-raft.max-apply-delay</c>.</summary>
     ApplyLagging,
 
-    /// <summary>The state machine has applied nothing for ten times that long, while another member has moved on.</summary>
+    /// <summary>
+    /// The state machine has applied nothing for ten times <c>akka-raft.max-apply-delay</c>, while another member has moved on.
+    /// </summary>
     StateMachineHangs,
 
     /// <summary>The state machine cannot apply an entry. See <see cref="RaftStatus.StateMachineFailure"/>.</summary>

@@ -23,7 +23,7 @@ public sealed record SnapshotReport
     /// <summary>The last entry that the state includes.</summary>
     public required LogIndex Index { get; init; }
 
-    /// <summary>The term of that entry.</summary>
+    /// <summary>The term of the last entry that the state includes.</summary>
     public required Term Term { get; init; }
 
     /// <summary>Why the file cannot be used, or null if it is intact.</summary>

@@ -40,7 +40,10 @@ public abstract class StateMachine<TState, TCommand, TQuery>
         _initial = RulesChain.Read(RulesChain.Write(initial, typeof(TState)), typeof(TState));
     }
 
-    /// <summary>For a <see cref="MigratedStateMachine{TOldState, TState, TCommand, TQuery}"/>, which gets its state later.</summary>
+    /// <summary>
+    /// Creates the state machine without a state, for a <see cref="MigratedStateMachine{TOldState, TState, TCommand, TQuery}"/>, which gets
+    /// its state later.
+    /// </summary>
     private protected StateMachine() => JsonShape.Check(typeof(TState));
 
     /// <inheritdoc />
@@ -51,7 +54,7 @@ public abstract class StateMachine<TState, TCommand, TQuery>
 
     /// <summary>
     /// Whether a server reads each snapshot and backup back before it keeps the file. That happens in the background, and needs memory for
-    /// a second state. Return false only if it does not fit.
+    /// a second state. Return false only if a second state does not fit.
     /// </summary>
     public virtual bool VerifiesSnapshots => true;
 
@@ -89,7 +92,7 @@ public abstract class StateMachine<TState, TCommand, TQuery>
 
     RulesChain IHasRules.Rules => Rules;
 
-    /// <summary>This class alone, without the ones that it was migrated from.</summary>
+    /// <summary>The rules of this class alone, without those of the classes that it was migrated from.</summary>
     internal IStateRules OwnRules => field ??= new Adapter(this);
 
     /// <inheritdoc cref="IStateRules.Previous" />
@@ -132,7 +135,7 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     /// <inheritdoc cref="IVersionedStateMachine.RulesFor" />
     public virtual int RulesFor(TCommand command) => 1;
 
-    /// <summary>Called when a restored or recovered cluster begins. Override it if the state issues unique numbers.</summary>
+    /// <summary>Adjusts the state when a restored or recovered cluster begins. Override it if the state issues unique numbers.</summary>
     /// <param name="state">The restored state.</param>
     /// <param name="history">The new history. Pass your counters to <see cref="HistoryStart.ContinueAfter"/>.</param>
     /// <returns>The next state.</returns>

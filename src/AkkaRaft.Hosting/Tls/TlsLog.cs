@@ -22,7 +22,9 @@ internal sealed partial class TlsLog(ActorSystem system)
     private readonly ConcurrentDictionary<string, long> _writtenAt = new();
     private readonly BoundedLog _log = BoundedLog.For(system, typeof(TlsLog));
 
-    /// <summary>Starts one second in the past, so that the first event is not taken for an echo.</summary>
+    /// <summary>
+    /// When an outgoing connection was last refused. It starts one second in the past, so that the first event is not taken for an echo.
+    /// </summary>
     private long _refusedOutgoingAt = Stopwatch.GetTimestamp() - Stopwatch.Frequency;
 
     public void Refused(string peer, bool isOutgoing, string why)

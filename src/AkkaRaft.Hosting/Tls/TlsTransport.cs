@@ -37,7 +37,10 @@ internal sealed class TlsTransport : Transport
     private readonly ActorSystem _own;
     private readonly Transport _transport;
 
-    /// <summary>Akka.Remote calls this constructor. Without a <see cref="TlsTransportSetup"/>, Akka's certificate settings apply.</summary>
+    /// <summary>
+    /// Creates the transport; Akka.Remote calls this constructor. Without a <see cref="TlsTransportSetup"/>, Akka's certificate settings
+    /// apply.
+    /// </summary>
     public TlsTransport(ActorSystem system, Config config)
     {
         System = system;
@@ -104,7 +107,10 @@ internal sealed class TlsTransport : Transport
         }
     }
 
-    /// <summary>The class is internal. Akka.Remote also creates it by this name, which is the default of <see cref="ClassKey"/>.</summary>
+    /// <summary>
+    /// Creates Akka's TCP transport by its name, because the class is internal. Akka.Remote also creates it by this name, which is the
+    /// default of <see cref="ClassKey"/>.
+    /// </summary>
     private static Transport CreateAkkaTransport(ActorSystem system, Config config)
     {
         const BindingFlags flags = BindingFlags.Public | BindingFlags.Instance | BindingFlags.DoNotWrapExceptions;

@@ -7,19 +7,24 @@ namespace AkkaRaft.Client;
 /// <summary>Has a server take a backup, downloads it in parts, and verifies its checksum.</summary>
 internal sealed class BackupDownload(RaftClient client, string contactPoint)
 {
-    /// <summary>Well within Akka.Remote's default frame.</summary>
+    /// <summary>The size of one part of the download. It is well within Akka.Remote's default frame.</summary>
     private const int BackupPartBytes = 48 * 1024;
     private const int BackupPartsInFlight = 8;
 
-    /// <summary>Only taking a backup needs permission. Reading it needs this number, so it must be impossible to guess.</summary>
+    /// <summary>
+    /// Identifies the backup at the server. Only taking a backup needs permission. Reading it needs this number, so the number must be
+    /// impossible to guess.
+    /// </summary>
     private readonly long _token = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
     private volatile BackupTaken? _taken;
     private volatile bool _isDownloaded;
 
-    /// <summary>By default, the backup has every command that was committed before it began.</summary>
+    /// <summary>How fresh the backup must be. By default, the backup has every command that was committed before it began.</summary>
     public Consistency Consistency { get; init; } = Consistency.LinearizableLocal;
 
-    /// <summary>Has the server capture its state and write it to a file. A download does that first, unless it has been done.</summary>
+    /// <summary>
+    /// Has the server capture its state and write it to a file. A download begins with this step, unless the backup is already taken.
+    /// </summary>
     public async Task<BackupTaken> TakeAsync(CancellationToken cancellationToken)
     {
         while (_taken is null)

@@ -33,7 +33,7 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
     /// <summary>The token of a command's user.</summary>
     public Secret Token { get; init; }
 
-    /// <summary>See <see cref="IUserRequest.IsLogin"/>.</summary>
+    /// <summary>Whether the command is a login (see <see cref="IUserRequest.IsLogin"/>).</summary>
     public bool IsLogin { get; init; }
 
     public long Id { get; set; }
@@ -62,8 +62,8 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
     public bool IsDone => Task.IsCompleted;
 
     /// <summary>
-    /// A canceled call is not sent again. An attempt that is under way stays pending, because a client notices a dead server only by its
-    /// unanswered calls.
+    /// Whether the caller no longer waits. A canceled call is not sent again. An attempt that is under way stays pending, because a client
+    /// notices a dead server only by its unanswered calls.
     /// </summary>
     public bool IsCanceled => Cancellation.IsCancellationRequested;
 

@@ -11,7 +11,7 @@ namespace AkkaRaft.Client;
 internal sealed class ClientActor : ReceiveActor, IWithTimers
 {
     /// <summary>
-    /// For this many probe intervals after the leader has disconnected, an election is likely, and the client probes faster.
+    /// For how many probe intervals the client probes faster after the leader has disconnected. An election is likely then.
     /// </summary>
     private const int FastProbePeriod = 10;
     private const int FastProbeFactor = 4;
@@ -66,7 +66,9 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         FailAll();
     }
 
-    /// <summary>Skips PostStop, so that the queue stays open for the restarted actor.</summary>
+    /// <summary>
+    /// Fails the pending calls before a restart. It skips PostStop, so that the queue stays open for the restarted actor.
+    /// </summary>
     protected override void PreRestart(Exception reason, object message)
     {
         FailAll();
@@ -135,7 +137,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>Returns false if the call must keep waiting.</summary>
+    /// <summary>Sends a call or adds it to a batch. Returns false if the call must keep waiting.</summary>
     private bool TrySend(Call call, bool mayAskLeader, TimeSpan now, Dictionary<ICanTell, List<ClientRequest>> batches)
     {
         if (call.IsCanceled)

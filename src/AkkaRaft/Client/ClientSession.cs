@@ -11,7 +11,7 @@ internal sealed class ClientSession(SessionId id)
 
     public SessionId Id => id;
 
-    /// <summary>All commands up to this sequence number have been answered.</summary>
+    /// <summary>The sequence number up to which all commands have been answered.</summary>
     public long Acknowledged { get; private set; }
 
     public bool HasRoom => _last - Acknowledged < SessionLimits.MaxUnacknowledged;

@@ -12,7 +12,7 @@ internal sealed class Contacts : IServerView
 {
     private const int MaxContacts = 64;
 
-    /// <summary>After a member answers, the client skips non-member contact points for this long.</summary>
+    /// <summary>How long the client skips contact points that are not members, after a member has answered.</summary>
     private static readonly TimeSpan MembersSuffice = TimeSpan.FromSeconds(2);
 
     private readonly IActorContext _context;
@@ -101,7 +101,10 @@ internal sealed class Contacts : IServerView
         }
     }
 
-    /// <summary>For a server that the caller names. It may be no member, and no probe would find out that it is quarantined.</summary>
+    /// <summary>
+    /// Lifts the quarantine of a server that the caller names. That server may not be a member, and then no probe would find out that it is
+    /// quarantined.
+    /// </summary>
     public void LiftBan(string path) => _associations.LiftBan(Add(path).Address);
 
     /// <summary>Whether a server belongs to the client's cluster. If no cluster id is configured, the first answer sets it.</summary>

@@ -15,6 +15,6 @@ internal interface ICallRoute : IDisposable
     /// <exception cref="ArgumentException">The contact point is invalid.</exception>
     string PathOf(string contactPoint);
 
-    /// <summary>Returns false if the actor has stopped.</summary>
+    /// <summary>Passes a call to the actor. Returns false if the actor has stopped.</summary>
     bool TryAdd(Call call);
 }

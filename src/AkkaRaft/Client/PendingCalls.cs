@@ -259,7 +259,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
 
     private bool AwaitsSession(Call call) => NeedsSession(call) && !call.IsDone;
 
-    /// <summary>The leader has kept a command out of the log, or has refused to open a session for its token.</summary>
+    /// <summary>Ends a call because the leader has kept a command out of the log, or has refused to open a session for its token.</summary>
     private void OnCallerRefused(Call call, CallResult refusal)
     {
         if (call.IsOpening)

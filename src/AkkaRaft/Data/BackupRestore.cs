@@ -8,7 +8,7 @@ namespace AkkaRaft.Data;
 /// <summary>Fills a server's empty journal from a backup, before the server starts.</summary>
 internal static class BackupRestore
 {
-    /// <summary>Returns false, and changes nothing, if the journal has records.</summary>
+    /// <summary>Restores the backup. Returns false, and changes nothing, if the journal has records.</summary>
     /// <remarks>With <c>history</c> 0, the server chooses one when it forms its cluster.</remarks>
     public static async Task<bool> RunAsync(ActorSystem system, IStateMachine machine, RaftSettings settings, string file, long history = 0)
     {

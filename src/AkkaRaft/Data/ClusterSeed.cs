@@ -36,7 +36,10 @@ internal sealed class ClusterSeed
     /// <summary>The journal's first record.</summary>
     public JournalOwner Owner { get; }
 
-    /// <summary>The other members must confirm the new cluster, and a server that waits to be added confirms none.</summary>
+    /// <summary>
+    /// Returns the error for a restore or a recovery with <c>akka-raft.join = on</c>. The other members must confirm the new cluster, and a
+    /// server that waits to be added confirms none.
+    /// </summary>
     public static RaftConfigurationException JoinRefusal() => new(
         "akka-raft.join", "on", "a restore or a recovery forms a new cluster. Turn it off on all members until that cluster has a leader");
 
@@ -52,7 +55,9 @@ internal sealed class ClusterSeed
         ];
     }
 
-    /// <summary>Makes this server the only voter, because no other server has the data. The others catch up as learners.</summary>
+    /// <summary>
+    /// Returns the entry that makes this server the only voter, because no other server has the data. The others catch up as learners.
+    /// </summary>
     public EntriesAppended NewMembers(LogIndex last, Term term, long formerHistory)
     {
         var others = _settings.Members.Select(member => member.Id).Where(member => member != _settings.ServerId).ToList();

@@ -13,7 +13,10 @@ internal sealed class DataDirectory : IDisposable
 {
     private const string SetAsideMark = ".damaged-";
 
-    /// <summary>A journal that is down is tried each second, but the log gets its failure only about once a minute.</summary>
+    /// <summary>
+    /// How many failed attempts share one warning. A journal that is down is tried each second, but the log gets its failure only about
+    /// once a minute.
+    /// </summary>
     private const int AttemptsPerWarning = 60;
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
@@ -22,7 +25,10 @@ internal sealed class DataDirectory : IDisposable
     private readonly FileInUse _lockInUse;
     private readonly Action<string> _warn;
 
-    /// <summary>A check or a repair may be running when the owner stops. It must end before the directory is unlocked.</summary>
+    /// <summary>
+    /// Held while the directory's files are checked or changed. A check or a repair may be running when the owner stops, and must end
+    /// before the directory is unlocked.
+    /// </summary>
     private readonly Lock _gate = new();
     private bool _isDisposed;
 
@@ -48,10 +54,12 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>Where the owner could have a journal from before a change of the settings.</summary>
     public IReadOnlyList<OtherJournal> OtherJournals { get; set; }
 
-    /// <summary>Whether a server has run here. After a repair it has, even if it has not received the data yet.</summary>
+    /// <summary>Whether a server has run here. This is true after a repair, even if the server has not received the data yet.</summary>
     public bool IsUsed => WasRepaired || HasIdentity;
 
-    /// <summary>Whether a repair has left files here. Its owner then belongs to a cluster that exists, and must not begin another.</summary>
+    /// <summary>
+    /// Whether a repair has left files here. The directory's owner then belongs to a cluster that exists, and must not begin another.
+    /// </summary>
     public bool WasRepaired => Directory.GetFiles(Path, $"{DirectoryIdentity.FileName}{SetAsideMark}*").Length > 0;
 
     /// <summary>Whether the journal has had a record since the last repair.</summary>
@@ -170,15 +178,15 @@ internal sealed class DataDirectory : IDisposable
     public void OnWritten(long record) => Journal.LastConfirmed = record;
 
     /// <summary>
-    /// Call this before a write of the journal is acknowledged. Even a journal in a database server needs the snapshots here. It takes no
-    /// lock, so it never waits for the disk.
+    /// Throws if the directory was deleted, moved or replaced. Call this before a write of the journal is acknowledged. Even a journal in a
+    /// database server needs the snapshots here. The check takes no lock, so it never waits for the disk.
     /// </summary>
     /// <exception cref="FileGoneException">The path no longer names the directory that was locked.</exception>
     public void RequireInPlace() => _lockInUse.RequireInPlace();
 
     /// <summary>
-    /// Names the owner. Call it once the journal has its first record: from then on, a missing journal is damage. Until then, the operator
-    /// can still correct a name, or ask for a restore.
+    /// Writes the file that names the owner. Call this once the journal has its first record: from then on, a missing journal is damage.
+    /// Until then, the operator can still correct a name, or ask for a restore.
     /// </summary>
     /// <exception cref="RaftJournalException">The file cannot be written.</exception>
     public void WriteIdentity()
@@ -206,7 +214,10 @@ internal sealed class DataDirectory : IDisposable
         }
     }
 
-    /// <summary>Runs each second in the background, before the free space is measured. Returns the current problems.</summary>
+    /// <summary>
+    /// Lets the journal free disk space, and returns the current problems. It runs each second in the background, before the free space is
+    /// measured.
+    /// </summary>
     public IReadOnlyList<ServerProblem> Maintain() =>
         Journal.Files?.Maintain() is { } why ? [new ServerProblem(ProblemKind.JournalHoldsSpace, FailureText.Shortened(why))] : [];
 
@@ -287,7 +298,7 @@ internal sealed class DataDirectory : IDisposable
 
     private static string Normalized(string path) => TrimEndingDirectorySeparator(GetFullPath(path));
 
-    /// <summary>The settings may reach one journal by two paths.</summary>
+    /// <summary>Resolves the symbolic links in a path. The settings may reach one journal by two paths.</summary>
     private static string WithoutLinks(string path)
     {
         path = Normalized(path);
@@ -324,7 +335,10 @@ internal sealed class DataDirectory : IDisposable
         }
     }
 
-    /// <summary>Another directory at the same path is not locked, and may have another owner.</summary>
+    /// <summary>
+    /// Throws unless this object still holds the lock on the directory. Another directory at the same path is not locked, and may have
+    /// another owner.
+    /// </summary>
     private void RequireLocked()
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
@@ -333,7 +347,10 @@ internal sealed class DataDirectory : IDisposable
 
     private IEnumerable<string> OwnJournal() => Journal.Files?.PathsOf(Owner.Server) ?? [];
 
-    /// <summary>Otherwise the missing journal would count as damage, and a repair would leave the other as an older copy.</summary>
+    /// <summary>
+    /// Throws if the owner has data in a journal that the settings do not select. Otherwise the missing journal would count as damage, and
+    /// a repair would leave the other journal as an older copy.
+    /// </summary>
     private void RefuseOtherJournal()
     {
         var own = OwnJournal().Select(WithoutLinks).ToList();
@@ -350,7 +367,7 @@ internal sealed class DataDirectory : IDisposable
         }
     }
 
-    /// <summary>A deleted journal would otherwise look like a new one.</summary>
+    /// <summary>Throws if a used directory lacks its journal. A deleted journal would otherwise look like a new one.</summary>
     private void RequireJournal()
     {
         if (Journal.Files is not { } files || files.Exists(Owner.Server) || !HasIdentity)

@@ -15,7 +15,9 @@ internal abstract class DataRepair(DataDirectory directory, bool isEnabled)
     /// <summary>The time between two rounds of questions to the other nodes.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    /// <summary>Members that start at the same time need a few rounds to find each other.</summary>
+    /// <summary>
+    /// How many rounds pass before a wait is logged. Members that start at the same time need a few rounds to find each other.
+    /// </summary>
     private const int RoundsPerWarning = 5;
 
     /// <summary>Damage that was found before the server was created. The server must not open that journal.</summary>
@@ -87,7 +89,10 @@ internal abstract class DataRepair(DataDirectory directory, bool isEnabled)
     /// <summary>The files and folders that belong to the journal's records, such as snapshots.</summary>
     protected abstract IEnumerable<string> OtherFiles();
 
-    /// <summary>No other node has a copy of the application's data. So the usual advice, to move the files aside, is wrong too.</summary>
+    /// <summary>
+    /// Throws if the application keeps its own data in the journal's files. No other node has a copy of that data. So the usual advice, to
+    /// move the files aside, is wrong too.
+    /// </summary>
     private void RefuseShared(Config config, DataDamagedException damage)
     {
         if (directory.Journal.Files is { } files && files.OtherUser(directory.Owner.Server, directory.Journal.Plugin, config) is { } other)

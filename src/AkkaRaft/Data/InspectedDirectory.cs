@@ -48,7 +48,9 @@ internal sealed record InspectedDirectory(
         return new InspectedDirectory(path, identity, journal, [.. files.Select(readSnapshot)]);
     }
 
-    /// <summary>A running server may change files during a read, so this reads again before it reports damage.</summary>
+    /// <summary>
+    /// Runs a read, and repeats it if it finds faults in a directory that is in use. A running server may change files during a read.
+    /// </summary>
     public static async Task<T> RepeatAsync<T>(bool isInUse, Func<Task<T>> read, Func<T, IReadOnlyList<string>> faultsOf)
     {
         for (var attempt = 1; ; attempt++)

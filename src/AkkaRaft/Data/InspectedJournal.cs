@@ -65,7 +65,7 @@ internal sealed class InspectedJournal(DirectoryIdentity identity)
         return inspection;
     }
 
-    /// <summary>Returns the fault that ended the replay, or null.</summary>
+    /// <summary>Replays the journal. Returns the fault that ended the replay, or null.</summary>
     private async Task<string?> ReplayAsync(JournalAccess journal, JournalCopy source)
     {
         await using var closing = journal.ConfigureAwait(false);
@@ -112,7 +112,9 @@ internal sealed class InspectedJournal(DirectoryIdentity identity)
         LastRecord = number;
     }
 
-    /// <summary>A journal plugin may wrap the exception of the serializer.</summary>
+    /// <summary>
+    /// Whether an exception or one of its causes reports damage. A journal plugin may wrap the exception of the serializer.
+    /// </summary>
     private static bool IsDamage(Exception? fault) =>
         fault is DataDamagedException || (fault is not null && IsDamage(fault.InnerException));
 

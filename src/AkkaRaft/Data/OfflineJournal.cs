@@ -5,7 +5,7 @@ using AkkaRaft.Storage;
 
 namespace AkkaRaft.Data;
 
-/// <summary>An actor system of its own, in which <see cref="JournalAccess"/> can open a journal without a Raft server.</summary>
+/// <summary>A separate actor system, in which <see cref="JournalAccess"/> can open a journal without a Raft server.</summary>
 internal sealed class OfflineJournal : IAsyncDisposable
 {
     private static readonly Config Local =
@@ -24,7 +24,10 @@ internal sealed class OfflineJournal : IAsyncDisposable
 
     public ActorSystem System { get; }
 
-    /// <summary>Turns off Akka's replay filter: on a failure, it would discard the readable records in its buffer.</summary>
+    /// <summary>
+    /// Creates the system for an inspection. It turns off Akka's replay filter, which on a failure would discard the readable records in
+    /// its buffer.
+    /// </summary>
     public static OfflineJournal ToInspect(JournalCopy source, Config more)
     {
         var config = ConfigurationFactory.ParseString($"{source.Plugin}.replay-filter.mode = off")

@@ -16,7 +16,7 @@ internal sealed class RegionBackupFile : IDisposable
     /// <summary>Format 1 has one region, and no checksums but those within each group's backup.</summary>
     private const int Format = 2;
 
-    /// <summary>The most that a region can have. It keeps a damaged manifest from taking all memory.</summary>
+    /// <summary>The most groups that a region can have. The limit keeps a damaged manifest from taking all memory.</summary>
     private const int MaxGroups = 4096;
 
     private static readonly JsonSerializerOptions Strict =
@@ -46,7 +46,7 @@ internal sealed class RegionBackupFile : IDisposable
 
     public IReadOnlyList<SavedRegion> Regions { get; }
 
-    /// <summary>Goes by the first bytes only, so a damaged file counts too.</summary>
+    /// <summary>Whether a file is the backup of regions. Only the first bytes are checked, so a damaged file counts too.</summary>
     public static bool IsOne(string path)
     {
         using var file = SnapshotFolder.OpenToRead(path);
@@ -174,10 +174,10 @@ internal sealed record SavedGroup(GroupSource Source, string? Checksum);
 /// <summary>Where a group's state in a backup comes from. Do not change the values: they are stored.</summary>
 internal enum GroupSource
 {
-    /// <summary>It has every command that was committed before the backup began.</summary>
+    /// <summary>The state has every command that was committed before the backup began.</summary>
     Majority = 0,
 
-    /// <summary>The group had no majority. It has what one replica had applied.</summary>
+    /// <summary>The group had no majority. The state has what one replica had applied.</summary>
     Survivor = 1,
 
     /// <summary>The group had no majority, and is left out.</summary>

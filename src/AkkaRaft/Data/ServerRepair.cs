@@ -85,7 +85,10 @@ internal sealed class ServerRepair(DataDirectory directory, RaftSettings setting
             : listed.Distinct();
     }
 
-    /// <summary>Returns null if a majority of one history's voters is running with its data, without counting this server.</summary>
+    /// <summary>
+    /// Returns why the repair must wait. Returns null if a majority of one history's voters is running with its data, without counting this
+    /// server.
+    /// </summary>
     private string? ObstacleIn(IEnumerable<RaftStatus> statuses)
     {
         // A member that has moved may answer under two addresses.

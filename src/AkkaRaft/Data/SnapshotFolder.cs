@@ -16,7 +16,10 @@ internal sealed class SnapshotFolder(string directory, FileStream lockFile) : ID
     private const string ReceivedEnding = ".part";
     private const string LockName = "lock";
 
-    /// <summary>SHA256.HashData reads only 4 KiB at a time. Without a buffer, the system calls take longer than the hashing.</summary>
+    /// <summary>
+    /// The size of the buffer for hashing a file. SHA256.HashData reads only 4 KiB at a time. Without a buffer, the system calls take
+    /// longer than the hashing.
+    /// </summary>
     private const int HashBufferBytes = 64 * 1024;
 
     public static SnapshotFolder Open(string path)

@@ -11,7 +11,7 @@ internal sealed record SnapshotHeader(
 {
     public int RulesVersion { get; init; } = 1;
 
-    /// <summary>See <see cref="IStateMachine.StateMachineName"/>. Empty if it is unknown.</summary>
+    /// <summary>The state machine's name (see <see cref="IStateMachine.StateMachineName"/>). Empty if it is unknown.</summary>
     public string StateMachine { get; init; } = "";
 
     /// <summary>Whether a restore wrote this file. A cluster's own snapshots are not checked by name, so that a class can be renamed.</summary>
@@ -62,7 +62,7 @@ internal enum SnapshotBlock : byte
     Context = 5,
 }
 
-/// <summary>See <c>snapshot.proto</c> for the file format.</summary>
+/// <summary>The constants of the snapshot file format, which <c>snapshot.proto</c> describes.</summary>
 internal static class SnapshotLayout
 {
     /// <summary>Format 2 adds timers and events. A snapshot without any is written in format 1.</summary>

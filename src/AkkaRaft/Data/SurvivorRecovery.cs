@@ -8,14 +8,17 @@ namespace AkkaRaft.Data;
 /// <summary>Fills the empty journal of a rebuilt cluster's first server from the data of one survivor.</summary>
 internal static class SurvivorRecovery
 {
-    /// <summary>A file in the survivor's directory. Without it, a forgotten option would roll back a server that loses its disk.</summary>
+    /// <summary>
+    /// The name of the file that marks a survivor's directory as used. Without that file, a forgotten option would roll back a server that
+    /// loses its disk.
+    /// </summary>
     public const string UsedMark = "recovered";
 
     // These sizes are a compromise: few syncs, but a bounded write for a log of any length.
     private const int EntriesPerRecord = 256;
     private const int RecordsPerBatch = 16;
 
-    /// <summary>See <see cref="Raft.RecoverAsync"/>.</summary>
+    /// <summary>Fills the journal from the survivor's data, as <see cref="Raft.RecoverAsync"/> describes.</summary>
     public static async Task<bool> RunAsync(ActorSystem system, IStateMachine machine, RaftSettings settings, RaftServerOptions source)
     {
         var path = source.DataDirectory!;
@@ -56,7 +59,10 @@ internal static class SurvivorRecovery
         return true;
     }
 
-    /// <summary>Ends a sentence about the directory, or returns null. A damaged snapshot is fine if the log has its entries.</summary>
+    /// <summary>
+    /// Returns why the survivor's data is unusable, as the end of a sentence about its directory, or null. A damaged snapshot is fine if
+    /// the log has its entries.
+    /// </summary>
     public static string? WhyDamaged(InspectedDirectory survivor)
     {
         var first = survivor.UsableSnapshot?.Header?.LastIncludedIndex ?? LogIndex.Zero;

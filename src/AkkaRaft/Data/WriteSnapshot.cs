@@ -11,7 +11,9 @@ internal sealed record WriteSnapshot(SnapshotHeader Header, SessionsCapture<Answ
     /// <summary>Reads the state as a restore would, and discards it. Null if the state machine does not verify its snapshots.</summary>
     public Action<SnapshotFileReader>? ReadBack { get; init; }
 
-    /// <summary>Call this before the file is kept. Older snapshots and backups are deleted in its favor.</summary>
+    /// <summary>
+    /// Reads the written state back. Call this before the file is kept, because older snapshots and backups are deleted in its favor.
+    /// </summary>
     /// <exception cref="InvalidDataException">The user's code cannot read what it has written.</exception>
     public void Verify(DurableFile file, StopSignal stopped)
     {

@@ -12,18 +12,27 @@ namespace AkkaRaft.Diagnostics;
 /// </remarks>
 internal sealed class BackgroundGcKeeper
 {
-    /// <summary>A smaller heap is left alone, because the pause grows with the heap: about 4 ms for each megabyte.</summary>
+    /// <summary>
+    /// The smallest heap for which collections are started. A smaller heap is left alone, because the pause grows with the heap: about 4 ms
+    /// for each megabyte.
+    /// </summary>
     private const long LargeHeapBytes = 64 << 20;
 
-    /// <summary>The checks are a second apart, and may be late. This leaves them time before the thread ends.</summary>
+    /// <summary>
+    /// How long after a background collection the next one is started. The checks are a second apart, and may be late. This leaves them
+    /// time before the thread ends.
+    /// </summary>
     private static readonly TimeSpan CollectAfter = TimeSpan.FromSeconds(15);
 
-    /// <summary>After this time, the thread may have ended, so a collection could cause the very pause that it should prevent.</summary>
+    /// <summary>
+    /// The time after which no collection is started. By then the thread may have ended, so a collection could cause the very pause that it
+    /// should prevent.
+    /// </summary>
     private static readonly TimeSpan TooLateAfter = TimeSpan.FromSeconds(18.5);
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>There is one collector in a process, however many servers it has.</summary>
+    /// <summary>The task that runs the checks. There is one collector in a process, however many servers it has.</summary>
     private static readonly Lazy<Task> Running = new(() => Task.Run(new BackgroundGcKeeper().RunAsync));
 
     /// <summary>The state when the last background collection was found to have ended; null once the next one has been requested.</summary>

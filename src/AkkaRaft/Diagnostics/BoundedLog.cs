@@ -78,7 +78,7 @@ internal sealed class BoundedLog : LoggingAdapterBase
         _target.Log(logLevel, cause is null ? null : ShortenedException.Of(cause), template, fields);
     }
 
-    /// <summary>A short value keeps its type, for structured loggers.</summary>
+    /// <summary>Shortens a long field. A short value keeps its type, for structured loggers.</summary>
     private static object? Shortened(object? field) =>
         field?.ToString() is { Length: > FailureText.MaxLoggedLength } text ? FailureText.ForLog(text) : field;
 }

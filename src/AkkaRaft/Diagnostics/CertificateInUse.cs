@@ -54,14 +54,17 @@ internal sealed record CertificateInUse(string Role, DateTimeOffset NotBefore, D
         }
     }
 
-    /// <summary>Returns null unless one of the certificates of a server or a region's node expires soon.</summary>
+    /// <summary>Returns a problem if one of the certificates of a server or a region's node expires soon; otherwise null.</summary>
     public static ServerProblem? ProblemOf(IEnumerable<CertificateInUse> certificates, ServerId owner, DateTimeOffset now)
     {
         var expiring = string.Join(", and ", certificates.Select(certificate => certificate.Warning(now)).OfType<string>());
         return expiring.Length > 0 ? new(ProblemKind.CertificateExpires, $"on {owner}, {expiring}. Replace it, and restart {owner}") : null;
     }
 
-    /// <summary>Returns a warning, or null. A short-lived certificate gets a short notice, because its renewal is routine.</summary>
+    /// <summary>
+    /// Returns a warning if the certificate expires soon, or null. A short-lived certificate gets a short notice, because its renewal is
+    /// routine.
+    /// </summary>
     public string? Warning(DateTimeOffset now)
     {
         var left = NotAfter - now;

@@ -9,7 +9,10 @@ namespace AkkaRaft.Diagnostics;
 /// </summary>
 internal sealed class EventOrigins
 {
-    /// <summary>A handler that lags further starts new traces. Each group of a region has such a table, so it must stay small.</summary>
+    /// <summary>
+    /// How many commands are remembered. A handler that lags further starts new traces. Each group of a region has such a table, so the
+    /// table must stay small.
+    /// </summary>
     public const int MaxCommands = 1024;
 
     private readonly Dictionary<LogIndex, ActivityContext> _byIndex = [];
@@ -28,7 +31,7 @@ internal sealed class EventOrigins
         _oldestFirst.Enqueue(index);
     }
 
-    /// <summary>Returns the default context if the entry's span is unknown.</summary>
+    /// <summary>Returns the span of the command at an index, or the default context if that span is unknown.</summary>
     public ActivityContext Of(LogIndex index)
     {
         using var scope = _gate.EnterScope();

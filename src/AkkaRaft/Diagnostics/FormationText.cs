@@ -37,7 +37,9 @@ internal static class FormationText
         _ => "is forming the cluster",
     };
 
-    /// <summary>Says how to add a server. The file of one that joins may name no other member, so that the contact is unknown.</summary>
+    /// <summary>
+    /// Says how to add a server. The settings of a server that joins may name no other member, so that the contact is unknown.
+    /// </summary>
     /// <param name="server">The server.</param>
     /// <param name="members">The members in its settings, including itself.</param>
     /// <param name="known">A server that is known to be a member, or null.</param>

@@ -19,19 +19,21 @@ internal sealed record OperatorCommands(string Options)
     private const string Opening = $"`{ProgramSystem} ";
     private const string ContactOption = " --contact ";
 
-    /// <summary>With the longest names and three contacts, a sentence that advises a command still has less.</summary>
+    /// <summary>
+    /// The longest advice that is kept whole. Even with the longest names and three contacts, a sentence that advises a command is shorter.
+    /// </summary>
     private const int MaxAdviceLength = 1500;
 
-    /// <summary>Enough to recognize a problem by its beginning.</summary>
+    /// <summary>The least that is kept of a text's beginning, before its advice. It is enough to recognize the problem.</summary>
     private const int MinKeptLength = 120;
 
-    /// <summary>For a server that the program cannot reach, because its actor system has no remoting.</summary>
+    /// <summary>The commands for a server that the program cannot reach, because its actor system has no remoting.</summary>
     public static readonly OperatorCommands Unaddressed = new("");
 
-    /// <summary>For a group of a region: the command that shows the whole region. Otherwise null.</summary>
+    /// <summary>The command that shows the whole region, if these commands are for one of its groups; otherwise null.</summary>
     public string? RegionOverview { get; private init; }
 
-    /// <summary>For servers at these actor paths, or for a region on the nodes at these addresses.</summary>
+    /// <summary>Returns the commands for servers at these actor paths, or for a region on the nodes at these addresses.</summary>
     public static OperatorCommands At(params IEnumerable<string> contacts)
     {
         var remote = contacts.Select(ContactOf).OfType<string>().ToList();
@@ -114,6 +116,6 @@ internal sealed record OperatorCommands(string Options)
         return text[..kept];
     }
 
-    /// <summary>Half of a surrogate pair is not valid text.</summary>
+    /// <summary>Cuts a text without splitting a surrogate pair. Half of a pair is not valid text.</summary>
     private static string Cut(string text, int length) => text[..(char.IsHighSurrogate(text[length - 1]) ? length - 1 : length)];
 }

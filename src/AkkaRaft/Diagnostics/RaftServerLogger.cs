@@ -16,7 +16,7 @@ internal sealed class RaftServerLogger(BoundedLog log, RaftSettings settings, Lo
 
     private readonly BoundedLog _log = log.WithContext("Cluster", settings.ClusterId);
 
-    /// <summary>The state machines of a host share the server id, so a named one adds its name.</summary>
+    /// <summary>The server's name in log lines. The state machines of a host share the server id, so a named one adds its name.</summary>
     private readonly string _server = settings.Name is { } name ? $"{name}/{settings.ServerId}" : settings.ServerId.Value;
 
     public void Starting(Term term, LogIndex last, ServerId? votedFor, SnapshotMetadata? snapshot) => Info(
@@ -134,7 +134,10 @@ internal sealed class RaftServerLogger(BoundedLog log, RaftSettings settings, Lo
     public void StateMachineFailed(Term term, StateMachineFailure failure, Exception cause) =>
         At(failure.Index).Error(cause, "{Server} term {Term}: {Failure}", _server, term.Value, failure.ToString());
 
-    /// <summary>The subject names no group, because the same bug fails in all groups of a region.</summary>
+    /// <summary>
+    /// Logs a failed command. The subject by which repeats are counted names no group, because the same bug fails in all groups of a
+    /// region.
+    /// </summary>
     public void CommandFailed(Term term, EntryFailure failure) => At(failure.Index).About(settings.ServerId.Value).Error(
         failure.Cause,
         "{Server} term {Term}: the command at entry {Entry} failed and was left out: {Error}",

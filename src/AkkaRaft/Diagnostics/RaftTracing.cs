@@ -17,17 +17,22 @@ internal static class RaftTracing
 
     public static Activity? StartProposal(object command) => StartCall("raft.propose", command);
 
-    /// <summary>The polls of subscribers and handlers get no span. Each would be a trace of its own, which only shows the wait.</summary>
+    /// <summary>
+    /// Starts the span of a query. The polls of subscribers and handlers get no span. Each would be a trace of its own, which only shows
+    /// the wait.
+    /// </summary>
     public static Activity? StartQuery(object query) => query is IServerQuery ? null : StartCall("raft.query", query);
 
-    /// <summary>The span becomes the current one, so that it is the parent of what the handler does.</summary>
+    /// <summary>
+    /// Starts the span of an event handler. The span becomes the current one, so that it is the parent of what the handler does.
+    /// </summary>
     public static Activity? StartHandler(string handler, object published, long position, ActivityContext parent)
     {
         var span = Source.HasListeners() ? Source.StartActivity(NameOf("raft.handle", published), ActivityKind.Consumer, parent) : null;
         return span?.SetTag("raft.handler.name", handler).SetTag("raft.event.position", position);
     }
 
-    /// <summary>Appends the name of a command, query or event to that of an operation. Its content never enters a span.</summary>
+    /// <summary>Appends the name of a command, query or event to that of an operation. The message's content never enters a span.</summary>
     public static string NameOf(string operation, object? message) => message switch
     {
         null => operation,

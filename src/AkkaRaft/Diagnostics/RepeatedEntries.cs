@@ -8,16 +8,24 @@ namespace AkkaRaft.Diagnostics;
 /// <summary>Counts equal log entries, so that a lasting fault does not fill the log. It is thread-safe.</summary>
 internal sealed class RepeatedEntries
 {
-    /// <summary>Enough for a few different entries from each group of the largest region.</summary>
+    /// <summary>
+    /// The most entries that are counted at once. It is enough for a few different entries from each group of the largest region.
+    /// </summary>
     public const int MaxEntries = 16 * 1024;
 
-    /// <summary>A warning often reports a change, such as a peer that is down again. The operator must see several of those.</summary>
+    /// <summary>
+    /// How many equal warnings are logged in one window. A warning often reports a change, such as a peer that is down again. The operator
+    /// must see several of those.
+    /// </summary>
     public const int WarningsPerWindow = 10;
 
-    /// <summary>Administrative acts are logged at this level. A script that adds hundreds of users must leave a line for each.</summary>
+    /// <summary>
+    /// How many equal entries at the level Info are logged in one window. Administrative acts are logged at this level. A script that adds
+    /// hundreds of users must leave a line for each.
+    /// </summary>
     public const int InfosPerWindow = 1000;
 
-    /// <summary>Enough to get past the framework's own methods that throw.</summary>
+    /// <summary>How many stack frames are compared. It is enough to get past the framework's own methods that throw.</summary>
     private const int ComparedFrames = 8;
 
     private static readonly TimeSpan Window = TimeSpan.FromMinutes(5);
@@ -30,7 +38,9 @@ internal sealed class RepeatedEntries
 
     private static TimeSpan Uptime => TimeSpan.FromMilliseconds(Environment.TickCount64);
 
-    /// <summary>The counts belong to the system, so that they outlast an actor that fails and starts again.</summary>
+    /// <summary>
+    /// Returns the counts of an actor system. They belong to the system, so that they outlast an actor that fails and starts again.
+    /// </summary>
     public static RepeatedEntries Of(ActorSystem system) => BySystem.GetOrCreateValue(system);
 
     /// <summary>
@@ -43,7 +53,7 @@ internal sealed class RepeatedEntries
         return kind is not null && !Admits(LogLevel.WarningLevel, kind, null, Uptime, out _);
     }
 
-    /// <summary>Whether Akka.Remote has already logged this about a node that is down. It would do so twice a second.</summary>
+    /// <summary>Whether Akka.Remote has already logged this line about a node that is down. It would do so twice a second.</summary>
     public bool IsRepeatedReconnect(LogEvent log)
     {
         var text = $"{log.Message}";

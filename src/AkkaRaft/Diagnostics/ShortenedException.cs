@@ -26,7 +26,10 @@ internal sealed class ShortenedException : Exception
 
     public override string StackTrace => _text.Value;
 
-    /// <summary>Returns an ordinary exception as it is, so that loggers and event filters see its type.</summary>
+    /// <summary>
+    /// Shortens an exception that is too long to print. An ordinary exception is returned as it is, so that loggers and event filters see
+    /// its type.
+    /// </summary>
     /// <remarks>Measuring a very deep stack can take half a second, so call this where the user's code ran, not in the server.</remarks>
     public static Exception Of(Exception failure) => failure is ShortenedException || IsShort(failure)
         ? failure

@@ -7,6 +7,6 @@ internal static class HandlerScope
 
     public static bool IsActive => Flag.Value;
 
-    /// <summary>The mark lasts until the calling async method ends.</summary>
+    /// <summary>Marks the current flow as an event handler's. The mark lasts until the calling async method ends.</summary>
     public static void Enter() => Flag.Value = true;
 }

@@ -31,8 +31,8 @@ internal sealed class JournalDispatcher : MessageDispatcherConfigurator
     }
 
     /// <summary>
-    /// A continuation itself runs without this context. With one, .NET would move the code after Akka's <c>ConfigureAwait(false)</c> to the
-    /// thread pool instead of running it at once.
+    /// Runs continuations on the journal's thread. A continuation itself runs without this context. With a context, .NET would move the
+    /// code after Akka's <c>ConfigureAwait(false)</c> to the thread pool instead of running it at once.
     /// </summary>
     private sealed class Continuations(DedicatedThread thread) : SynchronizationContext
     {

@@ -6,12 +6,14 @@ namespace AkkaRaft.Dispatch;
 /// <summary>Work in the order of its arrival, except that an urgent actor never waits for a long line. Not thread-safe.</summary>
 internal sealed class RunQueue
 {
-    /// <summary>Enough that the urgent actor still finds a batch of messages from the others.</summary>
+    /// <summary>
+    /// The most pieces of work that an urgent actor waits for. With this many, it still finds a batch of messages from the others.
+    /// </summary>
     public const int MaxBeforeUrgent = 128;
 
     private readonly Queue<IRunnable> _ordinary = new();
 
-    /// <summary>The priority is the value of <see cref="_taken"/> at which it is the actor's turn.</summary>
+    /// <summary>The urgent actors. The priority of each is the value of <see cref="_taken"/> at which it is that actor's turn.</summary>
     private readonly PriorityQueue<IRunnable, long> _urgent = new();
     private long _taken;
 

@@ -90,7 +90,9 @@ internal sealed class SharedThreadsDispatcher : MessageDispatcherConfigurator
             }
         }
 
-        /// <summary>Returns false if the thread should end. Without work, the worker must wait for its signal.</summary>
+        /// <summary>
+        /// Takes a worker's next piece of work. Returns false if the thread should end. Without work, the worker must wait for its signal.
+        /// </summary>
         private bool TryTake(Worker worker, out IRunnable? run, out Worker? next)
         {
             using var scope = _gate.EnterScope();

@@ -14,11 +14,11 @@ internal static class SystemTasks
     public static long NewId(this ActorSystem system) =>
         (system.Scheduler as ITaskRunner)?.NewId() ?? Random.Shared.NextInt64(1, long.MaxValue);
 
-    /// <summary>Like <see cref="Task.Run(Action)"/>.</summary>
+    /// <summary>Runs work on the system's task scheduler, like <see cref="Task.Run(Action)"/>.</summary>
     public static Task RunAsync(this ActorSystem system, Action work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.HideScheduler, system.Tasks());
 
-    /// <summary>Like <see cref="Task.Run(Func{Task})"/>.</summary>
+    /// <summary>Runs asynchronous work on the system's task scheduler, like <see cref="Task.Run(Func{Task})"/>.</summary>
     public static Task RunAsync(this ActorSystem system, Func<Task> work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.HideScheduler, system.Tasks()).Unwrap();
 
@@ -46,7 +46,7 @@ internal static class SystemTasks
         return elapsed.Task.WaitAsync(cancellationToken);
     }
 
-    /// <summary>The delay between two polls of one request. It follows the clock by which the caller waits for that request.</summary>
+    /// <summary>Waits between two polls of one request. The delay follows the clock by which the caller waits for that request.</summary>
     public static Task PollDelayAsync(this ActorSystem system, TimeSpan delay, CancellationToken cancellationToken) =>
         system.Scheduler is ITaskRunner { IsAwaitedInRealTime: true }
             ? Task.Delay(delay, cancellationToken)

@@ -10,8 +10,9 @@ internal static class Termination
     private static readonly ConditionalWeakTable<ActorSystem, ConcurrentStack<Action>> Pending = [];
 
     /// <summary>
-    /// Use this instead of <see cref="ActorSystem.RegisterOnTermination"/>. Akka waits only for the callback that was registered last, so
-    /// each of ours runs all that are left. Otherwise TLS or a lease would let <c>Terminate</c> return before the journals are closed.
+    /// Registers a cleanup for the end of an actor system. Use this instead of <see cref="ActorSystem.RegisterOnTermination"/>. Akka waits
+    /// only for the callback that was registered last, so each of ours runs all that are left. Otherwise TLS or a lease would let
+    /// <c>Terminate</c> return before the journals are closed.
     /// </summary>
     public static void OnTermination(this ActorSystem system, Action cleanup)
     {

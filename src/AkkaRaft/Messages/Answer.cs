@@ -20,7 +20,10 @@ internal abstract record Answer(long Id)
     };
 }
 
-/// <summary>A result. A command's has the index 0 if the state machine refused its caller, so that it never entered the log.</summary>
+/// <summary>
+/// The result of a request. For a command, the index is 0 if the state machine refused the caller, so that the command never entered the
+/// log.
+/// </summary>
 internal sealed record ResultAnswer(long Id, LogIndex Index, Payload? Result, SessionId? OpenedSession = null) : Answer(Id);
 
 /// <summary>The request ran, but its result cannot be delivered.</summary>

@@ -5,7 +5,9 @@ namespace AkkaRaft.Messages;
 /// <summary>A backup request. It is sent as a query, but never reaches the state machine. The token identifies the backup.</summary>
 internal abstract record BackupQuery(long Token) : IServerQuery
 {
-    /// <summary>The token lets anyone read the backup. A small part of it is enough to tell one backup from the next in a log.</summary>
+    /// <summary>
+    /// Names the backup in a log. The token lets anyone read the backup. A small part of it is enough to tell one backup from the next.
+    /// </summary>
     public string Label => $"(number {(byte)Token})";
 
     public sealed override string ToString() => $"{GetType().Name} {Label}";

@@ -19,7 +19,7 @@ internal abstract record ClientRequest
 
     public bool IsForwarded { get; init; }
 
-    /// <summary>Authorizes an administrative request, or the opening or closing of a session. A command has its own.</summary>
+    /// <summary>Authorizes an administrative request, or the opening or closing of a session. A command has its own token.</summary>
     public Secret Token { get; init; }
 
     /// <summary>An upper estimate of the serialized size. The constants cover ids, tags and lengths.</summary>

@@ -8,7 +8,10 @@ internal interface IServerQuery : IRaftWireMessage;
 /// <summary>Waits for the events after a position. With a negative position, it returns at once, without events.</summary>
 internal sealed record ReadEvents(long After, int MaxBytes) : IServerQuery
 {
-    /// <summary>If set, the read starts no earlier than this handler's position, and waits while the handler is not registered.</summary>
+    /// <summary>
+    /// The event handler that reads, or empty. If set, the read starts no earlier than this handler's position, and waits while the handler
+    /// is not registered.
+    /// </summary>
     public string Handler { get; init; } = "";
 
     /// <summary>If set, the reader wants only the events of this entity. A server of an earlier build returns all.</summary>

@@ -5,6 +5,9 @@ internal interface IUserRequest
 {
     Secret Token { get; }
 
-    /// <summary>A login cannot have a session, because it has no token yet. It needs none: applying it twice does no harm.</summary>
+    /// <summary>
+    /// Whether the command is a login. A login cannot have a session, because it has no token yet. It needs none: applying it twice does no
+    /// harm.
+    /// </summary>
     bool IsLogin { get; }
 }

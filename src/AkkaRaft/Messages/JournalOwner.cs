@@ -7,7 +7,7 @@ internal sealed record JournalOwner(string ClusterId, ServerId ServerId) : IRaft
 {
     public long Incarnation { get; init; }
 
-    /// <summary>Records up to this sequence number may be missing. A later gap means data loss.</summary>
+    /// <summary>The sequence number up to which records may be missing. A later gap means data loss.</summary>
     public long TrimmedUpTo { get; init; }
 
     /// <summary>The format of the state machine that wrote the entries; 0 if it declares none.</summary>

@@ -27,6 +27,6 @@ internal sealed record RegionAnswer(RegionStatus Status, string? Refusal = null)
     /// <summary>The groups that the recovery has continued from a survivor.</summary>
     public IReadOnlyList<int> Recovered { get; init; } = [];
 
-    /// <summary>The groups for which it has found none.</summary>
+    /// <summary>The groups for which the recovery has found no survivor.</summary>
     public IReadOnlyList<int> StillDown { get; init; } = [];
 }

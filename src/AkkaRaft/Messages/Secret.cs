@@ -21,10 +21,10 @@ internal readonly struct Secret(string text) : IEquatable<Secret>
 
     public static bool operator !=(Secret left, Secret right) => !left.Equals(right);
 
-    /// <summary>Call this only to hash the secret, or to put it on the wire.</summary>
+    /// <summary>Returns the secret's text. Call this only to hash the secret, or to put it on the wire.</summary>
     public string Reveal() => _text ?? "";
 
-    /// <summary>The time of a comparison does not tell how much of a guess was right.</summary>
+    /// <summary>Compares two secrets. The time that this takes does not tell how much of a guess was right.</summary>
     public bool Equals(Secret other) => CryptographicOperations.FixedTimeEquals(
         MemoryMarshal.AsBytes(Reveal().AsSpan()), MemoryMarshal.AsBytes(other.Reveal().AsSpan()));
 

@@ -2,7 +2,10 @@ using System.Text;
 
 namespace AkkaRaft.Messages;
 
-/// <summary>Journals, snapshots and messages hold text as UTF-8, which has no form for half of a surrogate pair.</summary>
+/// <summary>
+/// Checks whether a text comes back unchanged from storage. Journals, snapshots and messages hold text as UTF-8, which has no form for half
+/// of a surrogate pair.
+/// </summary>
 internal static class StoredText
 {
     /// <summary>Whether a text comes back as it was written.</summary>

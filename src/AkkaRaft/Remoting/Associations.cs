@@ -29,7 +29,10 @@ internal sealed class Associations : IExtension
     /// <summary>A uid that matches no actor system, because real uids are never negative.</summary>
     private const int NoUid = -1;
 
-    /// <summary>Checks queue with the user's messages, so allow half the time after which a remote DeathWatch gives up.</summary>
+    /// <summary>
+    /// How many checks may go unanswered before a connection is replaced. Checks queue with the user's messages, so allow half the time
+    /// after which a remote DeathWatch gives up.
+    /// </summary>
     private const int MaxUnansweredChecks = 5;
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
@@ -303,7 +306,10 @@ internal sealed class Associations : IExtension
             ScheduleCheck();
         }
 
-        /// <summary>A periodic timer would fill the mailbox while this node stalls, and its checks would count as unanswered.</summary>
+        /// <summary>
+        /// Schedules the next check with a single timer. A periodic timer would fill the mailbox while this node stalls, and its checks
+        /// would count as unanswered.
+        /// </summary>
         private void ScheduleCheck()
         {
             if (!associations._suspectedAt.IsEmpty && !Timers.IsTimerActive(nameof(CheckDue)))
@@ -314,5 +320,7 @@ internal sealed class Associations : IExtension
     }
 }
 
-/// <summary>Published on the event stream when a connection ends, unless this system closed it. The peer may have died.</summary>
+/// <summary>
+/// A connection has ended, and this system did not close it. This is published on the event stream. The peer may have died.
+/// </summary>
 internal sealed record ConnectionEnded(Address Node);

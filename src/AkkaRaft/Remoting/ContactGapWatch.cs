@@ -5,10 +5,10 @@ internal enum ContactGap
 {
     None,
 
-    /// <summary>Check whether the node is reachable.</summary>
+    /// <summary>The gap is short: check whether the node is reachable.</summary>
     Short,
 
-    /// <summary>Replace the association.</summary>
+    /// <summary>The gap is long: replace the association.</summary>
     Long,
 }
 

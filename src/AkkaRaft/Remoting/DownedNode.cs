@@ -6,16 +6,21 @@ namespace AkkaRaft.Remoting;
 /// <summary>Detects that Akka.Cluster has downed a node that keeps running.</summary>
 internal static class DownedNode
 {
-    /// <summary>A restart loses what the node knows about the disks of the others, so it must wait until they are back.</summary>
+    /// <summary>
+    /// What the operator is told about a downed node. A restart loses what the node knows about the disks of the others, so the restart
+    /// must wait until they are back.
+    /// </summary>
     public const string Description =
         "Akka.Cluster has downed this node. Its replicas keep working, but it runs no Sharding or Singletons. Restart it once all nodes"
         + " are ready";
 
-    /// <summary>Akka.Cluster ends in an orderly stop too, which does not count. Thread-safe.</summary>
+    /// <summary>
+    /// Whether Akka.Cluster has downed this node. Akka.Cluster ends in an orderly stop too, which does not count. Thread-safe.
+    /// </summary>
     public static bool Is(ActorSystem system) =>
         system.Settings.HasCluster && HasClusterEnded(system) && CoordinatedShutdown.Get(system).ShutdownReason is null;
 
-    /// <summary>It is never inlined, so that the Akka.Cluster assembly loads only if needed.</summary>
+    // This is never inlined, so that the Akka.Cluster assembly loads only if needed.
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static bool HasClusterEnded(ActorSystem system) => ClusterNodes.HasEnded(system);
 }

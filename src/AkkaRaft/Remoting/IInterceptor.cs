@@ -10,7 +10,7 @@ internal interface IInterceptor
     /// <summary>Supplies the server's clock and timers, so that they use the same time source as the injected delays.</summary>
     IScheduler Scheduler { get; }
 
-    /// <summary>Called instead of sending. It runs in the server's actor, so it must not block.</summary>
+    /// <summary>Receives a message that the server would otherwise send. It runs in the server's actor, so it must not block.</summary>
     void Intercept(Transmission transmission);
 }
 

@@ -11,7 +11,10 @@ namespace AkkaRaft.Remoting;
 /// </summary>
 internal sealed class ServerDetector : ReceiveActor, IWithTimers
 {
-    /// <summary>A node accepts connections before it has started its server, so one answer does not settle the question.</summary>
+    /// <summary>
+    /// How long to wait before asking again, if a node has no server. A node accepts connections before it has started its server, so one
+    /// answer does not settle the question.
+    /// </summary>
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(1);
 
     private readonly Endpoints _endpoints = new((ExtendedActorSystem)Context.System);
@@ -35,7 +38,9 @@ internal sealed class ServerDetector : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>A host whose state machines all have names has an actor at this path too.</summary>
+    /// <summary>
+    /// Asks a node for the actor at <c>/user/raft</c>. A host whose state machines all have names has an actor at this path too.
+    /// </summary>
     private void Ask(Address node)
     {
         if (_associations.LiftsBans)
@@ -44,7 +49,7 @@ internal sealed class ServerDetector : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>The question would otherwise connect to a node that nobody needs.</summary>
+    // Without this check, the question would connect to a node that nobody needs.
     private void AskIfConnected(Address node)
     {
         if (_endpoints.ReaderFor(node) is not null)

@@ -3,7 +3,7 @@ using Akka.Actor;
 namespace AkkaRaft.Remoting;
 
 /// <summary>
-/// Published on the event stream before AkkaRaft first sends to a node that should run a server. AkkaRaft reports itself if that node is
-/// missing, so a logger can tone down what Akka.Remote says about it.
+/// Names a node that should run a server. It is published on the event stream before AkkaRaft first sends to that node. AkkaRaft reports
+/// itself if that node is missing, so a logger can tone down what Akka.Remote says about it.
 /// </summary>
 internal sealed record ServerExpected(Address Node);

@@ -15,10 +15,10 @@ namespace AkkaRaft.Rules;
 /// </summary>
 internal static class CodeFingerprint
 {
-    /// <summary>A region creates its state machine for each of its groups.</summary>
+    /// <summary>The fingerprints that have been computed. A region creates its state machine for each of its groups.</summary>
     private static readonly ConcurrentDictionary<Type, long> Known = new();
 
-    /// <summary>Never returns 0, which stands for unknown code.</summary>
+    /// <summary>Returns the fingerprint of a state machine in this program. It is never 0, which stands for unknown code.</summary>
     public static long Of(Type stateMachine) => Known.GetOrAdd(stateMachine, type => Of(type, Assembly.GetEntryAssembly()));
 
     /// <param name="stateMachine">The user's class.</param>
@@ -39,10 +39,13 @@ internal static class CodeFingerprint
         return (long)(BinaryPrimitives.ReadUInt64LittleEndian(hash) >> 2) | 1;
     }
 
-    /// <summary>The short form for a status.</summary>
+    /// <summary>Returns the short form of a fingerprint, for a status.</summary>
     public static string ToText(long fingerprint) => $"{(uint)fingerprint:x8}";
 
-    /// <summary>A generic state machine from a library does not reference the assemblies of its type arguments.</summary>
+    /// <summary>
+    /// Adds the assemblies of a type and of its type arguments. A generic state machine from a library does not reference the assemblies of
+    /// its type arguments.
+    /// </summary>
     private static void AddType(Type type, SortedDictionary<string, Guid> modules)
     {
         AddAssembly(type.Assembly, modules);
@@ -66,7 +69,10 @@ internal static class CodeFingerprint
         }
     }
 
-    /// <summary>Reads the file where there is one, because a process should not load the parts of a program that it never uses.</summary>
+    /// <summary>
+    /// Adds a referenced assembly and its own references. It reads the file where there is one, because a process should not load the parts
+    /// of a program that it never uses.
+    /// </summary>
     private static void AddReference(AssemblyName name, Assembly user, SortedDictionary<string, Guid> modules)
     {
         if (IsPlatform(name) || modules.ContainsKey($"{name.Name}"))
@@ -96,11 +102,17 @@ internal static class CodeFingerprint
         }
     }
 
-    /// <summary>These differ between operating systems and patches of the runtime, although the hosts run the same build.</summary>
+    /// <summary>
+    /// Whether an assembly is part of .NET. Such assemblies differ between operating systems and patches of the runtime, although the hosts
+    /// run the same build.
+    /// </summary>
     private static bool IsPlatform(AssemblyName assembly) =>
         $"{assembly.Name}".Split('.')[0] is "System" or "Microsoft" or "netstandard" or "mscorlib";
 
-    /// <summary>Libraries refer to optional assemblies. Code that cannot be loaded cannot take part in <c>Apply</c> either.</summary>
+    /// <summary>
+    /// Loads an assembly, or returns null. Libraries refer to optional assemblies. Code that cannot be loaded cannot take part in
+    /// <c>Apply</c> either.
+    /// </summary>
     private static Assembly? TryLoad(AssemblyName name, Assembly user)
     {
         try

@@ -19,7 +19,10 @@ internal sealed class FiredTimers
     private readonly Queue<LogIndex> _order = [];
     private long _sizeBytes;
 
-    /// <summary>A fraction of what the log may take, because a node of a region has hundreds of these tables.</summary>
+    /// <summary>
+    /// Returns the table's limit in bytes. It is a fraction of what the log may take, because a node of a region has hundreds of these
+    /// tables.
+    /// </summary>
     public static long LimitFor(RaftOptions options) =>
         options.SnapshotBytes > 0 ? Math.Min(options.SnapshotBytes / 4, MaxBytes) : MaxBytes;
 
@@ -45,7 +48,10 @@ internal sealed class FiredTimers
         }
     }
 
-    /// <summary>Returns false if this server has not applied the entry since its start, or has forgotten it.</summary>
+    /// <summary>
+    /// Finds the command that a timer entry has applied. Returns false if this server has not applied the entry since its start, or has
+    /// forgotten it.
+    /// </summary>
     public bool TryFind(LogIndex index, out Command? command)
     {
         using var scope = _gate.EnterScope();

@@ -13,13 +13,13 @@ internal interface IAttachedStateMachine : IHasStateFormat
     /// <summary>A warning for the status and the log, or null. Any thread can read this.</summary>
     ServerProblem? Problem => null;
 
-    /// <summary>Called before the server starts.</summary>
+    /// <summary>Checks the state machine's own settings, before the server starts.</summary>
     /// <exception cref="RaftConfigurationException">A setting of the state machine is invalid.</exception>
     void CheckSettings(Config config)
     {
     }
 
-    /// <summary>Called when this instance becomes the server's state.</summary>
+    /// <summary>Tells this instance that it has become the server's state.</summary>
     void Attach(LocalServer server);
 
     // Any thread can use the next four members. They never wait for a long command.
@@ -33,7 +33,7 @@ internal interface IAttachedStateMachine : IHasStateFormat
     /// <summary>Judges the token of a request that the server handles itself.</summary>
     Verdict JudgeToken(Secret token, bool needsRoot);
 
-    /// <summary>See <see cref="SaltRequest"/>.</summary>
+    /// <summary>Returns the salt of a user's password, for a <see cref="SaltRequest"/>.</summary>
     string SaltOf(string user);
 
     /// <summary>

@@ -6,7 +6,7 @@ internal interface IEntityContext
     /// <summary>The entity whose code is running.</summary>
     string Entity { get; }
 
-    /// <summary>Deletes that entity if its code returns.</summary>
+    /// <summary>Deletes the running entity, unless its code throws.</summary>
     /// <exception cref="InvalidOperationException">The code is a query.</exception>
     void Delete();
 }

@@ -7,17 +7,17 @@ namespace AkkaRaft.Rules;
 /// <summary>Shows the TestKit what a state machine itself does not see. All calls are on the state machine's thread.</summary>
 internal interface IStateMachineObserver
 {
-    /// <summary>The server is about to create its state machine. The factory reads commands as this server does.</summary>
+    /// <summary>Reports that the server is about to create its state machine. The factory reads commands as this server does.</summary>
     void OnStarting(StateMachineFactory stateMachines);
 
-    /// <summary>An entry is about to fire this timer.</summary>
+    /// <summary>Reports that an entry is about to fire this timer.</summary>
     void OnTimer(LogIndex index, string name);
 
-    /// <summary>These are the bytes of the command that is applied next.</summary>
+    /// <summary>Reports the bytes of the command that is applied next.</summary>
     void OnCommand(Command command);
 
     void OnPublished(StoredEvent stored);
 
-    /// <summary>The user's code has thrown at an entry: in a command, a migration or a serializer.</summary>
+    /// <summary>Reports that the user's code has thrown at an entry: in a command, a migration or a serializer.</summary>
     void OnThrew(LogEntry entry, object? command, Exception cause);
 }

@@ -27,7 +27,7 @@ internal sealed class RulesChain
     /// <summary>Whether a command can change a state in place.</summary>
     public bool IsMutable => JsonShape.Check(StateType).IsMutable;
 
-    /// <summary>The latest class comes first.</summary>
+    /// <summary>All of the user's classes, with the latest first.</summary>
     private IEnumerable<IStateRules> Classes
     {
         get
@@ -92,7 +92,7 @@ internal sealed class RulesChain
     /// <summary>Returns a copy that later commands cannot change. An immutable state is its own copy.</summary>
     public object? Copy(object? state) => Copy(Active, state);
 
-    /// <summary>See <see cref="ICheckedStateMachine.BeginCheck"/>.</summary>
+    /// <summary>Begins a check of a state, as <see cref="ICheckedStateMachine.BeginCheck"/> describes.</summary>
     public Func<string?> BeginCheck(Func<string?> findProblem)
     {
         if (!IsMutable)

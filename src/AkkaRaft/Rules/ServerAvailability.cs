@@ -15,7 +15,7 @@ internal sealed class ServerAvailability
     /// <summary>Why clients must go to another server; null while this one serves.</summary>
     public string? Refusal => _refusal;
 
-    /// <summary>Cancelled once the server stops serving, and already cancelled if it does not serve now.</summary>
+    /// <summary>A token that is canceled once the server stops serving. It is already canceled if the server does not serve now.</summary>
     public CancellationToken Ended => _serving.Token;
 
     public void Refuse(string why)

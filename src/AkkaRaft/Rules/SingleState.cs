@@ -24,7 +24,9 @@ internal sealed class SingleState(RulesChain rules)
 
     public void BeginHistory(HistoryStart history) => _state = rules.Active.BeginHistory(_state, history);
 
-    /// <summary>If the state can be copied only through JSON, the capture keeps that JSON, which halves the pause.</summary>
+    /// <summary>
+    /// Captures the state. If the state can be copied only through JSON, the capture keeps that JSON, which halves the pause.
+    /// </summary>
     public IStateCapture Capture() => rules.Active.TryCopy(_state, out var copy)
         ? new Unchanging(copy, rules.StateType)
         : new Serialized(RulesChain.Write(_state, rules.StateType), rules.StateType);

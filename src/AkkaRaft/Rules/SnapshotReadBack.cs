@@ -33,13 +33,16 @@ internal static class SnapshotReadBack
 /// <summary>A capture that can read what it has written without another instance of the state machine.</summary>
 internal interface IReadableCapture : IStateCapture
 {
-    /// <summary>Throws if a restore would throw. It keeps nothing.</summary>
+    /// <summary>Reads a written state, and keeps nothing. It throws if a restore would throw.</summary>
     void ReadBack(Stream source);
 }
 
 /// <summary>Creates instances of the user's state machine that never become a server's state.</summary>
 internal interface ISpareSource
 {
-    /// <summary>Returns null if the user's factory returns the instance that is in use. A restore would set that one back.</summary>
+    /// <summary>
+    /// Creates a spare instance. Returns null if the user's factory returns the instance that is in use, because a restore would set that
+    /// instance back.
+    /// </summary>
     IStateMachine? CreateSpare();
 }

@@ -9,7 +9,8 @@ internal sealed class StateMachineContext(StateMachineFactory stateMachines, Rep
     : IStateMachineContext, IStateMachineTimers, IGroupContext
 {
     /// <summary>
-    /// An event must fit into Akka's default frame. This is not a setting, because all servers must fail the same commands.
+    /// The largest serialized event. An event must fit into Akka's default frame. This is not a setting, because all servers must fail the
+    /// same commands.
     /// </summary>
     private const int MaxEventBytes = 64 * 1024;
 

@@ -56,7 +56,7 @@ internal sealed class StateMachineFactory : ISpareSource
 
     public int LatestRulesVersion { get; }
 
-    /// <summary>See <see cref="CodeFingerprint"/>.</summary>
+    /// <summary>The fingerprint of the state machine's code (see <see cref="CodeFingerprint"/>).</summary>
     public long Code { get; }
 
     public bool UsesContext { get; }
@@ -69,7 +69,7 @@ internal sealed class StateMachineFactory : ISpareSource
     /// <summary>The instance that holds the server's state, or the first instance until one is attached.</summary>
     public IAttachedStateMachine? Attached { get; set; }
 
-    /// <summary>See <see cref="Storage.IHasStateFormat.StateFormat"/>. It is 0 for other state machines.</summary>
+    /// <summary>The state machine's <see cref="Storage.IHasStateFormat.StateFormat"/>, or 0 if it has none.</summary>
     public int StateFormat => Attached?.StateFormat ?? 0;
 
     /// <summary>The last entry at which the process has run out of memory. It is here because this object outlasts a restart.</summary>

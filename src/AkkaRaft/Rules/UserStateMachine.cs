@@ -51,7 +51,10 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>
         _stateMachines.Attached?.Attach(server);
     }
 
-    /// <summary>Call this only when the state may be read. A mistake in the user's code becomes the alarm, and stops nothing.</summary>
+    /// <summary>
+    /// Returns the state machine's alarm, or null. Call this only when the state may be read. A mistake in the user's code becomes the
+    /// alarm, and stops nothing.
+    /// </summary>
     public string? ReadAlarm()
     {
         try
@@ -137,11 +140,13 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>
 
     public void Migrate(int version) => (Machine as IVersionedStateMachine)?.Migrate(version);
 
-    /// <summary>This also serves for queries.</summary>
+    /// <summary>Serializes the result of a command or a query as an answer.</summary>
     public Answer AnswerOf(LogIndex index, object command, object? result) =>
         _stateMachines.Codec.AnswerOf(index, result, command, _settings.MaxAnswerBytes);
 
-    /// <summary>The answer has no term, because servers apply the entry in different terms.</summary>
+    /// <summary>
+    /// Returns the answer for a failed command. The answer has no term, because servers apply the entry in different terms.
+    /// </summary>
     public Answer FailureOf(string error) =>
         new FailureAnswer(0, new Rejection(Term.Zero, null, RejectionReason.CommandFailed) { Detail = error }, null, []);
 

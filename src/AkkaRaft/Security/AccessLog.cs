@@ -19,7 +19,7 @@ internal sealed class AccessLog
 
     private const int MaxPolls = 256;
 
-    /// <summary>A poll that comes again within this time is the same act.</summary>
+    /// <summary>The time within which a repeated poll counts as the same act.</summary>
     private static readonly TimeSpan PollWindow = TimeSpan.FromMinutes(1);
     private static readonly ConditionalWeakTable<ActorSystem, AccessLog> BySystem = [];
 
@@ -48,7 +48,10 @@ internal sealed class AccessLog
 
     public static AccessLog OfRemoting(ActorSystem system) => BySystem.GetValue(system, _ => new AccessLog(system, AkkaPort));
 
-    /// <summary>Akka.Remote does not tell the receiver which connection a message came from. This is the address that it names.</summary>
+    /// <summary>
+    /// Describes the sender of a message by the address that the message names. Akka.Remote does not tell the receiver which connection a
+    /// message came from.
+    /// </summary>
     public static string CallerOf(IActorRef sender, string? user = null) =>
         CallerOf(sender is RemoteActorRef ? $"{sender.Path.Address}" : "this process", user);
 
@@ -88,7 +91,7 @@ internal sealed class AccessLog
     private static KeyValuePair<string, object?> ReasonOf(RefusalKind kind) =>
         new("raft.access.reason", JsonNamingPolicy.SnakeCaseLower.ConvertName($"{kind}"));
 
-    /// <summary>A caller's text must not be able to pose as another line of the log.</summary>
+    /// <summary>Removes line breaks and control characters. A caller's text must not be able to pose as another line of the log.</summary>
     private static string OneLine(string text) => string.Concat(text.ReplaceLineEndings(" ").Where(each => !char.IsControl(each)));
 
     private bool IsNewPoll(string poll)

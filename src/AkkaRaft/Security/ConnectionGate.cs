@@ -10,20 +10,23 @@ namespace AkkaRaft.Security;
 /// <param name="time">The clock of the deadlines.</param>
 internal sealed class ConnectionGate(ConnectionLimits limits, Func<AccessLog?> log, TimeProvider time)
 {
-    /// <summary>Enough for a TLS handshake and a login on a busy machine.</summary>
+    /// <summary>How long a connection may stay pending. It is enough for a TLS handshake and a login on a busy machine.</summary>
     public static readonly TimeSpan PendingTimeout = TimeSpan.FromSeconds(15);
 
-    /// <summary>After this time, a pending connection without a call gives way to a new one from its address.</summary>
+    /// <summary>The time after which a pending connection without a call gives way to a new one from its address.</summary>
     public static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
 
-    /// <summary>The oldest comes first.</summary>
+    /// <summary>The pending connections, oldest first.</summary>
     private readonly LinkedList<Ticket> _pending = [];
     private readonly Dictionary<string, int> _pendingByAddress = [];
     private int _open;
 
-    /// <summary>Returns null if the caller must close the connection. Otherwise, dispose of the ticket when it has ended.</summary>
+    /// <summary>
+    /// Returns a ticket for a new connection, or null if the caller must close the connection. Dispose of the ticket when the connection
+    /// has ended.
+    /// </summary>
     /// <param name="address">The IP address of the other end.</param>
     /// <param name="close">Closes the connection, on any thread.</param>
     public Ticket? TryEnter(string address, Action close)
@@ -40,7 +43,9 @@ internal sealed class ConnectionGate(ConnectionLimits limits, Func<AccessLog?> l
         return ticket;
     }
 
-    /// <summary>Returns why the connection is refused, or null.</summary>
+    /// <summary>
+    /// Adds a ticket to the pending ones, and evicts another if necessary. Returns why the connection is refused, or null.
+    /// </summary>
     private string? Enter(Ticket ticket, out Ticket? evicted)
     {
         using var scope = _gate.EnterScope();
@@ -148,7 +153,7 @@ internal sealed class ConnectionGate(ConnectionLimits limits, Func<AccessLog?> l
 
         internal bool HasLeft { get; set; }
 
-        /// <summary>From now on, only the total limit applies to the connection.</summary>
+        /// <summary>Admits the connection. From now on, only the total limit applies to it.</summary>
         public void Admit()
         {
             // This runs for each request, so it avoids the lock.

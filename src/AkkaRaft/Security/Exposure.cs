@@ -21,7 +21,7 @@ internal sealed class Exposure(ActorSystem system)
     private bool _isChecked;
     private bool _hasWarned;
 
-    /// <summary>Null unless a listener gives data to anyone who can reach it.</summary>
+    /// <summary>The problem to report if a listener gives data to anyone who can reach it; otherwise null.</summary>
     public ServerProblem? Problem
     {
         get
@@ -45,7 +45,10 @@ internal sealed class Exposure(ActorSystem system)
         _listeners = [.. _listeners, .. listeners.Where(added => !_listeners.Any(known => known.Name == added.Name))];
     }
 
-    /// <summary>Each server and each region calls this at its start. The first call logs the listeners.</summary>
+    /// <summary>
+    /// Checks the port of Akka.Remote, and logs the listeners. Each server and each region calls this at its start, but only the first call
+    /// has an effect.
+    /// </summary>
     /// <exception cref="RaftConfigurationException">The port of Akka.Remote is open to strangers without consent.</exception>
     public void Check()
     {
@@ -73,7 +76,7 @@ internal sealed class Exposure(ActorSystem system)
         }
     }
 
-    /// <summary>The store's server says whether authentication is on. That can change at any time.</summary>
+    /// <summary>Records whether the store's authentication is on. The store's server reports this, and it can change at any time.</summary>
     public void OnUsers(bool hasUsers)
     {
         if (_hasUsers == hasUsers)
@@ -113,7 +116,7 @@ internal sealed class Exposure(ActorSystem system)
         return listener with { Audience = Listener.Anyone, Remedy = opening.Remedy };
     }
 
-    /// <summary>Akka prefers this setup to its settings.</summary>
+    /// <summary>Returns how a <c>DotNettySslSetup</c> lets anyone in, or null. Akka prefers this setup to its settings.</summary>
     private PortOpening? WhySetupIsOpen() => system.Settings.Setup.Get<DotNettySslSetup>() is
     {
         HasValue: true, Value: { RequireMutualAuthentication: false } or { SuppressValidation: true, CustomValidator: null },

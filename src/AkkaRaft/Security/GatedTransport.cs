@@ -12,7 +12,7 @@ namespace AkkaRaft.Security;
 /// </summary>
 internal sealed class GatedTransport : Transport
 {
-    /// <summary>The etcd port may take half of the file descriptors.</summary>
+    /// <summary>The divisor for this port's share of the free file descriptors. The etcd port may take half of them.</summary>
     private const int DescriptorParts = 4;
 
     private readonly Transport _transport;
@@ -50,7 +50,7 @@ internal sealed class GatedTransport : Transport
 
     public override Task<bool> ManagementCommand(object message) => _transport.ManagementCommand(message);
 
-    /// <summary>DotNetty writes an IPv4 caller's address in the form of IPv6.</summary>
+    /// <summary>Returns a caller's IP address. DotNetty writes an IPv4 caller's address in the form of IPv6.</summary>
     private static string IpOf(Address caller) =>
         IPAddress.TryParse(caller.Host, out var ip) && ip.IsIPv4MappedToIPv6 ? $"{ip.MapToIPv4()}" : $"{caller.Host}";
 
@@ -60,7 +60,7 @@ internal sealed class GatedTransport : Transport
         TaskContinuationOptions.OnlyOnRanToCompletion | TaskContinuationOptions.ExecuteSynchronously,
         TaskScheduler.Default);
 
-    /// <summary>Akka.Remote creates this class by its name in <c>akka.remote.adapters</c>.</summary>
+    /// <summary>Wraps a transport in the gate. Akka.Remote creates this class by its name in <c>akka.remote.adapters</c>.</summary>
     internal sealed class Provider : ITransportAdapterProvider
     {
         public Transport Create(Transport wrappedTransport, ExtendedActorSystem system) => new GatedTransport(wrappedTransport, system);
@@ -90,7 +90,7 @@ internal sealed class GatedTransport : Transport
     {
         private ConnectionGate.Ticket? _ticket;
 
-        /// <summary>Closes the connection if the gate refuses it.</summary>
+        /// <summary>Asks the gate for a place. If the gate refuses, this closes the connection and returns false.</summary>
         public bool TryEnter(ConnectionGate gate)
         {
             // Akka gives up a connection without a handshake by itself, so it need not be told that the gate has closed one.

@@ -13,7 +13,7 @@ internal sealed record Listener(string Name, string Address, string Audience)
     /// <summary>How to close the listener, if it gives data to strangers on other machines; otherwise null.</summary>
     public string? Remedy { get; init; }
 
-    /// <summary>Whether the store's authentication is enough to close it.</summary>
+    /// <summary>Whether the store's authentication is enough to close the listener.</summary>
     public bool UsersCloseIt { get; init; }
 }
 

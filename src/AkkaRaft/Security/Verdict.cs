@@ -9,7 +9,7 @@ internal sealed record Verdict(string? User)
     /// <summary>The state machine's result for a request that it refuses; null if the request may go on.</summary>
     public object? Refusal { get; init; }
 
-    /// <summary>Null if the refusal is not about access, so that it is not worth a line in the log.</summary>
+    /// <summary>The kind of refusal. Null if the refusal is not about access, so that it is not worth a line in the log.</summary>
     public RefusalKind? Kind { get; init; }
 
     public string Why { get; init; } = "";

@@ -107,7 +107,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     public override string PersistenceId { get; }
 
-    /// <summary>Akka's snapshot store is not used: a Raft snapshot is a file that can be sent to a peer in chunks.</summary>
+    /// <summary>Turns off Akka's snapshot store for the replay. A Raft snapshot is a file that can be sent to a peer in chunks.</summary>
     public override Recovery Recovery => new(SnapshotSelectionCriteria.None);
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -126,7 +126,9 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         CommandAny(InEveryRole);
     }
 
-    /// <summary>Asks whether it could win an election, without raising its term (dissertation, section 9.6).</summary>
+    /// <summary>
+    /// The role in which the server asks whether it could win an election, without raising its term (dissertation, section 9.6).
+    /// </summary>
     private void PreCandidate()
     {
         Command<PeerMessage<PreVoteReply>>(OnPeerMessage);
@@ -168,7 +170,8 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         CommandAny(InEveryRole);
     }
 
-    /// <summary>This is a switch, because <c>Become</c> builds each <c>Command</c> again. A node may hold hundreds of elections.</summary>
+    /// <summary>Handles the messages for which the current role has no handler of its own.</summary>
+    /// <remarks>This is a switch, because <c>Become</c> builds each <c>Command</c> again. A node may hold hundreds of elections.</remarks>
     private void InEveryRole(object message)
     {
         switch (message)
@@ -287,7 +290,9 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         }
     }
 
-    /// <summary>A message that the role has no use for still counts as contact, and may reveal a newer term.</summary>
+    /// <summary>
+    /// Handles a peer's message that the current role has no use for. Such a message still counts as contact, and may reveal a newer term.
+    /// </summary>
     private void OnOtherPeerMessage(PeerMessage received)
     {
         if (_peers.AcceptsFrom(received, Sender) && _peers.ConcernsEveryRole(received))
@@ -398,7 +403,8 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         SubmitGathered();
     }
 
-    /// <summary>These messages include a tick each second, which is often enough for the log.</summary>
+    /// <summary>Passes a report or a tick to the state machine's driver, and logs the problems that have changed.</summary>
+    /// <remarks>A tick arrives each second, so problems need no timer of their own.</remarks>
     private void OnMonitorMessage(IMonitorMessage message)
     {
         Step(_stateMachine.OnMessage(message));
@@ -642,7 +648,10 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     // Stopping.
 
-    /// <summary>It tries only once, or hosts that stop together would pass the leadership round. The stop itself tries again.</summary>
+    /// <summary>Begins a transfer of leadership if this server leads.</summary>
+    /// <remarks>
+    /// The server tries only once, or hosts that stop together would pass the leadership around. The stop itself tries again.
+    /// </remarks>
     private void HandOverIfLeader()
     {
         if (_server.Role == RaftRole.Leader)
@@ -726,10 +735,10 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     // Failures. The supervisor restarts the server from its journal.
 
-    /// <summary>Akka.Persistence logs the journal's failures here.</summary>
+    /// <summary>The logger to which Akka.Persistence reports the journal's failures.</summary>
     protected override ILoggingAdapter Log => BoundedLog.For(Context);
 
-    /// <summary>The failure of a child stops the server too.</summary>
+    /// <summary>Reports the failure of a child and escalates it, so that the server stops too.</summary>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(cause =>
     {
         _server.ReportFailure($"{cause.GetType().Name}: {FailureText.Of(cause)}", cause);

@@ -46,10 +46,15 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
     private readonly CancellationTokenSource _repairing = new();
     private readonly RaftSettings _settings;
 
-    /// <summary>Null once the repair has begun, or the server has run. So a failing disk cannot cause a loop of repairs.</summary>
+    /// <summary>
+    /// The repair for damaged data. It becomes null once the repair has begun or the server has run, so that a failing disk cannot cause a
+    /// loop of repairs.
+    /// </summary>
     private DataRepair? _repair;
 
-    /// <summary><see cref="ServerStarted"/> or <see cref="ServerRefused"/>; null until the first start has ended.</summary>
+    /// <summary>
+    /// How the start has ended: <see cref="ServerStarted"/> or <see cref="ServerRefused"/>. Null until the first start has ended.
+    /// </summary>
     private object? _startOutcome;
 
     /// <summary>What the current server has reported as the reason for its end.</summary>
@@ -121,7 +126,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         }
     }
 
-    /// <summary><see cref="PreStart"/> chooses the first phase, so no message arrives here.</summary>
+    // PreStart chooses the first phase, so no message arrives here.
     protected override void OnReceive(object message) => Unhandled(message);
 
     protected override void PostStop()
@@ -138,7 +143,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
 
     // The phases.
 
-    /// <summary>The server is replaying its journal. It stashes requests, and answers nothing.</summary>
+    /// <summary>The phase in which the server replays its journal. The server stashes requests, and answers nothing.</summary>
     private void Starting(IActorRef server, object message)
     {
         switch (message)
@@ -229,7 +234,9 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         }
     }
 
-    /// <summary>A server with damaged data is stopping. The repair must wait until it has closed its snapshots.</summary>
+    /// <summary>
+    /// The phase in which a server with damaged data stops. The repair must wait until the server has closed its snapshots.
+    /// </summary>
     private void Closing(DataDamagedException damage, object message)
     {
         switch (message)
@@ -263,7 +270,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         }
     }
 
-    /// <summary>The server stays down until an operator acts.</summary>
+    /// <summary>The phase in which the server stays down until an operator acts.</summary>
     private void Refused(object message)
     {
         switch (message)
@@ -277,7 +284,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         }
     }
 
-    /// <summary>The server hands over its leadership and finishes its writes.</summary>
+    /// <summary>The phase in which the server hands over its leadership and finishes its writes.</summary>
     private void Stopping(IActorRef server, bool hasStarted, object message)
     {
         switch (message)
@@ -504,7 +511,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         _awaitingStart.Clear();
     }
 
-    /// <summary>Also sends away the clients that read the state directly.</summary>
+    /// <summary>Records why the server is down, and sends away the clients that read the state directly.</summary>
     private void SetDown(string why)
     {
         _down = StatusWhileDown(why);
@@ -526,7 +533,10 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         replies.Flush();
     }
 
-    /// <summary>This is not done during the replay, when the server answers nothing even on a healthy connection.</summary>
+    /// <summary>
+    /// Replaces the connection to a client that reports that it gets no replies. This is not done during the replay, when the server
+    /// answers nothing even on a healthy connection.
+    /// </summary>
     private void ReconnectIfUnheard(ServerRequest request)
     {
         if (request is GetStatus { IsUnheard: true } && !Sender.IsNobody())

@@ -180,7 +180,10 @@ internal sealed class ServerStart(
         stateMachine.Tell(new StateBegins(joined.Configuration));
     }
 
-    /// <summary>Call this after each step. A server gets its history from its journal, a formation, a leader or a restore.</summary>
+    /// <summary>
+    /// Writes the history into the data directory once the server has one. Call this after each step. A server gets its history from its
+    /// journal, a formation, a leader or a restore.
+    /// </summary>
     public void WriteHistoryOnce()
     {
         if (!_hasWrittenHistory && host.Data is { } directory && server.History != 0 && server.Configuration.Members.Any())
@@ -201,11 +204,14 @@ internal sealed class ServerStart(
         });
     }
 
-    /// <summary>A slow disk must not delay votes. The directory logs a failure itself.</summary>
+    // A slow disk must not delay votes. The directory logs a failure itself.
     private void WriteInBackground(DataDirectory directory, long history) =>
         _ = context.System.RunAsync(() => directory.WriteHistory(history));
 
-    /// <summary>Runs a step of the data directory. A restart of the server would only meet the same failure.</summary>
+    /// <summary>
+    /// Runs a step of the data directory, and refuses to run if the step finds damage or unusable storage. A restart of the server would
+    /// only meet the same failure.
+    /// </summary>
     private void RefuseIfFails(Action step)
     {
         try

@@ -19,12 +19,12 @@ internal static class AkkaChecks
     public const string Tcp = "akka.remote.dot-netty.tcp";
     public const string TickKey = "akka.scheduler.tick-duration";
 
-    /// <summary>The default of Akka's scheduler, and its minimum.</summary>
+    /// <summary>The default tick of Akka's scheduler, which is also its minimum.</summary>
     public static readonly TimeSpan ShortestTick = TimeSpan.FromMilliseconds(10);
 
     private const string SchedulerKey = "akka.scheduler.implementation";
 
-    /// <summary>DotNetty's transport refuses smaller frames.</summary>
+    // DotNetty's transport refuses smaller frames.
     private const int SmallestFrameBytes = 32_000;
 
     private static readonly string[] Levels = ["DEBUG", "INFO", "WARNING", "ERROR", "OFF"];
@@ -74,7 +74,10 @@ internal static class AkkaChecks
             "AkkaRaft's actors are created with arguments that cannot be serialized. Turn it off");
     }
 
-    /// <summary>A server's messages include the core's inputs, which cannot have Akka's marker for local messages.</summary>
+    /// <summary>
+    /// Refuses <c>akka.actor.serialize-messages</c>. A server's messages include the core's inputs, which cannot have Akka's marker for
+    /// local messages.
+    /// </summary>
     public static void RefuseSerializedMessages(Config config) => Refuse(
         config,
         "akka.actor.serialize-messages",
@@ -219,7 +222,10 @@ internal static class AkkaChecks
             reader.Require(reader.Config.GetInt(key) is >= 0 and <= IPEndPoint.MaxPort, key, "a port from 0 to 65535 is expected");
     }
 
-    /// <summary>Akka.Remote creates a detector only for a connection or a watch. With a bad value, each of them would fail.</summary>
+    /// <summary>
+    /// Checks the settings of the failure detectors. Akka.Remote creates a detector only for a connection or a watch. With a bad value,
+    /// each of them would fail.
+    /// </summary>
     private static void CheckFailureDetectors(SettingsReader reader)
     {
         const string transport = "akka.remote.transport-failure-detector";

@@ -25,7 +25,7 @@ internal sealed class DefaultValue : IHoconElement
 
     public string Key => string.Join('.', _path);
 
-    /// <summary>False if this default has given way to a value of the application.</summary>
+    /// <summary>Whether this default applies. False if it has given way to a value of the application.</summary>
     public bool IsInEffect => ApplicationValue is null;
 
     private string? ApplicationValue => _application is null ? null : OtherValueIn(_application());
@@ -85,7 +85,10 @@ internal sealed class DefaultValue : IHoconElement
         return copy;
     }
 
-    /// <summary>A configuration keeps its fallbacks in order, with the values that are hidden.</summary>
+    /// <summary>
+    /// Returns the first value at a path that is not AkkaRaft's, or null. A configuration keeps its fallbacks in order, with the values
+    /// that are hidden.
+    /// </summary>
     private static string? OtherValueAt(Config config, string[] path)
     {
         for (var layer = config; layer is not null; layer = layer.Fallback)

@@ -11,21 +11,26 @@ internal static class NamedSettings
     public const string Sections = "akka-raft.state-machines";
     public const string DefaultActorName = "raft";
 
-    /// <summary>Half of a cluster id, which has at most 64 characters and ends with the name.</summary>
+    /// <summary>The longest name. It is half of a cluster id, which has at most 64 characters and ends with the name.</summary>
     private const int MaxLength = 32;
 
     private static readonly string[] NotInherited = ["journal-plugin-id", "snapshot-directory", "disk-directory"];
 
     public static string SectionOf(string? name) => name is null ? "akka-raft" : $"{Sections}.{name}";
 
-    /// <summary>Where a host notes the name of a state machine that other packages must find, such as the store for leases.</summary>
+    /// <summary>
+    /// Returns the key under which a host notes the name of a state machine that other packages must find, such as the store for leases.
+    /// </summary>
     public static string NameKeyOf(Type stateMachine) => $"akka-raft-hosted.{stateMachine.Name}";
 
     public static string ActorNameOf(string? name) => name is null ? DefaultActorName : $"{DefaultActorName}-{name}";
 
     public static string PathOf(string? name) => $"/user/{ActorNameOf(name)}";
 
-    /// <summary>A name becomes a part of an actor's path, of a HOCON key and of a cluster id.</summary>
+    /// <summary>
+    /// Returns why a state machine cannot have this name, or null. A name becomes a part of an actor's path, of a HOCON key and of a
+    /// cluster id.
+    /// </summary>
     public static string? WhyInvalid(string name)
     {
         var hasValidCharacters = name.All(letter => char.IsAsciiLetterLower(letter) || char.IsAsciiDigit(letter) || letter == '-');

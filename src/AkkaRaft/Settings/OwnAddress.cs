@@ -27,7 +27,9 @@ internal static class OwnAddress
         };
     }
 
-    /// <summary>Returns null if no setting explains the difference, as with another name of the system.</summary>
+    /// <summary>
+    /// Returns the setting that explains why two addresses differ. Returns null if there is none, as with another name of the system.
+    /// </summary>
     private static string? KeyOfDifference(Config config, Address own, Address actual)
     {
         const string tcp = AkkaChecks.Tcp;

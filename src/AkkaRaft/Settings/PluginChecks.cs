@@ -137,7 +137,10 @@ internal static class PluginChecks
         IEnumerable<string> Given(params string[] names) => names.Select(name => $"{plugin}.{name}").Where(reader.Config.HasPath);
     }
 
-    /// <summary>With other values, the plugin would miss the tables or the connections that were prepared for it.</summary>
+    /// <summary>
+    /// Refuses settings that select other tables than those that AkkaRaft sets up. With other values, the plugin would miss the tables or
+    /// the connections that were prepared for it.
+    /// </summary>
     private static void CheckTables(SettingsReader reader, string plugin)
     {
         Require("plugin-id", plugin);

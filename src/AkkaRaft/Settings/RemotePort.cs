@@ -14,7 +14,9 @@ internal static class RemotePort
     private const string SuppressKey = $"{AkkaChecks.Tcp}.ssl.suppress-validation";
     private const string ConsentKey = "akka-raft.allow-plaintext";
 
-    /// <summary>These are read only later or on a public address, but a mistake must stop any start.</summary>
+    /// <summary>
+    /// Checks the values of the port's own keys. They are read only later or on a public address, but a mistake must stop any start.
+    /// </summary>
     public static void CheckValues(SettingsReader reader)
     {
         reader.Switch(ConsentKey);
@@ -40,7 +42,10 @@ internal static class RemotePort
         return config.GetBoolean(SuppressKey) ? new PortOpening(SuppressKey, "on", $"Set {SuppressKey} = off") : null;
     }
 
-    /// <summary>Call this for an open port that other machines can reach. <c>where</c> says where it is.</summary>
+    /// <summary>
+    /// Throws unless the user has allowed an open port. Call this for a port that other machines can reach. <c>where</c> says where the
+    /// port is.
+    /// </summary>
     /// <exception cref="RaftConfigurationException">The user has not allowed that.</exception>
     public static void RequireConsent(SettingsReader reader, PortOpening opening, string where)
     {

@@ -32,7 +32,7 @@ internal static class SettingsChecks
     /// <summary>The upper bound for <c>max-command-size = auto</c>: a value of 1.5 MiB (etcd's request limit) plus its key.</summary>
     private const int LargestCommandBytes = 1540 * 1024;
 
-    /// <summary>A larger message would hold up the heartbeats behind it.</summary>
+    // A larger message would hold up the heartbeats behind it.
     private const int LargestBatchBytes = 64 * 1024;
 
     public static int FrameBytes(SettingsReader reader) =>
@@ -80,7 +80,10 @@ internal static class SettingsChecks
         AkkaChecks.RefuseSerializedMessages(reader.Config);
     }
 
-    /// <summary>Code can change the settings after they were checked. A server must still recognize these names in its journal.</summary>
+    /// <summary>
+    /// Checks that the cluster's and the members' ids are valid Unicode. Code can change the settings after they were checked, and a server
+    /// must still recognize these names in its journal.
+    /// </summary>
     public static void CheckStoredNames(RaftSettings settings)
     {
         RequireUnicode(nameof(settings.ClusterId), settings.ClusterId);
@@ -276,7 +279,7 @@ internal static class SettingsChecks
         text.Length is > 0 and <= 64 && text.Any(char.IsAsciiLetterOrDigit)
         && text.All(character => char.IsAsciiLetterOrDigit(character) || character is '-' or '_' or '.');
 
-    /// <summary>Levenshtein distance.</summary>
+    /// <summary>Returns the Levenshtein distance between two texts.</summary>
     public static int Distance(string left, string right)
     {
         var row = Enumerable.Range(0, right.Length + 1).ToArray();

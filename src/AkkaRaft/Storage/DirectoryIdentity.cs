@@ -10,10 +10,16 @@ internal sealed record DirectoryIdentity(int Format, string Cluster, string Serv
     public const int LatestFormat = 1;
     public const string FileName = "identity.json";
 
-    /// <summary>A copy from the journal's owner record. It can be checked without opening the journal, which changes files.</summary>
+    /// <summary>
+    /// The state machine's format, copied from the journal's owner record. The copy can be checked without opening the journal, which
+    /// changes files.
+    /// </summary>
     public int StateFormat { get; init; }
 
-    /// <summary>For a region's node, <c>Cluster</c> is the region's name, and <c>Server</c> names the records of its journal.</summary>
+    /// <summary>
+    /// Whether the owner is a region's node. Then <c>Cluster</c> is the region's name, and <c>Server</c> names the records of the node's
+    /// journal.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRegion { get; init; }
 
@@ -55,7 +61,10 @@ internal sealed record DirectoryIdentity(int Format, string Cluster, string Serv
         }
     }
 
-    /// <summary>For tools that read one server's journal. They would take a region's records for damage.</summary>
+    /// <summary>
+    /// Reads the identity of a single server's directory, and refuses a region's. Tools that read one server's journal would take a
+    /// region's records for damage.
+    /// </summary>
     public static DirectoryIdentity ReadOfServer(string directory) => Read(directory) switch
     {
         { IsRegion: true } region => throw new RaftJournalException(

@@ -109,7 +109,7 @@ internal static class DiskSync
         Sync(directory, path, SyncFully);
     }
 
-    /// <summary>Also makes the directory's own name durable.</summary>
+    /// <summary>Syncs a directory and its parent, which also makes the directory's own name durable.</summary>
     public static void SyncDirectoryAndParent(string path)
     {
         SyncDirectory(path);
@@ -135,10 +135,12 @@ internal static class DiskSync
         SyncDirectory(parent);
     }
 
-    /// <summary>Unlike <see cref="Path.GetDirectoryName(string)"/>, this is right for a path that ends with a separator.</summary>
+    /// <summary>
+    /// Returns a path's parent. Unlike <see cref="Path.GetDirectoryName(string)"/>, this is right for a path that ends with a separator.
+    /// </summary>
     public static string ParentOf(string path) => Path.GetFullPath(Path.Combine(path, ".."));
 
-    /// <summary>.NET's own moves return before the new name is on disk.</summary>
+    /// <summary>Renames through the Windows API. .NET's own moves return before the new name is on disk.</summary>
     private static void MoveOnWindows(string source, string target, int flags)
     {
         if (!MoveFile(WindowsPath.Extended(Path.GetFullPath(source)), WindowsPath.Extended(Path.GetFullPath(target)), flags))
@@ -159,7 +161,10 @@ internal static class DiskSync
         }
     }
 
-    /// <summary>On macOS, fsync leaves the data in the drive's cache. But some network file systems offer nothing else.</summary>
+    /// <summary>
+    /// Syncs all the way to the disk, with F_FULLFSYNC on macOS. There, fsync leaves the data in the drive's cache. But some network file
+    /// systems offer nothing else.
+    /// </summary>
     private static int SyncFully(SafeFileHandle file)
     {
         if (!OperatingSystem.IsMacOS())
@@ -189,7 +194,7 @@ internal static class DiskSync
     [DllImport("libc", EntryPoint = "fcntl", SetLastError = true)]
     private static extern int Fcntl(SafeFileHandle file, int command);
 
-    /// <summary>Returns the error itself, or 0.</summary>
+    // Returns the error itself, or 0.
     [DllImport("libc", EntryPoint = "posix_fadvise")]
     private static extern int Fadvise(SafeFileHandle file, nint offset, nint length, int advice);
 }

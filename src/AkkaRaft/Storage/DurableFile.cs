@@ -15,7 +15,10 @@ internal sealed class DurableFile : ForwardStream
     private long _synced;
     private bool _isKept;
 
-    /// <summary>The user's code, which writes snapshots, may catch this and go on. A later sync would succeed without the data.</summary>
+    /// <summary>
+    /// The failure of an earlier sync. The user's code, which writes snapshots, may catch that exception and go on. A later sync would
+    /// succeed without the data.
+    /// </summary>
     private IOException? _syncFailure;
 
     public DurableFile(string temporaryPath)

@@ -17,7 +17,7 @@ internal sealed class EndMark : IDisposable
 
     private readonly FileStream _file;
 
-    /// <summary>Kept because each use of <see cref="FileStream.SafeFileHandle"/> costs a system call.</summary>
+    /// <summary>The file's handle. It is kept because each use of <see cref="FileStream.SafeFileHandle"/> costs a system call.</summary>
     private readonly SafeFileHandle _handle;
 
     public EndMark(string path)

@@ -36,7 +36,10 @@ internal sealed class FileInUse
         _number = NumberOf(_path);
     }
 
-    /// <summary>Call this after a sync, and before anything relies on it. It costs one system call, and no disk access.</summary>
+    /// <summary>
+    /// Throws unless the path still names the open file. Call this after a sync, and before anything relies on that sync. It costs one
+    /// system call, and no disk access.
+    /// </summary>
     /// <exception cref="FileGoneException">The file, or one of its directories, was deleted, moved or replaced.</exception>
     /// <exception cref="IOException">The path cannot be looked up.</exception>
     public void RequireInPlace()
@@ -87,7 +90,7 @@ internal sealed class FileInUse
     [DllImport("libc", EntryPoint = "stat", SetLastError = true)]
     private static extern int Stat([MarshalAs(UnmanagedType.LPUTF8Str)] string path, ref byte status);
 
-    /// <summary>There, the plain name has an older layout.</summary>
+    // On Intel Macs, the plain name has an older layout.
     [DllImport("libc", EntryPoint = "stat$INODE64", SetLastError = true)]
     private static extern int StatOnIntel([MarshalAs(UnmanagedType.LPUTF8Str)] string path, ref byte status);
 

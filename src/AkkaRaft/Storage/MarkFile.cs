@@ -17,7 +17,7 @@ internal sealed class MarkFile : IDisposable
 {
     public const string Name = "applied";
 
-    /// <summary>A record never spans two sectors.</summary>
+    /// <summary>The size of a record. With this size, a record never spans two sectors.</summary>
     private const int RecordBytes = 64;
     private const int Header = -1;
     private const long Closed = 0;
@@ -25,7 +25,7 @@ internal sealed class MarkFile : IDisposable
 
     private readonly FileStream _file;
 
-    /// <summary>Kept because each use of <see cref="FileStream.SafeFileHandle"/> costs a system call.</summary>
+    /// <summary>The file's handle. It is kept because each use of <see cref="FileStream.SafeFileHandle"/> costs a system call.</summary>
     private readonly SafeFileHandle _handle;
     private volatile bool _isAbandoned;
 
@@ -105,7 +105,7 @@ internal sealed class MarkFile : IDisposable
         }
     }
 
-    /// <summary>Call this once all state machines have ended.</summary>
+    /// <summary>Syncs the file, and marks it as closed. Call this once all state machines have ended.</summary>
     /// <exception cref="IOException">The file cannot be synced. It is then deleted.</exception>
     public void Dispose()
     {
@@ -137,7 +137,10 @@ internal sealed class MarkFile : IDisposable
         }
     }
 
-    /// <summary>A file that has missed a write would deny a success at the next start. A missing file denies nothing.</summary>
+    /// <summary>
+    /// Deletes the file, and ignores all later writes. A file that has missed a write would deny a success at the next start. A missing
+    /// file denies nothing.
+    /// </summary>
     private void Abandon()
     {
         File.Delete(_file.Name);

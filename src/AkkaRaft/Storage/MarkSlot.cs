@@ -13,7 +13,9 @@ internal sealed class MarkSlot(Func<MarkFile>? file = null, int slot = 0)
 {
     private const long Format = 1;
 
-    /// <summary>The numbers fill a record of the file, so the checksum of any other format is in the same place.</summary>
+    /// <summary>
+    /// How many numbers a slot has. They fill a record of the file, so the checksum of any other format is in the same place.
+    /// </summary>
     private const int Numbers = 7;
 
     private MarkFile? _file;

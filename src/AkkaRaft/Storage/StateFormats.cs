@@ -3,10 +3,12 @@ namespace AkkaRaft.Storage;
 /// <summary>Compares the format of stored entries with that of the state machine's code.</summary>
 internal static class StateFormats
 {
-    /// <summary>Returns 0 for a state machine that has no format.</summary>
+    /// <summary>Returns a state machine's format, or 0 if it has none.</summary>
     public static int Of(IStateMachine machine) => (machine as IHasStateFormat)?.StateFormat ?? 0;
 
-    /// <summary>Returns the end of a sentence whose subject is the data, or null if the state machine can replay the data.</summary>
+    /// <summary>
+    /// Returns why the state machine cannot replay the data, or null. The text ends a sentence whose subject is the data.
+    /// </summary>
     public static string? WhyRefused(int written, int needed)
     {
         if (needed == 0 || written == needed)
@@ -28,7 +30,8 @@ internal static class StateFormats
 internal interface IHasStateFormat
 {
     /// <summary>
-    /// Changes whenever old entries would no longer replay as they were written. A server refuses a journal with another format.
+    /// The format's number. It changes whenever old entries would no longer replay as they were written. A server refuses a journal with
+    /// another format.
     /// </summary>
     int StateFormat { get; }
 }

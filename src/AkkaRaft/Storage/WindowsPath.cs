@@ -11,6 +11,6 @@ internal static class WindowsPath
         _ => $@"\\?\{fullPath}",
     };
 
-    /// <summary>The same with a final backslash, which Windows requires for the root of a share.</summary>
+    /// <summary>Returns the form of <c>Extended</c> with a final backslash, which Windows requires for the root of a share.</summary>
     public static string ExtendedDirectory(string fullPath) => Extended(fullPath).TrimEnd('\\') + '\\';
 }

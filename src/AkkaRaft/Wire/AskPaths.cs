@@ -17,7 +17,10 @@ namespace AkkaRaft.Wire;
 /// </remarks>
 internal static class AskPaths
 {
-    /// <summary>Leaves room to count. Two processes with a billion asks each overlap with a chance of less than one in a billion.</summary>
+    /// <summary>
+    /// The highest number at which the counter starts, which leaves room to count. Two processes with a billion asks each overlap with a
+    /// chance of less than one in a billion.
+    /// </summary>
     private const long HighestStart = long.MaxValue / 2;
 
     public static void MakeUnique(ExtendedActorSystem system)

@@ -12,7 +12,10 @@ internal sealed class EntryPrinter(PayloadCodec codec)
     public const string CommandKind = "command";
     public const string TimerKind = "timer";
 
-    /// <summary>Leaves letters of all languages readable, and still escapes the control characters that a terminal would obey.</summary>
+    /// <summary>
+    /// The options for an entry's JSON. They leave letters of all languages readable, and still escape the control characters that a
+    /// terminal would obey.
+    /// </summary>
     private static readonly JsonSerializerOptions OneLine = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public RaftLogEntry Describe(LogEntry entry)

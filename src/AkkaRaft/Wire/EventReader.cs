@@ -27,7 +27,7 @@ internal sealed class EventReader<TEvent>
         }
     }
 
-    /// <summary>Returns null for an event of another type.</summary>
+    /// <summary>Deserializes an event. Returns null for an event of another type.</summary>
     public Published<TEvent>? Read(StoredEvent stored)
     {
         var isOfEntity = stored.Payload.SerializerId == EntityPayload.SerializerId;

@@ -15,7 +15,7 @@ public sealed class GuardedSelectionSerializer : MessageContainerSerializer
 {
     internal const string WatcherPath = "/system/remote-watcher";
 
-    /// <summary>Called by Akka.</summary>
+    /// <summary>Creates the serializer. Akka calls this constructor.</summary>
     public GuardedSelectionSerializer(ExtendedActorSystem system)
         : base(system)
     {
@@ -39,7 +39,7 @@ public sealed class GuardedSelectionSerializer : MessageContainerSerializer
         return ToNodeIfForReplica(selection);
     }
 
-    /// <summary>Akka trusts only fixed paths, but replicas come and go. So their messages go through their node.</summary>
+    /// <summary>Redirects a message for a replica to the replica's node. Akka trusts only fixed paths, but replicas come and go.</summary>
     private static ActorSelectionMessage ToNodeIfForReplica(ActorSelectionMessage selection) =>
         selection is { Message: IRaftWireMessage message, Elements: [_, SelectChildName region, _, SelectChildName replica] }
         && region.Name.StartsWith(RegionRequest.ActorNameOf(""), StringComparison.Ordinal)

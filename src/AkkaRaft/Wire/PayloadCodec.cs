@@ -142,7 +142,7 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
         }
     }
 
-    /// <summary>Returns null for a result that is written as JSON.</summary>
+    /// <summary>Returns the Akka serializer for a result, or null if the result is written as JSON.</summary>
     private Serializer? SerializerFor(object result, Type? declared)
     {
         if (declared is null)

@@ -49,7 +49,7 @@ internal static partial class ProtoReader
         ? value
         : throw new SerializationException($"A message has the number {value}, which is outside the range 0 to {MaxNumber}.");
 
-    /// <summary>For a number that only its sender interprets, so that no range applies.</summary>
+    /// <summary>Reads a number without checking its range, because only its sender interprets it.</summary>
     [UserMapping(Default = false)]
     public static long? AnyNumber(long? value) => value;
 
@@ -276,7 +276,10 @@ internal static partial class ProtoReader
     private static RequestFailure Read(Proto.Failure failure) =>
         failure.IsIndeterminate ? ReadUnknownOutcome(failure) : ReadRejection(failure);
 
-    /// <summary>A period may be as long as <see cref="TimeSpan.MaxValue"/>, because adding it to a time stops at the year 9999.</summary>
+    /// <summary>
+    /// Reads a timer's period. A period may be as long as <see cref="TimeSpan.MaxValue"/>, because adding it to a time stops at the year
+    /// 9999.
+    /// </summary>
     [UserMapping(Ignore = true)]
     private static TimeSpan Period(long ticks) => ticks > MaxNumber ? TimeSpan.FromTicks(ticks) : Time(ticks);
 

@@ -51,7 +51,7 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
     private readonly Dictionary<Type, Format> _byType;
     private readonly Dictionary<string, Format> _byManifest;
 
-    /// <summary>Called by Akka.</summary>
+    /// <summary>Creates the serializer. Akka calls this constructor.</summary>
     public RaftMessageSerializer(ExtendedActorSystem system)
         : base(system)
     {
@@ -155,7 +155,7 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
         return new AskCodec(new PayloadCodec(system, settings.AllowJsonPayloads), settings.MaxCommandBytes, settings.MaxAnswerBytes);
     }
 
-    /// <summary>Some families of messages share one manifest.</summary>
+    /// <summary>Returns the type under which a message's format is listed. Some families of messages share one manifest.</summary>
     private static Type FamilyOf(object message) => message switch
     {
         PeerMessage => typeof(PeerMessage),

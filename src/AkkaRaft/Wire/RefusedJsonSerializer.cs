@@ -11,13 +11,16 @@ namespace AkkaRaft.Wire;
 /// </summary>
 public sealed class RefusedJsonSerializer : SerializerWithStringManifest
 {
-    /// <summary>Called by Akka.</summary>
+    /// <summary>Creates the serializer. Akka calls this constructor.</summary>
     public RefusedJsonSerializer(ExtendedActorSystem system)
         : base(system)
     {
     }
 
-    /// <summary>Called by Akka if the serializer has a settings section. The <c>json</c> serializer has one by default.</summary>
+    /// <summary>
+    /// Creates the serializer, and ignores the settings. Akka calls this constructor if the serializer has a settings section. The
+    /// <c>json</c> serializer has one by default.
+    /// </summary>
     public RefusedJsonSerializer(ExtendedActorSystem system, Config settings)
         : this(system)
     {

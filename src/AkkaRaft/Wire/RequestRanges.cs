@@ -11,7 +11,9 @@ namespace AkkaRaft.Wire;
 /// </summary>
 internal static class RequestRanges
 {
-    /// <summary>A host name has up to 253 characters. The rest is for the system's name and the actor's path.</summary>
+    /// <summary>
+    /// The longest address of a member. A host name has up to 253 characters. The rest is for the system's name and the actor's path.
+    /// </summary>
     public const int MaxAddressLength = 1024;
 
     /// <summary>Returns why a request cannot be stored, or null.</summary>

@@ -17,5 +17,8 @@ internal sealed class SerializingAdapter(ExtendedActorSystem system) : IWriteEve
     public object ToJournal(object evt) => new SerializedRecord(_serializer.Manifest(evt), _serializer.ToBinary(evt));
 }
 
-/// <summary><see cref="RaftMessageSerializer"/> passes these values on, so a replay returns the original record.</summary>
+/// <summary>
+/// A record that is already serialized. <see cref="RaftMessageSerializer"/> passes these values on, so a replay returns the original
+/// record.
+/// </summary>
 internal sealed record SerializedRecord(string Manifest, byte[] Bytes) : IRaftWireMessage;

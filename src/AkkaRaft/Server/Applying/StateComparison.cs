@@ -26,7 +26,10 @@ internal sealed class StateComparison(
 
     public StateDivergence? Divergence { get; private set; }
 
-    /// <summary>A member that is down is not asked again and again. It sends its digests when it is back.</summary>
+    /// <summary>
+    /// Whether a member's digest for the latest comparison is still missing. A member that is down does not count, so that it is not asked
+    /// again and again. It sends its digests when it is back.
+    /// </summary>
     public bool AwaitsDigests => reports.Digests is [.., var last] && server.Now - _comparedAt < Interval
         && reports.OtherMembers.Any(member => DigestOf(member, last.Index) is null && !directory.Unresponsive().Contains(member));
 
@@ -109,7 +112,9 @@ internal sealed class StateComparison(
         }
     }
 
-    /// <summary>States are compared after each snapshot and at intervals, provided that a command has run since.</summary>
+    /// <summary>
+    /// Whether a comparison is due. States are compared after each snapshot and at intervals, provided that a command has run since.
+    /// </summary>
     private bool NeedsComparison()
     {
         var applied = server.State;

@@ -50,7 +50,10 @@ internal sealed class StateDigests(IActorRef server, TaskScheduler background)
 
     private static string Join(string ofState, string ofContext) => ofContext.Length == 0 ? ofState : $"{ofState}+{ofContext}";
 
-    /// <summary>The user's digest can be any string. A short, plain one is kept, so that the user recognizes it in the status.</summary>
+    /// <summary>
+    /// Replaces a digest that is long or not ASCII with its hash. The user's digest can be any string. A short, plain one is kept, so that
+    /// the user recognizes it in the status.
+    /// </summary>
     private static string Shorten(string digest) =>
         digest.Length <= MaxDigestLength && Ascii.IsValid(digest) ? digest : $"{ValueDigest.Of(digest):x32}";
 

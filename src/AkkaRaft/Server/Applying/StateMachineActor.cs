@@ -201,7 +201,10 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 
     void IApplierShell<Answer>.Compare(LogIndex index) => _digests.Compute(_user.Machine, _user.ContextDigest, index);
 
-    /// <summary>A command's outcome is unknown: it may yet be applied or skipped. Membership changes need no state machine.</summary>
+    /// <summary>
+    /// Answers a request whose result this server will not have. A command's outcome is unknown: it may yet be applied or skipped.
+    /// Membership changes need no state machine.
+    /// </summary>
     void IApplierShell<Answer>.Abandon(LogEntry entry, object request, string? haltedBecause)
     {
         // Without a halt, this happens only to a former leader. Its client can ask the new one for the result.
@@ -285,7 +288,10 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         }
     }
 
-    /// <summary>Blocking queries must not see a state that a failed command has changed. They all run again once it is rebuilt.</summary>
+    /// <summary>
+    /// Reruns the blocking queries that are due, if the state may be read. They must not see a state that a failed command has changed.
+    /// They all run again once it is rebuilt.
+    /// </summary>
     private void OnRunDueQueries()
     {
         _isRerunQueued = false;
@@ -408,12 +414,17 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 
 internal sealed record ServeQueries(Term Term, LogIndex ReadIndex, IReadOnlyList<QueryRequest> Queries);
 
-/// <summary>The first message. The mark belongs to the server's data, so it is known only once the journal has been read.</summary>
+/// <summary>
+/// The first message to the state machine's actor, with the mark of how far it has applied. The mark belongs to the server's data, so it is
+/// known only once the journal has been read.
+/// </summary>
 internal sealed record MarkOpened(AppliedMark Mark);
 
 internal sealed record StateBegins(ClusterConfiguration Configuration);
 
-/// <summary>The server no longer serves. Blocking queries time out, so that their clients ask again and are sent elsewhere.</summary>
+/// <summary>
+/// Makes the blocking queries time out, because the server no longer serves. Their clients ask again and are sent elsewhere.
+/// </summary>
 internal sealed record EndWaitingQueries(string Why);
 
 internal sealed record StateReplaced : IMonitorMessage;

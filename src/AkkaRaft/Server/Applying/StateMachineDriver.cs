@@ -20,7 +20,9 @@ internal sealed class StateMachineDriver
     /// <summary>How often the server checks its state machine.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    /// <summary>Enough batches that the state machine never waits for the server.</summary>
+    /// <summary>
+    /// How many full batches the state machine's mailbox may hold. With this many, the state machine never waits for the server.
+    /// </summary>
     private const long BatchesInMailbox = 4;
 
     /// <summary>How often a server checks itself while its group sleeps and nothing is wrong.</summary>
@@ -72,7 +74,9 @@ internal sealed class StateMachineDriver
         _server.StartTimer(nameof(StateMachineDriver), new Tick(), _isResting ? RestingInterval : Interval);
     }
 
-    /// <summary>Call this whenever the server has handled a message.</summary>
+    /// <summary>
+    /// Returns to the usual interval of ticks if there is something to watch again. Call this whenever the server has handled a message.
+    /// </summary>
     public void EndRestIfNeeded()
     {
         if (_isResting && !MayRest)
@@ -104,7 +108,9 @@ internal sealed class StateMachineDriver
     public RaftStatus AddDigestTo(RaftStatus status) =>
         _reports.Digests is [.., var last] ? status with { Digest = last.Value, DigestIndex = last.Index } : status;
 
-    /// <summary>Call this before the protocol learns of the state machine's progress. It makes room in the mailbox.</summary>
+    /// <summary>
+    /// Records the state machine's progress, which makes room in its mailbox. Call this before the protocol learns of that progress.
+    /// </summary>
     public void BeforeApplied(Applied applied)
     {
         if (applied.State.RulesVersion > _server.State.RulesVersion)
@@ -123,7 +129,9 @@ internal sealed class StateMachineDriver
         return _access.CatchUp();
     }
 
-    /// <summary>The state machine has thrown, or waits for a rebuild.</summary>
+    /// <summary>
+    /// Lifts the limit on the state machine's mailbox. Call this when the state machine has thrown, or waits for a rebuild.
+    /// </summary>
     public void OnStuck()
     {
         Queue.Update(_applied, hasFailed: true);

@@ -30,7 +30,8 @@ internal sealed class StateMachineQueue(IActorRef stateMachine, long maxEntries)
     }
 
     /// <summary>
-    /// While the state machine has failed, there is no limit. It must get the decision, or all requests in order to fail them.
+    /// Records the state machine's progress, and sends the messages that now fit. While the state machine has failed, there is no limit: it
+    /// must get the decision, or all requests in order to fail them.
     /// </summary>
     public void Update(LogIndex applied, bool hasFailed)
     {

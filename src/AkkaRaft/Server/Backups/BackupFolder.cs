@@ -15,7 +15,10 @@ internal sealed class BackupFolder(RaftSettings settings, string owner)
     private readonly string _directory = Path.GetFullPath(settings.BackupDirectory);
     private readonly string _prefix = $"{settings.ClusterId}@{owner}@";
 
-    /// <summary>The schedule follows the files, so that a server that restarts often still takes its backups.</summary>
+    /// <summary>
+    /// Whether the folder lacks a backup from the last interval. The schedule follows the files, so that a server that restarts often still
+    /// takes its backups.
+    /// </summary>
     public bool IsDue(DateTimeOffset now)
     {
         // A file from the future, after the clock was set back, must not suspend the schedule.

@@ -10,7 +10,10 @@ namespace AkkaRaft.Server.Backups;
 /// <summary>Takes a backup every <c>akka-raft.backup-interval</c>, and reports the outcome to its parent.</summary>
 internal sealed class BackupScheduler : ReceiveActor, IWithTimers
 {
-    /// <summary>A backup is late by at most this part of the interval. A failed one is tried again just as soon.</summary>
+    /// <summary>
+    /// How often the schedule is checked in each interval. A backup is late by at most one such part of the interval, and a failed backup
+    /// is tried again just as soon.
+    /// </summary>
     private const int ChecksPerInterval = 60;
 
     private static readonly TimeSpan ShortestCheck = TimeSpan.FromMilliseconds(100);
@@ -35,7 +38,7 @@ internal sealed class BackupScheduler : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>The settings name the folder, the interval, and the server or node that writes.</summary>
+    /// <summary>Returns the props of a scheduler. The settings name the folder, the interval, and the server or node that writes.</summary>
     public static Props PropsOf(RaftSettings settings, IBackupSource source) =>
         Props.Create(() => new BackupScheduler(settings, source)).WithMailbox(GuardedMailbox.Id);
 
@@ -55,7 +58,10 @@ internal sealed class BackupScheduler : ReceiveActor, IWithTimers
         Timers.StartSingleTimer(nameof(CheckSchedule), new CheckSchedule(), delay > ShortestCheck ? delay : ShortestCheck);
     }
 
-    /// <summary>Returns the message for this actor. It runs on another thread, so it uses only read-only fields.</summary>
+    /// <summary>
+    /// Takes a backup if one is due, and returns the outcome as a message for this actor. It runs on another thread, so it uses only
+    /// read-only fields.
+    /// </summary>
     private async Task<object> BackUpIfDueAsync()
     {
         try

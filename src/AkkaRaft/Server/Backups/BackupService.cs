@@ -9,7 +9,9 @@ internal sealed class BackupService(RaftSettings settings, UserStateMachine user
     /// <summary>Room for the answer's envelope around a part.</summary>
     private const int PartOverheadBytes = 128;
 
-    /// <summary>A backup that gets no requests for this long is abandoned. Its file is deleted when the next backup starts.</summary>
+    /// <summary>
+    /// How long a backup may get no requests before it counts as abandoned. Its file is deleted when the next backup starts.
+    /// </summary>
     private static readonly TimeSpan AbandonedAfter = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<long, BackupFile> _backups = [];

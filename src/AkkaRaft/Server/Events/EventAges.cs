@@ -6,13 +6,13 @@ namespace AkkaRaft.Server.Events;
 /// </summary>
 internal sealed class EventAges(TimeSpan limit)
 {
-    /// <summary>This many notes cover the limit. An event counts as old at most one interval between them late.</summary>
+    /// <summary>How many notes cover the limit. An event counts as old at most one interval between two notes late.</summary>
     private const int MaxNotes = 64;
 
     private readonly Queue<Note> _notes = new();
     private TimeSpan? _notedAt;
 
-    /// <summary>The events up to this position were published at least the limit ago.</summary>
+    /// <summary>The position up to which the events are at least as old as the limit.</summary>
     public long OldUpTo { get; private set; }
 
     public void OnTick(TimeSpan now, long lastEvent)

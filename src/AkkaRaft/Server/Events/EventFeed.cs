@@ -14,7 +14,7 @@ internal sealed class EventFeed(RaftSettings settings, UserStateMachine user)
     /// <summary>Room for the answer's envelope. The size of an event already includes more than its own framing.</summary>
     private const int PageOverheadBytes = 128;
 
-    /// <summary>A larger page would hold up the heartbeats behind it.</summary>
+    // A larger page would hold up the heartbeats behind it.
     private const int MaxPageBytes = 256 * 1024;
 
     /// <summary>
@@ -48,7 +48,7 @@ internal sealed class EventFeed(RaftSettings settings, UserStateMachine user)
         return new EventPage(own, events.DiscardedUpTo, events.Last) { ReadUpTo = page[^1].Position };
     }
 
-    /// <summary>Call this after each batch of entries.</summary>
+    /// <summary>Wakes the readers that have new events to read. Call this after each batch of entries.</summary>
     public void WakeIfPublished()
     {
         var last = user.State.Context.Events.Last;
@@ -69,7 +69,7 @@ internal sealed class EventFeed(RaftSettings settings, UserStateMachine user)
         _wokenUpTo = last;
     }
 
-    /// <summary>After a restore, all queries run again anyway.</summary>
+    /// <summary>Forgets the waiting readers after a restore, when all queries run again anyway.</summary>
     public void Reset()
     {
         _waiting.Clear();

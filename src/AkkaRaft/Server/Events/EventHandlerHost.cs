@@ -28,7 +28,7 @@ internal sealed class EventHandlerHost : ReceiveActor
         Receive<LeadershipLost>(_ => Stop());
     }
 
-    /// <summary>Returns null if the server has no handlers. It throws as <see cref="Bind"/> does.</summary>
+    /// <summary>Returns the props of the host, or null if the server has no handlers. It throws as <see cref="Bind"/> does.</summary>
     public static Props? PropsOf(IServerHost host, StateMachineFactory stateMachines)
     {
         var handlers = Bind(host.Settings, stateMachines);
@@ -94,7 +94,10 @@ internal sealed class EventHandlerHost : ReceiveActor
         }
     }
 
-    /// <summary>The user's code may have registered callbacks, which must not block this actor.</summary>
+    /// <summary>
+    /// Cancels the handlers of the current term in the background. The user's code may have registered callbacks, which must not block this
+    /// actor.
+    /// </summary>
     private void Stop()
     {
         if (_term is not null)

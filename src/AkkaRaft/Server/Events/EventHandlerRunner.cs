@@ -26,7 +26,7 @@ internal sealed class EventHandlerRunner(
 
     private long _position;
 
-    /// <summary>Runs until the token is canceled.</summary>
+    /// <summary>Handles events and commits the position until the token is canceled.</summary>
     public Task RunAsync(CancellationToken stop) => Task.WhenAll(HandleAsync(stop), CommitAsync(stop));
 
     private async Task HandleAsync(CancellationToken stop)
@@ -49,7 +49,7 @@ internal sealed class EventHandlerRunner(
         }
     }
 
-    /// <summary>Returns false if the handler has failed.</summary>
+    /// <summary>Reads the next page of events and passes each to the handler. Returns false if the handler has failed.</summary>
     private async Task<bool> HandlePageAsync(CancellationToken stop)
     {
         foreach (var stored in await ReadAsync(stop).ConfigureAwait(false))

@@ -15,7 +15,9 @@ internal sealed class EventHandlerTable(RaftSettings settings, ServerContext ser
 
     public bool HasBacklog => server.State.Handlers.Count > 0 && server.State.Handlers.Any(handler => handler.Backlog > 0);
 
-    /// <summary>Followers note the ages too, so that a new leader knows them.</summary>
+    /// <summary>
+    /// Notes the ages of the events while a handler has a backlog. Followers note them too, so that a new leader knows them.
+    /// </summary>
     public void OnTick()
     {
         if (HasBacklog)
@@ -59,7 +61,10 @@ internal sealed class EventHandlerTable(RaftSettings settings, ServerContext ser
 
     public static string Describe(HandlerProgress handler) => $"the event handler '{handler.Name}' has {handler.Backlog} events to handle";
 
-    /// <summary>A failure is over once the handler's committed position has passed its event.</summary>
+    /// <summary>
+    /// Returns a handler's status, with its failure if this server leads. A failure is over once the handler's committed position has
+    /// passed its event.
+    /// </summary>
     private EventHandlerStatus StatusOf(HandlerProgress handler)
     {
         var status = new EventHandlerStatus(handler.Name, handler.Position, handler.Backlog);
@@ -68,7 +73,9 @@ internal sealed class EventHandlerTable(RaftSettings settings, ServerContext ser
             : status;
     }
 
-    /// <summary>Returns null if another problem already says more about the handler.</summary>
+    /// <summary>
+    /// Describes how a handler lags. Returns null if it keeps up, or if another problem already says more about the handler.
+    /// </summary>
     private string? WhyLagging(HandlerProgress handler)
     {
         var isFull = handler.BacklogBytes >= settings.MaxEventBacklogBytes;

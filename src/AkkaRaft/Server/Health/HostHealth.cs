@@ -20,7 +20,7 @@ internal abstract class HostHealth
 
     private const string ServerCheck = "server";
 
-    /// <summary>An outage gives hundreds of servers the same failure.</summary>
+    /// <summary>The most failures or warnings that one check lists. An outage gives hundreds of servers the same failure.</summary>
     private const int MaxListed = 3;
 
     private static readonly string NoAnswer = $"it has not answered within {Patience.TotalSeconds:0} s";
@@ -77,7 +77,10 @@ internal abstract class HostHealth
     /// <exception cref="AskTimeoutException">There was no answer within <see cref="Patience"/>.</exception>
     protected abstract Task<HostCondition> AskAsync(IActorRef actor);
 
-    /// <summary>A rolling restart must not stop the next node while any server here is still starting.</summary>
+    /// <summary>
+    /// Returns why the host is still waiting for its servers, or null. A rolling restart must not stop the next node while any server here
+    /// is still starting.
+    /// </summary>
     private static string? WhyWaiting(HostCondition host) =>
         host.WhyWaiting ?? (host.Servers.Any(server => server.Down == Starting) ? Starting : null);
 
@@ -113,7 +116,7 @@ internal abstract class HostHealth
 
     private static HealthCheck NotAsked(string name) => new(name, "not checked because an earlier check failed");
 
-    /// <summary>Returns null if there is no answer in time.</summary>
+    /// <summary>Asks for the host's condition. Returns null if there is no answer in time.</summary>
     private async Task<HostCondition?> TryAskAsync()
     {
         try
@@ -136,7 +139,9 @@ internal sealed record HostCondition(IReadOnlyList<ServerCondition> Servers)
     /// <summary>The problems that belong to none of its servers.</summary>
     public IReadOnlyList<ServerProblem> Warnings { get; init; } = [];
 
-    /// <summary>Describes the groups that lack a working voter. That only warns: this host may have one of the remaining ones.</summary>
+    /// <summary>
+    /// Describes the groups that lack a working voter. They cause only a warning, because this host may have one of the remaining voters.
+    /// </summary>
     public IReadOnlyList<string> ShortOfVoters { get; init; } = [];
 
     /// <summary>Tries a linearizable read. Null in a region, where each check would wake all sleeping groups.</summary>

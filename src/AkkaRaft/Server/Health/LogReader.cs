@@ -14,7 +14,7 @@ internal sealed class LogReader(RaftSettings settings, ServerContext server, Sta
 {
     private const int MaxEntries = 256;
 
-    /// <summary>Passing over another entity's command takes only a comparison.</summary>
+    /// <summary>The most entries that one request looks at. Passing over another entity's command takes only a comparison.</summary>
     private const int MaxSearched = 4096;
     private const int MaxPageBytes = 256 * 1024;
 
@@ -73,7 +73,10 @@ internal sealed class LogReader(RaftSettings settings, ServerContext server, Sta
         return described.IsCommand ? described with { UtcTicks = time.Ticks } : described;
     }
 
-    /// <summary>Returns null if the entry is not the entity's. A timer whose command is unknown may be, and comes without a name.</summary>
+    /// <summary>
+    /// Describes an entry if it is the entity's, and otherwise returns null. A timer whose command is unknown may be the entity's, and
+    /// comes without a name.
+    /// </summary>
     private RaftLogEntry? DescribeIfFor(byte[] entity, LogEntry entry, DateTime time)
     {
         var command = (entry.Payload as SessionCommand)?.Command ?? entry.Payload as Command;
@@ -90,7 +93,10 @@ internal sealed class LogReader(RaftSettings settings, ServerContext server, Sta
     private string? ErrorOf(LogEntry entry) =>
         server.Protocol.DecisionAbout(entry.Index) is { } decision ? decision.Error ?? "an operator skipped the entry" : null;
 
-    /// <summary>Only the first entry of a batch has a time, and a page can begin after that entry.</summary>
+    /// <summary>
+    /// Finds the latest time in the entries before a page. Only the first entry of a batch has a time, and a page can begin after that
+    /// entry.
+    /// </summary>
     private DateTime TimeBefore(LogIndex first)
     {
         var oldest = Math.Max(first.Value - MaxSearched, server.Protocol.LastIncludedIndex.Next.Value);
@@ -105,7 +111,9 @@ internal sealed class LogReader(RaftSettings settings, ServerContext server, Sta
         return default;
     }
 
-    /// <summary>The state keeps lost commands, so they can be read even after the log has been trimmed.</summary>
+    /// <summary>
+    /// Lists the entries from an index on. The state keeps lost commands, so they can be read even after the log has been trimmed.
+    /// </summary>
     private IEnumerable<LogEntry> EntriesFrom(LogIndex first)
     {
         var trimmed = server.Protocol.LastIncludedIndex;

@@ -22,7 +22,7 @@ internal sealed class ProblemMonitor(
     private const int MaxLossesListed = 20;
     private const int MaxOtherContacts = 2;
 
-    /// <summary>The code that detects one of these logs it, with the exception or the evidence. All others are logged here.</summary>
+    /// <summary>The problems that the detecting code logs itself, with the exception or the evidence. All others are logged here.</summary>
     private static readonly ProblemKind[] LoggedElsewhere =
     [
         ProblemKind.DiskFull, ProblemKind.StateMachineFailed, ProblemKind.Diverged, ProblemKind.StatesDisagree, ProblemKind.ComparisonFails,
@@ -43,7 +43,9 @@ internal sealed class ProblemMonitor(
     public IReadOnlyList<ServerProblem> Current() =>
         [.. Unfit(), .. Warnings(), .. stateMachine.EventHandlers.Problems(), .. server.Problems.All];
 
-    /// <summary>Call this after each step of the protocol.</summary>
+    /// <summary>
+    /// Sends clients away when the server stops serving, and admits them when it serves again. Call this after each step of the protocol.
+    /// </summary>
     public void UpdateAvailability()
     {
         var serves = server.Protocol.Serves;

@@ -21,7 +21,9 @@ internal sealed class ServerHealth : HostHealth
         return new HostCondition([server]) { WhyUnreadableAsync = () => WhyUnreadableAsync(raft, status) };
     }
 
-    /// <summary>A rolling restart must not stop the next member until this one is a full member.</summary>
+    /// <summary>
+    /// Returns why the server is not a full member, or null. A rolling restart must not stop the next member until this server is one.
+    /// </summary>
     private static string? WhyNoFullMember(RaftStatus status) => status switch
     {
         { Formation: { } formation } => $"{status.Server} {FormationText.Of(status.Server, formation, status.Members)}",

@@ -14,18 +14,20 @@ namespace AkkaRaft.Server.Host;
 internal sealed record GroupReport(
     RaftRole Role, Term Term, ServerId? Leader, ClusterConfiguration Configuration, bool IsSettled, IReadOnlyList<ServerProblem> Problems)
 {
-    /// <summary>The term of its last entry. While the server has a leader, this and the index are not kept up to date.</summary>
+    /// <summary>
+    /// The term of the server's last entry. While the server has a leader, this term and <c>LastLogIndex</c> are not kept up to date.
+    /// </summary>
     public Term LastLogTerm { get; init; }
 
     public LogIndex LastLogIndex { get; init; }
 
-    /// <summary>Whether it has a leader, and the entries that this leader had committed a moment ago.</summary>
+    /// <summary>Whether the server has a leader, and the entries that this leader had committed a moment ago.</summary>
     public bool IsCaughtUp { get; init; }
 
-    /// <summary>Whether its state machine has caught up once since the server started.</summary>
+    /// <summary>Whether the server's state machine has caught up once since the server started.</summary>
     public bool HasApplied { get; init; }
 
-    /// <summary>How far it has come. This is kept up to date only while it is catching up.</summary>
+    /// <summary>How far the server has come. This is kept up to date only while the server is catching up.</summary>
     public (LogIndex Applied, long SnapshotBytes) Progress { get; init; }
 
     /// <summary>The event handlers as of about a second ago. Only a leader lists them.</summary>

@@ -15,14 +15,14 @@ internal sealed class GroupReporter
     /// <summary>The commit index when the server first caught up.</summary>
     private LogIndex? _mustApply;
 
-    /// <summary>For <see cref="GroupReport.Handlers"/>. Another instance causes a report.</summary>
+    /// <summary>The value for <see cref="GroupReport.Handlers"/>. Setting another instance causes a report.</summary>
     public IReadOnlyList<HandlerProgress> Handlers { get; set; } = [];
 
     /// <summary>Whether an election timeout would start a campaign now, so that the host must hear of it first.</summary>
     public static bool WouldCampaign(RaftServer server, TimeSpan now) =>
         !HasLeader(server) && now >= server.ElectionDeadline && server.Configuration.IsVoter(server.Id);
 
-    /// <summary>Call this after each step. Returns null if nothing has changed.</summary>
+    /// <summary>Returns a new report, or null if nothing has changed. Call this after each step.</summary>
     /// <param name="server">The server.</param>
     /// <param name="problems">Its problems: the same instance for as long as they stay the same.</param>
     /// <param name="now">The time on a monotonic clock.</param>
@@ -62,8 +62,8 @@ internal sealed class GroupReporter
     private static bool HasLeader(RaftServer server) => server.Role == RaftRole.Leader || server.ReliesOnLink;
 
     /// <summary>
-    /// Under load, a follower is always a little behind. So it counts as caught up while it reaches each commit index soon after hearing of
-    /// it, like a learner that is due for promotion (dissertation, section 4.2.1).
+    /// Decides whether the server counts as caught up. Under load, a follower is always a little behind. So it counts as caught up while it
+    /// reaches each commit index soon after hearing of it, like a learner that is due for promotion (dissertation, section 4.2.1).
     /// </summary>
     private void WatchLag(RaftServer server, bool hasLeader, TimeSpan now)
     {

@@ -48,7 +48,7 @@ internal sealed class HostLink(IServerHost host, ServerContext server)
         return _isGathering;
     }
 
-    /// <summary>Returns whether proposals were held back.</summary>
+    /// <summary>Ends the wait for more proposals, and returns whether any were held back.</summary>
     public bool EndGathering()
     {
         var wasGathering = _isGathering;
@@ -73,7 +73,7 @@ internal sealed class HostLink(IServerHost host, ServerContext server)
         ReportIfChanged();
     }
 
-    /// <summary>Call this after each step, before its messages are sent.</summary>
+    /// <summary>Sends the host a report if something has changed. Call this after each step, before the step's messages are sent.</summary>
     public void ReportIfChanged()
     {
         if (_reporter.Next(server.Protocol, _problems, server.Now) is { } report)

@@ -36,7 +36,7 @@ internal interface IServerHost
     /// <summary>The directory that the server has to itself; null if it has none, or shares that of a region's node.</summary>
     DataDirectory? Data { get; }
 
-    /// <summary>Null if a server with damaged data stays down.</summary>
+    /// <summary>The repair for damaged data; null if a server with such data stays down.</summary>
     DataRepair? Repair { get; }
 
     /// <summary>Where the server remembers how far it has applied.</summary>
@@ -53,7 +53,7 @@ internal interface IServerHost
     /// <summary>The only actor that may change the members, which it checks itself. Null if any client may.</summary>
     IActorRef? MemberManager { get; }
 
-    /// <summary>Called by each new server actor.</summary>
+    /// <summary>Creates the directory through which the server reaches its peers. Each new server actor calls this.</summary>
     IPeerDirectory CreateDirectory(IActorContext context, ServerContext server);
 
     /// <summary>Returns a client of the server's group, and the contact point at which it reaches this server.</summary>
@@ -91,7 +91,10 @@ internal interface IServerHost
     /// <summary>Whether a leader holds back a few proposals while earlier ones are under way.</summary>
     bool GathersProposals { get; }
 
-    /// <summary>Returns true if the host keeps the timeout, and sends it back once the server may campaign or no longer needs to.</summary>
+    /// <summary>
+    /// Offers the host an election timeout to hold back. Returns true if the host keeps it, and sends it back once the server may campaign
+    /// or no longer needs to.
+    /// </summary>
     bool TryDefer(ElectionTimeout timeout);
 
     /// <summary>Whether the server may send a chunk of a snapshot now. If not, the protocol tries again later.</summary>
@@ -107,17 +110,17 @@ internal interface IServerHost
 
     void Report(GroupReport report);
 
-    /// <summary>The server has stopped, and will not be restarted. Its status says why.</summary>
+    /// <summary>Tells the host that the server has stopped, and will not be restarted. The status says why.</summary>
     void OnRefused(RaftStatus status, Exception cause);
 
-    /// <summary>The server's supervisor and all its children have stopped.</summary>
+    /// <summary>Tells the host that the server's supervisor and all its children have stopped.</summary>
     void OnStopped();
 }
 
 internal sealed record HostChanged : IDeadLetterSuppression;
 
 /// <summary>
-/// The host has begun to stop. Its open requests may take long to end, and it may be killed meanwhile. So a leader hands over now, and
-/// keeps serving those requests as a follower.
+/// Tells a server that its host has begun to stop. The host's open requests may take long to end, and the host may be killed meanwhile. So
+/// a leader hands over now, and keeps serving those requests as a follower.
 /// </summary>
 internal sealed record HostIsStopping : IDeadLetterSuppression;

@@ -22,7 +22,7 @@ internal sealed record ServerHooks
 
     public IStateMachineObserver? Observer { get; init; }
 
-    /// <summary>Called instead of sending the reply to a <see cref="Raft.Request"/>.</summary>
+    /// <summary>Receives the reply to a <see cref="Raft.Request"/>, which is then not sent.</summary>
     public Action<OutgoingReply>? InterceptReply { get; init; }
 
     /// <summary>Sees each step of the protocol, before its effects are carried out.</summary>

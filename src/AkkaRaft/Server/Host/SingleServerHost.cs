@@ -23,7 +23,7 @@ internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
 
     public ServerHooks Hooks { get; init; } = ServerHooks.None;
 
-    /// <summary>Null if the settings list the members' addresses.</summary>
+    /// <summary>Finds the members' addresses through Akka.Cluster; null if the settings list them.</summary>
     public ClusterDiscovery? Discovery { get; init; }
 
     public DataDirectory? Data { get; init; }
@@ -36,10 +36,12 @@ internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
 
     public Action? WhenRefused { get; init; }
 
-    /// <summary>By default, each piece of work gets a thread of its own.</summary>
+    /// <summary>Runs the long work on a state. By default, each piece of work gets a thread of its own.</summary>
     public TaskScheduler Background { get; init; } = TaskScheduler.Default;
 
-    /// <summary>A server without any directory forgets its mark with the process.</summary>
+    /// <summary>
+    /// Where the server remembers how far it has applied. A server without any directory forgets its mark with the process.
+    /// </summary>
     public MarkSlot Mark
     {
         get => field ??= MarkDirectory.Length == 0 ? new MarkSlot { IsVolatile = true } : new MarkSlot(OpenMarks);
@@ -54,7 +56,7 @@ internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
 
     public IActorRef? MemberManager => null;
 
-    /// <summary>After a restore, the other members are learners from the start, so they are asked.</summary>
+    // After a restore, the other members are learners from the start, so they are asked.
     public int MinVotersForActivation => 1;
 
     public LogLevel RoutineLogLevel => LogLevel.InfoLevel;
@@ -78,8 +80,9 @@ internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
     }
 
     /// <summary>
-    /// A restored server is the only voter until another member has caught up. It waits only for members that respond, because an operator
-    /// may have formed the cluster without the others. Members that are added later never hold it up.
+    /// Returns why a restored server must not accept commands yet, or null. Such a server is the only voter until another member has caught
+    /// up. It waits only for members that respond, because an operator may have formed the cluster without the others. Members that are
+    /// added later never hold it up.
     /// </summary>
     public string? WhyTooFewVoters(ServerContext server, IPeerDirectory peers)
     {

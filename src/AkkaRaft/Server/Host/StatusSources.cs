@@ -9,9 +9,9 @@ internal sealed class StatusSources
     /// <summary>The status of a server that is down.</summary>
     public Func<RaftStatus>? Supervisor { get; set; }
 
-    /// <summary>Returns null during the replay.</summary>
+    /// <summary>Returns the status of a running server, or null during the replay.</summary>
     public Func<RaftStatus?>? Server { get; set; }
 
-    /// <summary>Adds a fresh digest of the state.</summary>
+    /// <summary>Adds a fresh digest of the state to a status.</summary>
     public Func<RaftStatus, RaftStatus>? StateMachine { get; set; }
 }

@@ -25,7 +25,10 @@ internal sealed class FrameSizes(RaftSettings settings, ServerContext server)
         }
     }
 
-    /// <summary>A follower compares itself only with its leader. What it has heard from other members may be outdated.</summary>
+    /// <summary>
+    /// Returns a problem if the frame sizes differ, or null. A follower compares itself only with its leader. What it has heard from other
+    /// members may be outdated.
+    /// </summary>
     public ServerProblem? Problem()
     {
         var sizes = _ofMembers

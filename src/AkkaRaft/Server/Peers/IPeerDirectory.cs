@@ -14,7 +14,7 @@ internal interface IPeerDirectory
 
     string? AddressOf(ServerId id);
 
-    /// <summary>Returns both addresses if the log has another one for this server than it listens at.</summary>
+    /// <summary>Returns this server's logged and actual addresses if they differ; otherwise null.</summary>
     (string Logged, string Actual)? OutdatedOwnAddress();
 
     void Tell(ServerId id, object message, IActorRef sender);
@@ -22,7 +22,7 @@ internal interface IPeerDirectory
     /// <summary>Whether recent requests to a peer got no reply.</summary>
     bool IsUnheard(ServerId id);
 
-    /// <summary>Whether a message from this sender may be that server's.</summary>
+    /// <summary>Whether this sender may be the server with this id.</summary>
     bool IsAt(ServerId id, IActorRef sender);
 
     bool IsOn(ServerId id, Address node);

@@ -32,7 +32,7 @@ internal sealed class PeerDirectory(
     private ClusterConfiguration? _known;
     private FoundServers? _found;
 
-    /// <summary>The protocol of this node, such as <c>akka.ssl.tcp</c>. It can reach no other.</summary>
+    /// <summary>The protocol of this node, such as <c>akka.ssl.tcp</c>. The node can reach no address with another protocol.</summary>
     private string Protocol { get; } = ((ExtendedActorSystem)context.System).Provider.DefaultAddress.Protocol;
 
     public bool CarriesAnswers => true;
@@ -51,7 +51,8 @@ internal sealed class PeerDirectory(
     }
 
     /// <summary>
-    /// Returns both addresses if the log has another one for this server than it listens at. Discovery corrects that itself.
+    /// Returns this server's logged and actual addresses if they differ. With discovery it returns null, because discovery corrects the log
+    /// itself.
     /// </summary>
     public (string Logged, string Actual)? OutdatedOwnAddress()
     {
@@ -98,7 +99,7 @@ internal sealed class PeerDirectory(
 
     public bool IsUnheard(ServerId id) => _peers.TryGetValue(id, out var peer) && peer.Watch.IsUnheard;
 
-    /// <summary>Whether a message from this sender may be that server's. Only the address of a member is checked.</summary>
+    /// <summary>Whether this sender may be the server with this id. Only the address of a member is checked.</summary>
     public bool IsAt(ServerId id, IActorRef sender)
     {
         if (PeerOf(id) is not { Address.HasGlobalScope: true } peer || !server.Configuration.IsMember(id))
@@ -111,8 +112,8 @@ internal sealed class PeerDirectory(
     }
 
     /// <summary>
-    /// Accepts a leader at another address than the known one. It may have moved while this server was down, and only its
-    /// entries can say so.
+    /// Accepts a leader at another address than the known one. The leader may have moved while this server was down, and only its entries
+    /// can say so.
     /// </summary>
     public void NoteLeader(ServerId id, IActorRef sender)
     {

@@ -75,7 +75,7 @@ internal sealed class PeerTransport(RaftSettings settings, ServerContext server,
         return new MessageReceived(now, message) { Incarnation = received.Incarnation, History = received.History };
     }
 
-    /// <summary>The loss of the leader's connection is a reason to start an election early.</summary>
+    /// <summary>Tells the protocol if the connection to the leader has ended. That is a reason to start an election early.</summary>
     public IReadOnlyList<RaftInput> OnConnectionEnded(ConnectionEnded ended)
     {
         if (server.Leader is not { } leader || leader == server.Id || !directory.IsOn(leader, ended.Node))

@@ -85,7 +85,7 @@ internal sealed class DiskMonitor(ActorSystem system, RaftSettings settings, Dat
 
 internal sealed record MeasureDisk;
 
-/// <summary><c>FreeBytes</c> is null if the measurement failed.</summary>
+/// <summary>The result of measuring the disk. <c>FreeBytes</c> is null if the measurement failed.</summary>
 internal sealed record DiskMeasured(long? FreeBytes, bool IsFull, string Details)
 {
     /// <summary>What <see cref="DataDirectory.Maintain"/> has found.</summary>

@@ -13,7 +13,7 @@ internal sealed class JournalExtent
     private long _lastVote;
     private long _deletedUpTo;
 
-    /// <summary>Records up to this sequence number are deleted or marked for deletion.</summary>
+    /// <summary>The sequence number up to which records are deleted or marked for deletion.</summary>
     public long TrimmedUpTo { get; private set; }
 
     public bool HasOwner { get; private set; }

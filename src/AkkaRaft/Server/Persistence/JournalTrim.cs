@@ -12,7 +12,9 @@ internal sealed class JournalTrim(JournalExtent extent)
     /// <summary>How many times longer than a deletion the pause after it lasts. So writes keep most of the journal's time.</summary>
     private const int PauseFactor = 5;
 
-    /// <summary>One slow deletion says little about the next. In the first one, the plugin compiles its statements.</summary>
+    /// <summary>
+    /// The longest pause. One slow deletion says little about the next. In the first one, the plugin compiles its statements.
+    /// </summary>
     private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The deletion that is scheduled or under way.</summary>
@@ -22,10 +24,10 @@ internal sealed class JournalTrim(JournalExtent extent)
     /// <summary>Whether a trim began during the previous one. There are no pauses then, or the journal could keep growing.</summary>
     private bool _isLate;
 
-    /// <summary>False during a pause.</summary>
+    /// <summary>Whether a deletion is under way or due at once. False during a pause.</summary>
     public bool IsWorking => _sentAt is not null || _current?.Delay == TimeSpan.Zero;
 
-    /// <summary>Call it when the trim point has moved. Returns the deletion to schedule, or null.</summary>
+    /// <summary>Starts a trim, and returns the deletion to schedule, or null. Call this when the trim point has moved.</summary>
     public DeletionDue? Begin()
     {
         _isLate = _current is not null;
@@ -34,7 +36,7 @@ internal sealed class JournalTrim(JournalExtent extent)
 
     public void OnSent(TimeSpan now) => _sentAt = now;
 
-    /// <summary>Returns the deletion to schedule, or null if the trim is complete.</summary>
+    /// <summary>Records a finished deletion. Returns the next one to schedule, or null if the trim is complete.</summary>
     public DeletionDue? OnDeleted(TimeSpan now, bool areWritesWaiting)
     {
         var duration = now - (_sentAt ?? now);
@@ -58,5 +60,5 @@ internal sealed class JournalTrim(JournalExtent extent)
     }
 }
 
-/// <summary>Once the delay has passed, the records up to this sequence number are deleted.</summary>
+/// <summary>Tells the server to delete the records up to a sequence number, once the delay has passed.</summary>
 internal sealed record DeletionDue(long UpTo, TimeSpan Delay);

@@ -36,7 +36,10 @@ internal sealed class ServerJournal(RaftSettings settings, ServerContext server,
 
     private JournalTrim Trim => field ??= new JournalTrim(Extent);
 
-    /// <summary>A replay proves little: a journal that is locked, or over its quota, can still be read.</summary>
+    /// <summary>
+    /// Reports a problem if the journal caused the restart. The problem lasts until a write succeeds. A replay proves little: a journal
+    /// that is locked, or over its quota, can still be read.
+    /// </summary>
     public void OnRestarted(ServerFailed? failure)
     {
         if (failure is { OfJournal: true })
@@ -59,7 +62,10 @@ internal sealed class ServerJournal(RaftSettings settings, ServerContext server,
         return new PendingWrite(persist, now, span);
     }
 
-    /// <summary>Akka confirms the records of a write one by one, although they are written atomically.</summary>
+    /// <summary>
+    /// Notes that one record is durable, and completes the write at its last record. Akka confirms the records of a write one by one,
+    /// although they are written atomically.
+    /// </summary>
     public void OnWritten(PendingWrite write, long sequenceNr, object record)
     {
         OnConfirmed(sequenceNr, record);
@@ -81,7 +87,7 @@ internal sealed class ServerJournal(RaftSettings settings, ServerContext server,
         CrashPoint.Reached(CrashPoint.AfterPersist);
     }
 
-    /// <summary>Returns the record to write.</summary>
+    /// <summary>Counts a write of the owner record as pending, and returns that record.</summary>
     public JournalOwner BeginOwnerWrite(long trimmedUpTo)
     {
         PendingWrites++;
@@ -145,7 +151,7 @@ internal sealed class ServerJournal(RaftSettings settings, ServerContext server,
         server.Problems.Clear(ProblemKind.JournalFails);
     }
 
-    /// <summary>The exception stops the server before it acts on the write.</summary>
+    /// <summary>Throws if the data directory is no longer in place. The exception stops the server before it acts on the write.</summary>
     private void RequireDirectory()
     {
         try

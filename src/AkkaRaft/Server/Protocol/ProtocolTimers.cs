@@ -31,7 +31,7 @@ internal sealed class ProtocolTimers(ServerContext server, RaftOptions options)
     public static TimeSpan SharedHeartbeatAfter(TimeSpan now, TimeSpan interval) =>
         TimeSpan.FromTicks((((now + (interval / 4)).Ticks / interval.Ticks) + 1) * interval.Ticks);
 
-    /// <summary>Returns false if the timer was set again while this tick was in the mailbox.</summary>
+    /// <summary>Returns whether a tick is current. It is not if the timer was set again while the tick was in the mailbox.</summary>
     public bool Accept(TimerTick tick)
     {
         var isCurrent = _running.TryGetValue(tick.Timer, out var running) && ReferenceEquals(running.Tick, tick);

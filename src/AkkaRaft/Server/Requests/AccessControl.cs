@@ -22,7 +22,10 @@ internal sealed class AccessControl(
 
     private bool HasHalted => server.Protocol.Halt is not null;
 
-    /// <summary>A new leader may lack users and tokens until it has applied the entries of earlier terms.</summary>
+    /// <summary>
+    /// Whether the state is current enough to judge a caller. A new leader may lack users and tokens until it has applied the entries of
+    /// earlier terms.
+    /// </summary>
     private bool KnowsUsers => !CanHaveUsers || server.Protocol.IsStateCurrent || HasHalted;
 
     /// <summary>Returns why a request is denied, or null. Each kind of request must be listed here.</summary>
@@ -93,7 +96,7 @@ internal sealed class AccessControl(
         return query with { Consistency = Consistency.LinearizableLocal };
     }
 
-    /// <summary>Called when a read is queued for the state machine. All later reads see at least the same state.</summary>
+    /// <summary>Records that a read is queued for the state machine. All later reads see at least the same state.</summary>
     public void OnServed(Consistency consistency) =>
         _hasCaughtUp |= consistency.Kind is ReadConsistency.Linearizable or ReadConsistency.LinearizableLocal;
 

@@ -10,7 +10,10 @@ internal sealed class BareMessages(ServerId server, RaftServerLogger log)
 {
     private long _count;
 
-    /// <summary>Replies and failures are never answered. Otherwise two actors could reject each other's rejections forever.</summary>
+    /// <summary>
+    /// Whether a message is taken for a command or query that was not wrapped. Replies and failures are never answered. Otherwise two
+    /// actors could reject each other's rejections forever.
+    /// </summary>
     public static bool IsBare(object message) => message is not (IRaftWireMessage or Status);
 
     public void Reject(object message, IActorRef sender)

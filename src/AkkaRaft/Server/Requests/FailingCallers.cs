@@ -11,7 +11,9 @@ namespace AkkaRaft.Server.Requests;
 /// </summary>
 internal sealed class FailingCallers(ServerContext server)
 {
-    /// <summary>A rebuild counts this many times, which leaves three quarters of the time to the others.</summary>
+    /// <summary>
+    /// How many times a rebuild's duration counts against its caller. This leaves three quarters of the time to the others.
+    /// </summary>
     private const int Weight = 4;
     private const int MaxCallers = 1000;
 
@@ -19,7 +21,7 @@ internal sealed class FailingCallers(ServerContext server)
     private static readonly TimeSpan Allowance = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(30);
 
-    /// <summary>For this long after a pause, the caller gets one command at a time. A burst would block the others again.</summary>
+    /// <summary>How long after a pause the caller gets only one command at a time. A burst would block the others again.</summary>
     private static readonly TimeSpan Probation = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<Caller, Debt> _debts = [];
@@ -71,7 +73,10 @@ internal sealed class FailingCallers(ServerContext server)
 
     private static TimeSpan Max(TimeSpan one, TimeSpan other) => one > other ? one : other;
 
-    /// <summary>Each <c>Ask</c> has a sender of its own, so a caller without a session is its actor system.</summary>
+    /// <summary>
+    /// Identifies a caller by its session and the type of its command. Each <c>Ask</c> has a sender of its own, so a caller without a
+    /// session is its actor system.
+    /// </summary>
     private static Caller CallerOf(ProposeRequest request)
     {
         var command = (request.Decoded as EntityMessage)?.Message ?? request.Decoded;
@@ -83,7 +88,7 @@ internal sealed class FailingCallers(ServerContext server)
 
     private sealed class Debt
     {
-        /// <summary>The caller is held back until then.</summary>
+        /// <summary>The time until which the caller is held back.</summary>
         public TimeSpan PaidAt { get; set; }
 
         public TimeSpan ProbationEnds { get; set; }

@@ -203,7 +203,10 @@ internal sealed class PendingAsks(
         });
     }
 
-    /// <summary>Only these requests depend on forwarding. A client finds the leader itself.</summary>
+    /// <summary>
+    /// Explains a rejection, with advice on forwarding if that is off. Only these requests depend on forwarding: a client finds the leader
+    /// itself.
+    /// </summary>
     private Refusal RefusalOf(Rejection rejected, ServerId server) =>
         rejected.Reason == RejectionReason.NotLeader && !settings.Protocol.ForwardToLeader
             ? Refusal.InWords(rejected, $"{server} is not the leader. Ask the leader, or set akka-raft.forward-to-leader = on")

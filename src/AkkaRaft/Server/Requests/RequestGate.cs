@@ -16,7 +16,7 @@ internal sealed class RequestGate(ActorSystem system, IServerHost host, StateMac
 {
     private readonly AccessLog _log = AccessLog.OfRemoting(system);
 
-    /// <summary>Checks and records an administrative request. For a query, <c>backup</c> is what it holds.</summary>
+    /// <summary>Checks and records an administrative request. For a query, <c>backup</c> is the request that the query holds.</summary>
     public bool MayAdminister(ClientRequest request, TakeBackup? backup = null)
     {
         if (stateMachines.MemberTokens.IsOwn(request.Token))
@@ -52,7 +52,9 @@ internal sealed class RequestGate(ActorSystem system, IServerHost host, StateMac
         return true;
     }
 
-    /// <summary>Judges a decoded command or query. Without one, it judges the token with which a session is opened or closed.</summary>
+    /// <summary>
+    /// Judges a decoded command or query. If there is neither, it judges the token with which a session is opened or closed.
+    /// </summary>
     public Verdict Judge(ClientRequest request, object? decoded)
     {
         var token = (decoded as IUserRequest)?.Token ?? request.Token;

@@ -139,7 +139,7 @@ internal sealed class SnapshotCoordinator
         return [];
     }
 
-    /// <summary>Logs only at powers of two, because a failing chunk is tried again and again.</summary>
+    /// <summary>Counts a failed chunk. It logs only at powers of two, because a failing chunk is tried again and again.</summary>
     private void CountFailedChunk(string why)
     {
         _failedChunks++;

@@ -93,7 +93,9 @@ internal sealed class SnapshotStoreActor : ReceiveActor
         return new SnapshotsOpened(null, faults, latest is null ? null : HeaderOf(_folder.PathOf(latest)));
     }
 
-    /// <summary>The file has the checksum that the journal recorded. So a failure is no damage, and a repair would not help.</summary>
+    /// <summary>
+    /// Reads the header of a file that has the checksum that the journal recorded. So a failure is not damage, and a repair would not help.
+    /// </summary>
     private static SnapshotHeader HeaderOf(string path)
     {
         using var file = SnapshotFolder.OpenToRead(path);

@@ -8,10 +8,12 @@ internal static class DeepStack
     /// <summary>The deepest nesting of objects and collections in a state. It also ends the recursion in a cycle.</summary>
     public const int MaxDepth = 50_000;
 
-    /// <summary>About 10 kB for each level. This is address space: only the part that is used takes memory.</summary>
+    /// <summary>
+    /// The size of a thread's stack: about 10 kB for each level. This is address space: only the part that is used takes memory.
+    /// </summary>
     private const int StackBytes = 512 * 1024 * 1024;
 
-    /// <summary>A thread waits this long for more work. Then it ends, which frees the stack that a deep state has used.</summary>
+    /// <summary>How long a thread waits for more work. Then it ends, which frees the stack that a deep state has used.</summary>
     private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(1);
 
     /// <summary>The work that no thread has taken yet. It is also the lock for <see cref="_idleThreads"/>.</summary>
@@ -60,7 +62,10 @@ internal static class DeepStack
         }
     }
 
-    /// <summary>A method of its own, so that an idle thread keeps no reference to its last job's state.</summary>
+    /// <summary>
+    /// Waits for a job and runs it. Returns false if none comes. This is a method of its own, so that an idle thread keeps no reference to
+    /// its last job's state.
+    /// </summary>
     private static bool TryRunNext()
     {
         Job? job;

@@ -10,10 +10,12 @@ namespace AkkaRaft.Wire.Json;
 /// <param name="storedObjects">The types that are stored member by member. No snapshot takes a subclass that is not among them.</param>
 internal sealed class FieldShape(IReadOnlySet<Type> storedObjects)
 {
-    /// <summary>A generic type can contain ever larger instances of itself. Beyond this many types, nothing is proven.</summary>
+    /// <summary>
+    /// The most types that are visited; beyond that, nothing is proven. A generic type can contain ever larger instances of itself.
+    /// </summary>
     private const int MaxTypes = 1000;
 
-    /// <summary>These never change, although they have arrays or caches inside.</summary>
+    /// <summary>The types that never change, although they have arrays or caches inside.</summary>
     private static readonly Type[] ImmutableTypes = [typeof(string), typeof(Uri), typeof(Version), typeof(BigInteger), typeof(JsonElement)];
 
     private readonly HashSet<Type> _visited = [];

@@ -7,7 +7,10 @@ namespace AkkaRaft.Wire.Json;
 /// <summary>Reads sorted collections of strings in ordinal order. Otherwise each server would sort them by its own culture.</summary>
 internal sealed class OrdinalOrderConverter : JsonConverterFactory
 {
-    /// <summary>Each level calls the serializer again. That takes much more stack, above all when an exception passes through.</summary>
+    /// <summary>
+    /// The deepest nesting at which a sorted dictionary can be written. Each level calls the serializer again. That takes much more stack,
+    /// above all when an exception passes through.
+    /// </summary>
     private const int MaxMapDepth = 2000;
 
     private static readonly Type[] Sorted =

@@ -104,7 +104,10 @@ internal sealed class StateCheck
         return null;
     }
 
-    /// <summary>Only the user's converter knows what it stores, but no converter can keep a collection shared.</summary>
+    /// <summary>
+    /// Checks a member that has a converter of its own, but only for sharing. Only the user's converter knows what it stores, but no
+    /// converter can keep a collection shared.
+    /// </summary>
     private string? VisitConverted(object value, MemberPath path) => IsMutableCollection(value.GetType()) ? WhyShared(value, path) : null;
 
     private string? VisitItems(IEnumerable items, Type element, Kind kind, MemberPath path)
@@ -237,7 +240,10 @@ internal sealed class StateCheck
     private static bool IsHiddenCollection(FieldInfo field, JsonTypeInfo info) => IsMutableCollection(field.FieldType)
         && !JsonShape.IsIgnored(field) && info.Properties.All(property => property.PropertyType != field.FieldType);
 
-    /// <summary>Behind an interface, a collection comes back as a plain list, set or dictionary.</summary>
+    /// <summary>
+    /// Whether a collection would come back from a snapshot as another type. Behind an interface, a collection comes back as a plain list,
+    /// set or dictionary.
+    /// </summary>
     private static bool ComesBackAsAnother(JsonTypeInfo declared, Type actual, bool isSorted)
     {
         if (!declared.Type.IsInterface)

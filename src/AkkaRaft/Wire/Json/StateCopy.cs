@@ -28,7 +28,9 @@ internal static class StateCopy
         return isCopied;
     }
 
-    /// <summary><c>sizeBytes</c> is the memory that the copy takes, without the parts that it shares.</summary>
+    /// <summary>
+    /// Copies a state, or returns false if it cannot. <c>sizeBytes</c> is the memory that the copy takes, without the parts that it shares.
+    /// </summary>
     public static bool TryCopy(object? state, Type type, out object? copy, out long sizeBytes)
     {
         copy = null;
