@@ -64,7 +64,8 @@ internal sealed class CallGraph(Func<ISymbol, bool> isEntry, Func<IOperation, Di
         }
     }
 
-    /// <summary>An instance initializer runs when the object is created, so it counts as code of its type, not of its member.</summary>
+    /// <summary>Returns the symbol whose use runs a member's code.</summary>
+    /// <remarks>An instance initializer runs when the object is created, so it counts as code of its type, not of its member.</remarks>
     private static ISymbol RunnerOf(ISymbol owner) => owner is IMethodSymbol || owner.IsStatic ? owner : owner.ContainingType ?? owner;
 
     /// <summary>Returns a symbol's node. Accessors map to their property, and overrides map to their base method.</summary>

@@ -8,7 +8,7 @@ namespace AkkaRaft.Analyzers;
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class MutableStateAnalyzer : DiagnosticAnalyzer
 {
-    /// <summary>A mutable state is correct, so this must not break a build that treats warnings as errors.</summary>
+    // A mutable state is correct, so this must not break a build that treats warnings as errors.
     private static readonly DiagnosticDescriptor Mutable = new(
         "RAFT010", "A mutable state makes exceptions expensive",
         "The state is mutable, because {0}. After each exception in Apply, every server rebuilds the state from its last snapshot and"

@@ -31,7 +31,10 @@ internal sealed class RequestBranches(IParameterSymbol request)
         _ => [],
     };
 
-    /// <summary>Like the methods below, it returns null if the test is not about the request.</summary>
+    /// <summary>
+    /// Returns the types of the request that a condition lets through. Like the methods below, it returns null if the test is not about the
+    /// request.
+    /// </summary>
     private ITypeSymbol[]? Tested(IOperation condition, bool isTrue) => condition switch
     {
         IUnaryOperation { OperatorKind: UnaryOperatorKind.Not } negation => Tested(negation.Operand, !isTrue),

@@ -47,7 +47,8 @@ internal sealed class ResultTypes(Compilation compilation)
 
     private static ITypeSymbol WithoutNullable(ITypeSymbol type) => IsNullable(type) ? ((INamedTypeSymbol)type).TypeArguments[0] : type;
 
-    /// <summary>Returns null for a string, which JSON does not have as a list, and for a type that contains itself.</summary>
+    /// <summary>Returns the element type of a sequence, or null.</summary>
+    /// <remarks>The result is also null for a string, which JSON does not have as a list, and for a type that contains itself.</remarks>
     private static ITypeSymbol? ElementOf(ITypeSymbol type)
     {
         var sequence = type.AllInterfaces.Append(type as INamedTypeSymbol)

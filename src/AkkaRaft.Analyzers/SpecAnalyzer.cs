@@ -99,7 +99,8 @@ public sealed class SpecAnalyzer : DiagnosticAnalyzer
         }
     }
 
-    /// <summary>A helper that takes a <c>TestProbe</c> may be anywhere, so the probe must not get there.</summary>
+    /// <summary>Reports a conversion that hides the virtual-time waits of a probe or a kit.</summary>
+    /// <remarks>A helper that takes a <c>TestProbe</c> may be anywhere, so the probe must not get there.</remarks>
     private static void CheckConversion(OperationAnalysisContext context)
     {
         var conversion = (IConversionOperation)context.Operation;
@@ -160,11 +161,12 @@ public sealed class SpecAnalyzer : DiagnosticAnalyzer
 
     private static bool Takes(IMethodSymbol method, string type) => method.Parameters.Any(parameter => parameter.Type.Name == type);
 
-    /// <summary>An event filter then only counts what its block has logged. Several other waits would overlook a message.</summary>
+    /// <summary>Whether an argument is a zero timeout of an event filter.</summary>
+    /// <remarks>An event filter then only counts what its block has logged. Several other waits would overlook a message.</remarks>
     private static bool IsZeroTimeout(IArgumentOperation argument) =>
         IsOfEventFilter(argument.Parameter?.ContainingSymbol) && FieldOf(argument) == "System.TimeSpan.Zero";
 
-    /// <summary>A delay without an end only waits for its cancellation.</summary>
+    /// <summary>Whether an argument makes a delay infinite. A delay without an end only waits for its cancellation.</summary>
     private static bool IsInfinite(IArgumentOperation argument) =>
         argument.Parameter?.ContainingSymbol.Name == "Delay"
         && FieldOf(argument) is "System.Threading.Timeout.Infinite" or "System.Threading.Timeout.InfiniteTimeSpan";
@@ -180,7 +182,9 @@ public sealed class SpecAnalyzer : DiagnosticAnalyzer
 
     private static bool Is(ITypeSymbol? type, string name) => type is not null && (NameOf(type) == name || Is(type.BaseType, name));
 
-    /// <summary>Unlike <c>ToDisplayString</c>, this leaves out the question mark of a nullable type.</summary>
+    /// <summary>
+    /// Returns a type's name with its namespace. Unlike <c>ToDisplayString</c>, this leaves out the question mark of a nullable type.
+    /// </summary>
     private static string NameOf(ITypeSymbol type) => $"{type.ContainingNamespace}.{type.Name}";
 
     private static void Report(OperationAnalysisContext context, DiagnosticDescriptor rule, IOperation at, params object[] arguments) =>

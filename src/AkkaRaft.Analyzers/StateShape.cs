@@ -5,7 +5,7 @@ namespace AkkaRaft.Analyzers;
 /// <summary>Finds a part of a state that can be changed in place. It follows <c>FieldShape</c>, which decides that at run time.</summary>
 internal sealed class StateShape
 {
-    /// <summary>A generic type can contain ever larger instances of itself.</summary>
+    // A generic type can contain ever larger instances of itself.
     private const int MaxTypes = 500;
 
     private const string Serialization = "System.Text.Json.Serialization.";
@@ -28,7 +28,10 @@ internal sealed class StateShape
         return shape.Visit(state, "state") ?? shape.VisitHidden();
     }
 
-    /// <summary>These come last, because a type that is also stored somewhere need not be sealed.</summary>
+    /// <summary>
+    /// Visits the fields that are not stored member by member. They come last, because a type that is also stored somewhere need not be
+    /// sealed.
+    /// </summary>
     private string? VisitHidden()
     {
         _isInHidden = true;
@@ -122,7 +125,8 @@ internal sealed class StateShape
         return HasConverter(member) ? null : Visit(type, $"{owner}.{member.Name}");
     }
 
-    /// <summary>An interface such as IReadOnlyList counts as mutable, because its value is read back as a List.</summary>
+    /// <summary>Whether a type of the framework can be changed in place.</summary>
+    /// <remarks>An interface such as IReadOnlyList counts as mutable, because its value is read back as a List.</remarks>
     private static bool IsMutableContainer(INamedTypeSymbol type)
     {
         if (NamespaceOf(type) is "System.Collections.Immutable" or "System.Collections.Frozen")
@@ -142,7 +146,8 @@ internal sealed class StateShape
 
     private static bool HasConverter(ISymbol symbol) => Attributes(symbol, "JsonConverterAttribute").Any();
 
-    /// <summary>The compiler names the field of a property or of a primary constructor's parameter like <c>&lt;Total&gt;P</c>.</summary>
+    /// <summary>Returns the name that the source has for a field.</summary>
+    /// <remarks>The compiler names the field of a property or of a primary constructor's parameter like <c>&lt;Total&gt;P</c>.</remarks>
     private static string NameOf(IFieldSymbol field) => field.Name.TrimStart('<').Split('>')[0];
 
     private static string? NameIfWritable(ISymbol member) => member switch

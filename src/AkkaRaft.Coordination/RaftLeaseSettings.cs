@@ -84,7 +84,7 @@ internal sealed class RaftLeaseSettings
 
     public string Owner { get; }
 
-    /// <summary>Empty without authentication.</summary>
+    /// <summary>The user who logs in to the store. Empty without authentication.</summary>
     public string User { get; }
 
     public string Password { get; }

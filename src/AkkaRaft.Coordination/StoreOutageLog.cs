@@ -9,7 +9,7 @@ namespace AkkaRaft.Coordination;
 /// </summary>
 internal sealed class StoreOutageLog(ActorSystem system) : IExtension
 {
-    /// <summary>A node may have a thousand shards, and each of them retries every few seconds.</summary>
+    // A node may have a thousand shards, and each of them retries every few seconds.
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();

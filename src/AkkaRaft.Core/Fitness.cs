@@ -6,16 +6,16 @@ namespace AkkaRaft.Core;
 /// <summary>How well a follower would do as the leader. It tells the leader in each reply to <see cref="AppendEntries"/>.</summary>
 public enum Fitness
 {
-    /// <summary>Nothing is wrong with it.</summary>
+    /// <summary>Nothing is wrong with the follower.</summary>
     Fit,
 
     /// <summary>
-    /// It may lead, but its journal or its state machine is slow, or was a moment ago, or its host is about to stop. It does not
+    /// The follower may lead, but its journal or its state machine is slow, or was a moment ago, or its host is about to stop. It does not
     /// relieve a slow leader, and its priority does not count.
     /// </summary>
     Strained,
 
-    /// <summary>It declines leadership, for one of the reasons in <see cref="Unfitness"/>.</summary>
+    /// <summary>The follower declines leadership, for one of the reasons in <see cref="Unfitness"/>.</summary>
     Unfit,
 }
 

@@ -31,6 +31,6 @@ public sealed record MemberStatus(ServerId Id, LogIndex MatchIndex, LogIndex Nex
     /// <summary>The snapshot being sent to the member, or null.</summary>
     public SnapshotMetadata? Installing { get; init; }
 
-    /// <summary>How many bytes of <see cref="Installing"/> it has stored.</summary>
+    /// <summary>How many bytes of <see cref="Installing"/> the member has stored.</summary>
     public long InstalledBytes { get; init; }
 }

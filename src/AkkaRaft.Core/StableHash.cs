@@ -22,7 +22,10 @@ internal readonly record struct StableHash(ulong Value)
         return hash;
     }
 
-    /// <summary>Ignores the order of the bytes, because each process may write the entries of a dictionary in another order.</summary>
+    /// <summary>
+    /// Adds a command to the hash. The order of its bytes is ignored, because each process may write the entries of a dictionary in another
+    /// order.
+    /// </summary>
     public StableHash Add(Command command)
     {
         var sum = 0L;

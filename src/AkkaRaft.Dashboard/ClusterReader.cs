@@ -14,7 +14,7 @@ internal sealed class ClusterReader(ActorSystem system)
     /// <summary>Limits the search for commands, which the page repeats each second.</summary>
     private const int MaxReads = 10;
 
-    /// <summary>A member that is down delays the page by this much.</summary>
+    /// <summary>How long a member has to answer. One that is down delays the page by this much.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
@@ -66,7 +66,9 @@ internal sealed class ClusterReader(ActorSystem system)
         }
     }
 
-    /// <summary>Reads backwards, because AkkaRaft's own entries can outnumber the commands.</summary>
+    /// <summary>
+    /// Reads the end of the log, backwards until it has enough commands, because AkkaRaft's own entries can outnumber the commands.
+    /// </summary>
     private static async Task<List<RaftLogEntry>> LatestEntriesAsync(Source source, RaftStatus own)
     {
         List<RaftLogEntry> entries = [];
@@ -86,7 +88,7 @@ internal sealed class ClusterReader(ActorSystem system)
         return entries;
     }
 
-    /// <summary>Returns null if the server does not answer, or if discovery has not found its address.</summary>
+    /// <summary>Asks a server for its status. Returns null if it does not answer, or if discovery has not found its address.</summary>
     private static async Task<RaftStatus?> StatusAsync(RaftClient client, string address)
     {
         try

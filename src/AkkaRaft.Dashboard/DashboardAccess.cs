@@ -12,16 +12,18 @@ internal static class DashboardAccess
     public const string Advice = "The Raft dashboard needs an authorization policy. Call RequireAuthorization on the result of"
         + " MapRaftDashboard. Without one, it answers only in the environment Development, and only requests from its own machine.";
 
-    /// <summary>Nothing in a request shows for certain that no proxy has passed it on. So only a developer's machine is exempt.</summary>
+    /// <summary>Whether a request may see the page: the application has a policy, or the request is local in development.</summary>
+    /// <remarks>Nothing in a request shows for certain that no proxy has passed it on. So only a developer's machine is exempt.</remarks>
     public static async Task<bool> AllowsAsync(HttpContext context)
     {
         var isDevelopment = context.RequestServices.GetRequiredService<IHostEnvironment>().IsDevelopment();
         return (isDevelopment && IsLocal(context)) || await HasPolicyAsync(context).ConfigureAwait(false);
     }
 
-    /// <summary>
+    /// <summary>Whether the application has said who may see the page.</summary>
+    /// <remarks>
     /// ASP.NET Core has already enforced the policy. It refuses to run an endpoint with a policy that nothing has checked.
-    /// </summary>
+    /// </remarks>
     private static async Task<bool> HasPolicyAsync(HttpContext context)
     {
         if (context.GetEndpoint()!.Metadata.Any(item => item is IAuthorizeData or AuthorizationPolicy or IAllowAnonymous))
@@ -36,7 +38,8 @@ internal static class DashboardAccess
         return hasFallback && context.User.Identity is { IsAuthenticated: true };
     }
 
-    /// <summary>A proxy on the same machine also connects over loopback, and so does a page from a name that resolves to it.</summary>
+    /// <summary>Whether a request comes over loopback, names a loopback host, and has no header of a proxy.</summary>
+    /// <remarks>A proxy on the same machine also connects over loopback, and so does a page from a name that resolves to it.</remarks>
     private static bool IsLocal(HttpContext context)
     {
         var request = context.Request;

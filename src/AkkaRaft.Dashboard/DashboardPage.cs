@@ -190,7 +190,7 @@ internal static class DashboardPage
         return body.Length == 0 ? "" : $"<table><caption>{caption}</caption><thead><tr>{head}</tr></thead><tbody>{body}</tbody></table>";
     }
 
-    /// <summary>A narrow window has no columns, and shows the label before each value.</summary>
+    /// <summary>Writes a cell with its column's label. A narrow window has no columns, and shows the label before each value.</summary>
     private static string Cell(string column, object value) => $"""<td data-label="{column}">{Text(value)}</td>""";
 
     private static TableRow Row(string style, params object[] cells) => new(style, cells);

@@ -7,7 +7,7 @@ namespace AkkaRaft.Dashboard;
 /// <summary>Asks the host's regions for their status. Requests that overlap share one round.</summary>
 internal sealed class RegionReader(ActorSystem system)
 {
-    /// <summary>A region itself waits two seconds for a node that has just gone silent.</summary>
+    // A region itself waits two seconds for a node that has just gone silent.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
     private readonly Lock _gate = new();

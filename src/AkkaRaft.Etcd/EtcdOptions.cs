@@ -56,6 +56,6 @@ public sealed record EtcdOptions
     [Range(typeof(TimeSpan), "00:00:00.001", "1.00:00:00")]
     public TimeSpan ProgressInterval { get; init; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>Like etcd, this allows 512 KiB for the overhead of gRPC.</summary>
+    /// <summary>The size of the largest gRPC message. Like etcd, it allows 512 KiB for the overhead of gRPC.</summary>
     internal int MaxMessageBytes => MaxRequestBytes + (512 * 1024);
 }

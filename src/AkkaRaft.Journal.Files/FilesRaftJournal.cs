@@ -18,7 +18,9 @@ internal sealed class FilesRaftJournal : RaftJournal
         Files = files;
     }
 
-    /// <summary>Checks only the tail, which the plugin rewrites when it opens the log. The replay checks the rest.</summary>
+    /// <summary>
+    /// Creates the log's folder and checks the log's tail, which the plugin rewrites when it opens the log. The replay checks the rest.
+    /// </summary>
     public override void Prepare(ServerId server)
     {
         var folder = LogFolder.Of(_files.Location, server.Value);

@@ -9,7 +9,7 @@ internal static class LogFolder
 {
     private const string Ending = ".segment";
 
-    /// <summary>Most file systems allow 255 characters. This leaves room for the suffix of a folder that a repair sets aside.</summary>
+    // Most file systems allow 255 characters. This leaves room for the suffix of a folder that a repair sets aside.
     private const int MaxNameLength = 200;
 
     /// <summary>A strict encoding. It rejects unpaired surrogates, which would map different persistence ids to one folder.</summary>

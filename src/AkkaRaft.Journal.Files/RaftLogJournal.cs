@@ -34,7 +34,7 @@ public sealed class RaftLogJournal(Config config) : WriteJournalBase
     public static Config DefaultConfig { get; } =
         ConfigurationFactory.FromResource("AkkaRaft.Journal.Files.reference.conf", typeof(RaftLogJournal).Assembly);
 
-    /// <summary>Do not cache this. Akka replaces it when an extension adds configuration, and the old one lacks new bindings.</summary>
+    // Do not cache this. Akka replaces it when an extension adds configuration, and the old instance lacks new bindings.
     private static Serialization Serializers => Context.System.Serialization;
 
     /// <inheritdoc />
@@ -205,7 +205,8 @@ public sealed class RaftLogJournal(Config config) : WriteJournalBase
         return log;
     }
 
-    /// <summary>Opening a log creates it if it is missing. The end mark cannot prevent that, because it is gone with its folder.</summary>
+    /// <summary>Throws if a log that a failure has closed has lost records since.</summary>
+    /// <remarks>Opening a log creates it if it is missing. The end mark cannot prevent that, because it is gone with its folder.</remarks>
     private void RequireEarlierRecords(string persistenceId)
     {
         if (_closedAt.TryGetValue(persistenceId, out var written))

@@ -56,7 +56,7 @@ internal static class JournalDatabase
           CONSTRAINT journal_uq UNIQUE (persistence_id, sequence_number))
         """;
 
-    /// <summary>A server writes no tags. But each trim deletes from this table, which the application may fill.</summary>
+    // A server writes no tags. But each trim deletes from this table, which the application may fill.
     private const string CreateTags =
         """
         CREATE TABLE tags (
@@ -68,7 +68,7 @@ internal static class JournalDatabase
         CREATE INDEX tags_persistence_id_sequence_nr_idx ON tags (persistence_id, sequence_nr)
         """;
 
-    /// <summary>Fails if a column is missing. Unlike a query, a prepared statement needs no rights.</summary>
+    /// <summary>A statement that fails if a column is missing. Unlike a query, a prepared statement needs no rights.</summary>
     private const string CheckColumns =
         """
         PREPARE columns AS
@@ -148,7 +148,7 @@ internal static class JournalDatabase
         return command.ExecuteScalar();
     }
 
-    /// <summary>Adds the root cause, because Npgsql's own message may say only that it failed to connect.</summary>
+    /// <summary>Describes a failure with its root cause, because Npgsql's own message may say only that it failed to connect.</summary>
     private static string Describe(Exception failure)
     {
         var noticed = OneLine(failure);

@@ -10,7 +10,7 @@ namespace AkkaRaft.Journal.PostgreSql;
 /// <summary>Akka.Persistence.Sql on PostgreSQL. This class gives it safe connections, and checks the database before each start.</summary>
 internal sealed class PostgreSqlRaftJournal(string connectionString) : SqlRaftJournal(Provider, WithSynchronousCommit(connectionString))
 {
-    /// <summary>This dialect also works with newer versions.</summary>
+    // This dialect also works with newer versions.
     private const string Provider = "PostgreSQL.15";
 
     private readonly string _connectionString = WithSynchronousCommit(connectionString);
@@ -26,10 +26,11 @@ internal sealed class PostgreSqlRaftJournal(string connectionString) : SqlRaftJo
     protected override DataOptions CreateOptions() =>
         new DataOptions().UseConnectionString(Provider, _connectionString).UseAfterConnectionOpened(_ => { }, CheckAsync);
 
-    /// <summary>
+    /// <summary>Checks a connection before it is used, and opens it again if it was closed.</summary>
+    /// <remarks>
     /// A timeout, an administrator or a restart may have closed a pooled connection, and Npgsql does not check that. A failed write would
     /// restart the server. Before the transaction, it is still safe to try again.
-    /// </summary>
+    /// </remarks>
     private async Task CheckAsync(DbConnection opened, CancellationToken cancellation)
     {
         var connection = (NpgsqlConnection)opened;
@@ -46,7 +47,8 @@ internal sealed class PostgreSqlRaftJournal(string connectionString) : SqlRaftJo
         }
     }
 
-    /// <summary>A new connection may lead to an older copy of the database, for example after a failover.</summary>
+    /// <summary>Throws if the database lacks records that were confirmed.</summary>
+    /// <remarks>A new connection may lead to an older copy of the database, for example after a failover.</remarks>
     private async Task RequireRecordsAsync(NpgsqlConnection connection, CancellationToken cancellation)
     {
         var confirmed = LastConfirmed;

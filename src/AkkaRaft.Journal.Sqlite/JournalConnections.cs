@@ -16,7 +16,7 @@ internal sealed class JournalConnections(SqliteJournalFiles files) : DataContext
 
     private static readonly int CheckpointPages = Random.Shared.Next(MinCheckpointPages, MaxCheckpointPages);
 
-    /// <summary>Without a size limit, the write-ahead log would keep the largest size that a slow reader has ever caused.</summary>
+    // Without a size limit, the write-ahead log would keep the largest size that a slow reader has ever caused.
     private static readonly string Pragmas = $"{SqliteFile.SyncPragmas}; PRAGMA journal_size_limit={WriteAheadLog.KeptBytes}";
 
     public static void OnOpened(DbConnection opened)

@@ -10,7 +10,9 @@ namespace AkkaRaft.Journal.Sqlite;
 /// </remarks>
 internal sealed class OpenDatabase : IDisposable
 {
-    /// <summary>The pool closes idle connections. Without this one, SQLite would then be right to delete the log.</summary>
+    /// <summary>
+    /// A connection that stays open. The pool closes idle connections, and without this one, SQLite would then be right to delete the log.
+    /// </summary>
     private readonly SqliteConnection _connection;
     private readonly FileInUse _database;
     private readonly FileInUse _log;

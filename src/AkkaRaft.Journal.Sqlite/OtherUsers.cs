@@ -9,7 +9,8 @@ namespace AkkaRaft.Journal.Sqlite;
 /// <summary>Finds out who else keeps data in a journal's file. A repair must not rename such a file.</summary>
 internal static class OtherUsers
 {
-    /// <summary>Litestream adds tables to the databases that it copies. They hold none of the application's data.</summary>
+    /// <summary>The query for a table of another user.</summary>
+    /// <remarks>Litestream adds tables to the databases that it copies. They hold none of the application's data.</remarks>
     private const string OtherTable =
         """
         SELECT name FROM sqlite_master
@@ -36,7 +37,9 @@ internal static class OtherUsers
 
     public static string? InNote(string file) => JournalCopy.SizeOf(NoteOf(file)) > 0 ? File.ReadAllText(NoteOf(file)) : null;
 
-    /// <summary>Looks at the readable part of the file, and changes nothing.</summary>
+    /// <summary>
+    /// Describes another user of the file, or returns null. It looks at the readable part of the file, and changes nothing.
+    /// </summary>
     /// <exception cref="RaftJournalException">The file cannot be read for another reason than damage.</exception>
     public static string? InFile(string connectionString, string serverId)
     {

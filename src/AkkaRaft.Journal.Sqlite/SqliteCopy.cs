@@ -10,7 +10,7 @@ internal static class SqliteCopy
     private const string SchemaQuery =
         "SELECT group_concat(type || ' ' || name, ',' ORDER BY type DESC, name) FROM sqlite_master WHERE name NOT LIKE 'sqlite_%'";
 
-    /// <summary>One damaged page can make SQLite report each of its rows.</summary>
+    // One damaged page can make SQLite report each of its rows.
     private const int MaxShownFaults = 20;
 
     private static readonly string[] Endings = ["", "-wal", "-journal"];

@@ -10,7 +10,9 @@ internal static class SqliteFile
 {
     public const string Provider = "SQLite.MS";
 
-    /// <summary>Make SQLite sync the write-ahead log in each commit. On macOS, only <c>fullfsync</c> flushes the drive's cache.</summary>
+    /// <summary>
+    /// The pragmas that make SQLite sync the write-ahead log in each commit. On macOS, only <c>fullfsync</c> flushes the drive's cache.
+    /// </summary>
     public const string SyncPragmas = "PRAGMA synchronous=FULL; PRAGMA fullfsync=ON";
 
     private const long FullSynchronous = 2;
@@ -97,7 +99,8 @@ internal static class SqliteFile
         }
     }
 
-    /// <summary>A server waits while another program has locked the file, as it does for a database that is down.</summary>
+    /// <summary>Returns the error for a journal that cannot be opened. It is transient if the file is locked.</summary>
+    /// <remarks>A server waits while another program has locked the file, as it does for a database that is down.</remarks>
     public static RaftJournalException CannotOpen(string file, Exception failure) =>
         new($"The journal {file} cannot be opened: {failure.Message}", failure)
         {
@@ -196,7 +199,8 @@ internal static class SqliteFile
         return rows.FaultOfEnd(file, synced) ?? rows.FaultOfColumns();
     }
 
-    /// <summary>Until this server has written to it, a table with other columns is not damaged. It belongs to the application.</summary>
+    /// <summary>Throws if a table lacks one of the columns.</summary>
+    /// <remarks>Until this server has written to it, a table with other columns is not damaged. It belongs to the application.</remarks>
     private static void RequireColumns(SqliteConnection connection, string file, string table, string columns)
     {
         try

@@ -19,14 +19,16 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
     private readonly Lock _maintenance = new();
     private int _roundsSinceNote;
 
-    /// <summary>It stays open, so that a write needs no free file descriptor.</summary>
+    /// <summary>The journal's end mark. It stays open, so that a write needs no free file descriptor.</summary>
     private EndMark? _mark;
     private long _marked;
 
-    /// <summary>Null until the first transaction after the check has ended.</summary>
+    /// <summary>Keeps the database open. Null until the first transaction after the check has ended.</summary>
     private OpenDatabase? _open;
 
-    /// <summary>Null until the journal has been checked. An earlier write must not change the mark, which may prove damage.</summary>
+    /// <summary>
+    /// The server's id; null until the journal has been checked. An earlier write must not change the mark, which may prove damage.
+    /// </summary>
     private string? _serverId;
 
     public string Location => SqliteFile.NameOf(connectionString);
@@ -49,10 +51,8 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
         }
     }
 
-    /// <summary>
-    /// Call this before a connection is opened. A new one would combine the index of a deleted log with a new log, and could damage the
-    /// database.
-    /// </summary>
+    /// <summary>Throws if the open database or its log is gone. Call this before a connection is opened.</summary>
+    /// <remarks>A new connection would combine the index of a deleted log with a new log, and could damage the database.</remarks>
     /// <exception cref="FileGoneException">The database or its log is gone.</exception>
     public void RequireInPlace()
     {
@@ -94,7 +94,7 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
 
     public bool Exists(string serverId) => JournalCopy.SizeOf(Location) > 0;
 
-    /// <summary>A missing file has no owner. The check of an existing one names it.</summary>
+    /// <summary>Returns null. A missing file has no owner, and the check of an existing one names its owner.</summary>
     public string? OtherOwner(string serverId) => null;
 
     public string? OtherUser(string serverId, string plugin, Config config) =>
@@ -125,7 +125,7 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
         return null;
     });
 
-    /// <summary>The plugin returns each connection to the pool.</summary>
+    /// <summary>Does nothing, because the plugin returns each connection to the pool.</summary>
     public Task ClosePluginAsync(ActorSystem system, string plugin, string serverId) => Task.CompletedTask;
 
     public void ClosePool()
@@ -167,7 +167,8 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
         }
     }
 
-    /// <summary>SQLite shrinks its write-ahead log only in a write, and a server with a full disk writes nothing.</summary>
+    /// <summary>Tries to shrink a large write-ahead log. Returns a problem if it stays far too large, or null.</summary>
+    /// <remarks>SQLite shrinks its write-ahead log only in a write, and a server with a full disk writes nothing.</remarks>
     private string? ReclaimSpace()
     {
         const long unusual = 2 * WriteAheadLog.KeptBytes;
@@ -182,7 +183,8 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
             : null;
     }
 
-    /// <summary>This connection has no busy timeout. If it waited for a reader, it would block all writes meanwhile.</summary>
+    /// <summary>Copies the write-ahead log into the database and truncates it, unless a reader is in the way.</summary>
+    /// <remarks>The connection has no busy timeout. If it waited for a reader, it would block all writes meanwhile.</remarks>
     private void TryCheckpoint()
     {
         using var connection = SqliteFile.OpenExisting(connectionString);

@@ -57,7 +57,9 @@ internal static class WriteAheadLog
         }
     }
 
-    /// <summary>Returns null if the path names no file. The marshaller frees the result.</summary>
+    /// <summary>
+    /// Resolves the symbolic links in a path, or returns null if the path names no file. The marshaller frees the result.
+    /// </summary>
     [DllImport("libc", EntryPoint = "realpath")]
     [return: MarshalAs(UnmanagedType.LPUTF8Str)]
     private static extern string? RealPath([MarshalAs(UnmanagedType.LPUTF8Str)] string path, nint buffer);
@@ -180,6 +182,6 @@ internal static class WriteAheadLog
         return ((ulong)first << 32) | second;
     }
 
-    /// <summary>A frame is chained if its checksum continues the one that is stored in the frame before it.</summary>
+    /// <summary>A frame of the log. It is chained if its checksum continues the one that is stored in the frame before it.</summary>
     private readonly record struct Frame(long Offset, uint Page, bool IsCommit, ulong Salt, bool IsChained);
 }

@@ -37,7 +37,10 @@ public sealed class KeyValueClient : IDisposable
     /// <summary>The underlying Raft client.</summary>
     public RaftClient RaftClient { get; }
 
-    /// <summary>Pass this to <see cref="Consistency.AtIndex"/> to read this client's writes. A revision is not a log index.</summary>
+    /// <summary>
+    /// The log index of this client's last write. Pass it to <see cref="Consistency.AtIndex"/> to read this client's writes. A revision is
+    /// not a log index.
+    /// </summary>
     public LogIndex LastWriteIndex => Connection.LastWriteIndex;
 
     internal TimeProvider Clock { get; init; }

@@ -13,7 +13,7 @@ namespace AkkaRaft.KeyValue;
 /// </remarks>
 public sealed class KeyValueLease : IAsyncDisposable
 {
-    /// <summary>If one renewal is lost, there is time for another.</summary>
+    // If one renewal is lost, there is time for another.
     internal const int RenewalsPerTimeToLive = 3;
 
     private readonly KeyValueClient _client;

@@ -35,13 +35,16 @@ public sealed class KeyValueStore
     /// <inheritdoc />
     public string Digest => State.Digest;
 
-    /// <summary>No user's code reads the store's format, so reading it back would only cost time and memory.</summary>
+    // No user's code reads the store's format, so reading it back would only cost time and memory.
     bool ISnapshotStateMachine.VerifiesSnapshots => false;
 
     /// <inheritdoc />
     public bool NeedsTime => State.Leases.Count > 0 || Auth.Tokens.Count > 0 || State.Compactor.NeedsTime || State.Import.IsRunning;
 
-    /// <summary>Set from the first write that exceeds the quota until an operator clears the alarm, like etcd's NOSPACE.</summary>
+    /// <summary>
+    /// The text of the alarm, or null. It is set from the first write that exceeds the quota until an operator clears it, like etcd's
+    /// NOSPACE.
+    /// </summary>
     public string? Alarm => State.Metadata.IsOutOfSpace
         ? "NOSPACE: the store refuses puts and new leases, because it has reached its quota or its leader was short of memory. Delete keys,"
             + $" or raise the quota or the memory limit. Then run {_commands.Quote("limits --clear-alarm")}"
@@ -69,7 +72,9 @@ public sealed class KeyValueStore
     /// <summary>The log index of the last command that this instance applied. It is not part of the state.</summary>
     internal long AppliedIndex { get; private set; }
 
-    /// <summary>This reads without the lock, because an estimate is enough.</summary>
+    /// <summary>
+    /// Whether the keys and old versions fill more than half of the memory. This reads without the lock, because an estimate is enough.
+    /// </summary>
     private bool IsShortOfMemory
     {
         get
@@ -263,7 +268,7 @@ public sealed class KeyValueStore
         return hasNoSecret ? request : request with { Token = Passwords.IdOf(request.Token) };
     }
 
-    /// <summary>A refusal has the revision 0, so that it tells a stranger nothing.</summary>
+    /// <summary>Turns an admission into a verdict. A refusal has the revision 0, so that it tells a stranger nothing.</summary>
     private static Verdict VerdictOf(Admission admission) => admission switch
     {
         { Error: { } error } => new Verdict(admission.Login?.User)

@@ -9,10 +9,10 @@ internal sealed class EventLoop : ExecutorService
     /// <summary>The maximum number of work items between two polls, so that queued work cannot starve the connections.</summary>
     private const int MaxRuns = 64;
 
-    /// <summary>Large enough for a frame of Akka's default maximum size, so that most frames need no reassembly.</summary>
+    // Large enough for a frame of Akka's default maximum size, so that most frames need no reassembly.
     private const int ReadBufferBytes = 128 * 1024;
 
-    /// <summary>Twice the work items that a request and its reply need on their way through Akka.Remote and a server.</summary>
+    // Twice the work items that a request and its reply need on their way through Akka.Remote and a server.
     private const int RunsPerFrame = 16;
 
     private readonly ConcurrentQueue<IRunnable> _work = new();

@@ -21,7 +21,7 @@ namespace AkkaRaft.Sharding;
 /// </summary>
 public sealed class RaftRegion
 {
-    /// <summary>Limits the memory of one call to about 20 MB, if all ids are as long as they can be.</summary>
+    // Limits the memory of one call to about 20 MB, if all ids are as long as they can be.
     private const int MaxPageIds = 10_000;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);

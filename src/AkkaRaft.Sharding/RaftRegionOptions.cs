@@ -8,7 +8,7 @@ namespace AkkaRaft.Sharding;
 /// </summary>
 public sealed class RaftRegionOptions : IJournalOptions
 {
-    /// <summary>The placement and the status of a region must each fit into Akka's default frame.</summary>
+    // The placement and the status of a region must each fit into Akka's default frame.
     private const int MaxGroups = 4096;
 
     /// <summary>

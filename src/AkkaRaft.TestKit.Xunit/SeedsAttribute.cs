@@ -6,7 +6,7 @@ using Xunit.v3;
 namespace AkkaRaft.TestKit;
 
 /// <summary>
-/// Use it instead of <c>[Fact]</c> to run a test of a <see cref="RaftTestKit"/> with the seeds from 1 to a number. Each seed gets a new
+/// Runs a test of a <see cref="RaftTestKit"/> with the seeds from 1 to a number. Use it instead of <c>[Fact]</c>. Each seed gets a new
 /// instance of the class. The first failure ends the search, and shows what happened and how to repeat it.
 /// </summary>
 /// <remarks>If the environment variable <c>AKKARAFT_SEED</c> is set, only that seed runs.</remarks>

@@ -25,7 +25,7 @@ internal sealed class SeedsTestCase : XunitTestCase
     {
     }
 
-    /// <summary>Null in a test without a <see cref="SeedsAttribute"/>.</summary>
+    /// <summary>The running test case. Null in a test without a <see cref="SeedsAttribute"/>.</summary>
     public static SeedsTestCase? Current => TestContext.Current.TestCase as SeedsTestCase;
 
     public string Replay => SeedRange.ReplayOf(TestClassName, TestMethodName, Seed);

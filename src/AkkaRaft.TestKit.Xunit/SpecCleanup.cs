@@ -10,12 +10,14 @@ namespace AkkaRaft.TestKit.Xunit;
 /// </summary>
 internal sealed class SpecCleanup : IDisposable
 {
-    /// <summary>Far more than the tests that can run at once, but few enough for the memory.</summary>
+    // Far more than the tests that can run at once, but few enough for the memory.
     private static readonly int MaxRunning = Math.Max(32, 4 * Environment.ProcessorCount);
 
     private readonly ConcurrentQueue<RaftTestKit> _running = [];
 
-    /// <summary>These belong to earlier tests, so they must not fail the one that happens to be ending.</summary>
+    /// <summary>
+    /// The failures from disposing of specs. They belong to earlier tests, so they must not fail the one that happens to be ending.
+    /// </summary>
     private readonly ConcurrentQueue<Exception> _failures = [];
 
     public static SpecCleanup Current => (SpecCleanup)TestContext.Current.GetFixture(typeof(SpecCleanup)).AsTask().Block()!;

@@ -7,7 +7,7 @@ namespace AkkaRaft.TestKit.Xunit2;
 [AttributeUsage(AttributeTargets.Class)]
 internal sealed class EndsSpecAttribute : BeforeAfterTestAttribute
 {
-    /// <summary>xunit v2 does not pass the instance, but it creates it in the same async method.</summary>
+    /// <summary>The spec that was created last. xunit v2 does not pass the instance, but it creates it in the same async method.</summary>
     private static readonly AsyncLocal<RaftTestKit?> Latest = new();
 
     public static void OnCreated(RaftTestKit spec) => Latest.Value = spec;

@@ -50,6 +50,7 @@ public abstract class RaftTestKit : RaftTestKitBase
         }
     }
 
-    /// <summary>xunit v2 does not say whether a fact has failed, but its runners show the output only then.</summary>
+    /// <summary>Writes the kit's report to the test's output.</summary>
+    /// <remarks>xunit v2 does not say whether a fact has failed, but its runners show the output only then.</remarks>
     internal void WriteReport() => _reportTo?.WriteLine(Report());
 }

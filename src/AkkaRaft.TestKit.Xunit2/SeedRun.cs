@@ -8,7 +8,7 @@ internal sealed class SeedRun(int seed, string replay, IMessageBus bus) : IMessa
 {
     private static readonly AsyncLocal<SeedRun?> Ambient = new();
 
-    /// <summary>Null in a test without a <see cref="SeedsAttribute"/>.</summary>
+    /// <summary>The run of the current seed. Null in a test without a <see cref="SeedsAttribute"/>.</summary>
     public static SeedRun? Current
     {
         get => Ambient.Value;

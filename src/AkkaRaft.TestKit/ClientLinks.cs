@@ -21,12 +21,15 @@ internal sealed record ClientTraffic(bool IsReply, ServerId Server, Func<object?
 /// </summary>
 internal sealed class ClientLinks(TestNetwork network, IReadOnlyDictionary<ServerId, TestServer> servers)
 {
-    /// <summary>The default of <c>max-pending-requests</c>.</summary>
+    // The default of max-pending-requests.
     private const int MaxRemembered = 100_000;
 
     private readonly Lock _lock = new();
 
-    /// <summary>An answer has only its request's id. An entry stays after the answer, because each retry gets another.</summary>
+    /// <summary>
+    /// The clients' requests, because an answer has only its request's id. A request stays after the answer, because each retry gets
+    /// another.
+    /// </summary>
     private readonly Dictionary<RequestId, ClientRequest> _requests = [];
     private readonly Queue<RequestId> _oldestFirst = [];
 
@@ -78,7 +81,8 @@ internal sealed class ClientLinks(TestNetwork network, IReadOnlyDictionary<Serve
         _ => null,
     };
 
-    /// <summary>Items with the same delay stay in one batch.</summary>
+    /// <summary>Delivers the items of a batch with the delays that the rules give them.</summary>
+    /// <remarks>Items with the same delay stay in one batch.</remarks>
     private void Send<T>(IReadOnlyList<T> items, Func<T, TimeSpan[]?> route, Action<IReadOnlyList<T>> deliver)
     {
         var copies = items.SelectMany(item => (route(item) ?? [TimeSpan.Zero]).Select(delay => new { Item = item, Delay = delay }));
@@ -105,7 +109,7 @@ internal sealed class ClientLinks(TestNetwork network, IReadOnlyDictionary<Serve
         return delays;
     }
 
-    /// <summary>Returns null if the rules do not apply to this request.</summary>
+    /// <summary>Returns the delay of each copy that arrives, or null if the rules do not apply to this request.</summary>
     private TimeSpan[]? DelaysOf(ClientRequest request, ServerId server, bool isReply) => ContentOf(request) is { } content
         ? network.DelaysOf(new ClientTraffic(isReply, server, () => Read(content, request is ProposeRequest, server)))
         : null;

@@ -96,15 +96,15 @@ public sealed class ClusterTrace
         Add(sent.From.Value, sent.To.Value, message, IsRoutine(message) ? Topic.Routine : Topic.Raft, delays);
     }
 
-    /// <summary>Without delays, it is a request of the client itself, such as one that opens a session.</summary>
+    /// <summary>Adds a client's request. Without delays, it is a request of the client itself, such as one that opens a session.</summary>
     internal void OnRequest(IActorRef? client, ServerId server, object request, TimeSpan[]? delays) =>
         Add(NameOf(client), server.Value, request, TopicOf(delays is not null), delays);
 
-    /// <summary>Without delays, it is a reply that concerns only the client itself, such as a redirect.</summary>
+    /// <summary>Adds a server's reply. Without delays, it is a reply that concerns only the client itself, such as a redirect.</summary>
     internal void OnReply(ServerId server, IActorRef client, object reply, TimeSpan[]? delays) =>
         Add(server.Value, NameOf(client), reply, TopicOf(delays is not null), delays);
 
-    /// <summary>What happens while the test is cleaned up would only push its last events out of sight.</summary>
+    /// <summary>Stops recording. What happens while the test is cleaned up would only push its last events out of sight.</summary>
     internal void End() => _lock.Run(() => _hasEnded = true);
 
     internal static string TimeOf(TimeSpan at) => at.TotalSeconds.ToString("0.000", CultureInfo.InvariantCulture);

@@ -14,10 +14,10 @@ namespace AkkaRaft.TestKit;
 /// </summary>
 internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec codec)
 {
-    /// <summary>Each step copies the whole state, so only the start of a long test is checked.</summary>
+    // Each step copies the whole state, so only the start of a long test is checked.
     private const int MaxSteps = 200;
 
-    /// <summary>A server may still add steps during the check, if one of the spec's other threads sends a command.</summary>
+    // A server may still add steps during the check, if one of the spec's other threads sends a command.
     private readonly ConcurrentQueue<Step> _steps = [];
     private int _checkedSteps;
 
@@ -28,7 +28,7 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
     /// <summary>Adds a command. <paramref name="read"/> returns a new copy of it in each call.</summary>
     public void Add(LogIndex index, Func<object> read, ContextAnswers? answers) => Add(new CommandStep(index, read) { Answers = answers });
 
-    /// <summary>Does nothing if no step has been added since the last run.</summary>
+    /// <summary>Runs the check, unless no step has been added since the last run.</summary>
     /// <exception cref="RaftTestException">The state machine is not deterministic.</exception>
     public void Run()
     {
@@ -134,7 +134,7 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
 
     private abstract record Step
     {
-        /// <summary>Null for a step before the server has set the context.</summary>
+        /// <summary>What the context has answered during the step. Null for a step before the server has set the context.</summary>
         public ContextAnswers? Answers { get; init; }
     }
 

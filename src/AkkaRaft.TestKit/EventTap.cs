@@ -37,7 +37,8 @@ internal sealed class EventTap(PayloadCodec codec, ClusterTrace trace)
         }
     }
 
-    /// <summary>The other servers and every replay publish the same event again.</summary>
+    /// <summary>Traces an event and sends it to the subscribers, unless it is a repeat.</summary>
+    /// <remarks>The other servers and every replay publish the same event again.</remarks>
     public void OnEvent(ServerId server, StoredEvent stored)
     {
         lock (_lock)

@@ -116,7 +116,8 @@ internal sealed class HashOrder
     private static ImmutableHashSet<T> Reversed<T>(ImmutableHashSet<T> set, Func<object?, object?> _) =>
         set.WithComparer(new Inverted<T>(set.KeyComparer));
 
-    /// <summary>Immutable collections enumerate by hash code, so inverted hash codes reverse their order.</summary>
+    /// <summary>A comparer with inverted hash codes.</summary>
+    /// <remarks>Immutable collections enumerate by hash code, so inverted hash codes reverse their order.</remarks>
     private sealed class Inverted<T>(IEqualityComparer<T> inner) : IEqualityComparer<T>, IEquivalentComparer
     {
         public bool Equals(T? left, T? right) => inner.Equals(left, right);

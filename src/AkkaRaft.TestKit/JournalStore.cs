@@ -131,7 +131,8 @@ public sealed class JournalStore
         }
     }
 
-    /// <summary>Writes complete in order. If a crash or a resume has ended this one, its timer must not hurry a later one.</summary>
+    /// <summary>Completes the held writes up to a request.</summary>
+    /// <remarks>Writes complete in order. If a crash or a resume has ended this write, its timer must not hurry a later one.</remarks>
     private void WriteUpTo(WriteMessages request)
     {
         lock (_lock)

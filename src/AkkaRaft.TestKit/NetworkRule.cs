@@ -7,7 +7,8 @@ public sealed class NetworkRule
     private readonly int _maxHits;
     private readonly Func<TimeSpan, TimeSpan[]> _fault;
 
-    /// <summary>The fault takes the delay of one copy of a message, and returns the delays of the copies that it leaves.</summary>
+    /// <summary>Creates a rule.</summary>
+    /// <remarks>The fault takes the delay of one copy of a message, and returns the delays of the copies that it leaves.</remarks>
     internal NetworkRule(Func<object, bool> matches, int maxHits, Func<TimeSpan, TimeSpan[]> fault)
     {
         _matches = matches;

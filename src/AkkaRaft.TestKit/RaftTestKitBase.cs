@@ -25,7 +25,8 @@ namespace AkkaRaft.TestKit;
 /// </remarks>
 public abstract class RaftTestKitBase : VirtualTimeTestKit
 {
-    /// <summary>A leader looks at its clock once a second, and then sets an alarm for a timer that is near.</summary>
+    /// <summary>How long before a timer the clock's jump ends.</summary>
+    /// <remarks>A leader looks at its clock once a second, and then sets an alarm for a timer that is near.</remarks>
     private static readonly TimeSpan RunUp = 1.5 * StateMachineDriver.Interval;
 
     private readonly Dictionary<ServerId, TestServer> _servers;
@@ -392,7 +393,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     /// <summary>Returns the end of the trace and the seed, for a failure that does not have them yet.</summary>
     internal string Report() => Describe();
 
-    /// <summary>For the kit's own tests, which break a check on purpose.</summary>
+    /// <summary>Forgets the check that has failed. This is for the kit's own tests, which break a check on purpose.</summary>
     internal void ForgetViolation() => _violation = null;
 
     private ActorSelection RelayOf(ServerId server) => Sys.ActorSelection(_servers[server].Address);
@@ -446,7 +447,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
         _servers[server].Start(settings, hooks, _stateMachine, ComparesStates);
     }
 
-    /// <summary>An overdue timer is waiting for a leader, so it does not count.</summary>
+    /// <summary>Returns when the next timer is due, or null. An overdue timer is waiting for a leader, so it does not count.</summary>
     private DateTimeOffset? NextTimer() => Running()
         .Select(server => (DateTimeOffset?)server.Record.Context?.FirstDue)
         .Where(due => due > UtcNow)
@@ -476,7 +477,9 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
             && HaveSameEntries(server.Journal.Entries, first.Journal.Entries));
     }
 
-    /// <summary>Compares only the common suffix, because each log may be compacted at a different index.</summary>
+    /// <summary>
+    /// Whether two logs agree. It compares only the common suffix, because each log may be compacted at a different index.
+    /// </summary>
     private static bool HaveSameEntries(IReadOnlyList<LogEntry> left, IReadOnlyList<LogEntry> right) =>
         left.TakeLast(right.Count).SequenceEqual(right.TakeLast(left.Count));
 
@@ -538,7 +541,8 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
         }
     }
 
-    /// <summary>Keeps the spec's actors running meanwhile, because the other actor may be waiting for one of them.</summary>
+    /// <summary>Waits until an actor has processed its mailbox.</summary>
+    /// <remarks>The spec's actors keep running meanwhile, because the other actor may be waiting for one of them.</remarks>
     private void AwaitMailbox(IActorRef actor)
     {
         var answer = actor.Ask<ActorIdentity>(new Identify(null!), Scheduler.Thread.Patience);

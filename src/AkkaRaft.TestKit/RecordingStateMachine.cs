@@ -13,7 +13,9 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
     : ITimedStateMachine, IHistoryStateMachine, IVersionedStateMachine, IStateDigest, ICheckedStateMachine, IWithContext,
         IAlarmStateMachine, IStateMachineWrapper
 {
-    /// <summary>Keeps an exception too. The kit asks after each step, and a cyclic state takes seconds to fail.</summary>
+    /// <summary>
+    /// The cached digest, or the exception from computing it. The kit asks after each step, and a cyclic state takes seconds to fail.
+    /// </summary>
     private Lazy<string>? _digest;
     private RecordingContext? _context;
 
@@ -120,7 +122,8 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
     {
         public bool VerifiesSnapshots => inner.VerifiesSnapshots;
 
-        /// <summary>A spare is not recorded, because it would look like a restart of the server.</summary>
+        /// <summary>Creates another instance of the test's state machine, or returns null if the factory returns the same one.</summary>
+        /// <remarks>A spare is not recorded, because it would look like a restart of the server.</remarks>
         public IStateMachine? CreateSpare()
         {
             var spare = code();

@@ -13,7 +13,9 @@ internal sealed class ReplayContext(ContextAnswers? answers, PayloadCodec codec)
 
     public IStateMachineTimers Timers => this;
 
-    /// <summary>The order counts: it decides the positions of events, and which of two timers fires first.</summary>
+    /// <summary>
+    /// What the state machine has asked for. The order counts: it decides the positions of events, and which of two timers fires first.
+    /// </summary>
     public List<string> Requests { get; } = [];
 
     public static ReplayContext GiveTo(IStateMachine machine, ContextAnswers? answers, PayloadCodec codec)
@@ -30,7 +32,7 @@ internal sealed class ReplayContext(ContextAnswers? answers, PayloadCodec codec)
     public void StartPeriodicTimer(string name, object command, TimeSpan initialDelay, TimeSpan interval) =>
         Requests.Add($"start {name} {DigestOf(command)} {initialDelay} {interval}");
 
-    /// <summary>Timers can be canceled in any order with the same result, so this is not listed.</summary>
+    /// <summary>Does nothing. Timers can be canceled in any order with the same result, so a cancellation is not listed.</summary>
     public void Cancel(string name)
     {
     }

@@ -29,6 +29,6 @@ internal static class SeedRange
     public static string ReplayOf(string testClass, string method, int seed) =>
         $"dotnet test -e {Variable}={seed} --filter FullyQualifiedName={testClass}.{method}";
 
-    /// <summary>The kit's own exceptions already show what happened.</summary>
+    /// <summary>Whether a failure's messages include the trace. The kit's own exceptions already show what happened.</summary>
     public static bool HasReport(IEnumerable<string?> messages) => messages.Any(message => message?.Contains(ClusterTrace.Heading) == true);
 }

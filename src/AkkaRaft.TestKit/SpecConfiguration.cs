@@ -19,8 +19,8 @@ internal static class SpecConfiguration
     private static readonly Config VirtualClock = ConfigurationFactory.ParseString($"{SchedulerKey} = \"{NameOf<VirtualScheduler>()}\"");
 
     /// <summary>
-    /// These take precedence, so that a spec can share the HOCON of its service. Loggers run at once, so that the log level has no effect
-    /// on the order of the other actors.
+    /// The settings of the dispatchers. They take precedence, so that a spec can share the HOCON of its service. Loggers run at once, so
+    /// that the log level has no effect on the order of the other actors.
     /// </summary>
     private static readonly Config Threads = ConfigurationFactory.ParseString($$"""
         akka.actor.default-dispatcher.type = "{{NameOf<SeededDispatcher.Factory>()}}"
@@ -39,16 +39,18 @@ internal static class SpecConfiguration
         }
         """);
 
-    /// <summary>A node's file has one of these keys.</summary>
+    /// <summary>The keys that reveal a node's file, which has at least one of them.</summary>
     private static readonly string[] NodeKeys = ["akka-raft.members", "akka-raft.server-id", "akka-raft.discovery"];
 
-    /// <summary>A node's transport may need certificates, and its disk a folder, which only its own machine has.</summary>
+    /// <summary>The settings that override those of a node's file.</summary>
+    /// <remarks>A node's transport may need certificates, and its disk a folder, which only its own machine has.</remarks>
     private static readonly Config InsteadOfNode = ConfigurationFactory.ParseString("""
         akka.actor.provider = local
         akka-raft.disk-directory = ""
         """);
 
-    /// <summary>A spec must not take a service's port, join its cluster or write to its backups. That service may be running.</summary>
+    /// <summary>The settings that keep a spec apart from the service whose HOCON it shares.</summary>
+    /// <remarks>A spec must not take a service's port, join its cluster or write to its backups. That service may be running.</remarks>
     private static readonly Config Isolation = ConfigurationFactory.ParseString("""
         akka.remote.dot-netty.tcp { hostname = "127.0.0.1", public-hostname = "", port = 0, public-port = 0 }
         akka.cluster.seed-nodes = []

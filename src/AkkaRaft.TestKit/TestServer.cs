@@ -105,7 +105,7 @@ internal sealed class TestServer
 
     public bool HoldsBack(SeededDispatcher.Delivery delivery) => _hold?.TryHold(delivery, Name) == true;
 
-    /// <summary>Call this when the actors are idle.</summary>
+    /// <summary>Updates the server's status. Call this when the actors are idle.</summary>
     public void ReadStatus()
     {
         if (Raft is not null && _sources.Supervisor is null)

@@ -15,11 +15,11 @@ internal sealed class ThrownExceptions
     private readonly List<Thrown> _unexpected = [];
     private readonly List<Type> _allowed = [];
 
-    /// <summary>Returns false if it is a repeat.</summary>
+    /// <summary>Records an exception at an entry. Returns false if it is a repeat.</summary>
     public bool AddOfEntry(ServerId server, LogEntry entry, Exception cause) =>
         Add($"entry {entry.Term} {entry.Index}", new Thrown($"Entry {entry.Index} has thrown on {server}", cause, IsOfEntry: true));
 
-    /// <summary>Returns false if it is a repeat.</summary>
+    /// <summary>Records an exception of an event handler. Returns false if it is a repeat.</summary>
     public bool AddOfHandler(string handler, long position, Exception cause) => Add(
         $"handler {handler} {position}",
         new Thrown($"The event handler '{handler}' has thrown at event {position}", cause, IsOfEntry: false));
@@ -36,7 +36,7 @@ internal sealed class ThrownExceptions
     public TException? Expect<TException>()
         where TException : Exception => (TException?)Take(thrown => thrown.Cause is TException);
 
-    /// <summary>The spec has received this failure of a command, so it is the spec's to judge.</summary>
+    /// <summary>Counts a command's exception as expected. The spec has received this failure, so it is the spec's to judge.</summary>
     public void Expect(CommandFailedException received)
     {
         var error = $"{received.ExceptionType}: {received.ExceptionMessage}";

@@ -69,7 +69,9 @@ internal sealed class TraceText(PayloadCodec codec)
 
     private static string Granted(bool isGranted) => isGranted ? "granted" : "refused";
 
-    /// <summary>Only these two details are the application's own words.</summary>
+    /// <summary>
+    /// Describes a rejection. It shows the detail for only two reasons, because only their details are the application's own words.
+    /// </summary>
     private static string Rejected(RejectionReason reason, string? detail) =>
         reason is RejectionReason.CommandFailed or RejectionReason.InvalidCommand
             ? $"rejected: {reason}: {Shortened(detail ?? "")}"
@@ -90,7 +92,8 @@ internal sealed class TraceText(PayloadCodec codec)
         _ => $"{message.GetType().Name} (term {message.Term})",
     };
 
-    /// <summary>The user's serializer or <c>ToString</c> may throw, which must not hide the failure that is being reported.</summary>
+    /// <summary>Returns a value as short text, even if reading or printing it throws.</summary>
+    /// <remarks>The user's serializer or <c>ToString</c> may throw, which must not hide the failure that is being reported.</remarks>
     private static string Print(Func<object> read)
     {
         try

@@ -87,7 +87,8 @@ public static class VirtualAsk
             _watchdog?.Dispose();
         }
 
-        /// <summary>A spec that awaits the task directly would otherwise hang.</summary>
+        /// <summary>Fails the task if virtual time has not advanced since the last call.</summary>
+        /// <remarks>A spec that awaits the task directly would otherwise hang.</remarks>
         private void FailIfStuck()
         {
             var now = scheduler.MonotonicClock;

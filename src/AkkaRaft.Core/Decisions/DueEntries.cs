@@ -34,14 +34,16 @@ internal sealed class DueEntries(ServerState state, IOwnEntries log)
 
     private StateMachineView Machine => state.Machine;
 
-    /// <summary>Call this before the proposals of clients enter the log.</summary>
+    /// <summary>
+    /// Notes that sessions are in use, and registers the event handlers. Call this before the proposals of clients enter the log.
+    /// </summary>
     public void BeforeProposals()
     {
         _sessions.NoteUse(state.Now);
         RegisterHandlers();
     }
 
-    /// <summary>Call this after each input.</summary>
+    /// <summary>Appends the entries that are due. Call this after each input.</summary>
     public void AppendDue()
     {
         if (state.Stop.Phase != StopPhase.None || state.Fitness.HasFailed)
@@ -59,10 +61,11 @@ internal sealed class DueEntries(ServerState state, IOwnEntries log)
         }
     }
 
-    /// <summary>
+    /// <summary>Appends an entry for each event handler that this leader has not registered yet.</summary>
+    /// <remarks>
     /// Handlers must be registered before this leader's first command or timer, or they would miss its events. The leader may not know yet
     /// whether they are registered, but one more entry is cheaper than a command that waits.
-    /// </summary>
+    /// </remarks>
     private void RegisterHandlers()
     {
         var names = Machine.Profile.EventHandlers;
@@ -108,9 +111,10 @@ internal sealed class DueEntries(ServerState state, IOwnEntries log)
         }
     }
 
-    /// <summary>
-    /// This does not wait for a slow state machine. One large step after many waiting commands would end the leases that they renew.
-    /// </summary>
+    /// <summary>Appends an entry that advances the state machine's clock, if one is due.</summary>
+    /// <remarks>
+    /// The leader does not wait for a slow state machine. One large step after many waiting commands would end the leases that they renew.
+    /// </remarks>
     private void AdvanceClock()
     {
         if (!Machine.Summary.NeedsTime)

@@ -57,7 +57,8 @@ internal sealed class FailedCommandRule(ServerState state, EntryFailure failure)
     /// <summary>Whether a member has thrown too, or has other code and waits for the leader's outcome.</summary>
     public bool Agrees(StateReport report) => Threw(report) || state.Reports.IsHeldBefore(Index, report);
 
-    /// <summary>A member may have left the entry out instead. A leader would have that decision, but a follower may not.</summary>
+    /// <summary>Whether a member has applied the entry, in this run or an earlier one.</summary>
+    /// <remarks>The member may have skipped the entry instead. A leader would have that decision, but a follower may not.</remarks>
     public bool HasEverApplied(StateReport report) => report.EverApplied >= Index
         && (state.Term.Role == RaftRole.Leader || report.LastLeftOut < Index || state.Skips.About(report.LastLeftOut) is not null);
 
@@ -73,7 +74,8 @@ internal sealed class FailedCommandRule(ServerState state, EntryFailure failure)
         return IsFrom(report, leader.NoOp) && report.EverApplied < Index && (hasFailed || hasMovedOn);
     }
 
-    /// <summary>A leader answers only after it has committed the no-op of its term, so that entry is in the log.</summary>
+    /// <summary>The leader that appended the entry, and all later leaders in the log.</summary>
+    /// <remarks>A leader answers only after it has committed the no-op of its term, so that entry is in the log.</remarks>
     private IEnumerable<LeaderOfTerm> LeadersSince()
     {
         var log = state.Log;

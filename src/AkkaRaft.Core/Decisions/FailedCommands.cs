@@ -22,7 +22,9 @@ internal sealed class FailedCommands(ServerState state, ProgressTracker follower
     private IEnumerable<Progress> Responding =>
         followers.Peers.Where(peer => state.Now - peer.Contact.Last < state.Options.ElectionTimeoutMin);
 
-    /// <summary>Call this after each input.</summary>
+    /// <summary>
+    /// Appends the decision about a failed command, and the record of a loss, if they are due. Call this after each input.
+    /// </summary>
     public void AppendDue()
     {
         if (state.Failures is { MayLeaveOut: true, Current: { } failure } && state.Skips.About(failure.Index) is null)
@@ -47,11 +49,14 @@ internal sealed class FailedCommands(ServerState state, ProgressTracker follower
         }
     }
 
-    /// <summary>The former leader may be any member that answers heartbeats, or one that is still starting.</summary>
+    /// <summary>
+    /// Whether a former leader may still send its report. It may be any member that answers heartbeats, or one that is still starting.
+    /// </summary>
     private bool FormerLeaderMayStillReport() =>
         state.Failures.IsStarting || Responding.Any(peer => state.Reports.Of(peer.Id)?.Term != state.CurrentTerm);
 
-    /// <summary>A member that has not been sent the entry is harmless: it will get the decision before it may apply the entry.</summary>
+    /// <summary>Whether the decision must wait for a member that has been sent the entry, and has not agreed yet.</summary>
+    /// <remarks>A member that has not been sent the entry is harmless: it will get the decision before it may apply the entry.</remarks>
     private bool MustWaitForOthers(EntryFailure failure, FailedCommandRule rule)
     {
         _slow.RemoveWhere(member => Agrees(member) || followers.Of(member) is null);

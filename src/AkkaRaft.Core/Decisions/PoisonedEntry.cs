@@ -52,10 +52,11 @@ internal sealed class PoisonedEntry(ServerState state)
     /// <summary>Whether the entry is from before this server's start.</summary>
     public bool IsInherited => FailedAt <= _lastIndexAtStart;
 
-    /// <summary>Whether that start is recent. Other members may then be starting too.</summary>
+    /// <summary>Whether the entry is inherited, and this server has started recently. Other members may then be starting too.</summary>
     public bool IsStarting => IsInherited && state.Now - state.Term.StartedAt < 2 * state.Options.MaxApplyDelay;
 
-    /// <summary>A decision may take an election. Members that are down may take longer, and a node may have many groups.</summary>
+    /// <summary>How often the members are asked: often at first, and then rarely.</summary>
+    /// <remarks>A decision may take an election. Members that are down may take longer, and a node may have many groups.</remarks>
     private TimeSpan ExchangeInterval => AwaitsDecision && state.Now - Since < state.Options.MaxApplyDelay
         ? UndecidedInterval
         : StateReports.Interval;
@@ -100,7 +101,9 @@ internal sealed class PoisonedEntry(ServerState state)
         _blockedSince = null;
     }
 
-    /// <summary>Call this after each input.</summary>
+    /// <summary>
+    /// Exchanges reports with the members at intervals, while there is a failure or an unrecorded loss. Call this after each input.
+    /// </summary>
     public void AskIfDue()
     {
         var hasNews = Current is not null || state.Machine.Summary.UnrecordedLoss is not null;

@@ -12,13 +12,14 @@ internal sealed class SessionClock(TimeSpan electedAt)
 {
     private const int EntriesPerTimeout = 10;
 
-    /// <summary>A session expires once it has been idle for longer than its timeout.</summary>
+    /// <summary>How long after its timeout a session's expiry is due.</summary>
+    /// <remarks>A session expires once it has been idle for longer than its timeout.</remarks>
     private static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(1);
 
     private TimeSpan _countedUpTo = electedAt;
     private TimeSpan _lastUse = electedAt;
 
-    /// <summary>Call this for each proposal that may open or use a session.</summary>
+    /// <summary>Notes a proposal that may open or use a session. Call this for each of them.</summary>
     public void NoteUse(TimeSpan now) => _lastUse = now;
 
     /// <summary>Returns when the next entry is due, or null. The deadlines must include the effect of the previous entry.</summary>
@@ -42,6 +43,9 @@ internal sealed class SessionClock(TimeSpan electedAt)
         return new TimeEntry(TimedPart.Sessions, now - _countedUpTo) { Idle = now - idleSince };
     }
 
-    /// <summary>Call this once that entry is in the log. If it is never committed, its time is lost, and sessions live longer.</summary>
+    /// <summary>
+    /// Marks the time up to now as counted. Call this once the entry from <c>EntryAt</c> is in the log. If that entry is never committed,
+    /// its time is lost, and sessions live longer.
+    /// </summary>
     public void CountUpTo(TimeSpan now) => _countedUpTo = now;
 }

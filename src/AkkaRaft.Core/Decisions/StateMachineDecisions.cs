@@ -154,7 +154,7 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
     private bool AgreesToSkip(ServerId member) =>
         Reports.Of(member) is { } report && ObjectionToSkip(state.Failures.FailedAt, report) is null;
 
-    /// <summary>Call this only when every member has reported.</summary>
+    /// <summary>Returns the first member's objection to a decision, or null. Call this only when every member has reported.</summary>
     private string? FirstObjection(EntryPayload decision) =>
         state.Configuration.Members.Select(member => ObjectionTo(decision, Reports.Of(member)!)).OfType<string>().FirstOrDefault();
 

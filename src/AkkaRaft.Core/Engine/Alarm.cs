@@ -13,13 +13,16 @@ internal sealed class Alarm(ServerState state)
 
     private TimeSpan? _at;
 
-    /// <summary>A deadline that is further away is approached in steps. That also follows a wall clock that is set forward.</summary>
+    /// <summary>
+    /// The longest delay of the timer. A deadline that is further away is approached in steps, which also follows a wall clock that is set
+    /// forward.
+    /// </summary>
     private TimeSpan LongestDelay => TimeSpan.FromSeconds(state.Options.Sleeps ? 30 : 1);
 
     /// <summary>Returns whether a time has come. If not, makes sure that the server gets an input by then.</summary>
     public bool IsDueElseSet(TimeSpan deadline) => HasElapsedElseSet(deadline - state.Now);
 
-    /// <summary>The same for the time that is left.</summary>
+    /// <summary>Returns whether no time is left of a delay. If some is, makes sure that the server gets an input by its end.</summary>
     public bool HasElapsedElseSet(TimeSpan delay)
     {
         if (delay <= TimeSpan.Zero)

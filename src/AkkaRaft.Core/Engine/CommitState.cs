@@ -14,7 +14,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     /// <summary>The index of the snapshot that the state machine started from.</summary>
     private LogIndex _applyBase = commitIndex;
 
-    /// <summary>The decisions up to here are carried out. Only a follower with other code can be past its commit index.</summary>
+    /// <summary>The index up to which decisions are carried out. It exceeds the commit index only on a follower with other code.</summary>
     private LogIndex _decidedUpTo = commitIndex;
 
     public LogIndex CommitIndex { get; private set; } = commitIndex;

@@ -122,7 +122,9 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
         }
     }
 
-    /// <summary>Called when the term changes. Held replies may acknowledge entries that the new leader will overwrite.</summary>
+    /// <summary>
+    /// Drops the held messages when the term changes. Held replies may acknowledge entries that the new leader will overwrite.
+    /// </summary>
     public void DropHeldMessages() => _held.Clear();
 
     private void ReleaseMessages()
@@ -144,10 +146,11 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
         _held.RemoveRange(kept, _held.Count - kept);
     }
 
-    /// <summary>
-    /// A reply gets its fitness only when it leaves. One that has waited for a stalled journal would otherwise say that this server is fit,
-    /// and a leader with the same stall would hand over to it.
-    /// </summary>
+    /// <summary>Sends a message, and puts the current fitness into an <c>AppendEntriesReply</c>.</summary>
+    /// <remarks>
+    /// A reply that has waited for a stalled journal would otherwise say that this server is fit, and a leader with the same stall would
+    /// hand over to it.
+    /// </remarks>
     private void SendNow(RaftMessage message)
     {
         if (message is AppendEntriesReply reply && reply.Fitness != state.Fitness.Level)

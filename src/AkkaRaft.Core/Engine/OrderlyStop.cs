@@ -6,19 +6,19 @@ namespace AkkaRaft.Core.Engine;
 [Experimental("RAFT100")]
 public enum StopPhase
 {
-    /// <summary>It has not been told to stop.</summary>
+    /// <summary>The server has not been told to stop.</summary>
     None,
 
-    /// <summary>It is transferring its leadership.</summary>
+    /// <summary>The server is transferring its leadership.</summary>
     HandingOver,
 
-    /// <summary>It no longer takes part in the protocol, and only completes its writes and applies what was committed.</summary>
+    /// <summary>The server no longer takes part in the protocol, and only completes its writes and applies what was committed.</summary>
     Finishing,
 
-    /// <summary>It has finished, and may end.</summary>
+    /// <summary>The server has finished, and may end.</summary>
     Finished,
 
-    /// <summary>Its work has taken longer than <see cref="RaftOptions.MaxWriteStall"/>. It should end anyway.</summary>
+    /// <summary>The server's work has taken longer than <see cref="RaftOptions.MaxWriteStall"/>. The server should end anyway.</summary>
     TimedOut,
 }
 
@@ -34,7 +34,8 @@ internal sealed class OrderlyStop(ServerState state)
 
     private bool IsStuck => state.Failures.Halt is not null || state.Failures.IsAppliedElsewhere;
 
-    /// <summary>A leader may commit more as its last writes complete.</summary>
+    /// <summary>Whether the state machine has applied all that it must before the stop.</summary>
+    /// <remarks>A leader may commit more as its last writes complete.</remarks>
     private bool HasAppliedAll => state.Commits.LastApplied >= LogIndex.Max(_lastToApply, state.Commits.AnswersUpTo);
 
     public void Begin()
@@ -43,7 +44,8 @@ internal sealed class OrderlyStop(ServerState state)
         _deadline = state.Now + (2 * state.Options.ElectionTimeoutMax);
     }
 
-    /// <summary>A server that is finishing still takes decisions, because the clients of failed commands wait for them.</summary>
+    /// <summary>Whether the stop has come so far that the server drops an input.</summary>
+    /// <remarks>A server that is finishing still takes decisions, because the clients of failed commands wait for them.</remarks>
     public bool Ignores(RaftInput input) => Phase >= StopPhase.Finishing && input switch
     {
         Persisted or Applied or ApplyThrew or RebuildWanted or ReportReceived or TimerElapsed { Timer: RaftTimer.Alarm } => false,
@@ -51,7 +53,7 @@ internal sealed class OrderlyStop(ServerState state)
         _ => true,
     };
 
-    /// <summary>Call this after each input.</summary>
+    /// <summary>Moves on to the next phase, if the current one has ended. Call this after each input.</summary>
     public void Continue(bool isTransferring)
     {
         if (Phase == StopPhase.HandingOver && (!isTransferring || state.Alarm.IsDueElseSet(_deadline)))

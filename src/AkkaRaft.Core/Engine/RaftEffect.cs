@@ -38,7 +38,7 @@ public sealed record Apply(IReadOnlyList<LogEntry> Entries, IReadOnlyList<Reques
 [Experimental("RAFT100")]
 public sealed record LeaveOutEntry(LogIndex Index, string? Error) : RaftEffect
 {
-    /// <summary>See <see cref="SkipEntry.IsPresumed"/>.</summary>
+    /// <summary>Whether a former leader could not be asked about the entry. See <see cref="SkipEntry.IsPresumed"/>.</summary>
     public bool IsPresumed { get; init; }
 }
 

@@ -131,10 +131,11 @@ internal sealed class ServerFitness(ServerState state)
         return follower == Fitness.Fit || (follower == Fitness.Strained && !isOnlySlow);
     }
 
-    /// <summary>
-    /// Call this before each input. A server counts as strained from half the delay that makes it unfit. So a slow leader hands over only
-    /// to a follower that is twice as fast, and leadership does not go round in circles when all members are equally slow.
-    /// </summary>
+    /// <summary>Notes whether the state machine or the journal is strained. Call this before each input.</summary>
+    /// <remarks>
+    /// A server counts as strained from half the delay that makes it unfit. So a slow leader hands over only to a follower that is twice as
+    /// fast, and leadership does not go round in circles when all members are equally slow.
+    /// </remarks>
     public void Observe()
     {
         if (2 * state.Commits.Backlog.Delay.Ticks >= state.Options.MaxApplyDelay.Ticks && !OnlyWaitsForDecision)

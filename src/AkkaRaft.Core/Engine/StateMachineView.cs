@@ -63,6 +63,6 @@ internal sealed class StateMachineView(ServerState state, StateMachineProfile pr
             : Summary.Handlers.FirstOrDefault(handler => handler.BacklogBytes >= profile.MaxEventBacklogBytes);
     }
 
-    /// <summary>A migration may start timers.</summary>
+    /// <summary>Whether an entry can run code that needs the time. A migration may start timers.</summary>
     private static bool NeedsTime(LogEntry entry) => entry.Payload is Command or SessionCommand or FireTimer or ActivateRules;
 }

@@ -161,10 +161,11 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
         }
     }
 
-    /// <summary>
-    /// A follower with other code waits for this leader's state machine, so it looks fit even if all of them are slow. If it is the best
-    /// one, the voters with this leader's code are in trouble too. It gets its chance only when the lag has become very long.
-    /// </summary>
+    /// <summary>Whether the best follower looks fitter than this slow leader only because it runs other code.</summary>
+    /// <remarks>
+    /// A follower with other code waits for this leader's state machine, so it looks fit even if all state machines are slow. If it is the
+    /// best follower, the voters with this leader's code are in trouble too. It gets its chance only when the lag has become very long.
+    /// </remarks>
     private bool OnlyLooksFaster(Progress best) => best.Contact.HasOtherCode && state.Fitness.Reasons == Unfitness.ApplyLagging
         && RespondingVoters().Any(peer => peer.Contact is { HasOtherCode: false, Fitness: not Fitness.Fit })
         && state.Commits.Backlog.Delay < 10 * state.Options.MaxApplyDelay;

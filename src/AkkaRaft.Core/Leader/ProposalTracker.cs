@@ -102,7 +102,8 @@ internal sealed class ProposalTracker(ServerState state) : IProposers
     private LogEntry NextEntry(EntryPayload payload, List<LogEntry> batch) =>
         new(state.Log.LastIndex + (batch.Count + 1), state.CurrentTerm, payload);
 
-    /// <summary>A decision always fits, because the entries that fill the log are waiting for it.</summary>
+    /// <summary>Whether an entry is within the limits.</summary>
+    /// <remarks>A decision always fits, because the entries that fill the log are waiting for it.</remarks>
     private bool Fits(LogEntry entry, long unappliedBytes) =>
         entry.Payload is SkipEntry || (HasRoomFor(entry) && StateMachineKeepsUp(entry, unappliedBytes));
 

@@ -25,7 +25,7 @@ internal sealed class ClaimSet
         }
     }
 
-    /// <summary>The generator mixes all bits. A weaker hash would let claims with small numbers cancel each other out.</summary>
+    // The generator mixes all bits. A weaker hash would let claims with small numbers cancel each other out.
     private static ulong HashOf(Claim claim) =>
         new SeededRandom(new SeededRandom((ulong)claim.Group).Next() + (ulong)claim.Term.Value).Next();
 }

@@ -62,7 +62,9 @@ internal sealed class Link
         return inputs;
     }
 
-    /// <summary>Call this when a member here has started, stopped or changed its leader.</summary>
+    /// <summary>
+    /// Forgets which difference between the claims was explained. Call this when a member here has started, stopped or changed its leader.
+    /// </summary>
     public void CompareAgain() => _explained = null;
 
     public void Postpone(TimeSpan pause) => HeardAt += pause;

@@ -42,10 +42,10 @@ public sealed record NoOp : EntryPayload
     /// <summary>The shared instance, which says nothing about a leader.</summary>
     public static readonly NoOp Instance = new();
 
-    /// <summary>The <see cref="StateMachineProfile.Code"/> of its leader, or 0 if it is unknown.</summary>
+    /// <summary>The <see cref="StateMachineProfile.Code"/> of the leader that appended this entry, or 0 if it is unknown.</summary>
     public long LeaderCode { get; init; }
 
-    /// <summary>The id of its leader's <see cref="Replicated.AppliedMark"/>, or 0 if it is unknown.</summary>
+    /// <summary>The id of the <see cref="Replicated.AppliedMark"/> of the leader that appended this entry, or 0 if it is unknown.</summary>
     public long LeaderMark { get; init; }
 
     /// <inheritdoc />
@@ -200,7 +200,7 @@ public sealed record LeftOutPayload(EntryPayload Original, string Error) : Entry
 {
     private const string ByOperator = "an operator skipped the entry";
 
-    /// <summary>See <see cref="SkipEntry.IsPresumed"/>.</summary>
+    /// <summary>Whether a former leader could not be asked about the entry. See <see cref="SkipEntry.IsPresumed"/>.</summary>
     public bool IsPresumed { get; init; }
 
     /// <inheritdoc />

@@ -6,7 +6,7 @@ namespace AkkaRaft.Core.Log;
 /// <summary>The in-memory log (Raft paper, section 5.3). Terms never decrease along it.</summary>
 internal sealed class RaftLog
 {
-    /// <summary>A larger command stays in its own array. Copying it would cost more than the garbage collector saves.</summary>
+    // A larger command stays in its own array. Copying it would cost more than the garbage collector saves.
     private const int MaxPackedBytes = 4096;
 
     private readonly List<Slot> _entries = [];

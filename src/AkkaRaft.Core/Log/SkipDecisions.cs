@@ -6,7 +6,7 @@ namespace AkkaRaft.Core.Log;
 /// </summary>
 internal sealed class SkipDecisions
 {
-    /// <summary>In the order of the log.</summary>
+    /// <summary>The decisions, in the order of the log.</summary>
     private readonly List<SkipDecision> _decisions = [];
     private readonly Dictionary<LogIndex, SkipDecision> _bySkipped = [];
     private LogIndex _lastSkippedInSnapshot;

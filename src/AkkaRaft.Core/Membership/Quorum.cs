@@ -13,7 +13,7 @@ internal enum VoteResult
 /// <summary>Majority arithmetic. A joint configuration needs a majority of both voter sets (dissertation, section 4.3).</summary>
 internal static class Quorum
 {
-    /// <summary>This runs for every reply, so it allocates nothing for a cluster of any usual size.</summary>
+    // A quorum is computed for every reply, so it allocates nothing for a cluster of any usual size.
     private const int MaxVotersOnStack = 16;
 
     public static int Majority(int voters) => (voters / 2) + 1;

@@ -28,24 +28,27 @@ public sealed record StateReport(
     /// <summary>The sender's <see cref="StateMachineProfile.Code"/>.</summary>
     public long Code { get; init; }
 
-    /// <summary>The id of its <see cref="AppliedMark"/>.</summary>
+    /// <summary>The id of the sender's <see cref="AppliedMark"/>.</summary>
     public long MarkId { get; init; }
 
-    /// <summary>The last entry that it has applied or left out, in this run or an earlier one.</summary>
+    /// <summary>The last entry that the sender has applied or left out, in this run or an earlier one.</summary>
     public LogIndex EverApplied { get; init; }
 
-    /// <summary>The last entry that it has left out, in this run or an earlier one.</summary>
+    /// <summary>The last entry that the sender has left out, in this run or an earlier one.</summary>
     public LogIndex LastLeftOut { get; init; }
 
-    /// <summary>The last entry that it has committed as a leader in this run. It may still answer the clients of such entries.</summary>
+    /// <summary>
+    /// The last entry that the sender has committed as a leader in this run. It may still answer the clients of such entries.
+    /// </summary>
     public LogIndex AnswersUpTo { get; init; }
 
-    /// <summary>Whether it agrees to leave out <see cref="FailedAt"/>.</summary>
+    /// <summary>Whether the sender agrees to leave out <see cref="FailedAt"/>.</summary>
     public bool MayLeaveOut { get; init; }
 
-    /// <summary>Whether it no longer expects the servers to get past <see cref="FailedAt"/> by themselves.</summary>
+    /// <summary>Whether the sender no longer expects the servers to get past <see cref="FailedAt"/> by themselves.</summary>
     public bool HasHalted { get; init; }
 
-    /// <summary>See <see cref="StateSummary.UnrecordedLoss"/>.</summary>
+    /// <summary>The commands that the sender has applied and the others have skipped, or null.</summary>
+    /// <remarks>See <see cref="StateSummary.UnrecordedLoss"/>.</remarks>
     public CommandsLost? UnrecordedLoss { get; init; }
 }

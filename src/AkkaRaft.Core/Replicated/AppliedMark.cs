@@ -16,6 +16,6 @@ namespace AkkaRaft.Core.Replicated;
 [Experimental("RAFT100")]
 public readonly record struct AppliedMark(long Id, LogIndex Applied, LogIndex LeftOut)
 {
-    /// <summary>The commands that it has applied and the others have left out, until the log records their loss; or null.</summary>
+    /// <summary>The commands that the server has applied and the others have left out, until the log records their loss; or null.</summary>
     public CommandsLost? UnrecordedLoss { get; init; }
 }

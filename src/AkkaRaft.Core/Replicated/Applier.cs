@@ -28,7 +28,9 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
     /// <summary>The decisions about entries in <see cref="_work"/>.</summary>
     private readonly Dictionary<LogIndex, LeaveOutEntry> _decisions = [];
 
-    /// <summary>Null while entries are applied. A rebuild can be under way in either case.</summary>
+    /// <summary>
+    /// The failed entry at which the applier waits, or null while entries are applied. A rebuild can be under way in either case.
+    /// </summary>
     private Blocked? _blocked;
 
     /// <summary>The latest request for a rebuild, until it is answered.</summary>
@@ -44,7 +46,7 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
     /// <summary>Whether the state is neither half changed nor older than one that was read before.</summary>
     public bool IsReadable => _readableFrom is null;
 
-    /// <summary>Whether it waits for a decision or a rebuild.</summary>
+    /// <summary>Whether the applier waits for a decision or a rebuild.</summary>
     public bool IsWaiting => _rebuild is not null || (_blocked?.At is { } index && !_decisions.ContainsKey(index));
 
     /// <summary>Carries out an <see cref="Core.Engine.Apply"/> effect.</summary>
@@ -263,7 +265,10 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
         return entry with { Payload = LeftOutPayload.InPlaceOf(entry.Payload, decision) };
     }
 
-    /// <summary>A replayed batch can hold many of these entries, and only the last one matters.</summary>
+    /// <summary>
+    /// Has the shell compute a digest at a batch's last <c>CompareStates</c> entry. A replayed batch can hold many of these entries, and
+    /// only the last one matters.
+    /// </summary>
     private void CompareIfAsked(EntryBatch batch, LogEntry entry)
     {
         if (entry.Payload is CompareStates && batch.Entries.Last(each => each.Payload is CompareStates).Index == entry.Index)
@@ -280,7 +285,7 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
         shell.Report(_rebuild);
     }
 
-    /// <summary>Readers keep waiting, unless the state machine has halted.</summary>
+    /// <summary>Abandons the requests of all waiting batches. Readers keep waiting, unless the state machine has halted.</summary>
     private void AbandonAll(string? haltedBecause)
     {
         foreach (var work in TakeWork())
@@ -323,6 +328,8 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
     private static EntryBatch Rest(EntryBatch batch, int first) =>
         batch with { Entries = [.. batch.Entries.Skip(first)], Requests = [.. batch.Requests.Skip(first)] };
 
-    /// <summary>An entry has thrown. Requests wait for the decision about it, or fail at once if there is a reason for a halt.</summary>
+    /// <summary>
+    /// An entry that has thrown. Requests wait for the decision about it, or fail at once if there is a reason for a halt.
+    /// </summary>
     private sealed record Blocked(LogIndex At, string? HaltedBecause);
 }

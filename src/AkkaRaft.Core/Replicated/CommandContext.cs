@@ -97,7 +97,7 @@ public sealed class CommandContext
     /// <summary>Returns an immutable copy.</summary>
     public ContextCapture Capture() => new(Now, Timers.Capture(), Events.Capture());
 
-    /// <summary>Call this before the user's code runs.</summary>
+    /// <summary>Begins to collect what a command asks for. Call this before the user's code runs.</summary>
     internal void Begin(ReplicatedTimer? firing = null)
     {
         _isOpen = true;
@@ -155,7 +155,8 @@ public sealed class CommandContext
         }
     }
 
-    /// <summary>Without a command, the change cancels the timer, or all timers with that prefix.</summary>
+    /// <summary>A change of a timer that the user's code has asked for.</summary>
+    /// <remarks>Without a command, the change cancels the timer, or all timers with that prefix.</remarks>
     private readonly record struct TimerChange(string Name, Command? Command, TimeSpan Delay, TimeSpan Period, bool IsPrefix = false)
     {
         public bool Concerns(string timer) => IsPrefix ? timer.StartsWith(Name, StringComparison.Ordinal) : timer == Name;

@@ -158,7 +158,8 @@ public sealed class EventLog
         return new HandlerProgress(handler.Key, handler.Value, _slots.Count - next, TotalBytes - BytesBefore(next));
     }
 
-    /// <summary>Positions increase, but have a gap wherever a history began.</summary>
+    /// <summary>Finds the slot after the event at a position, or returns null if that position is unknown.</summary>
+    /// <remarks>Positions increase, but have a gap wherever a history began.</remarks>
     private int? SlotAfter(long position)
     {
         var low = _first;

@@ -7,7 +7,7 @@ internal sealed class MarkKeeper(AppliedMark atStart)
 {
     public AppliedMark Mark { get; private set; } = atStart;
 
-    /// <summary>Returns whether the mark has changed.</summary>
+    /// <summary>Advances the mark, and looks for an unrecorded loss. Returns whether the mark has changed.</summary>
     public bool Update(LogIndex applied, LogIndex leftOut, IReadOnlyList<PresumedFailure> presumed)
     {
         var before = Mark;

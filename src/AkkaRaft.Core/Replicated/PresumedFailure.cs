@@ -14,16 +14,18 @@ namespace AkkaRaft.Core.Replicated;
 [Experimental("RAFT100")]
 public sealed record PresumedFailure(LogIndex Index, Term Term, Command Command)
 {
-    /// <summary>Enough for all small commands that a leader can have under way when it dies.</summary>
+    // Enough for all small commands that a leader can have under way when it dies.
     private const int MaxBytes = 4 << 20;
 
-    /// <summary>An estimate for the objects, which also limits the count.</summary>
+    /// <summary>An estimate for the memory of a failure's objects. It also limits the number of failures.</summary>
     private const int OverheadBytes = 192;
 
-    /// <summary>Whether a server has turned out to have applied it. A client may then have seen it succeed.</summary>
+    /// <summary>Whether a server has turned out to have applied the command. A client may then have seen it succeed.</summary>
     public bool IsLost { get; init; }
 
-    /// <summary>Adds this one, and forgets the oldest ones beyond the limit. Only an operator removes those that are lost.</summary>
+    /// <summary>
+    /// Adds this failure to a list, and forgets the oldest ones beyond the limit. Only an operator removes those that are lost.
+    /// </summary>
     internal ImmutableList<PresumedFailure> AddTo(ImmutableList<PresumedFailure> others)
     {
         var all = others.Add(this);

@@ -26,13 +26,14 @@ public sealed record ReplicatedCapture<TAnswer>(
     /// <summary>The highest entry whose decision has been applied, or 0.</summary>
     public LogIndex LastDecided { get; init; }
 
-    /// <summary>See <see cref="StateSummary.LastFailedTimer"/>.</summary>
+    /// <summary>The last entry whose timer was skipped, or 0. See <see cref="StateSummary.LastFailedTimer"/>.</summary>
     public LogIndex LastFailedTimer { get; init; }
 
     /// <summary>The no-op of the leader that appended the last applied entry.</summary>
     public NoOp Leader { get; init; } = NoOp.Instance;
 
-    /// <summary>See <see cref="StateSummary.Presumed"/>.</summary>
+    /// <summary>The latest commands that were skipped without the word of a former leader.</summary>
+    /// <remarks>See <see cref="StateSummary.Presumed"/>.</remarks>
     public IReadOnlyList<PresumedFailure> Presumed { get; init; } = [];
 
     /// <summary>The time, timers and events.</summary>

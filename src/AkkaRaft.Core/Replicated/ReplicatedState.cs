@@ -269,10 +269,11 @@ public sealed class ReplicatedState<TAnswer>
         return new Outcome<TAnswer>(answer) { Verdict = verdict };
     }
 
-    /// <summary>
+    /// <summary>Applies a decision, and throws if this state includes the effect of the failed command.</summary>
+    /// <remarks>
     /// A server with other code can apply a command on which the majority throws, and take a snapshot before it learns of the decision. It
     /// must not go on: as a leader, it would tell the client that the command has succeeded.
-    /// </summary>
+    /// </remarks>
     private void OnDecision(SkipEntry decision)
     {
         var wasLeftOut = _leftOut.Remove(decision.Skipped);
@@ -332,7 +333,8 @@ public sealed class ReplicatedState<TAnswer>
         }
     }
 
-    /// <summary>An upgrade can pass over versions, and each of them may change the state.</summary>
+    /// <summary>Migrates the state to a version of the rules, one version at a time.</summary>
+    /// <remarks>An upgrade can pass over versions, and each of them may change the state.</remarks>
     private void Activate(LogIndex index, int version)
     {
         while (RulesVersion < version)

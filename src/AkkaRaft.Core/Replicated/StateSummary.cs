@@ -30,7 +30,9 @@ public sealed record StateSummary
     /// <summary>The latest commands that were left out without the word of a former leader, oldest first.</summary>
     public IReadOnlyList<PresumedFailure> Presumed { get; init; } = [];
 
-    /// <summary>Those of <see cref="Presumed"/> that this server has applied, and that are not marked as lost yet; or null.</summary>
+    /// <summary>
+    /// The commands in <see cref="Presumed"/> that this server has applied, and that are not marked as lost yet; or null.
+    /// </summary>
     public CommandsLost? UnrecordedLoss { get; init; }
 
     /// <summary>Whether the state machine has a deadline on its own clock (<see cref="Log.TimedPart.StateMachine"/>).</summary>

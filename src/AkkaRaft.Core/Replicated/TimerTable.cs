@@ -10,11 +10,13 @@ namespace AkkaRaft.Core.Replicated;
 /// </summary>
 internal sealed class TimerTable
 {
-    /// <summary>Timers that are due at the same time fire in the order in which they were started.</summary>
+    // Timers that are due at the same time fire in the order in which they were started.
     private static readonly Comparer<ReplicatedTimer> ByDueTime = Comparer<ReplicatedTimer>.Create(
         (left, right) => left.Due == right.Due ? left.Number.CompareTo(right.Number) : left.Due.CompareTo(right.Due));
 
-    /// <summary>A timer that keeps failing then costs next to nothing, and still notices a fix soon.</summary>
+    /// <summary>
+    /// The longest wait of a timer whose command keeps failing. Such a timer then costs next to nothing, and still notices a fix soon.
+    /// </summary>
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromMinutes(5);
 
     private readonly Dictionary<string, ReplicatedTimer> _byName = new(StringComparer.Ordinal);
@@ -124,7 +126,7 @@ internal sealed class TimerTable
     /// <summary>Returns an immutable view of the timers, in the order in which they are due.</summary>
     public IReadOnlyCollection<ReplicatedTimer> Capture() => _byDueTime.ToImmutable();
 
-    /// <summary>A time beyond the year 9999 means never.</summary>
+    /// <summary>Adds a delay to a time without overflow. A time beyond the year 9999 means never.</summary>
     internal static DateTime Add(DateTime time, TimeSpan delay) =>
         delay < DateTime.MaxValue - time ? time + delay : DateTime.SpecifyKind(DateTime.MaxValue, DateTimeKind.Utc);
 }
@@ -138,7 +140,7 @@ internal sealed class TimerTable
 [Experimental("RAFT100")]
 public sealed record ReplicatedTimer(string Name, Command Command, DateTime Due, TimeSpan Period, long Number)
 {
-    /// <summary>How long it waits instead of its period, because its command has failed; zero if the last one has not.</summary>
+    /// <summary>How long the timer waits instead of its period, because its command has failed; zero if the last command has not.</summary>
     public TimeSpan Backoff { get; init; }
 
     internal ulong Hash => StableHash.Empty.Add(Name).Add(Command).Add(Due.Ticks).Add(Period.Ticks).Value;

@@ -161,7 +161,10 @@ internal sealed class FollowerState(
         Acknowledge(request, lastCovered);
     }
 
-    /// <summary>Other code may apply a command at which the leader throws, so it must wait for the leader's outcome.</summary>
+    /// <summary>The commit index that this follower may take from a request.</summary>
+    /// <remarks>
+    /// Other code may apply a command at which the leader throws, so a follower with other code must wait for the leader's outcome.
+    /// </remarks>
     private LogIndex CommitIn(AppendEntries request) =>
         State.Machine.IsOtherCode(request.LeaderCode) ? LogIndex.Min(request.LeaderCommit, request.LeaderApplied) : request.LeaderCommit;
 

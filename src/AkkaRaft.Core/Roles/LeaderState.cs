@@ -68,8 +68,8 @@ internal sealed class LeaderState : RoleState, IOwnEntries
     public bool MustYieldToStall => State.Writes.HasStalled && !_transfers.AreAllFollowersWorse;
 
     /// <summary>
-    /// Whether this leader is being removed, and a member with other code may follow it. That one could not ask it about a command that
-    /// throws. So it takes no further commands, and applies its log before it completes the removal.
+    /// Whether this leader is being removed, and a member with other code may follow it. That member could not ask this leader about a
+    /// command that throws. So this leader takes no further commands, and applies its log before it completes the removal.
     /// </summary>
     private bool IsLeavingToOtherCode =>
         !State.Configuration.Voters.Contains(State.Id) && Followers.Peers.Any(peer => peer.Contact.HasOtherCode);

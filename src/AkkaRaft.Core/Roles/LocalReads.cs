@@ -158,6 +158,7 @@ internal sealed class LocalReads(ServerState state, long firstReadContext)
         reads.RemoveAll(read => read.Since < oldest);
     }
 
-    /// <summary>Every entry that was committed at <c>AskedAt</c> has an index of at most <c>Index</c>.</summary>
+    /// <summary>A read index, and when it was asked for.</summary>
+    /// <remarks>Every entry that was committed at <c>AskedAt</c> has an index of at most <c>Index</c>.</remarks>
     private readonly record struct KnownReadIndex(LogIndex Index, TimeSpan AskedAt);
 }

@@ -141,10 +141,11 @@ internal abstract class RoleState(ServerState state, RaftServer server)
         State.Post(new RequestVoteReply(State.Id, request.From, State.CurrentTerm, granted));
     }
 
-    /// <summary>
+    /// <summary>Notes whether this server blocks a candidate because of that candidate's older log.</summary>
+    /// <remarks>
     /// A candidate asks a learner only if its own log makes that learner a voter. If that log is older, the candidate may be unable to win
     /// without the learner, and the other voters may be unable to win without the candidate. So the learner must campaign itself.
-    /// </summary>
+    /// </remarks>
     private void NoteCandidate(LogIndex lastLogIndex, Term lastLogTerm, long incarnation)
     {
         if (!HasLiveLeader && State.MayVoteAs(incarnation) && !State.Rules.IsUpToDate(State.Log, lastLogIndex, lastLogTerm))

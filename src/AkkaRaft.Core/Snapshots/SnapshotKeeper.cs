@@ -9,7 +9,7 @@ namespace AkkaRaft.Core.Snapshots;
 /// </summary>
 internal sealed class SnapshotKeeper(ServerState state, PersistentState persisted)
 {
-    /// <summary>Replaying fewer entries takes less time than the syncs of a snapshot.</summary>
+    // Replaying fewer entries takes less time than the syncs of a snapshot.
     private const int EntriesWorthASnapshot = 1000;
 
     /// <summary>The snapshots on disk, oldest first; at most two.</summary>

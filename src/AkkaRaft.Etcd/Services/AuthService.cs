@@ -12,12 +12,13 @@ namespace AkkaRaft.Etcd.Services;
 /// <summary>etcd's service <c>Auth</c>. Passwords are hashed here, so that they never reach the log.</summary>
 internal static class AuthService
 {
-    /// <summary>Hashes wait for a free core, so they get more time than other requests.</summary>
+    // Hashes wait for a free core, so they get more time than other requests.
     private static readonly TimeSpan HashTimeout = 4 * LocalClient.Timeout;
 
-    /// <summary>
+    /// <summary>The lanes that limit the concurrent logins from each address.</summary>
+    /// <remarks>
     /// A login takes the lane of its address before it waits for a core. So a flood of logins from one address leaves room for the others.
-    /// </summary>
+    /// </remarks>
     private static readonly SemaphoreSlim[] LoginLanes = [.. Enumerable.Range(0, 256).Select(_ => new SemaphoreSlim(2))];
 
     public static async ValueTask<AuthEnableResponse> EnableAsync(EtcdCall call, AuthEnableRequest request) =>
@@ -122,7 +123,7 @@ internal static class AuthService
         EtcdCall call, AuthRoleRevokePermissionRequest request) =>
         new() { Header = await call.CommitAsync(request) };
 
-    /// <summary>etcd's hashes use bcrypt, which the store cannot check.</summary>
+    // etcd's hashes use bcrypt, which the store cannot check.
     private static void RefuseHashedPassword(string hashedPassword)
     {
         if (hashedPassword.Length > 0)

@@ -15,7 +15,7 @@ internal delegate Task Send<in T>(T message, bool hasMore = false);
 /// <summary>One call of a client, over gRPC or JSON.</summary>
 internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, Secret Token, HttpContext Http)
 {
-    /// <summary>etcd's limit on the size of a request includes the header of its log entry.</summary>
+    // etcd's limit on the size of a request includes the header of its log entry.
     private const int EntryHeaderBytes = 17;
 
     /// <summary>Cancelled when the call ends or the member stops serving. Set only for streams, locks and elections.</summary>
@@ -24,7 +24,7 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, Secret 
     /// <summary>The service and the method, such as <c>KV/Put</c>.</summary>
     public required string Method { get; init; }
 
-    /// <summary>Null without a valid token.</summary>
+    /// <summary>The caller's login. Null without a valid token.</summary>
     public required UserLogin? Login { get; init; }
 
     public required AccessLog Log { get; init; }
@@ -54,7 +54,7 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, Secret 
 
     public ValueTask<StoreResponse> QueryAsync(IMessage query) => Store.QueryAsync(query, Token);
 
-    /// <summary>The gate has asked only this member, which may lag. This check is linearizable.</summary>
+    /// <summary>Checks with a linearizable read that the caller is root. The gate has asked only this member, which may lag.</summary>
     public Task RequireRootAsync() => Store.RequireRootAsync(Token);
 
     public void LogRefusal(StoreError error, UserLogin? login = null, string advice = "")
@@ -65,7 +65,8 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, Secret 
         }
     }
 
-    /// <summary>The leader would refuse the command too, but only this member knows the caller's address.</summary>
+    /// <summary>Checks the caller's permission on this member, and then commits the command or logs the refusal.</summary>
+    /// <remarks>The leader would refuse the command too, but only this member knows the caller's address.</remarks>
     private async ValueTask<StoreResponse> WriteIfAdmittedAsync(IMessage command)
     {
         var admission = await Store.CheckAsync(command, Token);

@@ -17,7 +17,7 @@ internal sealed class EtcdConnection(IPAddress address, ConnectionGate.Ticket ti
     /// <summary>The subject of the client's certificate, or null.</summary>
     public string? Certificate { get; set; }
 
-    /// <summary>Returns null for a request on one of the host's own ports.</summary>
+    /// <summary>Returns a request's connection, or null for a request on one of the host's own ports.</summary>
     public static EtcdConnection? Of(HttpContext http) => http.Features.Get<EtcdConnection>();
 
     public string CallerOf(string? user) =>

@@ -22,7 +22,7 @@ internal static class EtcdErrors
 
     public static RpcException Unknown(string text) => new(new Status(StatusCode.Unknown, text));
 
-    /// <summary>Returns null for an unexpected failure.</summary>
+    /// <summary>Translates a failure, or returns null for an unexpected one.</summary>
     public static RpcException? Of(Exception failure) => failure switch
     {
         RpcException known => known,

@@ -11,7 +11,8 @@ internal static class HealthService
     private static readonly TimeSpan QuorumTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan WatchInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>The empty name stands for the whole server. Single services have no status of their own.</summary>
+    /// <summary>Returns the server's health.</summary>
+    /// <remarks>The empty name stands for the whole server. Single services have no status of their own.</remarks>
     public static ValueTask<HealthCheckResponse> CheckAsync(EtcdCall call, HealthCheckRequest request)
     {
         if (request.Service.Length > 0)
@@ -49,7 +50,8 @@ internal static class HealthService
     public static async Task<string?> WhyNotReadyAsync(LocalMember member) =>
         member.Availability.Refusal ?? (await member.Store.TryCatchUpAsync(QuorumTimeout) ? null : "RAFT NO LEADER");
 
-    /// <summary>Unlike readiness, etcd's health includes the alarms, except for those that the caller excludes.</summary>
+    /// <summary>Returns why the member is unhealthy, or null.</summary>
+    /// <remarks>Unlike readiness, etcd's health includes the alarms, except for those that the caller excludes.</remarks>
     public static async Task<string?> WhyUnhealthyAsync(LocalMember member, IEnumerable<string?> excluded) =>
         await WhyNotReadyAsync(member) ?? (member.Local.Status().IsOutOfSpace && !excluded.Contains("NOSPACE") ? "ALARM NOSPACE" : null);
 

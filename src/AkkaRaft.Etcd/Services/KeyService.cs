@@ -38,7 +38,7 @@ internal static class KeyService
     public static PutResponse ToPutResponse(EtcdCall call, StoreResponse written) =>
         new() { PrevKv = written.As<PutResult>().Previous, Header = call.Header(written.Revision) };
 
-    /// <summary>The store deletes keys only in transactions.</summary>
+    /// <summary>Deletes a range of keys in a transaction, because the store deletes keys only in transactions.</summary>
     public static ValueTask<StoreResponse> DeleteAsync(EtcdCall call, DeleteRangeRequest delete) =>
         call.WriteAsync(new TxnRequest { Success = { new RequestOp { RequestDeleteRange = delete } } });
 

@@ -11,10 +11,14 @@ internal static class LeaseService
     /// <summary>The shortest lease that etcd grants with its default election timeout.</summary>
     private const long MinSeconds = 2;
 
-    /// <summary>etcdctl prints ids in hexadecimal. Ids from here on have all 16 digits.</summary>
+    /// <summary>
+    /// The smallest id that this member draws for a lease. etcdctl prints ids in hexadecimal, and ids from here on have all 16 digits.
+    /// </summary>
     private const long MinDrawnId = 1L << 60;
 
-    /// <summary>Beyond this, a stream stops reading requests until some have been answered.</summary>
+    /// <summary>
+    /// How many renewals of a stream may be open. Beyond this, the stream stops reading requests until some have been answered.
+    /// </summary>
     private const int RenewalsInFlight = 256;
 
     /// <summary>What etcd reports as the time to live of a lease that does not exist.</summary>

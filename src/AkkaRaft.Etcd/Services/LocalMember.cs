@@ -10,10 +10,10 @@ namespace AkkaRaft.Etcd.Services;
 /// <summary>This server as a member of an etcd cluster: its id, its status, and its client of the store.</summary>
 internal sealed class LocalMember(LocalStore local) : IDisposable
 {
-    /// <summary>Every call with the header <c>hasleader</c> needs the status, so calls share a recent one.</summary>
+    // Every call with the header hasleader needs the status, so calls share a recent one.
     private const int StatusMaxAgeMilliseconds = 250;
 
-    /// <summary>etcdctl prints ids in hexadecimal without padding. This bit makes them all 16 digits long, and never 0.</summary>
+    // etcdctl prints ids in hexadecimal without padding. This bit makes them all 16 digits long, and never 0.
     private const ulong FullLengthBit = 1UL << 60;
 
     private readonly Lock _gate = new();

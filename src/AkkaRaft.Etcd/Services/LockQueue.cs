@@ -91,7 +91,8 @@ internal static class LockQueue
         return existing is not null;
     }
 
-    /// <summary>The first key stays, because the caller may have retried on another member and now hold the lock.</summary>
+    /// <summary>Deletes a contender's key unless it is the first.</summary>
+    /// <remarks>The first key stays, because the caller may have retried on another member and now hold the lock.</remarks>
     private static async Task LeaveUnlessFirstAsync(EtcdCall call, LeaderKey own)
     {
         var range = RangeOf(own.Name);

@@ -72,7 +72,8 @@ internal static class MaintenanceService
         }
     }
 
-    /// <summary>There is nothing to do, because compaction frees memory and each snapshot frees disk space.</summary>
+    /// <summary>Checks only that the caller is root.</summary>
+    /// <remarks>There is nothing to do, because compaction frees memory and each snapshot frees disk space.</remarks>
     public static async ValueTask<DefragmentResponse> DefragmentAsync(EtcdCall call, DefragmentRequest request)
     {
         await call.RequireRootAsync();

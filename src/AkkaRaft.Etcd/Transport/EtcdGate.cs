@@ -20,13 +20,15 @@ namespace AkkaRaft.Etcd.Transport;
 /// </summary>
 internal sealed class EtcdGate
 {
-    /// <summary>Room for a login. A caller without a token can send nothing else.</summary>
+    // Room for a login. A caller without a token can send nothing else.
     private const int MaxStrangerBytes = 16 * 1024;
 
-    /// <summary>A new client may begin this many calls while its first token is being checked.</summary>
+    /// <summary>How many calls a new client may begin while its first token is being checked.</summary>
     private const int MaxPendingCalls = 128;
 
-    /// <summary>The Akka port and the HTTP port have their own shares.</summary>
+    /// <summary>
+    /// The etcd API gets one of this many parts of the free file descriptors. The Akka port and the HTTP port have their own shares.
+    /// </summary>
     private const int DescriptorParts = 2;
 
     /// <summary>A token that the store will refuse as invalid.</summary>
@@ -55,7 +57,7 @@ internal sealed class EtcdGate
 
     public AccessLog Log => _log.Value;
 
-    /// <summary>Until the store has caught up, authentication counts as on.</summary>
+    /// <summary>Gives the gate a store that has caught up. Until the store has caught up, authentication counts as on.</summary>
     public void OnCaughtUp(LocalStore store) => _store = store;
 
     /// <summary>The first connection middleware. It marks the connection, and holds its place at the gate.</summary>

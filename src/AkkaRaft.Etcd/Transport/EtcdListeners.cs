@@ -14,7 +14,9 @@ internal sealed class EtcdListeners(EtcdOptions options) : IHasListeners
 
     public IReadOnlyList<Listener> Listeners => [.. _ports.Select(port => Describe(port.Options.IPEndPoint!, port.Https, options))];
 
-    /// <summary>Once the host has started, these have the real ports, also if the configured ones were 0 or were taken.</summary>
+    /// <summary>
+    /// The listeners' URLs. Once the host has started, they have the real ports, also if the configured ones were 0 or were taken.
+    /// </summary>
     public IEnumerable<string> Urls => _ports.Select(port => $"{(port.Https is null ? "http" : "https")}://{port.Options.IPEndPoint}");
 
     public static Listener Describe(IPEndPoint endpoint, HttpsConnectionAdapterOptions? https, EtcdOptions options)

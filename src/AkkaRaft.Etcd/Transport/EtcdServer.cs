@@ -24,13 +24,13 @@ internal sealed class EtcdServer(
     IServiceProvider services, EtcdOptions options, EtcdGate gate, EtcdListeners listeners, IHostApplicationLifetime lifetime,
     ILoggerFactory loggers) : BackgroundService
 {
-    /// <summary>Hosts filter their logs by this name, so it does not follow the namespace.</summary>
+    /// <summary>The category of the API's log lines. Hosts filter their logs by this name, so it does not follow the namespace.</summary>
     public const string LogCategory = "AkkaRaft.Etcd.EtcdServer";
 
-    /// <summary>As in etcd, a stream that requires a leader outlasts an ordinary election.</summary>
+    // As in etcd, a stream that requires a leader outlasts an ordinary election.
     private const int ElectionTimeoutsWithoutLeader = 3;
 
-    /// <summary>Tokens last five minutes, so this is early enough.</summary>
+    // Tokens last five minutes, so this is early enough.
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan PublishRetryAfter = TimeSpan.FromSeconds(1);
 
@@ -46,7 +46,7 @@ internal sealed class EtcdServer(
     /// <summary>Whether the member list has this member's client URLs.</summary>
     public bool IsPublished { get; private set; }
 
-    /// <summary>Null until the local server has started.</summary>
+    /// <summary>This server as a member. Null until the local server has started.</summary>
     private LocalMember? Member => _member.Task.IsCompletedSuccessfully ? _member.Task.Result : null;
 
     public Task<LocalMember> MemberAsync() => _member.Task.WaitAsync(LocalClient.Timeout);

@@ -8,7 +8,10 @@ namespace AkkaRaft.Etcd.Transport;
 /// <summary>Puts a <see cref="ConnectionGate"/> in front of one listener. Kestrel's own limit would apply to all of a host's.</summary>
 internal static class GatedConnections
 {
-    /// <summary>An idle client is first asked to leave. It then connects again without losing a request, and causes no warning.</summary>
+    /// <summary>
+    /// When an idle client is asked to leave, before its connection is closed. It then connects again without losing a request, and causes
+    /// no warning.
+    /// </summary>
     private static readonly TimeSpan AskToLeaveAfter = ConnectionGate.PendingTimeout - TimeSpan.FromSeconds(5);
 
     /// <summary>A connection middleware. Kestrel closes the connection when it returns.</summary>

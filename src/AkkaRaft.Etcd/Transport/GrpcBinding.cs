@@ -68,7 +68,7 @@ internal sealed class GrpcBinding(EtcdOptions options, MethodTable table) : ISer
         }
     }
 
-    /// <summary>Reads nothing until the call has been admitted.</summary>
+    /// <summary>Wraps a single request in a stream, so that nothing is read until the call has been admitted.</summary>
     private static async IAsyncEnumerable<IMessage> ReadOneLaterAsync(
         IAsyncStreamReader<IMessage> requests, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {

@@ -19,10 +19,10 @@ namespace AkkaRaft.Etcd.Transport;
 /// <summary>etcd's JSON gateway. ASP.NET Core's transcoding lacks bidirectional streams and etcd's error format.</summary>
 internal static class JsonGateway
 {
-    /// <summary>A nested transaction takes three levels, so the deepest one exceeds the default of 64.</summary>
+    // A nested transaction takes three levels, so the deepest one exceeds the default of 64.
     private const int MaxResponseDepth = 128;
 
-    /// <summary>Base64 and field names make a JSON request larger than its Protobuf message.</summary>
+    // Base64 and field names make a JSON request larger than its Protobuf message.
     private const long JsonBytesPerMessageByte = 2;
 
     private static readonly JsonFormatter Formatter = new(JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true));

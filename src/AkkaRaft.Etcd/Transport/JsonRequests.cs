@@ -86,7 +86,7 @@ internal static class JsonRequests
         _ => throw new FormatException($"{field.Name} must be {ExpectationOf(field)}"),
     };
 
-    /// <summary>Like etcd, this also accepts the alphabet for URLs, and missing padding.</summary>
+    /// <summary>Decodes Base64, or returns null. Like etcd, this also accepts the alphabet for URLs, and missing padding.</summary>
     private static byte[]? BytesOf(JsonElement json)
     {
         if (json.TryGetBytesFromBase64(out var bytes))

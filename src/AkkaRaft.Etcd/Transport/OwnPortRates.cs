@@ -14,7 +14,8 @@ internal sealed class OwnPortRates : IStartupFilter
 {
     private MinDataRate? _responses;
 
-    /// <summary>One stalled stream would otherwise close its whole connection, with all watches.</summary>
+    /// <summary>Turns off Kestrel's minimum rate of responses, and remembers it.</summary>
+    /// <remarks>One stalled stream would otherwise close its whole connection, with all watches.</remarks>
     public void TakeFrom(KestrelServerLimits limits)
     {
         _responses ??= limits.MinResponseDataRate;

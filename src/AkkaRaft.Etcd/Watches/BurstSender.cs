@@ -6,7 +6,7 @@ namespace AkkaRaft.Etcd.Watches;
 /// <summary>Holds one response back, so that only the last of a burst flushes the stream.</summary>
 internal sealed class BurstSender(Send<WatchResponse> send)
 {
-    /// <summary>A long burst is flushed in parts, so that a slow client slows the stream down instead of filling a buffer.</summary>
+    // A long burst is flushed in parts, so that a slow client slows the stream down instead of filling a buffer.
     private const int FlushBytes = 32 * 1024;
 
     private WatchResponse? _held;

@@ -23,7 +23,7 @@ internal sealed class Watch : IDisposable
 
     public LocalWatch Source { get; }
 
-    /// <summary>Whether it has sent events since the last progress interval. It needs no progress notification then.</summary>
+    /// <summary>Whether the watch has sent events since the last progress interval. It needs no progress notification then.</summary>
     public bool HadEvents { get; set; }
 
     public bool Wants(Event change)

@@ -8,8 +8,8 @@ namespace AkkaRaft.Etcd.Watches;
 internal sealed class WatchConnection
 {
     /// <summary>
-    /// After this many streams, other work gets its turn. Otherwise, a change with 1,000 watchers would fill the thread pool's queue, and
-    /// the connection would send the first event only after the last one was ready.
+    /// How many streams run before other work gets its turn. Otherwise, a change with 1,000 watchers would fill the thread pool's queue,
+    /// and the connection would send the first event only after the last one was ready.
     /// </summary>
     private const int StreamsPerTurn = 32;
 
@@ -21,7 +21,8 @@ internal sealed class WatchConnection
     /// <summary>The sum of <see cref="WeightOf"/> over all watches.</summary>
     public long Weight { get; set; }
 
-    /// <summary>A watch with very long keys counts as several, so that the limit also bounds memory.</summary>
+    /// <summary>Returns how much a watch counts toward the limit.</summary>
+    /// <remarks>A watch with very long keys counts as several, so that the limit also bounds memory.</remarks>
     public static int WeightOf(WatchCreateRequest request) => 1 + (request.CalculateSize() / BytesPerWeight);
 
     public static WatchConnection Of(HttpContext http)

@@ -20,10 +20,10 @@ internal sealed class WatchStream(EtcdCall call, WatchConnection connection, Bur
     /// <summary>The id in a request that leaves the choice to the server.</summary>
     private const long AnyId = 0;
 
-    /// <summary>Further requests wait in the transport, where flow control limits them.</summary>
+    // Further requests wait in the transport, where flow control limits them.
     private const int QueuedRequests = 2;
 
-    /// <summary>After this many items, the loop flushes and lets the other streams of the connection run.</summary>
+    /// <summary>How many items the loop handles before it flushes, and lets the other streams of the connection run.</summary>
     private const int WorkPerFlush = 64;
 
     /// <summary>The loop's queue. It holds each woken watch at most once, and a null for each request or progress tick.</summary>
@@ -94,7 +94,7 @@ internal sealed class WatchStream(EtcdCall call, WatchConnection connection, Bur
         _work.Writer.TryWrite(null);
     }
 
-    /// <summary>The stream stays open after the client has sent its last request.</summary>
+    /// <summary>Ends the loop if reading has failed. The stream stays open after the client has sent its last request.</summary>
     private void OnRequestsEnded(Exception? failure)
     {
         if (failure is not null)
@@ -175,7 +175,7 @@ internal sealed class WatchStream(EtcdCall call, WatchConnection connection, Bur
         return new WatchResponse { Header = call.Header(permit.Revision), WatchId = id, Created = true };
     }
 
-    /// <summary>Skips the ids that the client has chosen itself.</summary>
+    /// <summary>Returns the next id for a watch. It skips the ids that the client has chosen itself.</summary>
     private long TakeFreeId()
     {
         while (_watches.ContainsKey(_nextId))

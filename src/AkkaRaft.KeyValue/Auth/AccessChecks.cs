@@ -15,12 +15,12 @@ internal sealed class AccessChecks(AuthTable auth)
     private const string ProofPrefix = "key\n";
 
     /// <summary>
-    /// Stands in for the token of an administrative request, because a store that has failed cannot commit a login. Like a login, it
-    /// carries the password's key and not the password.
+    /// Returns a proof that stands in for the token of an administrative request, because a store that has failed cannot commit a login.
+    /// Like a login, the proof carries the password's key and not the password.
     /// </summary>
     public static Secret ProofOf(string user, ByteString key) => $"{ProofPrefix}{key.ToBase64()}\n{user}";
 
-    /// <summary>Returns null for an error that is not about access.</summary>
+    /// <summary>Returns the kind of refusal, or null for an error that is not about access.</summary>
     public static RefusalKind? KindOf(StoreError error) => error switch
     {
         _ when error.Equals(StoreErrors.NoUser) => RefusalKind.NoLogin,
@@ -75,7 +75,7 @@ internal sealed class AccessChecks(AuthTable auth)
         return login is not null && auth.IsEnabled && auth.PasswordOf(login.User)?.Salt != login.Salt;
     }
 
-    /// <summary>In Base64; empty while authentication is off.</summary>
+    /// <summary>Returns a user's salt in Base64; empty while authentication is off.</summary>
     public string SaltOf(string user)
     {
         using var scope = auth.Gate.EnterScope();
@@ -90,7 +90,8 @@ internal sealed class AccessChecks(AuthTable auth)
             : new Admission(null, StoreErrors.InvalidToken);
     }
 
-    /// <summary>The result names only a user who exists. Any other name may be a password that was typed in the wrong place.</summary>
+    /// <summary>Checks the key of a user's password.</summary>
+    /// <remarks>The result names only a user who exists. Any other name may be a password that was typed in the wrong place.</remarks>
     private Admission CheckLogin(string user, ByteString key)
     {
         var verifier = Passwords.VerifierOf(key);

@@ -13,7 +13,9 @@ internal sealed class AuthTable
 {
     public const string Root = "root";
 
-    /// <summary>With the limit on the number of entries, this limits the size of the table.</summary>
+    /// <summary>
+    /// The size of the largest command about users or roles. With the limit on the number of entries, this limits the size of the table.
+    /// </summary>
     public const int MaxRequestBytes = 4096;
 
     /// <summary>A placeholder token that permits only a login, even if authentication is turned off during the call.</summary>
@@ -33,17 +35,19 @@ internal sealed class AuthTable
         Access = new AccessChecks(this);
     }
 
-    /// <summary>A change holds this lock and the store's, so a reader needs only one. This one is never held for long.</summary>
+    /// <summary>
+    /// The lock of the users and roles, which is never held for long. A change holds this lock and the store's, so a reader needs only one.
+    /// </summary>
     public Lock Gate { get; } = new();
 
     public bool IsEnabled => _state.Secret.Length > 0;
 
     public TokenTable Tokens { get; }
 
-    /// <summary>Use this under the store's lock.</summary>
+    /// <summary>The rules that check a user's permissions. Use them under the store's lock.</summary>
     public PermissionRules Permissions { get; }
 
-    /// <summary>The same rules as if no lease had keys. Use this under <see cref="Gate"/>.</summary>
+    /// <summary>The rules of <c>Permissions</c>, as if no lease had keys. Use them under <see cref="Gate"/>.</summary>
     public PermissionRules WithoutLeases { get; }
 
     public AccessChecks Access { get; }
@@ -54,7 +58,9 @@ internal sealed class AuthTable
     private bool IsFull =>
         _state.Users.Count + _state.Roles.Values.Sum(role => 1 + role.Permissions.Count) >= _metadata.Limits.MaxAuthEntries;
 
-    /// <summary>Every command, query and direct read passes this check. Returns null if the request is allowed.</summary>
+    /// <summary>
+    /// Returns why a request is refused, or null if it is allowed. Every command, query and direct read passes this check.
+    /// </summary>
     public StoreError? Check(IMessage request, string tokenId)
     {
         var isBlocked = _metadata.RunningImport is not null && StoreImport.Blocks(request);
@@ -94,7 +100,7 @@ internal sealed class AuthTable
 
     public PasswordHash? PasswordOf(string name) => _state.Users.TryGetValue(name, out var user) ? user.Password : null;
 
-    /// <summary>Returns null for an invalid token.</summary>
+    /// <summary>Returns the login that a token belongs to, or null for an invalid token.</summary>
     public UserLogin? LoginOf(string tokenId) =>
         Tokens.UserOf(tokenId) is { } user && PasswordOf(user) is { } password ? new UserLogin(user, password.Salt) : null;
 
@@ -137,7 +143,9 @@ internal sealed class AuthTable
         return new AuthRoleGetResponse { Perm = { role.Permissions.OrderBy(permission => permission.Key, KeyComparer.Instance) } };
     }
 
-    /// <summary>An unknown name gets a stable salt too, so that the response does not reveal which users exist.</summary>
+    /// <summary>
+    /// Returns a user's salt. An unknown name gets a stable salt too, so that the response does not reveal which users exist.
+    /// </summary>
     public PasswordHash SaltOf(string name) =>
         new() { Salt = PasswordOf(name)?.Salt ?? Passwords.Sign(ByteString.CopyFromUtf8(_state.Secret), name) };
 
@@ -318,7 +326,7 @@ internal sealed class AuthTable
         return Changed();
     }
 
-    /// <summary>Replaces the role's permission for the same range, if it has one.</summary>
+    /// <summary>Grants a permission to a role. It replaces the role's permission for the same range, if there is one.</summary>
     public IMessage GrantPermission(string name, Permission? permission)
     {
         if (IsFull)

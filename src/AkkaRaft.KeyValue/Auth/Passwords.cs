@@ -15,17 +15,19 @@ internal static class Passwords
 {
     public const int TokenLength = 32;
 
-    /// <summary>A login must fit into the few kilobytes that a caller without a token may send.</summary>
+    /// <summary>
+    /// The length of the longest password. A login must fit into the few kilobytes that a caller without a token may send.
+    /// </summary>
     public const int MaxPasswordLength = 1024;
 
     /// <summary>The id of any member's token.</summary>
     public const string MemberId = "#member";
 
-    /// <summary>OWASP's recommendation of 2023 for PBKDF2 with SHA-512.</summary>
+    // OWASP's recommendation of 2023 for PBKDF2 with SHA-512.
     private const int Iterations = 210_000;
     private const int HashBytes = 32;
 
-    /// <summary>A token has 128 random bits, so a longer id would only enlarge the log.</summary>
+    // A token has 128 random bits, so a longer id would only enlarge the log.
     private const int IdBytes = 18;
 
     /// <summary>Limits concurrent hashing, so that a flood of logins leaves cores for other requests.</summary>
@@ -56,7 +58,7 @@ internal static class Passwords
     public static ByteString Sign(ByteString key, string text) =>
         ByteString.CopyFrom(HMACSHA256.HashData(key.Span, Encoding.UTF8.GetBytes(text)));
 
-    /// <summary>Creates a random salt unless one is given.</summary>
+    /// <summary>Hashes a password, with a random salt unless one is given.</summary>
     public static async Task<PasswordHash> HashAsync(Secret password, CancellationToken cancellationToken, ByteString? salt = null)
     {
         salt ??= ByteString.CopyFrom(RandomNumberGenerator.GetBytes(HashBytes));

@@ -41,7 +41,7 @@ internal sealed class PermissionRules(AuthState state, LeaseTable leases)
         };
     }
 
-    /// <summary>Call this after users or roles have changed.</summary>
+    /// <summary>Forgets which keys the users may access. Call this after users or roles have changed.</summary>
     public void ClearCache() => _permitted.Clear();
 
     private bool AllowsTransaction(string name, TxnRequest txn)

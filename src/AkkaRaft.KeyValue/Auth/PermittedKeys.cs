@@ -30,7 +30,9 @@ internal sealed class PermittedKeys
     /// <summary>Whether the range begins in a permitted one, and ends before that one does. A null limit is the end of all keys.</summary>
     public bool Covers(KeyRange range) => TryFindLimit(range.Key, out var limit) && (limit is null || !range.Contains(limit.Span));
 
-    /// <summary>Skips from range to range, so that a lease with many keys costs no more than one with few.</summary>
+    /// <summary>
+    /// Whether all keys are permitted. It skips from range to range, so that a lease with many keys costs no more than one with few.
+    /// </summary>
     public bool Covers(SortedSet<ByteString> keys)
     {
         var next = keys.Min;

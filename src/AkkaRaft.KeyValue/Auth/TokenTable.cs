@@ -6,7 +6,7 @@ namespace AkkaRaft.KeyValue.Auth;
 /// <summary>The logins, in order of expiry. It knows tokens only by their ids (<see cref="Passwords.IdOf"/>).</summary>
 internal sealed class TokenTable(StoreMetadata metadata, Lock gate)
 {
-    /// <summary>A token is renewed at most once a minute, so it expires five to six minutes after its last use.</summary>
+    // A token is renewed at most once a minute, so it expires five to six minutes after its last use.
     private const long TokenLife = 6 * TimeSpan.TicksPerMinute;
     private const long RenewBelow = 5 * TimeSpan.TicksPerMinute;
 
@@ -15,7 +15,7 @@ internal sealed class TokenTable(StoreMetadata metadata, Lock gate)
 
     public int Count => _tokens.Count;
 
-    /// <summary>Returns null for an invalid token.</summary>
+    /// <summary>Returns a token's user, or null for an invalid token.</summary>
     public string? UserOf(string id) => _tokens.TryGetValue(id, out var token) ? token.User : null;
 
     public bool IsOld(string id) => _tokens.TryGetValue(id, out var token) && token.ExpiresAt - metadata.Now < RenewBelow;
@@ -28,7 +28,8 @@ internal sealed class TokenTable(StoreMetadata metadata, Lock gate)
         }
     }
 
-    /// <summary>If the table is full, the user with the most tokens loses the oldest, so that one user cannot log out the others.</summary>
+    /// <summary>Adds or renews a token.</summary>
+    /// <remarks>If the table is full, the user with the most tokens loses the oldest, so that one user cannot log out the others.</remarks>
     public void Issue(string id, string user)
     {
         using var scope = gate.EnterScope();

@@ -18,7 +18,7 @@ internal static class ConfiguredLimits
     private static readonly string[] Keys = ["history-size", "history-age", "quota", "keys-per-write", "tokens", "auth-entries"];
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Returns null if the configuration has no limits.</summary>
+    /// <summary>Reads the limits, or returns null if the configuration has none.</summary>
     /// <exception cref="RaftConfigurationException">A key is unknown, or its value is invalid.</exception>
     public static KeyValueLimits? In(Config config)
     {

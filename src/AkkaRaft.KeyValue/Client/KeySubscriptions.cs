@@ -93,7 +93,7 @@ internal sealed class KeySubscriptions
         }
     }
 
-    /// <summary>The lock ensures that nothing is sent after <see cref="Remove"/> has returned.</summary>
+    /// <summary>Sends a message to a subscriber. The lock ensures that nothing is sent after <see cref="Remove"/> has returned.</summary>
     private void Send(Topic topic, object message, CancellationToken end)
     {
         lock (_gate)

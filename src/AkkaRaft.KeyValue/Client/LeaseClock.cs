@@ -19,7 +19,8 @@ internal sealed class LeaseClock : TimeProvider
 
     public override long TimestampFrequency => SystemClock is not null ? NanosecondsPerSecond : base.TimestampFrequency;
 
-    /// <summary>In a spec, the cluster expires leases in virtual time, so their holders must renew them in that time too.</summary>
+    /// <summary>Returns the clock for the leases of an actor system.</summary>
+    /// <remarks>In a spec, the cluster expires leases in virtual time, so their holders must renew them in that time too.</remarks>
     public static TimeProvider Of(ActorSystem system) => (system.Scheduler as ITaskRunner)?.Clock ?? Instance;
 
     public override long GetTimestamp() =>

@@ -16,10 +16,10 @@ internal sealed class LeaseRenewal(
     TimeProvider clock)
 #pragma warning restore CA1001
 {
-    /// <summary>The holder gives up this share of the time to live early, in case its clock is slower than the leader's.</summary>
+    /// <summary>The share of the time to live that the holder gives up early, in case its clock is slower than the leader's.</summary>
     public const double DefaultMaxClockDrift = 0.1;
 
-    /// <summary>A failed renewal is retried this many times within the usual interval.</summary>
+    /// <summary>How many times a failed renewal is retried within the usual interval.</summary>
     private const int RetriesPerInterval = 10;
 
     /// <summary>The longest wait between checks of the clock. Timers stop while the machine is suspended, but the clock does not.</summary>
@@ -71,7 +71,7 @@ internal sealed class LeaseRenewal(
         }
     }
 
-    /// <summary>Returns true if the lease is no longer held.</summary>
+    /// <summary>Reports the loss if the time to live has run out. Returns true if the lease is no longer held.</summary>
     public bool LoseIfOverdue()
     {
         if (IsHeld)

@@ -16,11 +16,11 @@ internal sealed class LocalClient : IDisposable
     /// <summary>The request timeout of etcd with its default settings.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(7);
 
-    /// <summary>Larger reads run on a capture outside the store's lock, so that they do not delay writes.</summary>
+    // Larger reads run on a capture outside the store's lock, so that they do not delay writes.
     private const int MaxBytesUnderLock = 64 * 1024;
     private const int MaxRevisionsUnderLock = 1000;
 
-    /// <summary>Well below the 4 MiB that gRPC clients accept by default.</summary>
+    // Well below the 4 MiB that gRPC clients accept by default.
     private const int MaxPartBytes = 1024 * 1024;
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
@@ -30,7 +30,7 @@ internal sealed class LocalClient : IDisposable
     private readonly ReadBarrier _barrier;
     private long _lastWrittenIndex;
 
-    /// <summary>Wait for <see cref="LocalStore.WhenAttached"/> first.</summary>
+    /// <summary>Creates a client of the local store. Wait for <see cref="LocalStore.WhenAttached"/> first.</summary>
     public LocalClient(LocalStore local)
     {
         var server = local.Server;

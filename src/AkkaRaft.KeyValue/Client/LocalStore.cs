@@ -19,7 +19,7 @@ internal sealed class LocalStore : IExtension
     private readonly Lock _gate = new();
     private volatile KeyValueStore? _store;
 
-    /// <summary>Wait for this before using the store or the server.</summary>
+    /// <summary>Completes once the server has a store. Wait for this before using the store or the server.</summary>
     public Task WhenAttached => _attached.Task;
 
     /// <summary>Completes once the cluster has the limits from the configuration, if there are any. Wait for the store first.</summary>
@@ -27,7 +27,7 @@ internal sealed class LocalStore : IExtension
 
     public LocalServer Server { get; private set; } = null!;
 
-    /// <summary>This takes no lock, because every write asks, and it reads only one reference.</summary>
+    /// <summary>Whether authentication is on. This takes no lock, because every write asks, and it reads only one reference.</summary>
     public bool IsAuthEnabled => Current.Auth.IsEnabled;
 
     /// <summary>Completes at the next change of users or roles, or when the store is replaced.</summary>
@@ -35,7 +35,7 @@ internal sealed class LocalStore : IExtension
 
     public long Revision => Status().Revision;
 
-    /// <summary>A restart or a snapshot replaces the store. Only for this package.</summary>
+    /// <summary>The current store, which a restart or a snapshot replaces. Only for this package.</summary>
     internal KeyValueStore Current => _store!;
 
     public static LocalStore Of(ActorSystem system) => system.WithExtension<LocalStore, Provider>();

@@ -106,7 +106,7 @@ internal sealed record WatchPermit(UserLogin? Login, WatchKeys Keys, long Revisi
 /// <summary>The result of reading a watch. <c>Revision</c> is the store's newest, or its oldest if the watch is compacted.</summary>
 internal readonly record struct WatchProgress(WatchOutcome Outcome, long Revision);
 
-/// <summary>A watch continues only after <c>Read</c>.</summary>
+/// <summary>How a read of a watch has ended. A watch continues only after <c>Read</c>.</summary>
 internal enum WatchOutcome
 {
     Read,

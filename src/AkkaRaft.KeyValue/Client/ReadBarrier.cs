@@ -6,17 +6,18 @@ namespace AkkaRaft.KeyValue.Client;
 /// <summary>Waits until the local store has every write committed so far. Concurrent callers share one ReadIndex request.</summary>
 internal sealed class ReadBarrier(LocalStore local, RaftClient client, string contact)
 {
-    /// <summary>Each yield lets more reads share a round trip, and delays those that already wait.</summary>
+    // Each yield lets more reads share a round trip, and delays those that already wait.
     private const int MaxYieldsBetweenRounds = 4;
 
     private readonly Lock _gate = new();
 
-    /// <summary>For callers that came during a round. That round may have started before a write that they must see.</summary>
+    /// <summary>The round for callers that came during the current one, which may have started before a write that they must see.</summary>
     private TaskCompletionSource? _nextRound;
     private bool _isRunning;
     private volatile KeyValueStore? _caughtUp;
 
-    /// <summary>After a restart, the new store replays the log, and must not serve reads until it has passed the barrier once.</summary>
+    /// <summary>Whether a store has passed the barrier.</summary>
+    /// <remarks>After a restart, the new store replays the log, and must not serve reads until it has passed the barrier once.</remarks>
     public bool HasPassed(KeyValueStore store) => store == _caughtUp;
 
     public Task PassAsync()

@@ -21,7 +21,8 @@ internal sealed class StoreConnection(RaftClient client, Credentials? user = nul
     private Task _login = Task.CompletedTask;
     private volatile string _token = "";
 
-    /// <summary>A request without a token would count as a refusal at the server, and raise a false alarm for each new client.</summary>
+    /// <summary>Whether this client has tried to log in.</summary>
+    /// <remarks>A request without a token would count as a refusal at the server, and raise a false alarm for each new client.</remarks>
     private volatile bool _hasAskedForToken;
 
     public LogIndex LastWriteIndex { get; private set; }
@@ -113,7 +114,8 @@ internal sealed class StoreConnection(RaftClient client, Credentials? user = nul
         return token;
     }
 
-    /// <summary>Only commands renew a token, so a client that only reads needs this. One renewal per token runs at a time.</summary>
+    /// <summary>Starts to renew a token.</summary>
+    /// <remarks>Only commands renew a token, so a client that only reads needs this. One renewal per token runs at a time.</remarks>
     public void RenewInBackground(Secret token)
     {
         lock (_gate)
@@ -158,7 +160,8 @@ internal sealed class StoreConnection(RaftClient client, Credentials? user = nul
     private static bool NeedsLogin(StoreResponse response) =>
         response.Body is StoreError && (response.Is(StoreErrors.NoUser) || response.Is(StoreErrors.InvalidToken));
 
-    /// <summary>Whatever has become of the login, the caller's command is not in the log.</summary>
+    /// <summary>Logs in before a command, and reports a failure as a rejection of that command.</summary>
+    /// <remarks>Whatever has become of the login, the caller's command is not in the log.</remarks>
     private async Task LoginForCommandAsync(Credentials credentials, Secret refusedToken, CancellationToken cancellationToken)
     {
         try
@@ -172,7 +175,7 @@ internal sealed class StoreConnection(RaftClient client, Credentials? user = nul
         }
     }
 
-    /// <summary>Concurrent requests share one login.</summary>
+    /// <summary>Logs in, unless the refused token has been replaced already. Concurrent requests share one login.</summary>
     private Task LoginAsync(Credentials credentials, Secret refusedToken)
     {
         lock (_gate)

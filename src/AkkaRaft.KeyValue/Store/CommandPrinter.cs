@@ -12,7 +12,10 @@ namespace AkkaRaft.KeyValue.Store;
 /// </summary>
 internal static class CommandPrinter
 {
-    /// <summary>A field of another name is never shown, so that a new secret stays hidden even if nobody thinks of this class.</summary>
+    /// <summary>
+    /// The fields that commands about users and roles show. A field of another name is never shown, so that a new secret stays hidden even
+    /// if nobody thinks of this class.
+    /// </summary>
     private static readonly HashSet<string> ShownInAuthCommands = ["name", "user", "role", "perm", "needs_root"];
 
     public static JsonObject ToJson(IMessage command)
@@ -36,7 +39,7 @@ internal static class CommandPrinter
         return json;
     }
 
-    /// <summary>Returns null for a default value.</summary>
+    /// <summary>Converts a field's value to JSON, or returns null for a default value.</summary>
     private static JsonNode? ValueOf(object? value) => value switch
     {
         null or false or 0 or 0L or "" or ByteString { IsEmpty: true } or IList { Count: 0 } => null,

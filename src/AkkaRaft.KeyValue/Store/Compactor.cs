@@ -6,18 +6,20 @@ namespace AkkaRaft.KeyValue.Store;
 /// <summary>Compacts old versions by size and by age, in steps that are short enough not to delay other commands.</summary>
 internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
 {
-    /// <summary>A command frees this much more than it has added, so that a backlog shrinks under load.</summary>
+    /// <summary>How many more bytes a command frees than it has added, so that a backlog shrinks under load.</summary>
     private const int TrimBytesPerCommand = 4096;
     private const int MinTrimBytesPerTimeEntry = 1 << 20;
     private const int MaxTrimBytesPerTimeEntry = 64 << 20;
 
-    /// <summary>A revision is therefore compacted up to a tenth of the age late.</summary>
+    /// <summary>
+    /// How many checkpoints are taken within the age limit. A revision is therefore compacted up to a tenth of that age late.
+    /// </summary>
     private const int CheckpointsPerAge = 10;
 
     /// <summary>How long watchers have to read a delete that is so large that it would be compacted at once.</summary>
     private const long LargeDeleteLife = 5 * TimeSpan.TicksPerSecond;
 
-    /// <summary>Long enough to last from one compaction of Kubernetes to the next, which come every five minutes.</summary>
+    // Long enough to last from one compaction of Kubernetes to the next, which come every five minutes.
     private const long WarningLifeMilliseconds = 60 * 60 * 1000;
 
     // These only lead to a warning, so they are not replicated.
@@ -25,7 +27,9 @@ internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
     private long _requestedCompaction;
     private volatile Overtaken? _overtaken;
 
-    /// <summary>Set for an hour after a client has tried to compact what the limits had removed already. Any thread can read it.</summary>
+    /// <summary>
+    /// Returns a warning for an hour after a client has tried to compact what the limits had removed already. Any thread can call this.
+    /// </summary>
     public ServerProblem? WarningWith(OperatorCommands commands) =>
         _overtaken is { } last && Environment.TickCount64 < last.Until ? Describe(last, commands) : null;
 
@@ -34,7 +38,7 @@ internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
         || metadata.LargeDeletes.Count > 0
         || (metadata.Limits.HistoryAge > 0 && keys.CompactedRevision < keys.Revision);
 
-    /// <summary>Take this before a change, and pass it in afterwards.</summary>
+    /// <summary>The sizes of the keys and of their old versions. Take them before a change, and pass them in afterwards.</summary>
     public Sizes CurrentSizes => new(keys.LiveBytes, keys.OldVersionBytes);
 
     /// <summary>The limit on old versions, with room for recent large deletes.</summary>
@@ -42,7 +46,9 @@ internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
         ? metadata.Limits.HistoryBytes
         : long.CreateSaturating((Int128)metadata.Limits.HistoryBytes + metadata.LargeDeletes.Sum(delete => delete.Bytes));
 
-    /// <summary>Call this when a client asks for a compaction, even if it is refused.</summary>
+    /// <summary>
+    /// Notes whether the limits have overtaken a client's compaction. Call this when a client asks for one, even if it is refused.
+    /// </summary>
     public void OnRequested(long revision)
     {
         // A client that repeats its own compaction has missed nothing.
@@ -118,7 +124,8 @@ internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
         }
     }
 
-    /// <summary>Revisions have no time, so checkpoints record which revision was the newest at some moments.</summary>
+    /// <summary>Compacts the revisions that are older than the age limit.</summary>
+    /// <remarks>Revisions have no time, so checkpoints record which revision was the newest at some moments.</remarks>
     private void CompactByAge()
     {
         var age = metadata.Limits.HistoryAge;

@@ -7,7 +7,7 @@ internal readonly record struct KeyChange(ReadOnlyMemory<byte> Bytes, RetiredRec
 {
     public const int HeadBytes = (2 * sizeof(long)) + 1;
 
-    /// <summary>This bit shares a byte with the kind.</summary>
+    /// <summary>The flag of a change whose replaced version is in <c>Retired</c>. This bit shares a byte with the kind.</summary>
     private const int IsRetired = 0x80;
 
     /// <summary>The position of the next change of the same key, or 0 if there is none yet.</summary>

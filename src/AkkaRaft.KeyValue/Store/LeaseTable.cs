@@ -9,7 +9,8 @@ internal sealed record StoredLease(long TimeToLive, long ExpiresAt = StoredLease
 {
     public const long NotStarted = long.MaxValue;
 
-    /// <summary>A lease whose countdown has not started has its whole time to live left.</summary>
+    /// <summary>Returns the time that the lease has left.</summary>
+    /// <remarks>A lease whose countdown has not started has its whole time to live left.</remarks>
     public long RemainingAt(long now) => Math.Min(TimeToLive, ExpiresAt - now);
 }
 
@@ -40,10 +41,10 @@ internal sealed class LeaseTable
     /// <summary>False only in the middle of an import, which brings keys before their leases.</summary>
     public bool HasAllLeasesOfKeys => _keys.Keys.All(ById.ContainsKey);
 
-    /// <summary>Ignores expired leases, whose keys may not all be removed yet.</summary>
+    /// <summary>Returns a lease, or null. It ignores expired leases, whose keys may not all be removed yet.</summary>
     public StoredLease? Find(long id, long now) => ById.TryGetValue(id, out var lease) && lease.ExpiresAt > now ? lease : null;
 
-    /// <summary>The caller must not change the result.</summary>
+    /// <summary>Returns a lease's keys. The caller must not change the result.</summary>
     public SortedSet<ByteString> KeysOf(long id) => _keys.GetValueOrDefault(id, NoKeys);
 
     public IMessage Describe(long id, long now, bool withKeys = false)
@@ -139,7 +140,9 @@ internal sealed class LeaseTable
 
     private static UInt128 HashOf(long id, StoredLease lease) => Hashes.Of(id, lease.TimeToLive, lease.ExpiresAt);
 
-    /// <summary>Ordered by time and then by id, so that all servers expire leases in the same order.</summary>
+    /// <summary>
+    /// When a lease expires. Deadlines are ordered by time and then by id, so that all servers expire leases in the same order.
+    /// </summary>
     private readonly record struct Deadline(long At, long Lease) : IComparable<Deadline>
     {
         public int CompareTo(Deadline other) => At != other.At ? At.CompareTo(other.At) : Lease.CompareTo(other.Lease);

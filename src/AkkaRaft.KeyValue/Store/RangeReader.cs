@@ -33,7 +33,7 @@ internal static class RangeReader
         return revision > 0 && revision < keys.CompactedRevision ? StoreErrors.Compacted : null;
     }
 
-    /// <summary>Returns null if the request can be run.</summary>
+    /// <summary>Returns why a request cannot be run, or null if it can.</summary>
     public static StoreError? Check(VersionedKeys keys, RangeRequest range) => Validate(range) ?? CheckRevision(keys, range.Revision);
 
     /// <summary>Runs a request that has passed <see cref="Check"/>.</summary>

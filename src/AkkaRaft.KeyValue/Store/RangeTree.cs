@@ -125,7 +125,9 @@ internal sealed class RangeTree<T>
 
         public T Value { get; } = new();
 
-        /// <summary>Watchers are not part of the replicated state, so the shape of the tree may differ between servers.</summary>
+        /// <summary>
+        /// The node's random priority. Watchers are not part of the replicated state, so the shape of the tree may differ between servers.
+        /// </summary>
         public int Priority { get; } = Random.Shared.Next();
 
         public Node? Left { get; private set; }

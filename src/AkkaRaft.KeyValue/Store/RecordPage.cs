@@ -6,7 +6,8 @@ namespace AkkaRaft.KeyValue.Store;
 /// </summary>
 internal sealed class RecordPage
 {
-    /// <summary>A larger record has its own array. So a page stays small, and a change to its leaf copies only a few kilobytes.</summary>
+    /// <summary>The size of the largest record that shares the page's array.</summary>
+    /// <remarks>A larger record has its own array. So a page stays small, and a change to its leaf copies only a few kilobytes.</remarks>
     public const int MaxPackedBytes = 1024;
 
     private readonly byte[] _packed;

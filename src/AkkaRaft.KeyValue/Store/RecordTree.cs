@@ -6,19 +6,19 @@ namespace AkkaRaft.KeyValue.Store;
 /// </summary>
 internal sealed class RecordTree
 {
-    /// <summary>Small enough that copying a node after a capture is cheap, and large enough to keep the tree shallow.</summary>
+    // Small enough that copying a node after a capture is cheap, and large enough to keep the tree shallow.
     private const int Capacity = 32;
 
-    /// <summary>A node below this size is merged with a neighbor if both fit into one node.</summary>
+    /// <summary>The size below which a node is merged with a neighbor, if the result is within <c>JoinUpTo</c>.</summary>
     private const int JoinBelow = Capacity / 4;
 
-    /// <summary>A merged node has room left, so that the next insert does not split it again.</summary>
+    /// <summary>The largest size of a merged node. It has room left, so that the next insert does not split it again.</summary>
     private const int JoinUpTo = Capacity * 3 / 4;
 
     /// <summary>How full a node is left when keys arrive in ascending order.</summary>
     private const int FillInOrder = Capacity - 2;
 
-    /// <summary>Nodes with this owner are not shared with a capture. Each capture replaces the owner.</summary>
+    /// <summary>The owner of the nodes that are not shared with a capture. Each capture replaces the owner.</summary>
     private object _owner = new();
     private Node _root;
 
@@ -238,7 +238,7 @@ internal sealed class RecordTree
 
         public int Count { get; private set; }
 
-        /// <summary>Empty for a page. Use <see cref="RecordAt"/> to read a node that may be one.</summary>
+        /// <summary>The node's records; empty for a page. Use <see cref="RecordAt"/> to read a node that may be a page.</summary>
         public byte[]?[] Records { get; }
 
         public Node[]? Children { get; }

@@ -6,7 +6,7 @@ namespace AkkaRaft.KeyValue.Store;
 /// <summary>The checks of puts and transactions that do not depend on the state.</summary>
 internal static class RequestRules
 {
-    /// <summary>Protobuf cannot parse the response of a much deeper transaction.</summary>
+    // Protobuf cannot parse the response of a much deeper transaction.
     private const int MaxDepth = 32;
 
     /// <summary>The compares and operations of all branches, at any depth. An operation without content is null.</summary>
@@ -65,7 +65,8 @@ internal static class RequestRules
         _ => null,
     };
 
-    /// <summary>As in etcd, a nested transaction gets what the longest list of its parent has left of the limit.</summary>
+    /// <summary>Whether a transaction is within the limits on the length of its lists and on its depth.</summary>
+    /// <remarks>As in etcd, a nested transaction gets what the longest list of its parent has left of the limit.</remarks>
     private static bool Fits(TxnRequest txn, int limit, int depth = 1)
     {
         var left = limit - Math.Max(txn.Compare.Count, Math.Max(txn.Success.Count, txn.Failure.Count));
@@ -119,7 +120,7 @@ internal static class RequestRules
 
     private readonly record struct Writes(HashSet<ByteString> Puts, List<KeyRange> Deletes)
     {
-        /// <summary>Returns false if the key is already set or deleted.</summary>
+        /// <summary>Adds a key that the branch sets. Returns false if the key is already set or deleted.</summary>
         public bool TryPut(ByteString key) => Puts.Add(key) && !Deletes.Exists(range => range.Contains(key.Span));
     }
 }

@@ -11,7 +11,7 @@ internal sealed class RetiredRecords
 
     public byte[] this[long number] => _chunks[(int)((number / ChunkLength) - _firstChunk)][number % ChunkLength]!;
 
-    /// <summary>Returns the record's number.</summary>
+    /// <summary>Adds a record, and returns its number.</summary>
     public long Add(byte[] record)
     {
         if (_next % ChunkLength == 0)

@@ -12,7 +12,7 @@ internal sealed class StoreImport(StoreState state)
     /// <summary>How long an import may be silent, in replicated time.</summary>
     private const long Patience = 30 * TimeSpan.TicksPerSecond;
 
-    /// <summary>An imported version has no entry in the undo log.</summary>
+    // An imported version has no entry in the undo log.
     private const long NoChange = -1;
 
     /// <summary>The highest revision or version. It leaves room for all later writes.</summary>

@@ -21,6 +21,6 @@ internal sealed record StoreRequest(IMessage Body, Secret Token = default) : IKe
 
     string IPrintableCommand.ToJson() => CommandPrinter.ToJson(Body).ToJsonString();
 
-    /// <summary>Protobuf's own text would show the secrets of a login or of a new user.</summary>
+    /// <summary>Describes the request without its secrets. Protobuf's own text would show those of a login or of a new user.</summary>
     public override string ToString() => $"{Body.Descriptor.Name} {CommandPrinter.ToJson(Body).ToJsonString()}";
 }

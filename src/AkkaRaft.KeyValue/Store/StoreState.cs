@@ -59,7 +59,7 @@ internal sealed class StoreState
         Compactor = new Compactor(metadata, keys);
     }
 
-    /// <summary>Call this before each command. All changes of the command share one revision.</summary>
+    /// <summary>Chooses the revision that all changes of the next command share. Call this before each command.</summary>
     public void BeginCommand(bool isMemoryFull)
     {
         _nextRevision = Keys.Revision + 1;
@@ -151,7 +151,8 @@ internal sealed class StoreState
         return new Ok();
     }
 
-    /// <summary>Limits that an operator has set win over those in a file, and so do those of the member that was first.</summary>
+    /// <summary>Sets the limits from a member's file, unless the store has had its first limits or others are set.</summary>
+    /// <remarks>Limits that an operator has set win over those in a file, and so do those of the member that was first.</remarks>
     public IMessage SetInitialLimits(StoreLimits? limits)
     {
         var areUntouched = !Metadata.HasInitialLimits && KeyValueLimits.Of(Metadata.Limits) == new KeyValueLimits();

@@ -12,13 +12,13 @@ internal sealed class Transaction
     /// <summary>The limit on compares and operations in total, including those of nested transactions.</summary>
     public const int MaxOperations = 4096;
 
-    /// <summary>The result of a command must fit into a frame of 2 MiB.</summary>
+    // The result of a command must fit into a frame of 2 MiB.
     private const int MaxResponseBytes = 1_900_000;
 
-    /// <summary>Reading a key takes about a fifth of the time of deleting it.</summary>
+    // Reading a key takes about a fifth of the time of deleting it.
     private const long VisitsPerDelete = 5;
 
-    /// <summary>Puts with <c>ignore_value</c> copy values that are not in the request, so its size does not limit them.</summary>
+    // Puts with ignore_value copy values that are not in the request, so its size does not limit them.
     private const int MaxCopiedBytes = 16 << 20;
 
     // A read-only transaction may read the whole store twice, within these bounds.
@@ -28,7 +28,7 @@ internal sealed class Transaction
 
     private readonly VersionedKeys _keys;
 
-    /// <summary>Null for a read-only transaction.</summary>
+    /// <summary>The state that the transaction changes. Null for a read-only transaction.</summary>
     private readonly StoreState? _state;
 
     /// <summary>Whether the compares held, for this transaction and the nested ones, in the order in which they run.</summary>
@@ -102,7 +102,7 @@ internal sealed class Transaction
         };
     }
 
-    /// <summary>A compare must hold for every key of its range. An empty range counts as one missing key.</summary>
+    /// <summary>Whether a compare holds for every key of its range. An empty range counts as one missing key.</summary>
     private bool Holds(Compare compare)
     {
         var isEmpty = true;
@@ -175,7 +175,8 @@ internal sealed class Transaction
         return error;
     }
 
-    /// <summary>The first copy is always allowed, because it is no larger than the request that wrote the value.</summary>
+    /// <summary>Charges the value that a put with <c>ignore_value</c> copies to the budget.</summary>
+    /// <remarks>The first copy is always allowed, because it is no larger than the request that wrote the value.</remarks>
     private StoreError? PlanCopy(PutRequest put)
     {
         if (!put.IgnoreValue)
@@ -229,7 +230,9 @@ internal sealed class Transaction
         return _visitsLeft >= 0;
     }
 
-    /// <summary>Stops at the limit, so that refusing a huge range costs no more than accepting the largest one.</summary>
+    /// <summary>
+    /// Counts the keys of a range. It stops at the limit, so that refusing a huge range costs no more than accepting the largest one.
+    /// </summary>
     private int CountUpTo(KeyRange range, long limit) => _keys.In(range).Take((int)Math.Clamp(limit, 0, int.MaxValue)).Count();
 
     private TxnResponse Execute(TxnRequest txn)

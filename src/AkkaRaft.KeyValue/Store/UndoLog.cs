@@ -8,10 +8,10 @@ namespace AkkaRaft.KeyValue.Store;
 /// </summary>
 internal sealed class UndoLog(long first)
 {
-    /// <summary>Below the threshold of the large object heap.</summary>
+    // Below the threshold of the large object heap.
     private const int ChunkBytes = 32 * 1024;
 
-    /// <summary>64 MiB, which is the most that one compaction step frees.</summary>
+    // 64 MiB, which is the most that one compaction step frees.
     private const int MaxSpareChunks = 2048;
 
     private readonly Stack<byte[]> _spare = [];
@@ -136,7 +136,7 @@ internal sealed class UndoLog(long first)
         return _spare.TryPop(out var spare) ? spare : new byte[ChunkBytes];
     }
 
-    /// <summary>A chunk starts with a table of offsets, and its changes fill it backward from the end.</summary>
+    /// <summary>A block of packed changes. It starts with a table of offsets, and its changes fill it backward from the end.</summary>
     private readonly record struct Chunk(long First, byte[] Bytes)
     {
         public Span<int> Offsets => MemoryMarshal.Cast<byte, int>(Bytes.AsSpan());

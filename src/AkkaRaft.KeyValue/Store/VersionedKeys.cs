@@ -8,16 +8,23 @@ namespace AkkaRaft.KeyValue.Store;
 /// </summary>
 internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
 {
-    /// <summary>A deleted record of this size is not copied into the undo log, because one command can delete the whole store.</summary>
+    /// <summary>
+    /// The size from which a deleted record is not copied into the undo log, because one command can delete the whole store.
+    /// </summary>
     private const int RetireDeletedBytes = 128;
 
-    /// <summary>The same for an overwritten record. Copying smaller ones into reused chunks is cheaper for the garbage collector.</summary>
+    /// <summary>
+    /// The size from which an overwritten record is not copied into the undo log. Copying smaller ones into reused chunks is cheaper for
+    /// the garbage collector.
+    /// </summary>
     private const int RetireOverwrittenBytes = 16 * 1024;
 
     /// <summary>Limits one trim, because each change costs time even if it is small.</summary>
     private const int MaxChangesPerTrim = 50_000;
 
-    /// <summary>Records are overwritten in place only while no capture is open. Other threads decrement this count.</summary>
+    /// <summary>
+    /// How many captures are open. Records are overwritten in place only while none is. Other threads decrement this count.
+    /// </summary>
     private int _openCaptures;
     private VersionedKeys? _capturedFrom;
 

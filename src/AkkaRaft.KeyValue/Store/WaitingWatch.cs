@@ -23,7 +23,7 @@ internal sealed class WaitingWatch : BlockingQuery
 
     public bool TokenIsOld { get; init; }
 
-    /// <summary>Returns null if the query has to wait. The caller holds the store's lock.</summary>
+    /// <summary>Returns the next page of events, or null if the query has to wait. The caller holds the store's lock.</summary>
     public KeysWatched? Poll()
     {
         var keys = _state.Keys;
@@ -50,7 +50,7 @@ internal sealed class WaitingWatch : BlockingQuery
         return null;
     }
 
-    /// <summary>Nothing has matched, so the client can continue after the newest revision.</summary>
+    /// <summary>Ends the wait with an empty page. Nothing has matched, so the client can continue after the newest revision.</summary>
     protected internal override object? End()
     {
         lock (_gate)
@@ -62,7 +62,7 @@ internal sealed class WaitingWatch : BlockingQuery
         }
     }
 
-    /// <summary>The query runs again from the revision that woke it, which checks the permission again too.</summary>
+    /// <summary>Runs the query again from the revision that woke it, which checks the permission again too.</summary>
     private void Rerun()
     {
         var query = new WatchKeys(_query) { FromRevision = _watcher.NextRevision, Skip = 0 };

@@ -8,7 +8,7 @@ namespace AkkaRaft.KeyValue.Store;
 /// </summary>
 internal sealed class Watcher(KeyRange range, long fromRevision, Action wake)
 {
-    /// <summary>Commands wait during a read, so it is short even if no change matches.</summary>
+    // Commands wait during a read, so it is short even if no change matches.
     private const int ChangesPerRead = 512;
 
     public KeyRange Range => range;

@@ -53,7 +53,8 @@ internal sealed class KeyValueSerializer(ExtendedActorSystem system) : Serialize
     private static StoreMessage RowOf(IMessage body) =>
         StoreMessages.Find(body) ?? throw new SerializationException($"The key-value store has no message {body.GetType().Name}.");
 
-    /// <summary>A public message is written as the request that it stands for, so the log does not depend on who sent it.</summary>
+    /// <summary>Returns the request to write for a message.</summary>
+    /// <remarks>A public message is written as the request that it stands for, so the log does not depend on who sent it.</remarks>
     private static StoreRequest RequestOf(object message) => message switch
     {
         KeyValueRequest request => new StoreRequest(request.ToMessage(), request.Login?.Token ?? default),

@@ -25,9 +25,9 @@ internal sealed record StoreMessage(string Manifest, Type Type, Func<IMessage> C
     /// <summary>Whether the server logs who has sent this command.</summary>
     public bool IsAdministrative { get; init; }
 
-    /// <summary>Null unless this message can be in the log.</summary>
+    /// <summary>The handler of a command. Null unless this message can be in the log.</summary>
     public MessageHandler? Apply { get; init; }
 
-    /// <summary>Null unless this message is a query that is answered at once.</summary>
+    /// <summary>The handler of a query. Null unless this message is a query that is answered at once.</summary>
     public MessageHandler? Query { get; init; }
 }

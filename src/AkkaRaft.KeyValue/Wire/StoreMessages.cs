@@ -132,6 +132,6 @@ internal static class StoreMessages
     private static StoreMessage AuthQuery<T>(string manifest, Func<AuthTable, T, IMessage> read)
         where T : IMessage, new() => Message<T>(manifest) with { Query = (_, auth, query) => read(auth, (T)query) };
 
-    /// <summary>Users can send public writes as queries by mistake, so these get an error that explains it.</summary>
+    // Users can send public writes as queries by mistake, so these get an error that explains it.
     private static StoreError RefuseWrite(StoreState state, AuthTable auth, IMessage write) => StoreErrors.WriteAsQuery;
 }

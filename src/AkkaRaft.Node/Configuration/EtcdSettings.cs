@@ -16,7 +16,7 @@ internal sealed record EtcdSettings(
     public const string Key = "etcd";
     public const string Section = "akkaraft." + Key;
 
-    /// <summary>A request is held in memory as a whole, so its limit has an upper bound too.</summary>
+    // A request is held in memory as a whole, so its limit has an upper bound too.
     private const int LargestRequestBytes = 64 * 1024 * 1024;
 
     private static readonly Config Defaults = """

@@ -173,7 +173,8 @@ internal sealed partial class HoconShape
         return text;
     }
 
-    /// <summary>Akka's parser never reads the environment, and drops the keys that follow an unresolved optional substitution.</summary>
+    /// <summary>Throws if a substitution is optional.</summary>
+    /// <remarks>Akka's parser never reads the environment, and drops the keys that follow an unresolved optional substitution.</remarks>
     private void RefuseOptional(string path, string key)
     {
         if (path[0] == '?')

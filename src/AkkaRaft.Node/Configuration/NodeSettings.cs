@@ -54,7 +54,7 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server, RaftJour
         }
     }
 
-    /// <summary>See <see cref="DataDirectory.Lock"/>.</summary>
+    /// <summary>Locks the node's data directory. See <see cref="DataDirectory.Lock"/>.</summary>
     public DataDirectory LockDirectory()
     {
         var owner = DirectoryIdentity.Of(Server, StoreSnapshot.Format);

@@ -15,10 +15,10 @@ internal static class AdvertisedAddress
 {
     private const int Associate = 1;
 
-    /// <summary>An address and a uid take far less. A larger length means that something else listens on the port.</summary>
+    // An address and a uid take far less. A larger length means that something else listens on the port.
     private const int MaxGreetingBytes = 1024;
 
-    /// <summary>Returns null unless the contact leads to a node that advertises another host or port.</summary>
+    /// <summary>Explains that the contact leads to a node that advertises another host or port. Returns null in any other case.</summary>
     public static async Task<string?> WhyUnreachableAsync(Address contact, TimeSpan patience)
     {
         if (await AskAsync(contact, patience) is not { } own)
@@ -38,7 +38,7 @@ internal static class AdvertisedAddress
             + $" any other address. Use --contact {option}, from a machine where that address leads to the node.";
     }
 
-    /// <summary>Returns null if no actor system answers there without TLS.</summary>
+    /// <summary>Reads a node's address from its handshake. Returns null if no actor system answers there without TLS.</summary>
     private static async Task<Address?> AskAsync(Address contact, TimeSpan patience)
     {
         using var deadline = new CancellationTokenSource(patience);

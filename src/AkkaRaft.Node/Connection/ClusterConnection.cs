@@ -21,7 +21,9 @@ internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identit
 
     private bool OwnsSystem { get; init; } = true;
 
-    /// <summary>Takes ownership of the TLS identity. Opens no client session if <paramref name="isForOneCommand"/> is set.</summary>
+    /// <summary>
+    /// Starts a client, which takes ownership of the TLS identity. It opens no client session if <paramref name="isForOneCommand"/> is set.
+    /// </summary>
     public static ClusterConnection Start(
         IReadOnlyList<string> contacts, TimeSpan timeout, TlsIdentity? identity = null, string clusterId = "", bool isForOneCommand = false,
         Credentials? user = null)

@@ -3,7 +3,7 @@ namespace AkkaRaft.Node.Connection;
 /// <summary>Presents the timers, events and event handlers of a state machine.</summary>
 internal static class EventReport
 {
-    /// <summary>Returns no lines for a state machine that uses none of them.</summary>
+    /// <summary>Describes the timers, events and handlers. Returns no lines for a state machine that uses none of them.</summary>
     public static IEnumerable<string> LinesOf(IReadOnlyList<NodeReport> all)
     {
         // Only the leader knows whether a handler fails.
@@ -45,6 +45,7 @@ internal static class EventReport
     private static string ProgressOf(EventHandlerStatus handler) =>
         $"Handler {handler.Name}: position {handler.Position}, backlog {handler.Backlog}.";
 
-    /// <summary>An exception's message may quote a user's input, including control characters that a terminal would obey.</summary>
+    /// <summary>Replaces control characters with spaces.</summary>
+    /// <remarks>An exception's message may quote a user's input, including control characters that a terminal would obey.</remarks>
     public static string OneLine(string text) => string.Concat(text.Select(character => char.IsControl(character) ? ' ' : character));
 }

@@ -19,7 +19,7 @@ internal static class StatusReport
     /// <summary>The width of a table in a file or a pipe. Spectre.Console would assume 80 columns, and wrap most cells.</summary>
     private const int RedirectedWidth = 160;
 
-    /// <summary>A busy server always has some unapplied entries. Only this many deserve a note.</summary>
+    // A busy server always has some unapplied entries. Only this many deserve a note.
     private const int NotableBacklog = 4096;
     private const double Mebibyte = 1024 * 1024;
 
@@ -29,7 +29,9 @@ internal static class StatusReport
         Task.WhenAll(contacts.Select(async contact =>
             new NodeReport(contact, ContactPoint.ShortName(contact), await AskAsync(client, contact, withDigest: false, cancellation))));
 
-    /// <summary>Asks again and again for <paramref name="patience"/>, which includes the time to open the connection.</summary>
+    /// <summary>
+    /// Asks a node for its status again and again for <paramref name="patience"/>, which includes the time to open the connection.
+    /// </summary>
     public static async Task<RaftStatus?> ReachAsync(RaftClient client, string contact, TimeSpan patience, bool withDigest = false)
     {
         var waited = Stopwatch.StartNew();
@@ -243,7 +245,8 @@ internal static class StatusReport
                 + $" {HowToRecover(ActorPath.Parse(all[0].Contact))}";
     }
 
-    /// <summary>The command <c>recover</c> needs the file of one of the program's own nodes.</summary>
+    /// <summary>Returns the advice on how to recover, for the program or for a host.</summary>
+    /// <remarks>The command <c>recover</c> needs the file of one of the program's own nodes.</remarks>
     private static string HowToRecover(ActorPath contact) => contact.Address.System == ContactPoint.SystemName
         ? "stop all nodes, and move the directory of the survivor with the latest entry to DATA_DIR. Then recover with its file:"
             + $" {OperatorCommands.Unaddressed.Quote("recover DATA_DIR --config NODE.conf")}"

@@ -11,7 +11,7 @@ namespace AkkaRaft.Node.Dashboard;
 /// <summary>Applies dashboard actions to a local cluster, and streams its state to each open page as server-sent events.</summary>
 internal sealed class ClusterControls : IAsyncDisposable
 {
-    /// <summary>A page that lags by more events than this is disconnected. It reconnects and gets the current state.</summary>
+    /// <summary>How many events a page may lag by before it is disconnected. It then reconnects and gets the current state.</summary>
     private const int MaxWaitingEvents = 2000;
 
     private readonly Lock _lock = new();

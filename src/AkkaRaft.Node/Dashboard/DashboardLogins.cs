@@ -39,7 +39,7 @@ internal sealed class DashboardLogins
         }
     }
 
-    /// <summary>Returns null unless the HTTP Basic header has the name and password of a root user.</summary>
+    /// <summary>Returns the root user whose name and password are in the HTTP Basic header, or null.</summary>
     public async Task<RootUser?> LoginAsync(string header, CancellationToken cancellation)
     {
         const string scheme = "Basic ";

@@ -27,7 +27,7 @@ internal static class JournalSource
         };
     }
 
-    /// <summary>Returns null for a connection string.</summary>
+    /// <summary>Returns the files of a journal at a path, or null for a connection string.</summary>
     public static IJournalFiles? FilesAt(string journal) => journal switch
     {
         _ when Directory.Exists(journal) => new RaftLogFiles(Path.GetFullPath(journal)),

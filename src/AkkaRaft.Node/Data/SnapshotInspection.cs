@@ -12,7 +12,10 @@ internal static class SnapshotInspection
 
     public static bool IsOfStore(this InspectedSnapshot snapshot) => snapshot.Digest is not null;
 
-    /// <summary>Goes by the name in the header. Without one, the store is known by its first byte: a format number, and not JSON.</summary>
+    /// <summary>Whether a snapshot is of the key-value store.</summary>
+    /// <remarks>
+    /// The name in the header decides. Without a name, the store is known by its first byte: a format number, and not JSON.
+    /// </remarks>
     private static bool HoldsStore(string path, SnapshotHeader header)
     {
         if (header.StateMachine.Length > 0)

@@ -8,7 +8,7 @@ internal sealed class LocalCluster(IReadOnlyList<LocalNode> nodes, Action<string
 
     public IReadOnlyList<NodeProcess> Processes => _processes;
 
-    /// <summary>A process killed from the dashboard counts as alive, because the user can restart it.</summary>
+    /// <summary>Whether any node is alive. A process killed from the dashboard counts as alive, because the user can restart it.</summary>
     public bool IsAlive => _processes.Any(process => process.IsRunning || process.WasKilled);
 
     public static LocalCluster Start(IReadOnlyList<LocalNode> nodes, Action<string, string> output) => new(nodes, output);

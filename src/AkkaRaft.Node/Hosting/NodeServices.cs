@@ -17,7 +17,7 @@ namespace AkkaRaft.Node.Hosting;
 /// <summary>A node's HTTP endpoints and telemetry. Their assemblies are loaded only if they are configured.</summary>
 internal sealed class NodeServices : IAsyncDisposable
 {
-    /// <summary>Probes and scrapers need few connections. None of them logs in, so all stay pending and end after a few seconds.</summary>
+    // Probes and scrapers need few connections. None of them logs in, so all stay pending and end after a few seconds.
     private static readonly ConnectionLimits HttpLimits = new(Total: 512, PendingPerAddress: 64);
 
     private readonly ServerHealth _health = new();

@@ -5,7 +5,10 @@ namespace AkkaRaft.Node.Observer;
 /// <summary>A node's authentication state. It is secret, so pages never get it.</summary>
 internal sealed record AccessView(long History, ulong Revision, bool HasCaughtUp, bool IsEnabled, IReadOnlyList<RootUser> Roots)
 {
-    /// <summary>Returns null if nothing has changed since <paramref name="last"/>, or if the node has no state yet.</summary>
+    /// <summary>
+    /// Reads the node's authentication state. Returns null if nothing has changed since <paramref name="last"/>, or if the node has no
+    /// state yet.
+    /// </summary>
     public static AccessView? Read(LocalStore local, bool hasCaughtUp, AccessView? last)
     {
         var now = local.ReadRootUsers();

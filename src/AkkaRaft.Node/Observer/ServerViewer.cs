@@ -15,7 +15,7 @@ namespace AkkaRaft.Node.Observer;
 /// <summary>Reads the server's state and the end of its log, and describes them for the dashboard.</summary>
 internal sealed class ServerViewer(ActorSystem system, RaftSettings settings)
 {
-    /// <summary>Enough entries to fill the dashboard on the widest screen.</summary>
+    // Enough entries to fill the dashboard on the widest screen.
     private const int ShownEntries = 80;
 
     private const int MaxCharacters = 60;

@@ -8,7 +8,7 @@ internal static class OutputEncoding
     /// <summary>The encoding of output that goes to a file or a pipe.</summary>
     public static Encoding Redirected { get; } = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
 
-    /// <summary>Call this before anything is printed.</summary>
+    /// <summary>Sets the encoding of the console and of redirected output. Call this before anything is printed.</summary>
     public static void Set()
     {
         // With UTF-16, .NET writes characters to a Windows console. UTF-8 would change its code page, even after this program has ended.

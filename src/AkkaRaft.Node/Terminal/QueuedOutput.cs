@@ -24,7 +24,7 @@ internal sealed class QueuedOutput : TextWriter
     private readonly Action<TextWriter> _install;
     private readonly Thread _thread;
 
-    /// <summary>Also the lock for all mutable fields.</summary>
+    /// <summary>The text that is waiting. It is also the lock for all mutable fields.</summary>
     private readonly StringBuilder _waiting = new();
     private long _dropped;
     private bool _isClosed;
@@ -114,7 +114,10 @@ internal sealed class QueuedOutput : TextWriter
         }
     }
 
-    /// <summary>Bypasses the console's stream, which would hold the lock of <see cref="Console.Out"/> while it blocks.</summary>
+    /// <summary>
+    /// Writes to the file descriptor. That bypasses the console's stream, which would hold the lock of <see cref="Console.Out"/> while it
+    /// blocks.
+    /// </summary>
     private void WriteAll(ReadOnlySpan<byte> bytes)
     {
         while (!bytes.IsEmpty)

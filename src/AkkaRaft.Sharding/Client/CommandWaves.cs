@@ -10,10 +10,15 @@ namespace AkkaRaft.Sharding.Client;
 /// <param name="maxDelay">How long after a wave the next one leaves at the latest.</param>
 internal sealed class CommandWaves(TimeSpan maxDelay)
 {
-    /// <summary>Fewer groups than this hold back no command. So a light load never waits, nor does anyone wait for a slow group.</summary>
+    /// <summary>
+    /// How many groups must have commands under way before any command is held back. So a light load never waits, nor does anyone wait for
+    /// a slow group.
+    /// </summary>
     public const int MinGroups = 4;
 
-    /// <summary>A larger wave would save little, and leave the nodes idle while it is gathered.</summary>
+    /// <summary>
+    /// The most commands that are held back. A larger wave would save little, and leave the nodes idle while it is gathered.
+    /// </summary>
     public const int MaxHeld = 256;
 
     /// <summary>
@@ -64,7 +69,10 @@ internal sealed class CommandWaves(TimeSpan maxDelay)
         return wave;
     }
 
-    /// <summary>Call this now and then, so that an idle node does not keep its last commands and results in memory.</summary>
+    /// <summary>
+    /// Forgets the commands that have ended. Call this now and then, so that an idle node does not keep its last commands and results in
+    /// memory.
+    /// </summary>
     public void ForgetEnded()
     {
         _underWay.RemoveAll(command => command.IsDone);

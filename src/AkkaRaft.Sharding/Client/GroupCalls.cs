@@ -121,7 +121,7 @@ internal sealed class GroupCalls : IServerView
         }
     }
 
-    /// <summary>Call this when the replica on this node has a leader. Calls that are backing off need not wait any longer.</summary>
+    /// <summary>Learns the leader from the replica on this node. Calls that are backing off need not wait any longer.</summary>
     public void OnLeader(ServerId replica, Term term, ServerId leader)
     {
         Leader.Learn(replica, term, leader, leader.Value, []);
@@ -143,11 +143,14 @@ internal sealed class GroupCalls : IServerView
         Calls.Abandon(call => (call.Attempt.SentTo is null || call.WaitsAtServer) && !Peers.IsUp(new NodeId(call.Node)));
     }
 
-    /// <summary>A replica that has been deleted never answers the queries that waited there.</summary>
+    /// <summary>
+    /// Gives up on the queries that wait at a replica that the placement no longer has. A deleted replica never answers them.
+    /// </summary>
     public void OnPlacement(GroupPlacement placement) =>
         Calls.Abandon(call => call.WaitsAtServer && placement.On(new NodeId(call.Node)) is null);
 
-    /// <summary>The survivor of a recovery may have a lower term than the lost leader, and would never count as its successor.</summary>
+    /// <summary>Forgets the leader, and stops waiting for the calls that were sent to a leader.</summary>
+    /// <remarks>The survivor of a recovery may have a lower term than the lost leader, and would never count as its successor.</remarks>
     public void OnNewHistory()
     {
         Calls.Abandon(call => call.NeedsLeader);
@@ -157,7 +160,8 @@ internal sealed class GroupCalls : IServerView
     public void OnFailure(Answers answers, FailureAnswer answer) =>
         Leader.Learn(answers.Server, answer.Failure.Term, answer.Failure.Leader, answer.Failure.Leader?.Value, answer.UnresponsiveMembers);
 
-    /// <summary>The callers of a region do not choose the server, so they cannot ask another one.</summary>
+    /// <summary>Puts a rejection into words that suit a region.</summary>
+    /// <remarks>The callers of a region do not choose the server, so they cannot ask another one.</remarks>
     public Refusal RefusalOf(Rejection rejected, ServerId server) => rejected.Reason switch
     {
         RejectionReason.NotAMember =>
@@ -184,7 +188,7 @@ internal sealed class GroupCalls : IServerView
         return payload?.SerializerId == EntityPayload.SerializerId ? EntityPayload.Unwrap(payload).Id : null;
     }
 
-    /// <summary>Returns false if the call must keep waiting.</summary>
+    /// <summary>Sends a call, or adds it to the batch for the leader. Returns false if the call must keep waiting.</summary>
     private bool TrySend(Call call, NodeId? target, TimeSpan now, List<ClientRequest> forLeader)
     {
         if (call.IsCanceled)
@@ -211,7 +215,7 @@ internal sealed class GroupCalls : IServerView
         return true;
     }
 
-    /// <summary>A read that needs no leader goes to the replica on this node first.</summary>
+    /// <summary>Chooses the node for a read. A read that needs no leader goes to the replica on this node first.</summary>
     private NodeId? NodeToRead(Call call, NodeId? leader)
     {
         if (call.ContactPath is { } contact)

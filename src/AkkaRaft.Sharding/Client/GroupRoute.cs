@@ -7,7 +7,7 @@ namespace AkkaRaft.Sharding.Client;
 /// <summary>Passes the calls of one group's <see cref="RaftClient"/> to the node's actor. A contact point is the id of a node.</summary>
 internal sealed class GroupRoute(IActorRef node, CallQueue calls, int group) : ICallRoute
 {
-    /// <summary>The links admit only one history, so the client has none to choose.</summary>
+    /// <summary>Always 0. The links admit only one history, so the client has none to choose.</summary>
     public long History => 0;
 
     public IActorRef Actor => node;

@@ -124,7 +124,9 @@ internal sealed class RegionClient(NodeSetup setup, PeerNodes peers, Outbox outb
         _due.UnionWith(_active.Where(group => group.Calls.Waiting.Count > 0));
     }
 
-    /// <summary>Call this after each message of the node's actor.</summary>
+    /// <summary>
+    /// Sends the wave that is due, and the calls that wait in the groups. Call this after each message of the node's actor.
+    /// </summary>
     public void SendDue()
     {
         if (_due.Count == 0 && !_waves.IsHolding)

@@ -23,7 +23,8 @@ internal sealed class Balancer(RegionFacts facts, int maxMoves, PlannerWaits wai
         return map;
     }
 
-    /// <summary>A node that is only restarting, or that awaits its upgrade, must find its replicas where it left them.</summary>
+    /// <summary>Returns why replicas must not be balanced now, or null.</summary>
+    /// <remarks>A node that is only restarting, or that awaits its upgrade, must find its replicas where it left them.</remarks>
     private string? WhyNotNow(PlacementMap map, List<NodeId> active)
     {
         var away = active.FindAll(node => facts[node] is not { IsUp: true, IsStopping: false });
@@ -55,7 +56,8 @@ internal sealed class Balancer(RegionFacts facts, int maxMoves, PlannerWaits wai
         return map;
     }
 
-    /// <summary>A group without a majority makes no progress, and must not hold up the others.</summary>
+    /// <summary>Counts the moves of groups that have a working majority.</summary>
+    /// <remarks>A group without a majority makes no progress, and must not hold up the others.</remarks>
     private int RunningMoves(PlacementMap map) => map.Numbers.Count(
         number => map[number].IsMoving && facts.WorkingVoters(map, number) >= PlacementMap.Majority);
 
@@ -116,7 +118,10 @@ internal sealed class Balancer(RegionFacts facts, int maxMoves, PlannerWaits wai
         }
     }
 
-    /// <summary>Stricter than for a repair. Otherwise a node would get back the replicas that it has just failed to keep.</summary>
+    /// <summary>Returns why a node must get no further replicas, or null.</summary>
+    /// <remarks>
+    /// This check is stricter than the one for a repair. Otherwise a node would get back the replicas that it has just failed to keep.
+    /// </remarks>
     private string? WhyNoMore(NodeId id) => facts.WhyNoReplicas(id) ?? facts[id] switch
     {
         { Stuck.Count: > 0 } => $"{id}: a replica there makes no progress",

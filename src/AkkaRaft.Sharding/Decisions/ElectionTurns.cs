@@ -12,7 +12,10 @@ namespace AkkaRaft.Sharding.Decisions;
 /// <param name="emit">Receives the effects.</param>
 internal sealed class ElectionTurns(Func<NodeId, bool> isUp, TimeSpan patience, Action<NodeEffect> emit)
 {
-    /// <summary>Enough to fill the journal's batches, and few enough that their votes are answered within a heartbeat interval.</summary>
+    /// <summary>How many replicas may campaign at once.</summary>
+    /// <remarks>
+    /// That is enough to fill the journal's batches, and few enough that their votes are answered within a heartbeat interval.
+    /// </remarks>
     public const int MaxCampaigns = 64;
 
     private readonly HashSet<LocalReplica> _waiting = [];
@@ -87,7 +90,8 @@ internal sealed class ElectionTurns(Func<NodeId, bool> isUp, TimeSpan patience, 
         }
     }
 
-    /// <summary>The server must get its timeout back in any case, because it sets no other while that one is pending.</summary>
+    /// <summary>Ends a replica's wait for its turn.</summary>
+    /// <remarks>The server must get its timeout back in any case, because it sets no other while that one is pending.</remarks>
     private void Release(LocalReplica replica)
     {
         _hurried.Remove(replica);

@@ -6,17 +6,19 @@ internal sealed class HandlerPauses
     /// <summary>How long a pause lasts unless it is extended.</summary>
     public static readonly TimeSpan Lease = TimeSpan.FromSeconds(30);
 
-    /// <summary>Limited because any process can ask for a pause.</summary>
+    // Limited because any process can ask for a pause.
     private const int MaxPauses = 16;
 
     private readonly Dictionary<ulong, TimeSpan> _deadlines = [];
 
     public bool IsPaused => _deadlines.Count > 0;
 
-    /// <summary>Returns whether the pause has begun.</summary>
+    /// <summary>Begins a pause for a backup, and returns whether that has succeeded.</summary>
     public bool Begin(ulong backup, TimeSpan now) => _deadlines.Count < MaxPauses && _deadlines.TryAdd(backup, now + Lease);
 
-    /// <summary>Returns whether the pause has lasted since it began. It has not if it expired, or if this node has restarted.</summary>
+    /// <summary>
+    /// Extends a pause, and returns whether it has lasted since it began. It has not if it expired, or if this node has restarted.
+    /// </summary>
     public bool Extend(ulong backup, TimeSpan now)
     {
         if (!_deadlines.ContainsKey(backup))

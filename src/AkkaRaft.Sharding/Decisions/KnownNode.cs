@@ -8,10 +8,10 @@ internal abstract class KnownNode(NodeId id, TimeSpan now)
 {
     public NodeId Id => id;
 
-    /// <summary>The address of its actor system, as the placement stores it.</summary>
+    /// <summary>The address of the node's actor system, as the placement stores it.</summary>
     public abstract string Location { get; }
 
-    /// <summary>Its last beat; an empty one until the first arrives.</summary>
+    /// <summary>The node's last beat; an empty one until the first arrives.</summary>
     public Beat Beat { get; set; } = new();
 
     public bool IsUp { get; set; }
@@ -19,6 +19,6 @@ internal abstract class KnownNode(NodeId id, TimeSpan now)
     /// <summary>When the link last went up or down, or when this node first learned of the other.</summary>
     public TimeSpan Since { get; set; } = now;
 
-    /// <summary>When to send it the placement, if its copy is still older by then. Null while it is current.</summary>
+    /// <summary>When to send the node the placement, if its copy is still older by then. Null while it is current.</summary>
     public TimeSpan? MapDueAt { get; set; }
 }

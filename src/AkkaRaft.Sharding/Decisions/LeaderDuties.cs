@@ -11,11 +11,11 @@ namespace AkkaRaft.Sharding.Decisions;
 /// </summary>
 internal sealed class LeaderDuties(NodeContext node)
 {
-    /// <summary>Each transfer is an election, so only a few begin at each tick. A node that is stopping has less time.</summary>
+    // Each transfer is an election, so only a few begin at each tick. A node that is stopping has less time.
     private const int MaxTransfers = 16;
     private const int MaxTransfersWhenStopping = ElectionTurns.MaxCampaigns;
 
-    /// <summary>A transfer that fails holds back the group's commands for an election timeout, so it is rarely repeated.</summary>
+    // A transfer that fails holds back the group's commands for an election timeout, so it is rarely repeated.
     private static readonly TimeSpan BalanceRetryInterval = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<LocalReplica, Duty> _duties = [];
@@ -27,7 +27,7 @@ internal sealed class LeaderDuties(NodeContext node)
 
     public bool IsStopping => _stoppingSince is not null;
 
-    /// <summary>After this time, a transfer has either ended or failed.</summary>
+    /// <summary>The time after which a transfer has either ended or failed.</summary>
     private TimeSpan TransferPatience => 2 * node.Protocol.ElectionTimeoutMax;
 
     public void BeginStop() => _stoppingSince = node.Now;
@@ -58,7 +58,9 @@ internal sealed class LeaderDuties(NodeContext node)
     public bool HasHandedOver(IEnumerable<LocalReplica> replicas) => node.Now - _stoppingSince >= node.Protocol.HeartbeatInterval
         && replicas.All(replica => replica.State is null or { Role: RaftRole.Follower } || SuccessorOf(replica) is null);
 
-    /// <summary>Call this when a replica's state or placement has changed.</summary>
+    /// <summary>
+    /// Works out what this node must do as a group's leader, and begins it. Call this when a replica's state or placement has changed.
+    /// </summary>
     public void Review(LocalReplica replica)
     {
         var placement = replica.Placement;
@@ -163,7 +165,8 @@ internal sealed class LeaderDuties(NodeContext node)
         .Cast<ReplicaId?>()
         .FirstOrDefault();
 
-    /// <summary><c>IsPlaced</c> says whether the group's committed members are those of the placement.</summary>
+    /// <summary>The unfinished work of a leader in one group.</summary>
+    /// <remarks><c>IsPlaced</c> says whether the group's committed members are those of the placement.</remarks>
     private sealed record Duty(bool IsPlaced)
     {
         public TimeSpan? ChangedAt { get; set; }

@@ -11,7 +11,7 @@ internal sealed class LocalReplica(int group, ReplicaId id, GroupPlacement place
     private volatile IReadOnlySet<ServerId> _linked = new HashSet<ServerId>();
     private (LogIndex Applied, long SnapshotBytes) _furthest;
 
-    /// <summary>When it last worked or made progress; null while it works.</summary>
+    /// <summary>When the replica last worked or made progress; null while it works.</summary>
     private TimeSpan? _failingSince = now;
 
     public int Group => group;
@@ -22,13 +22,13 @@ internal sealed class LocalReplica(int group, ReplicaId id, GroupPlacement place
 
     public long History => history;
 
-    /// <summary>The first configuration, if it is one of the group's founders.</summary>
+    /// <summary>The first configuration, if the replica is one of the group's founders.</summary>
     public ClusterConfiguration? Initial { get; init; }
 
-    /// <summary>Whether its journal must get the <see cref="SeedRecords"/> before it starts.</summary>
+    /// <summary>Whether the replica's journal must get the <see cref="SeedRecords"/> before the replica starts.</summary>
     public bool NeedsSeeding { get; set; } = placement.Seed == id;
 
-    /// <summary>When the node started its server, or null.</summary>
+    /// <summary>When the node started the replica's server, or null.</summary>
     public TimeSpan? StartedAt { get; set; }
 
     /// <summary>What the server last reported; null while its protocol is not running.</summary>
@@ -37,19 +37,19 @@ internal sealed class LocalReplica(int group, ReplicaId id, GroupPlacement place
     /// <summary>Whether the server has reported since the node started.</summary>
     public bool HasRun { get; private set; }
 
-    /// <summary>Whether it has been a caught-up voter, and has applied its log, since the node started.</summary>
+    /// <summary>Whether the replica has been a caught-up voter, and has applied its log, since the node started.</summary>
     public bool HasCaughtUp { get; private set; }
 
-    /// <summary>When it last made progress before it first caught up; null if it has made none.</summary>
+    /// <summary>When the replica last made progress before it first caught up; null if it has made none.</summary>
     public TimeSpan? ReceivedAt { get; private set; }
 
     /// <summary>The status of a server that stays down until it is replaced or an operator acts; otherwise null.</summary>
     public RaftStatus? Refusal { get; set; }
 
-    /// <summary>Whether it is down because its data is damaged.</summary>
+    /// <summary>Whether the replica is down because its data is damaged.</summary>
     public bool IsDamaged { get; set; }
 
-    /// <summary>Whether it led a group with fewer than three working voters a moment ago. This is for the metrics.</summary>
+    /// <summary>Whether the replica led a group with fewer than three working voters a moment ago. This is for the metrics.</summary>
     public bool IsDegraded { get; set; }
 
     /// <summary>The other members whose nodes are reachable. Any thread may read this.</summary>
@@ -57,14 +57,14 @@ internal sealed class LocalReplica(int group, ReplicaId id, GroupPlacement place
 
     public bool Leads => State?.Role == RaftRole.Leader;
 
-    /// <summary>Whether it runs in a group that does not have its three voters yet, after a restore or a recovery.</summary>
+    /// <summary>Whether the replica runs in a group that does not have its three voters yet, after a restore or a recovery.</summary>
     public bool LacksVoters => Placement.Seed is not null && State?.Configuration.Voters.Length < PlacementMap.ReplicasPerGroup;
 
     public bool IsCaughtUpVoter => State is { IsCaughtUp: true } state && state.Configuration.IsVoter(id.Name);
 
     public bool IsUnfit => State?.Problems.Any(problem => problem.MakesUnfit) == true;
 
-    /// <summary>Whether it is unfit for a reason that more time will not cure.</summary>
+    /// <summary>Whether the replica is unfit for a reason that more time will not cure.</summary>
     public bool IsBroken => State?.Problems.Any(problem => problem is { MakesUnfit: true, Kind: not ProblemKind.ApplyLagging }) == true;
 
     public bool Works => IsCaughtUpVoter && State is { HasApplied: true } && !IsUnfit;
@@ -94,13 +94,14 @@ internal sealed class LocalReplica(int group, ReplicaId id, GroupPlacement place
         }
     }
 
-    /// <summary>Whether it has neither worked nor made progress for so long that it should be replaced.</summary>
+    /// <summary>Whether the replica has neither worked nor made progress for so long that it should be replaced.</summary>
     public bool IsStuck(TimeSpan time, RaftRegionOptions options) =>
         time - _failingSince >= options.MoveTimeout && (Placement.IsArriving(id) || time - _failingSince >= options.ReplaceAfter);
 
     /// <summary>
-    /// Returns whether the linked members have changed. A member on a starting node counts only once it has sent something. Otherwise all
-    /// sleeping leaders would wake at once, and their heartbeats would take the CPU time that the node needs to start its replicas.
+    /// Updates the linked members, and returns whether they have changed. A member on a starting node counts only once it has sent
+    /// something. Otherwise all sleeping leaders would wake at once, and their heartbeats would take the CPU time that the node needs to
+    /// start its replicas.
     /// </summary>
     public bool UpdateLinks(Func<NodeId, bool> isUp, Func<NodeId, bool> isStarting, NodeId? heard = null)
     {

@@ -5,7 +5,9 @@ namespace AkkaRaft.Sharding.Decisions;
 /// <summary>Keeps this node's copy of the committed placement on disk, and passes it to nodes with an older one.</summary>
 internal sealed class MapKeeper(NodeContext node, PlacementMap? stored)
 {
-    /// <summary>The node that has committed a map sends it at once. The others wait this long, to avoid duplicates.</summary>
+    /// <summary>
+    /// How long a node waits before it passes on a map, to avoid duplicates. The node that has committed a map sends it at once.
+    /// </summary>
     private static readonly TimeSpan GossipDelay = TimeSpan.FromMilliseconds(500);
 
     private bool _isSaving;

@@ -38,7 +38,7 @@ internal sealed class NodeCore
 
     public NodeFitness Fitness { get; }
 
-    /// <summary>Carry these out after each input.</summary>
+    /// <summary>The effects that have not been carried out yet. Carry them out after each input.</summary>
     public Queue<NodeEffect> Effects => _node.Effects;
 
     public bool IsStopping => _duties.IsStopping;
@@ -75,7 +75,7 @@ internal sealed class NodeCore
         }
     }
 
-    /// <summary>Call this once per heartbeat interval, after the links have had their tick.</summary>
+    /// <summary>Does the node's periodic work. Call this once per heartbeat interval, after the links have had their tick.</summary>
     public void OnTick()
     {
         Fitness.OnTick();
@@ -122,7 +122,9 @@ internal sealed class NodeCore
         _turns.OnLinksChanged(_node.Now);
     }
 
-    /// <summary>Call this when a replica gets a message from another member.</summary>
+    /// <summary>
+    /// Notes that a replica has got a message from another member. If that member's node is starting, the member now counts as linked.
+    /// </summary>
     public void OnHeard(LocalReplica replica, NodeId from)
     {
         if (_node.Peers.IsStarting(from))
@@ -184,7 +186,7 @@ internal sealed class NodeCore
 
     public void OnMapNotSaved() => Maps.OnNotSaved();
 
-    /// <summary>Call this when a <see cref="ReadMap"/> or a <see cref="ChangeMap"/> has ended. Offer its result separately.</summary>
+    /// <summary>Notes that a <see cref="ReadMap"/> or a <see cref="ChangeMap"/> has ended. Offer its result separately.</summary>
     public void OnPlanEnded(string? failure) => _planning.OnEnded(failure);
 
     // The end.
@@ -215,10 +217,11 @@ internal sealed class NodeCore
         OpenIfAllowed();
     }
 
-    /// <summary>
+    /// <summary>Lets the replicas start, once the other nodes have had a chance to object.</summary>
+    /// <remarks>
     /// Any other node may know that this directory is outdated, or that a recovery has given it up. A link comes up only after that check.
     /// Like a single server, the node waits one election timeout for those that are silent.
-    /// </summary>
+    /// </remarks>
     private void OpenIfAllowed()
     {
         // The latest placement counts even if it is not on disk, because a node with a full disk must still start.

@@ -7,12 +7,12 @@ internal sealed record NodeFacts(string Address, bool IsUp)
 {
     public TimeSpan DownFor { get; init; }
 
-    /// <summary>Whether Akka.Cluster lists its address, with the region's role. Only a new node needs that.</summary>
+    /// <summary>Whether Akka.Cluster lists the node's address, with the region's role. Only a new node needs that.</summary>
     public bool IsClusterMember { get; init; }
 
     public bool IsStopping { get; init; }
 
-    /// <summary>The latest version of the rules that its code supports.</summary>
+    /// <summary>The latest version of the rules that the node's code supports.</summary>
     public int RulesVersion { get; init; }
 
     /// <summary>The version of the placement that the sets of groups refer to.</summary>
@@ -26,10 +26,10 @@ internal sealed record NodeFacts(string Address, bool IsUp)
     /// <summary>The groups whose replica there is unfit, or has not applied its log yet.</summary>
     public GroupSet Unfit { get; init; }
 
-    /// <summary>Its replicas that have neither worked nor made progress for too long.</summary>
+    /// <summary>The node's replicas that have neither worked nor made progress for too long.</summary>
     public IReadOnlyList<Stuck> Stuck { get; init; } = [];
 
-    /// <summary>Whether it can store new replicas.</summary>
+    /// <summary>Whether the node can store new replicas.</summary>
     public bool CanStore => IsUp && !IsGrave(Trouble);
 
     public static bool IsGrave(NodeTrouble trouble) => trouble >= NodeTrouble.PlacementNotSaved;

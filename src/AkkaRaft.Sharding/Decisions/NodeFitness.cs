@@ -6,7 +6,7 @@ namespace AkkaRaft.Sharding.Decisions;
 /// <summary>Says whether this node and each of its replicas can do their work. Its beats carry that to the planner.</summary>
 internal sealed class NodeFitness(NodeContext node, ReplicaTable replicas, MapKeeper maps)
 {
-    /// <summary>A beat must stay small. The others follow when these have been replaced.</summary>
+    /// <summary>How many stuck replicas a beat names. A beat must stay small, so the others follow when these have been replaced.</summary>
     private const int MaxStuck = 64;
 
     /// <summary>For how many <see cref="RaftRegionOptions.MoveTimeout"/>s a node is avoided after a replica was given up here.</summary>
@@ -26,7 +26,7 @@ internal sealed class NodeFitness(NodeContext node, ReplicaTable replicas, MapKe
 
     public bool JournalFails { get; set; }
 
-    /// <summary>Whether its replicas can store new entries. They learn of a full disk a moment later than the node.</summary>
+    /// <summary>Whether the node's replicas can store new entries. They learn of a full disk a moment later than the node.</summary>
     public bool TakesEntries => Disk != DiskSpace.Full && !JournalFails;
 
     public NodeTrouble Trouble => this switch
@@ -53,7 +53,8 @@ internal sealed class NodeFitness(NodeContext node, ReplicaTable replicas, MapKe
         }
     }
 
-    /// <summary>A replica that does not work gets stuck by time alone. While all work, a tick costs nothing.</summary>
+    /// <summary>Marks the description as outdated if any replica is behind or unfit.</summary>
+    /// <remarks>A replica that does not work gets stuck by time alone. While all work, a tick costs nothing.</remarks>
     public void OnTick() => _isCurrent &= _behind.Bits!.IsEmpty && _unfit.Bits!.IsEmpty;
 
     public void AddTo(Beat beat)
@@ -69,7 +70,8 @@ internal sealed class NodeFitness(NodeContext node, ReplicaTable replicas, MapKe
         beat.Stuck.AddRange(_stuck);
     }
 
-    /// <summary>The latest placement may have replicas that the node has not created yet. They are behind too.</summary>
+    /// <summary>Works out which replicas are behind, unfit or stuck.</summary>
+    /// <remarks>The latest placement may have replicas that the node has not created yet. They are behind too.</remarks>
     private void Describe(PlacementMap map)
     {
         var behind = map.Numbers.Where(group => map[group].On(node.Self) is { } id && !IsCaughtUp(replicas.Of(group), id));
@@ -85,7 +87,8 @@ internal sealed class NodeFitness(NodeContext node, ReplicaTable replicas, MapKe
         _isCurrent = true;
     }
 
-    /// <summary>A node sends only a few snapshots at once. After a restore, most replicas wait long for theirs.</summary>
+    /// <summary>Whether a replica may only be waiting for its snapshot.</summary>
+    /// <remarks>A node sends only a few snapshots at once. After a restore, most replicas wait long for theirs.</remarks>
     private bool AwaitsItsTurn(LocalReplica replica) => replica is { State: not null, ReceivedAt: null, IsBroken: false }
         && replica.Placement.IsArriving(replica.Id) && node.Now - _receivedAt < node.Options.MoveTimeout;
 

@@ -12,7 +12,8 @@ namespace AkkaRaft.Sharding.Decisions;
 /// <param name="onDisk">The last record of the journal when this run began.</param>
 internal sealed class NodeStartCheck(ulong start, long onDisk)
 {
-    /// <summary>A message of an earlier run can arrive late. It must not make the current run look like another new one.</summary>
+    /// <summary>How many runs of each node are remembered.</summary>
+    /// <remarks>A message of an earlier run can arrive late. It must not make the current run look like another new one.</remarks>
     private const int RunsPerNode = 4;
 
     private readonly Dictionary<NodeId, Remembered> _remembered = [];

@@ -9,7 +9,7 @@ namespace AkkaRaft.Sharding.Decisions;
 /// <param name="ownBeat">Returns what this node would tell the others.</param>
 internal sealed class PlacementLeader(NodeContext node, Func<Beat> ownBeat)
 {
-    /// <summary>Planning reads the whole map, so an idle region does it less often than one with moves.</summary>
+    // Planning reads the whole map, so an idle region does it less often than one with moves.
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(1);
 
     private Term _readInTerm;
@@ -56,7 +56,9 @@ internal sealed class PlacementLeader(NodeContext node, Func<Beat> ownBeat)
         }
     }
 
-    /// <summary>Plans again, so that the answer fits a change that was committed a moment ago.</summary>
+    /// <summary>
+    /// Returns what the planner holds back, and why. It plans again, so that the answer fits a change that was committed a moment ago.
+    /// </summary>
     public IReadOnlyList<string> WaitsOf(PlacementMap map)
     {
         var next = Plan(map, out var waits);

@@ -14,7 +14,7 @@ internal sealed class Planner(RegionFacts facts, RaftRegionOptions options)
     /// <summary>What <see cref="Plan"/> has held back, and why.</summary>
     public IReadOnlyList<string> Waits => _waits.Lines;
 
-    /// <summary>Returns the same instance if nothing should change. Call it once.</summary>
+    /// <summary>Returns the next placement, or the same instance if nothing should change. Call this once.</summary>
     /// <param name="map">The current placement.</param>
     /// <param name="settled">The moves that the groups' leaders have completed.</param>
     /// <param name="dropped">The replicas that they have removed in moves that go on.</param>
@@ -74,10 +74,14 @@ internal sealed class Planner(RegionFacts facts, RaftRegionOptions options)
         return map;
     }
 
-    /// <summary>After a quick restart, the former id still seems to be up. The new one must wait, or it would not replace it.</summary>
+    /// <summary>Whether a node of the placement is up at an address.</summary>
+    /// <remarks>
+    /// After a quick restart, the former id still seems to be up. The new id must wait, or it would not replace the former one.
+    /// </remarks>
     private bool IsTaken(PlacementMap map, string address) => map.Nodes.Any(node => node.IsAt(address) && facts[node.Id].IsUp);
 
-    /// <summary>A new id at the address of a silent node is that node without its data. Waiting for the old id would be in vain.</summary>
+    /// <summary>Marks the active nodes at an address as lost.</summary>
+    /// <remarks>A new id at the address of a silent node is that node without its data. Waiting for the old id would be in vain.</remarks>
     private static PlacementMap GiveUpOnFormerIds(PlacementMap map, string address)
     {
         foreach (var former in map.Nodes.Where(node => node.IsAt(address) && node.State == RegionNodeState.Active))

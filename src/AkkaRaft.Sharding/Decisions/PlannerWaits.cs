@@ -3,7 +3,7 @@ namespace AkkaRaft.Sharding.Decisions;
 /// <summary>Collects why the planner holds back, for the status. Many groups usually wait for the same thing.</summary>
 internal sealed class PlannerWaits
 {
-    /// <summary>The status must fit into a frame.</summary>
+    // The status must fit into a frame.
     private const int MaxLines = 8;
     private const int MaxNamed = 5;
 

@@ -13,11 +13,13 @@ namespace AkkaRaft.Sharding.Decisions;
 /// <param name="survivors">What the running replicas of the groups that <see cref="MayLoseMajority"/> have reported.</param>
 internal sealed class RecoveryPlanner(IReadOnlySet<NodeId> lost, IReadOnlyList<PlacedNode> reachable, ILookup<int, Survivor> survivors)
 {
-    /// <summary>During a move, the voters may be fewer or more than three, and only the replicas know.</summary>
+    /// <summary>Whether a group may have no majority without the lost nodes.</summary>
+    /// <remarks>During a move, the voters may be fewer or more than three, and only the replicas know.</remarks>
     public static bool MayLoseMajority(GroupPlacement group, IReadOnlySet<NodeId> lost) =>
         group.All.Count(replica => lost.Contains(replica.Node)) > (group.IsMoving ? 0 : 1);
 
-    /// <summary>A survivor that has missed a move has voters in its log that no longer exist, although their nodes may still run.</summary>
+    /// <summary>Whether a majority of a configuration's voters still exists, on nodes that are not lost.</summary>
+    /// <remarks>A survivor that has missed a move has voters in its log that no longer exist, although their nodes may still run.</remarks>
     public static bool KeepsMajority(ClusterConfiguration configuration, GroupPlacement group, IReadOnlySet<NodeId> lost) =>
         IsMajority([.. configuration.Voters.Select(ReplicaId.Of)], group, lost)
         && (!configuration.IsJoint || IsMajority([.. configuration.OutgoingVoters.Select(ReplicaId.Of)], group, lost));
@@ -45,7 +47,9 @@ internal sealed class RecoveryPlanner(IReadOnlySet<NodeId> lost, IReadOnlyList<P
             : null;
     }
 
-    /// <summary>The plan has a new version only if the placement group is replaced, and so cannot commit it.</summary>
+    /// <summary>
+    /// Plans the recovery. The next placement has a new version only if the placement group is replaced, and so cannot commit it.
+    /// </summary>
     /// <param name="map">The newest placement.</param>
     /// <param name="history">The id for the groups that begin a new history.</param>
     public RecoveryPlan Plan(PlacementMap map, long history)
@@ -117,7 +121,8 @@ internal sealed class RecoveryPlanner(IReadOnlySet<NodeId> lost, IReadOnlyList<P
         return group.Seed is { } seed ? lost.Contains(seed.Node) : !IsMajority(group.Replicas, group, lost);
     }
 
-    /// <summary>The recovery deletes the other replicas. So each must have reported, or it could be the most complete one.</summary>
+    /// <summary>Returns the replica that continues a group, or null if there is none or a report is missing.</summary>
+    /// <remarks>The recovery deletes the other replicas. So each must have reported, or it could be the most complete one.</remarks>
     private ReplicaId? SeedOf(int number, GroupPlacement group)
     {
         var reported = survivors[number].Select(survivor => survivor.Node).ToList();
@@ -125,7 +130,8 @@ internal sealed class RecoveryPlanner(IReadOnlySet<NodeId> lost, IReadOnlyList<P
         return isKnown && MostComplete(number) is { } best ? group.On(best.Node) : null;
     }
 
-    /// <summary>The order is that of an election (Raft paper, section 5.4.1). A replica without entries has received nothing yet.</summary>
+    /// <summary>Returns the survivor with the most complete log, or null.</summary>
+    /// <remarks>The order is that of an election (Raft paper, section 5.4.1). A replica without entries has received nothing yet.</remarks>
     private Survivor? MostComplete(int number) => survivors[number]
         .Where(survivor => survivor.LastLogIndex > LogIndex.Zero)
         .MaxBy(survivor => (survivor.LastLogTerm, survivor.Leads, survivor.LastLogIndex, survivor.Node.Value));

@@ -22,13 +22,13 @@ internal sealed class RegionFacts(IReadOnlyDictionary<NodeId, NodeFacts> nodes)
         return node is { IsUp: true, Trouble: < NodeTrouble.JournalFails } && isKnown && !node.Behind.Contains(group);
     }
 
-    /// <summary>Whether it could also lead and serve.</summary>
+    /// <summary>Whether a replica takes part in commits, and could also lead and serve.</summary>
     public bool Works(PlacementMap map, int group, ReplicaId replica) =>
         Replicates(map, group, replica) && !this[replica.Node].Unfit.Contains(group);
 
     public int WorkingVoters(PlacementMap map, int group) => map[group].All.Count(replica => Works(map, group, replica));
 
-    /// <summary>Returns null unless the replica's node reports it as stuck.</summary>
+    /// <summary>Returns what a replica's node reports about it if it is stuck; otherwise null.</summary>
     public Stuck? StuckOf(int group, ReplicaId replica) => this[replica.Node] is { IsUp: true, Stuck.Count: > 0 } node
         ? node.Stuck.FirstOrDefault(stuck => stuck.Group == group && stuck.Replica == replica.Number)
         : null;

@@ -15,7 +15,7 @@ namespace AkkaRaft.Sharding.Decisions;
 /// <param name="listensUntil">A node with data may know this address, and be outside the Akka.Cluster. It gets this long to speak.</param>
 internal sealed class RegionFormation(string name, FormingNode self, int initialNodes, bool joins, TimeSpan listensUntil)
 {
-    /// <summary>Limited because any process can claim to have a region.</summary>
+    // Limited because any process can claim to have a region.
     private const int MaxWithRegion = 64;
 
     private const string Options = nameof(RaftRegionOptions);
@@ -33,7 +33,10 @@ internal sealed class RegionFormation(string name, FormingNode self, int initial
         + $" their data directories aside, and start all nodes again. To join them, unset {Options}.RestoreFrom and delete this node's"
         + " data directory";
 
-    /// <summary>Call this for each message. A node's silence proves nothing, so only its own word says that it has no region.</summary>
+    /// <summary>
+    /// Records whether the node at an address has a region. Call this for each message. A node's silence proves nothing, so only its own
+    /// word says that it has no region.
+    /// </summary>
     public void OnHeard(string address, bool hasRegion)
     {
         if (!hasRegion)

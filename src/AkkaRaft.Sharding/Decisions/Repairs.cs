@@ -104,17 +104,20 @@ internal sealed class Repairs(RegionFacts facts, RaftRegionOptions options, Plan
         group is { Seed: not null } or { IsMoving: true, Leaving.IsEmpty: true }
         || group.Leaving.Any(replica => unwanted.Contains(replica.Node) || !facts[replica.Node].IsUp || IsStuck(number, replica));
 
-    /// <summary>If the others do not work either, a stuck replica is not at fault, and may have data that the group will need.</summary>
+    /// <summary>Whether enough of a group's replicas work to replace one.</summary>
+    /// <remarks>If the others do not work either, a stuck replica is not at fault, and may have data that the group will need.</remarks>
     private bool MayReplace(PlacementMap map, int number, ReplicaId from) =>
         IsStuck(number, from) && !map.IsRemoved(from.Node)
             ? HasMajority(map[number], replica => facts.Works(map, number, replica))
             : HasMajority(map[number], replica => facts.Replicates(map, number, replica));
 
-    /// <summary>A seed may be the only voter.</summary>
+    /// <summary>Whether the replicas that count are a majority of a group. A seed may be the only voter.</summary>
     private static bool HasMajority(GroupPlacement group, Func<ReplicaId, bool> counts) =>
         group.All.Count(counts) >= PlacementMap.Majority || (group.Seed is { } seed && counts(seed));
 
-    /// <summary>A replica that was leaving may still have all the data, so taking it back needs no room.</summary>
+    /// <summary>
+    /// Returns a leaving replica that can replace another, or null. It may still have all the data, so taking it back needs no room.
+    /// </summary>
     private ReplicaId? LeavingReplacement(PlacementMap map, int number) => map[number].Leaving
         .Where(replica => !IsStuck(number, replica) && WhyNot(map, number, replica.Node) is null)
         .OrderByDescending(replica => facts.Works(map, number, replica))
@@ -160,7 +163,8 @@ internal sealed class Repairs(RegionFacts facts, RaftRegionOptions options, Plan
         return facts.WhyNoReplicas(node) ?? (facts[node].RulesVersion < RulesNeeded(map, number) ? $"{node} has older rules" : null);
     }
 
-    /// <summary>The group's active rules are not known here. But each working replica supports them, so the lowest will do.</summary>
+    /// <summary>The version of the rules that a node must support to take a replica of a group.</summary>
+    /// <remarks>The group's active rules are not known here. But each working replica supports them, so the lowest will do.</remarks>
     private int RulesNeeded(PlacementMap map, int number)
     {
         if (number == RegionGroup.Placement)

@@ -10,7 +10,7 @@ namespace AkkaRaft.Sharding.Decisions;
 /// <param name="stored">The replicas that had data here when the node started.</param>
 internal sealed class ReplicaTable(NodeContext node, IReadOnlyList<(int Group, int Number)> stored)
 {
-    /// <summary>With more, a started replica would answer so late that its leader repeats its heartbeats.</summary>
+    // With more starts at once, a started replica would answer so late that its leader repeats its heartbeats.
     private const int StartsAtOnce = 16;
 
     private readonly LocalReplica?[] _replicas = new LocalReplica?[node.Options.Groups!.Value - RegionGroup.Placement];
@@ -21,7 +21,9 @@ internal sealed class ReplicaTable(NodeContext node, IReadOnlyList<(int Group, i
     private bool _hasMap;
     private bool _isClosed;
 
-    /// <summary>Other threads may read this for the metrics. They then see each replica either before or after a change.</summary>
+    /// <summary>
+    /// The replicas on this node. Other threads may read them for the metrics, and then see each either before or after a change.
+    /// </summary>
     public IEnumerable<LocalReplica> All => _replicas.OfType<LocalReplica>();
 
     public bool IsStarting => _unstarted.Count > 0;
@@ -123,7 +125,9 @@ internal sealed class ReplicaTable(NodeContext node, IReadOnlyList<(int Group, i
         }
     }
 
-    /// <summary>Call this when a replica has stopped, or has been seeded.</summary>
+    /// <summary>
+    /// Frees the stream of a replica that has stopped or has been seeded. Its deletion, or the start that has waited, can then go on.
+    /// </summary>
     public void OnReleased(LocalReplica replica)
     {
         replica.NeedsSeeding = false;
@@ -190,7 +194,10 @@ internal sealed class ReplicaTable(NodeContext node, IReadOnlyList<(int Group, i
         }
     }
 
-    /// <summary>If a replica is newer than the placement, that file is outdated. The other nodes will send the current one.</summary>
+    /// <summary>Deletes the stored replicas that the placement has dropped.</summary>
+    /// <remarks>
+    /// If a replica is newer than the placement, the placement's file is outdated. The other nodes will send the current one.
+    /// </remarks>
     private void DeleteLeftovers(PlacementMap map)
     {
         foreach (var (group, number) in stored)

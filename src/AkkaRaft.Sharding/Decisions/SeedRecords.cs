@@ -10,7 +10,9 @@ internal static class SeedRecords
     /// <summary>Stands for any former history. A state machine is told of a new history only if there was one before it.</summary>
     private const long FormerHistory = 1;
 
-    /// <summary>Returns nothing if the replica already has that history. All its entries stay, committed or not.</summary>
+    /// <summary>
+    /// Returns the records for a replica, or nothing if it already has that history. All its entries stay, committed or not.
+    /// </summary>
     /// <param name="state">What the replica's journal holds. If that is nothing, the group begins empty.</param>
     /// <param name="replica">The replica's name.</param>
     /// <param name="incarnation">The incarnation in its journal's first record.</param>

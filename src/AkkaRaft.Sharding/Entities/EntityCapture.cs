@@ -15,13 +15,13 @@ internal sealed class EntityCapture(KeyValuePair<string, object?>[] entities, Ty
     private const int Format = 1;
     private const int FormatWithHistory = 2;
 
-    /// <summary>Room for further entities is made only as they are read, because a damaged count may be huge.</summary>
+    // Room for further entities is made only as they are read, because a damaged count may be huge.
     private const int MaxReserved = 1_000_000;
 
     /// <summary>The group's last restore or recovery, or null.</summary>
     public HistoryStart? History { get; init; }
 
-    /// <summary>A sum, because servers may hold their entities in different orders.</summary>
+    /// <summary>The sum of the entities' digests. It is a sum because servers may hold their entities in different orders.</summary>
     public string Digest => DeepStack.Run(() => $"{entities.Aggregate(UInt128.Zero, (sum, entity) => sum + DigestOf(entity)):x32}");
 
     public static Dictionary<string, object?> Read(Stream source, Type stateType, out HistoryStart? history)
@@ -33,7 +33,7 @@ internal sealed class EntityCapture(KeyValuePair<string, object?>[] entities, Ty
         return entities;
     }
 
-    /// <summary>Holds only one entity in memory at a time.</summary>
+    /// <summary>Reads a snapshot and discards the result. It holds only one entity in memory at a time.</summary>
     public void ReadBack(Stream source) => ReadEach(source, stateType, onCount: _ => { }, onEntity: (_, _) => { });
 
     public void WriteTo(Stream target) => DeepStack.Run(() =>

@@ -29,10 +29,12 @@ internal sealed class EntityContext(string? onlyEntity) : IStateMachineContext, 
 
     private IStateMachineContext? Target => IsMuted ? null : Group;
 
-    /// <summary>The length keeps names apart, whatever characters an id has.</summary>
+    /// <summary>The prefix of the current entity's timers. The length keeps names apart, whatever characters an id has.</summary>
     private string TimerPrefix => onlyEntity is null ? $"{Entity.Length}:{Entity}:" : "";
 
-    /// <summary>Call this before an entity's code runs.</summary>
+    /// <summary>
+    /// Makes an entity the current one, and forgets what the last one has asked for. Call this before an entity's code runs.
+    /// </summary>
     public void Begin(string entity, bool isQuery = false)
     {
         Entity = entity;

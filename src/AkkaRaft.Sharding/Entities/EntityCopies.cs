@@ -15,7 +15,9 @@ internal sealed class EntityCopies(long maxBytes)
     /// <summary>The entities that are too large, or cannot be copied at all.</summary>
     private HashSet<string> _uncopied = [];
 
-    /// <summary>Returns null if there is no copy.</summary>
+    /// <summary>
+    /// Copies an entity's state, or returns null if there is no copy. An entity that has proved too large is not copied again.
+    /// </summary>
     public EntityCopy? TryCopy(string id, object? state, Type type)
     {
         if (_uncopied.Contains(id))

@@ -128,7 +128,8 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long
         }
     }
 
-    /// <summary>An exception needs no undo here, because a new entity is stored only after its first command has succeeded.</summary>
+    /// <summary>Applies a command to an entity that does not exist yet.</summary>
+    /// <remarks>An exception needs no undo here, because a new entity is stored only after its first command has succeeded.</remarks>
     private object? ApplyToNew(LogIndex index, EntityMessage command)
     {
         var initial = NewState(isForQuery: false);
@@ -199,7 +200,7 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long
         }
     }
 
-    /// <summary>Goes in the order of the ids, because all servers must publish their events in the same order.</summary>
+    /// <summary>Changes each entity, in the order of the ids, because all servers must publish their events in the same order.</summary>
     private void ChangeAll(Func<object?, object?> change)
     {
         foreach (var id in _entities.Ids.ToList())

@@ -10,10 +10,12 @@ namespace AkkaRaft.Sharding.Entities;
 /// </summary>
 internal sealed class EntityTable(Dictionary<string, object?> states)
 {
-    /// <summary>A page fits into the smallest frame that Akka.Remote allows, which is 32,000 bytes.</summary>
+    /// <summary>
+    /// The size limit of a page of ids. A page fits into the smallest frame that Akka.Remote allows, which is 32,000 bytes.
+    /// </summary>
     public const int MaxPageBytes = 16 * 1024;
 
-    /// <summary>Protobuf puts a tag and a length before each id.</summary>
+    // Protobuf puts a tag and a length before each id.
     private const int BytesBeforeId = 3;
 
     private readonly ImmutableSortedSet<string>.Builder _ids = states.Keys.ToImmutableSortedSet(StringComparer.Ordinal).ToBuilder();

@@ -12,6 +12,6 @@ internal sealed class DispatcherTasks(MessageDispatcher dispatcher) : TaskSchedu
 
     protected override bool TryExecuteTaskInline(Task task, bool taskWasPreviouslyQueued) => false;
 
-    /// <summary>Only debuggers ask for this.</summary>
+    // Only debuggers ask for this.
     protected override IEnumerable<Task>? GetScheduledTasks() => null;
 }

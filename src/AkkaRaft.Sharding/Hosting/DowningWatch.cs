@@ -82,7 +82,8 @@ internal sealed class DowningWatch : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>If all hosts with a region leave in order, they form a new Akka.Cluster when they return, without the front ends.</summary>
+    /// <summary>Downs a host without a region, once no member has had the regions' role for a while.</summary>
+    /// <remarks>If all hosts with a region leave in order, they form a new Akka.Cluster when they return, without the front ends.</remarks>
     private void DownIfLeftBehind()
     {
         if (_hosted.Regions.Count > 0 || _cluster.State.Members.Any(member => member.HasRole(_role)))
@@ -112,10 +113,11 @@ internal sealed class DowningWatch : ReceiveActor, IWithTimers
         _removed.Add(removed.Member.UniqueAddress);
     }
 
-    /// <summary>
-    /// A node that was frozen while the others removed it would learn that from its quarantine, but the region lifts that. It would then
-    /// take itself for a member, and admit other nodes to an Akka.Cluster of its own.
-    /// </summary>
+    /// <summary>Tells the removed members that are still connected about their removal.</summary>
+    /// <remarks>
+    /// A node that was frozen while the others removed it would learn that from its quarantine, but the region lifts the quarantine. The
+    /// node would then take itself for a member, and admit other nodes to an Akka.Cluster of its own.
+    /// </remarks>
     private void NotifyRemoved()
     {
         var members = _cluster.State.Members;

@@ -71,7 +71,10 @@ internal sealed class EntityRequests(RaftRegion region, IMessageExtractor extrac
         return new EntityRequest(group, new EntityMessage(id, content), isQuery);
     }
 
-    /// <summary>Only the entity's class could read a typed command, but the extractor must see the message first.</summary>
+    /// <summary>
+    /// Deserializes a message, and refuses a typed command. Only the entity's class could read that, but the extractor must see the message
+    /// first.
+    /// </summary>
     private object Decode(Command content) => content.SerializerId == PayloadCodec.TypedJsonId
         ? throw new SerializationException($"'{content.Manifest}' came from another node. Wrap it in a ShardingEnvelope.")
         : codec.Decode(content);

@@ -12,7 +12,7 @@ namespace AkkaRaft.Sharding.Hosting;
 /// </summary>
 internal static class OpeningNotice
 {
-    /// <summary>Cancel the result when the data is open. Returns null if the node has no region.</summary>
+    /// <summary>Starts to send the notice, or returns null if the node has no region. Cancel the result when the data is open.</summary>
     public static ICancelable? Start(ActorSystem system, NodeSetup setup)
     {
         var history = setup.Data.History;

@@ -62,7 +62,7 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    /// <summary>A node that does not take part in its groups must not look healthy, so its failure stops the host.</summary>
+    // A node that does not take part in its groups must not look healthy, so its failure stops the host.
     protected override SupervisorStrategy SupervisorStrategy() => BoundedLog.StopAndReport(cause =>
     {
         _log.Error(cause, "{Region}: the region has stopped on this node: {Why}", _region.Name, cause.Message);
@@ -112,7 +112,8 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
     private void LogAct(string act, string details) =>
         AccessLog.OfRemoting(Context.System).AdmittedPoll(AccessLog.CallerOf(Sender), act, $"for {_region.Name} {details}");
 
-    /// <summary>One file holds all regions of the host, so only the first of them keeps the schedule.</summary>
+    /// <summary>Starts the scheduler of backups, if they have a directory.</summary>
+    /// <remarks>One file holds all regions of the host, so only the first of them keeps the schedule.</remarks>
     private void ScheduleBackups(NodeSetup setup)
     {
         var regions = RaftRegion.AllOf(Context.System);
@@ -173,7 +174,8 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
     private void Reject(RejectionReason reason, string why, long? correlationId) =>
         Reply(Sender, EntityRequests.Reject(reason, why) with { CorrelationId = correlationId });
 
-    /// <summary>Deadlines need no timer: the request under way arrived before those that wait, and it has a timeout of its own.</summary>
+    /// <summary>Answers a request, and sends the next one in its lane. Rejects those that have waited too long.</summary>
+    /// <remarks>Deadlines need no timer: the request under way arrived before those that wait, and it has a timeout of its own.</remarks>
     private void OnEnded(RequestEnded ended)
     {
         var lane = ended.Lane;

@@ -14,24 +14,28 @@ namespace AkkaRaft.Sharding.Hosting;
 /// </summary>
 internal sealed class RegionBackup(IReadOnlyList<RaftRegion> regions) : IBackupSource
 {
-    /// <summary>One restart can spoil two attempts: when the node stops, and when it takes its leaderships back.</summary>
+    // One restart can spoil two attempts: when the node stops, and when it takes its leaderships back.
     private const int MaxAttempts = 5;
 
-    /// <summary>A small part of <see cref="Decisions.HandlerPauses.Lease"/>, so that a few requests may be late.</summary>
+    /// <summary>
+    /// How often the pause is extended: a small part of <see cref="Decisions.HandlerPauses.Lease"/>, so that a few requests may be late.
+    /// </summary>
     private static readonly TimeSpan ExtendInterval = TimeSpan.FromSeconds(5);
 
-    /// <summary>A third of the minute after which a server takes a backup for abandoned.</summary>
+    // A third of the minute after which a server takes a backup for abandoned.
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(20);
 
-    /// <summary>
-    /// Not the node's id, which changes with its disk. Nobody would delete the files of a former id. Hosts with other regions must not
-    /// share a schedule, or one host's backups would stand in for those of a region that it lacks.
-    /// </summary>
+    /// <summary>The owner of the scheduled backups. It depends only on the host's regions.</summary>
+    /// <remarks>
+    /// It is not the node's id, which changes with its disk: nobody would delete the files of a former id. Hosts with other regions must
+    /// not share a schedule, or one host's backups would stand in for those of a region that it lacks.
+    /// </remarks>
     public string Owner => regions.Count == 1 ? "region" : $"regions-{XxHash32.HashToUInt32(Encoding.ASCII.GetBytes(Names)):x8}";
 
     private string Names => string.Join(' ', regions.Select(region => region.Name));
 
-    /// <summary>Changes with the history of any region. One that began again, empty, must not push out its old backups.</summary>
+    /// <summary>Returns a number that changes with the history of any region, or 0 if a region has no placement yet.</summary>
+    /// <remarks>A region that began again, empty, must not push out its old backups.</remarks>
     public async Task<long> HistoryAsync()
     {
         var combined = 0L;
@@ -55,10 +59,10 @@ internal sealed class RegionBackup(IReadOnlyList<RaftRegion> regions) : IBackupS
         return $"with {string.Join(" and ", saved.Select(region => $"the {region.Groups} groups of the region '{region.Region}'"))}";
     }
 
-    /// <summary>
-    /// Begins again if a node restarts or a replica moves. Capturing only the lost groups again would not do, because the handlers have
-    /// gone on since the others were captured.
-    /// </summary>
+    /// <summary>Writes the backup, and begins again if a node restarts or a replica moves.</summary>
+    /// <remarks>
+    /// Capturing only the lost groups again would not do, because the handlers have gone on since the others were captured.
+    /// </remarks>
     public async Task<IReadOnlyList<RegionBackupSummary>> WriteAsync(Stream target, WithoutMajority policy, CancellationToken cancellation)
     {
         long? start = target.CanSeek ? target.Position : null;
@@ -112,10 +116,11 @@ internal sealed class RegionBackup(IReadOnlyList<RaftRegion> regions) : IBackupS
     private static async Task<bool> EndsWithinAsync(Task work, TimeSpan time) =>
         await Task.WhenAny(work, Task.Delay(time)).ConfigureAwait(false) == work;
 
-    /// <summary>
+    /// <summary>Captures all groups while the event handlers are paused.</summary>
+    /// <remarks>
     /// All regions are paused before the first group is captured, and stay paused until the last one is. That holds even if this host has
     /// no handlers, because other nodes may have some.
-    /// </summary>
+    /// </remarks>
     private static async Task CaptureAsync(List<RegionCapture> captures, CancellationToken cancellation)
     {
         try

@@ -11,10 +11,10 @@ namespace AkkaRaft.Sharding.Hosting;
 /// <summary>One region's part in a <see cref="RegionBackup"/>, which calls the methods in their order.</summary>
 internal sealed class RegionCapture(RaftRegion region)
 {
-    /// <summary>Enough to keep the snapshot threads of a few nodes busy.</summary>
+    // Enough to keep the snapshot threads of a few nodes busy.
     private const int CapturesAtOnce = 8;
 
-    /// <summary>A busy node may miss one request for its status.</summary>
+    // A busy node may miss one request for its status.
     private const int MaxRounds = 3;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
@@ -95,7 +95,9 @@ internal sealed class RegionCapture(RaftRegion region)
         }
     }
 
-    /// <summary>Nobody waits for this. A node that misses it resumes when its pause expires.</summary>
+    /// <summary>
+    /// Ends the pause of the handlers, without waiting for answers. A node that misses the request resumes when its pause expires.
+    /// </summary>
     public void Resume() => _ = AskAsync(Proto.PauseStep.End, CancellationToken.None);
 
     public async Task<SavedRegion> DownloadAsync(ZipArchive zip, CancellationToken cancellation)
@@ -138,7 +140,8 @@ internal sealed class RegionCapture(RaftRegion region)
         }
     }
 
-    /// <summary>A replica that has applied nothing has nothing to save, and one that is down cannot capture its state.</summary>
+    /// <summary>Chooses the survivor that has applied the most as a group's source, if there is one.</summary>
+    /// <remarks>A replica that has applied nothing has nothing to save, and one that is down cannot capture its state.</remarks>
     private async Task AddSurvivorAsync(int group, List<string> nodes, CancellationToken cancellation)
     {
         var client = region.ClientOf(group);
@@ -151,7 +154,7 @@ internal sealed class RegionCapture(RaftRegion region)
         }
     }
 
-    /// <summary>Asks again if a node that has a link does not answer in time.</summary>
+    /// <summary>Sends a step of the pause to all nodes, and asks again if a node that has a link does not answer in time.</summary>
     private async Task<PausedRegion> AskAllAsync(Proto.PauseStep step, CancellationToken cancellation)
     {
         var answers = await AskAsync(step, cancellation).ConfigureAwait(false);

@@ -15,13 +15,11 @@ namespace AkkaRaft.Sharding.Hosting;
 /// <summary>Gives a region its own journal plugin and threads, and derives what the settings of its groups have in common.</summary>
 internal sealed class RegionConfig(string name, RaftRegionOptions options)
 {
-    /// <summary>Enough to overlap the wait for one snapshot's sync with the work on another.</summary>
+    // Enough to overlap the wait for one snapshot's sync with the work on another.
     private const int SnapshotThreads = 2;
 
-    /// <summary>
-    /// The node's actor gets messages from all its replicas, and waits for many between its turns. With Akka's 30 messages per turn,
-    /// its beats would be seconds late whenever many groups wake, and the lost links would wake them again.
-    /// </summary>
+    // The node's actor gets messages from all its replicas, and waits for many between its turns. With Akka's 30 messages per turn, its
+    // beats would be seconds late whenever many groups wake, and the lost links would wake them again.
     private const int MessagesPerTurn = 10_000;
 
     private const string OwnPlacement = "Its nodes find each other through Akka.Cluster, and the placement chooses the members";
@@ -60,12 +58,14 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
     /// <summary>The user's journal under a plugin id of its own, so that no other actor shares its breaker or its order.</summary>
     public RaftJournal? Storage { get; } = options.Journal?.CopyFor($"region-{name}");
 
-    /// <summary>One thread runs the node's actor, its servers and their journal. Their messages then need no thread switch.</summary>
+    /// <summary>
+    /// The dispatcher whose one thread runs the node's actor, its servers and their journal. Their messages then need no thread switch.
+    /// </summary>
     public string Dispatcher => $"{_section}.servers";
 
     public string SharedJournalId => $"{_section}.journal";
 
-    /// <summary>The placement group reaches the same journal through this plugin.</summary>
+    /// <summary>The id of the plugin through which the placement group reaches the same journal.</summary>
     public string PlacementJournalId => $"{_section}.placement-journal";
 
     public Config ToHocon()

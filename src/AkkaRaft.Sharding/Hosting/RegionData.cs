@@ -87,7 +87,7 @@ internal static class RegionData
         return map;
     }
 
-    /// <summary>Returns the default if the node has no id yet.</summary>
+    /// <summary>Reads the node's id from its journal, or returns the default if it has none yet.</summary>
     public static async Task<NodeId> ReadIdAsync(ActorSystem system, string plugin)
     {
         var journal = new JournalAccess(system, IdentityStream, plugin);

@@ -18,7 +18,7 @@ namespace AkkaRaft.Sharding.Hosting;
 internal sealed class RegionRecovery(RaftRegion region, ActorSystem system)
 #pragma warning restore CA1001
 {
-    /// <summary>The planner may change the placement at the same time, or another node may still be passing on a newer one.</summary>
+    // The planner may change the placement at the same time, or another node may still be passing on a newer one.
     private const int MaxAttempts = 20;
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
@@ -72,7 +72,9 @@ internal sealed class RegionRecovery(RaftRegion region, ActorSystem system)
         return new RecoveryPlanner(lost, [.. reachable], survivors.ToLookup(each => each.Group, each => each.Survivor));
     }
 
-    /// <summary>Returns null if the nodes do not all have the placement that the plan began with.</summary>
+    /// <summary>
+    /// Makes one attempt at the recovery. Returns null if the nodes do not all have the placement that the plan began with.
+    /// </summary>
     private async Task<RecoveryPlan?> TryAsync(HashSet<NodeId> lost, CancellationToken cancellation)
     {
         var request = new Proto.ReportRequest { Lost = { lost.Select(node => node.Value) } };

@@ -18,7 +18,7 @@ namespace AkkaRaft.Sharding.Hosting;
 /// </summary>
 internal sealed class RegionRepair(ActorSystem system, NodeSetup setup) : DataRepair(setup.Data, setup.Options.Repair)
 {
-    /// <summary>A node that is asked waits two seconds for the slowest of the others.</summary>
+    // A node that is asked waits two seconds for the slowest of the others.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private readonly ClusterMembers _cluster = new(system, setup.Options.Role);
@@ -42,7 +42,8 @@ internal sealed class RegionRepair(ActorSystem system, NodeSetup setup) : DataRe
     private List<Address> Others() =>
         [.. Placed().Union(Cluster.Get(system).Settings.SeedNodes).Union(_cluster.Others()).Where(node => node != _cluster.Self)];
 
-    /// <summary>The placement may have addresses from before TLS was turned on or off.</summary>
+    /// <summary>The nodes' addresses, with this node's protocol.</summary>
+    /// <remarks>The placement may have addresses from before TLS was turned on or off.</remarks>
     private IEnumerable<Address> Placed() =>
         _map?.Nodes.Select(node => Address.Parse(NodeAddress.WithProtocol(node.Address, _cluster.Self.Protocol))) ?? [];
 

@@ -30,7 +30,9 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
     public static bool IsUnderWay(string directory) =>
         File.Exists(MarkIn(directory)) && (!DirectoryIdentity.ExistsIn(directory) || DirectoryIdentity.Read(directory).History == 0);
 
-    /// <summary>Returns whether the node now holds a complete restore. If not, it is empty.</summary>
+    /// <summary>
+    /// Restores the backup if the options name one, and returns whether the node now holds a complete restore. If not, the node is empty.
+    /// </summary>
     /// <exception cref="RaftConfigurationException">The backup is unusable, or the directory holds groups of another.</exception>
     public async Task<bool> RunAsync()
     {

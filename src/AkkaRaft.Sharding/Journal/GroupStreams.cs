@@ -13,7 +13,7 @@ namespace AkkaRaft.Sharding.Journal;
 /// <remarks>Records stay in memory until their group deletes them. The groups' snapshots limit how many that is.</remarks>
 internal sealed class GroupStreams
 {
-    /// <summary>The journal may hold this many dead bytes in addition to as many as are live.</summary>
+    /// <summary>How many dead bytes the journal may hold, in addition to as many as are live.</summary>
     public const long SlackBytes = 4 * 1024 * 1024;
 
     private const string OwnerManifest = "jo";
@@ -157,7 +157,7 @@ internal sealed class GroupStreams
         return records;
     }
 
-    /// <summary>The size includes the records that have been deleted since.</summary>
+    /// <summary>A batch in the journal. Its size includes the records that have been deleted since.</summary>
     private readonly record struct StoredBatch(List<GroupRecord> Records, long SizeBytes);
 
     private readonly record struct LoadedRecord(Proto.Record Content, StoredBatch Batch);

@@ -10,7 +10,7 @@ namespace AkkaRaft.Sharding.Journal;
 /// </summary>
 internal sealed class RecordStream
 {
-    /// <summary>With spare chunks, each group would keep the most memory that it has ever needed, also after its removal.</summary>
+    // With spare chunks, each group would keep the most memory that it has ever needed, also after its removal.
     private readonly RecordQueue _packed = new(first: 0, maxSpareChunks: 0);
 
     /// <summary>The number of the last record, even if it has been deleted.</summary>
@@ -39,7 +39,7 @@ internal sealed class RecordStream
         return record;
     }
 
-    /// <summary>Returns the size of the deleted records, in bytes.</summary>
+    /// <summary>Deletes the records up to a number, and returns their size in bytes.</summary>
     public long DeleteUpTo(long number)
     {
         var deleted = Records.TakeWhile(record => record.Read().Number <= number).ToList();

@@ -23,10 +23,10 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
     /// <summary>The persistence id of the batches.</summary>
     public const string PersistenceId = "region";
 
-    /// <summary>A larger batch would delay the votes behind it. A single write may exceed it.</summary>
+    // A larger batch would delay the votes behind it. A single write may exceed it.
     private const int MaxBatchBytes = 2 * 1024 * 1024;
 
-    /// <summary>One step of trimming. It delays the next write, so it is small.</summary>
+    /// <summary>The size of one step of trimming. A step delays the next write, so it is small.</summary>
     private const int TrimBytes = 512 * 1024;
 
     private static readonly TimeSpan IdleTrimInterval = TimeSpan.FromMilliseconds(50);
@@ -41,7 +41,7 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
     private readonly List<ReplayMessages> _deferred = [];
     private GroupStreams _streams = new();
 
-    /// <summary>Null in an inspection, which reads a copy.</summary>
+    /// <summary>The node's data directory. Null in an inspection, which reads a copy.</summary>
     private DataDirectory? _directory;
     private Exception? _loadFailure;
     private string? _failure;
@@ -63,7 +63,9 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
 
     private static TimeSpan Now => Context.System.Scheduler.HighResMonotonicClock;
 
-    /// <summary>The journal is closed: it has not been read yet, or not since a failure. The next request opens it.</summary>
+    /// <summary>
+    /// The behavior while the journal is closed: it has not been read yet, or not since a failure. The next request opens it.
+    /// </summary>
     protected override void OnReceive(object message)
     {
         switch (message)
@@ -84,7 +86,7 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
         }
     }
 
-    /// <summary>The next instance must get the directory before any request, or it would accept a journal that has lost records.</summary>
+    // The next instance must get the directory before any request, or it would accept a journal that has lost records.
     protected override void PreRestart(Exception reason, object message)
     {
         if (_directory is not null)
@@ -278,7 +280,7 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
         QueueFlush();
     }
 
-    /// <summary>The message lets the other groups on this thread add their writes first.</summary>
+    /// <summary>Sends this actor a message to flush. The message lets the other groups on this thread add their writes first.</summary>
     private void QueueFlush()
     {
         if (!_isFlushQueued && _writingSince is null)

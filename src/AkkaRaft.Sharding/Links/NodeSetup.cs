@@ -33,7 +33,7 @@ internal sealed record NodeSetup
 
     public required int RulesVersion { get; init; }
 
-    /// <summary>See <see cref="RaftStatus.Build"/>.</summary>
+    /// <summary>Identifies the node's code. See <see cref="RaftStatus.Build"/>.</summary>
     public string Build { get; init; } = "";
 
     public PeerBuilds PeerBuilds { get; } = new();

@@ -121,7 +121,7 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
         return isAccepted;
     }
 
-    /// <summary>Returns the inputs for the groups that must wake.</summary>
+    /// <summary>Handles a beat, and returns the inputs for the groups that must wake.</summary>
     public IReadOnlyList<GroupInput> OnBeat(Proto.Envelope envelope, IActorRef sender)
     {
         var id = new NodeId(envelope.From);

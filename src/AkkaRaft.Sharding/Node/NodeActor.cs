@@ -34,7 +34,7 @@ namespace AkkaRaft.Sharding.Node;
 internal sealed class NodeActor : ReceiveActor, IWithTimers
 #pragma warning restore CA1001
 {
-    /// <summary>The same as the shortest backoff of a call.</summary>
+    // The same as the shortest backoff of a call.
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly NodeCore _core;                // Decides about the placement and the replicas.
@@ -155,10 +155,10 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         _marks.Dispose();
     }
 
-    /// <summary>A replica's supervisor handles the failures of its server. Its own are bugs, which stop the region.</summary>
+    // A replica's supervisor handles the failures of its server. The supervisor's own failures are bugs, which stop the region.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate);
 
-    /// <summary>Many kinds of messages have effects or let calls go on, so both are handled in one place.</summary>
+    // Many kinds of messages have effects or let calls go on, so both are handled in one place.
     protected override bool AroundReceive(Receive receive, object message)
     {
         var isHandled = base.AroundReceive(receive, message);
@@ -238,7 +238,8 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         _core.OnBeat(inputs, hasStarted: wasStarting && !_peers.IsStarting(from));
     }
 
-    /// <summary>All replicas share the disk, so none of them may vote again. The exception stops the host.</summary>
+    /// <summary>Bans the data directory if there is proof that it is outdated.</summary>
+    /// <remarks>All replicas share the disk, so none of them may vote again. The exception stops the host.</remarks>
     private void StopIfOutdated(string? proof)
     {
         if (proof is not null)
@@ -247,7 +248,8 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>The node keeps running, so that its beats stop the other nodes of its region, and its status says why.</summary>
+    /// <summary>Stops this node's part in a region that has met an older one.</summary>
+    /// <remarks>The node keeps running, so that its beats stop the other nodes of its region, and its status says why.</remarks>
     private void StopSecondRegion()
     {
         _log.Error("{Region}: {Why}", _setup.Name, _admission.WhyWaiting);

@@ -25,7 +25,10 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
     /// <summary>Why the node serves no region. It applies only without a placement, or with an <see cref="OlderNode"/>.</summary>
     public string WhyWaiting => OlderNode is { } older ? SecondRegion.WhyStopped(setup.Name, older) : _formation.WhyWaiting;
 
-    /// <summary>Call this for each envelope, also for those of other regions. Returns true if it stops this region.</summary>
+    /// <summary>
+    /// Notes what an envelope says about its sender's region, and returns true if that stops this region. Call this for each envelope, also
+    /// for those of other regions.
+    /// </summary>
     /// <exception cref="RaftConfigurationException">This node is left over from another region than the sender's.</exception>
     public bool OnEnvelope(Proto.Envelope envelope, Address sender, PlacementMap? map)
     {

@@ -18,7 +18,9 @@ internal sealed class NodeCondition(
     /// <summary>For how many election timeouts after its start a replica without a leader keeps the node from being ready.</summary>
     private const int ElectionsToWait = 20;
 
-    /// <summary>Counting the working voters reads all replicas, and only the metrics need it between the health checks.</summary>
+    /// <summary>
+    /// How often the working voters are counted. That reads all replicas, and only the metrics need it between the health checks.
+    /// </summary>
     private static readonly TimeSpan CountInterval = TimeSpan.FromSeconds(2);
 
     private readonly ProblemLog _log = new(
@@ -85,7 +87,8 @@ internal sealed class NodeCondition(
     private static string NameOf(LocalReplica replica) =>
         replica.Group == RegionGroup.Placement ? "the placement group" : $"group {replica.Group}";
 
-    /// <summary>A state machine that has halted never applies its log. It must not keep the node from serving the other groups.</summary>
+    /// <summary>Whether a replica has a leader, and has caught up if its group needs it.</summary>
+    /// <remarks>A state machine that has halted never applies its log. It must not keep the node from serving the other groups.</remarks>
     private static bool IsReady(LocalReplica replica)
     {
         // Without a leaving replica, the group has no other in its place.
@@ -94,7 +97,7 @@ internal sealed class NodeCondition(
         return replica is { State.Leader: not null, LacksVoters: false } && (isCaughtUp || !isNeeded);
     }
 
-    /// <summary>Whether its group needs it to survive the loss of another node. A group does not need one that a move brings.</summary>
+    /// <summary>Whether a group needs a replica to survive the loss of another node. It does not need one that a move brings.</summary>
     private static bool IsCountedOn(LocalReplica replica) =>
         replica.Placement.Replicas.Contains(replica.Id) && replica.Placement.Seed is null && !replica.Placement.IsArriving(replica.Id);
 
@@ -105,12 +108,14 @@ internal sealed class NodeCondition(
             .Where(each => each.Voters < PlacementMap.ReplicasPerGroup);
     }
 
-    /// <summary>A rolling restart goes on once this node is ready. One replica that lags would then cost its group the majority.</summary>
+    /// <summary>Says how many replicas are still catching up, or returns null if none is.</summary>
+    /// <remarks>A rolling restart goes on once this node is ready. One replica that lags would then cost its group the majority.</remarks>
     private string? WhyCatchingUp() => core.Replicas.All.Count(IsCatchingUp) is > 0 and var count
         ? $"{count} of its replicas have not caught up since the node started"
         : null;
 
-    /// <summary>Waiting would not help a replica that has a problem, or whose group cannot elect a leader.</summary>
+    /// <summary>Whether a replica has not caught up yet, and is worth waiting for.</summary>
+    /// <remarks>Waiting would not help a replica that has a problem, or whose group cannot elect a leader.</remarks>
     private bool IsCatchingUp(LocalReplica replica)
     {
         if (replica is not { HasCaughtUp: false, IsBroken: false, State: { } state } || !IsCountedOn(replica))
@@ -152,10 +157,11 @@ internal sealed class NodeCondition(
         };
     }
 
-    /// <summary>
-    /// A node that has lost its data has no replicas, so none of them could fail a check. A rolling update would then go on, and take
-    /// the next copy of each group.
-    /// </summary>
+    /// <summary>Returns why the node does not hold its share of the placement yet, or null.</summary>
+    /// <remarks>
+    /// A node that has lost its data has no replicas, so none of them could fail a check. A rolling update would then go on, and take the
+    /// next copy of each group.
+    /// </remarks>
     private string? WhyWaiting(PlacementMap map)
     {
         if (map.Find(setup.Self) is not { } self)

@@ -13,7 +13,9 @@ namespace AkkaRaft.Sharding.Node;
 /// <summary>Collects the status of a region with one request to each node. It wakes no group.</summary>
 internal static class RegionSurvey
 {
-    /// <summary>The problems of all nodes must fit into one frame. A node's log has them all.</summary>
+    /// <summary>
+    /// How many problems a report explains. The problems of all nodes must fit into one frame. A node's log has them all.
+    /// </summary>
     private const int MaxProblems = 20;
     private const int MaxProblemLength = 400;
     private const string SeeLog = "see that node's log";
@@ -22,7 +24,7 @@ internal static class RegionSurvey
     private const string Stranded = "a recovery has found no running replica with its data. Repeat the recovery if one runs now."
         + " Otherwise restore a backup: an earlier one, or a new one with WithoutMajority.LeaveOut";
 
-    /// <summary>A node that does not answer within this time is shown as unreachable.</summary>
+    /// <summary>How long a node has to answer before it is shown as unreachable.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     public static Proto.Report ReportOf(NodeCore node, string? journalFailure, string build)
@@ -111,7 +113,8 @@ internal static class RegionSurvey
         };
     }
 
-    /// <summary>A recovery must name all unreachable nodes that have replicas, and not only those of one group.</summary>
+    /// <summary>Explains that a group has no majority, and what to do.</summary>
+    /// <remarks>A recovery must name all unreachable nodes that have replicas, and not only those of one group.</remarks>
     private static string NoMajority(string name, NodeView view, PlacementMap map, Func<NodeId, bool> isReachable)
     {
         var holders = map.Numbers.SelectMany(group => map[group].All).Select(replica => replica.Node).Distinct();

@@ -78,7 +78,7 @@ internal static class MapFormat
         file.Keep(path);
     }
 
-    /// <summary>Returns null if the node has no copy yet.</summary>
+    /// <summary>Reads the node's copy, or returns null if it has none yet.</summary>
     /// <exception cref="DataDamagedException">The file's checksum does not match.</exception>
     public static PlacementMap? Load(string directory)
     {

@@ -19,10 +19,13 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
     /// <summary>The number of the replica that a restore fills. It follows those that would begin an empty group.</summary>
     public const int RestoredReplica = ReplicasPerGroup + 1;
 
-    /// <summary>Far more changes than lost nodes can have committed without any survivor hearing of them.</summary>
+    /// <summary>
+    /// How far a recovery raises the version at least: far more changes than lost nodes can have committed without any survivor hearing of
+    /// them.
+    /// </summary>
     public const long RecoveryJump = 1 << 20;
 
-    /// <summary>The placement must fit into a frame. The oldest ids are the least likely to return.</summary>
+    // The placement must fit into a frame. The oldest ids are the least likely to return.
     private const int MaxAbandoned = 64;
     private const int MaxRetired = 512;
 
@@ -75,7 +78,8 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
         }
     }
 
-    /// <summary>A history begins with the time. So two recoveries never choose the same version, and the later one wins.</summary>
+    /// <summary>Returns the placement's version after a recovery of the placement group.</summary>
+    /// <remarks>A history begins with the time. So two recoveries never choose the same version, and the later one wins.</remarks>
     public static long VersionAfterRecovery(long version, long history) => Math.Max(version + RecoveryJump, history);
 
     public long HistoryOf(int group) => this[group].History == 0 ? History : this[group].History;
@@ -159,7 +163,8 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
     public PlacementMap With(PlacedNode node) =>
         this with { Nodes = Find(node.Id) is { } former ? Nodes.Replace(former, node) : Nodes.Add(node) };
 
-    /// <summary>Stored placements rely on this order, so it must never change. The placement group shares the nodes of group 0.</summary>
+    /// <summary>Returns a group's replicas in the first placement.</summary>
+    /// <remarks>Stored placements rely on this order, so it must never change. The placement group shares the nodes of group 0.</remarks>
     private static ImmutableArray<ReplicaId> FirstReplicas(ImmutableArray<NodeId> nodes, int group)
     {
         var first = group == RegionGroup.Placement ? 0 : group;

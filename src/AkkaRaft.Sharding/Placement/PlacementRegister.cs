@@ -12,7 +12,7 @@ namespace AkkaRaft.Sharding.Placement;
 /// </summary>
 internal sealed class PlacementRegister : IStateMachine<MapMessage, MapQuery>, ISnapshotStateMachine
 {
-    /// <summary>Only the version is set while the first map is current, because every node already has that one.</summary>
+    /// <summary>The stored map. Only the version is set while the first map is current, because every node already has that one.</summary>
     private Proto.Map _map = new() { Version = 1 };
 
     /// <summary>Stores the map if it is the next version. Returns the stored map in either case.</summary>
@@ -28,7 +28,7 @@ internal sealed class PlacementRegister : IStateMachine<MapMessage, MapQuery>, I
         return new MapMessage(_map);
     }
 
-    /// <summary>An exception rejects the command.</summary>
+    /// <summary>Checks that the map can be read. An exception rejects the command.</summary>
     public Acceptance Accepts(MapMessage command)
     {
         MapFormat.Read(command.Map);

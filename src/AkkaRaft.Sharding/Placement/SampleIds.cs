@@ -13,7 +13,7 @@ internal static class SampleIds
     /// <summary>Stands for an id that the extractor does not accept.</summary>
     private const int NoGroup = -1;
 
-    /// <summary>An extractor may accept only one form. Even with two groups, a random one then passes only once in 65,536 times.</summary>
+    // An extractor may accept only one form. Even with two groups, a random one then passes only once in 65,536 times.
     private const int IdsPerForm = 16;
 
     private static readonly ImmutableArray<string> All = [.. Enumerable.Range(1, IdsPerForm).SelectMany(FormsOf)];

@@ -11,7 +11,7 @@ namespace AkkaRaft.Sharding.Replicas;
 /// </summary>
 internal sealed class GroupDirectory(Replica replica, ServerContext server) : IPeerDirectory
 {
-    /// <summary>A link between nodes carries answers only to the node that has sent the request.</summary>
+    /// <summary>Always false, because a link between nodes carries answers only to the node that has sent the request.</summary>
     public bool CarriesAnswers => false;
 
     public void WatchConnections()

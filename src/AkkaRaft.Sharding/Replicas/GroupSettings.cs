@@ -12,16 +12,16 @@ namespace AkkaRaft.Sharding.Replicas;
 /// </summary>
 internal static class GroupSettings
 {
-    /// <summary>The log reaches back two snapshots, and a small entry takes about half this much with its copy in the journal.</summary>
+    // The log reaches back two snapshots, and a small entry takes about half this much with its copy in the journal.
     private const int BytesPerSnapshotEntry = 1024;
 
-    /// <summary>The fractions of the golden ratio's multiples are spread evenly, however many are used.</summary>
+    // The fractions of the golden ratio's multiples are spread evenly, however many are used.
     private const double GoldenRatio = 1.618033988749895;
 
-    /// <summary>Enough for a group that is much busier than the others.</summary>
+    // Enough for a group that is much busier than the others.
     private const int MinPendingRequests = 4096;
 
-    /// <summary>Enough for a follower of a busy group that misses a few rounds.</summary>
+    // Enough for a follower of a busy group that misses a few rounds.
     private const int MinCatchUpEntries = 500;
 
     private const double MiB = 1 << 20;
@@ -101,7 +101,10 @@ internal static class GroupSettings
         };
     }
 
-    /// <summary><c>auto</c> leaves the choice to AkkaRaft, even if the user has written it.</summary>
+    /// <summary>
+    /// Lowers a limit to the group's share, unless the user has set it. <c>auto</c> leaves the choice to AkkaRaft, even if the user has
+    /// written it.
+    /// </summary>
     private static long Lower(Config config, string setting, long configured, long share)
     {
         var key = $"akka-raft.{setting}";

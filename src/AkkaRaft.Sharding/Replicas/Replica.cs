@@ -43,31 +43,32 @@ internal sealed class Replica(LocalReplica local, ReplicaServices node) : IServe
 
     public DataDirectory? Data => null;
 
-    /// <summary>The replicas share one journal, so only their node can set it aside.</summary>
+    /// <summary>A replica has no repair of its own. The replicas share one journal, so only their node can set it aside.</summary>
     public DataRepair? Repair => null;
 
     public MarkSlot Mark { get; } = new(() => node.Marks, local.Group - RegionGroup.Placement);
 
-    /// <summary>A member's name says which node it is on.</summary>
+    /// <summary>A replica needs no actor that finds addresses, because a member's name says which node it is on.</summary>
     public Props? Finder => null;
 
     public StateMachineList StateMachines => new([]);
 
-    /// <summary>The placement adds members only on nodes that are up.</summary>
+    /// <summary>The node's actor, which alone may change the members. The placement adds members only on nodes that are up.</summary>
     public IActorRef? MemberManager => node.Actor;
 
-    /// <summary>After a restore or a recovery, the seed is alone. It must not activate rules that the group's other nodes lack.</summary>
+    /// <summary>A group needs all its voters to activate rules.</summary>
+    /// <remarks>After a restore or a recovery, the seed is alone. It must not activate rules that the group's other nodes lack.</remarks>
     public int MinVotersForActivation => PlacementMap.ReplicasPerGroup;
 
-    /// <summary>The ordinary events of a thousand groups would bury everything else.</summary>
+    /// <summary>Ordinary events are logged at the debug level. Those of a thousand groups would bury everything else.</summary>
     public LogLevel RoutineLogLevel => LogLevel.DebugLevel;
 
     public MetricSeries Metrics => node.Metrics;
 
-    /// <summary>A time series per group would be too many.</summary>
+    /// <summary>A replica has no gauges of its own, because a time series per group would be too many.</summary>
     public bool HasGaugesPerServer => false;
 
-    /// <summary>The node warns about them, or each group would repeat the warning.</summary>
+    /// <summary>A replica lists no certificates. The node warns about them, or each group would repeat the warning.</summary>
     public IReadOnlyList<CertificateInUse> Certificates => [];
 
     public bool GathersProposals => true;
@@ -96,7 +97,8 @@ internal sealed class Replica(LocalReplica local, ReplicaServices node) : IServe
     public (RaftClient Client, string Contact) CreateClient(ActorSystem system, IActorRef supervisor) =>
         (node.CreateClient(local.Group), local.Id.Name.Value);
 
-    /// <summary>The placement group goes on, because only a new placement can replace a node that fails to catch up.</summary>
+    /// <summary>Returns why a seeded group of entities must wait for its other voters, or null.</summary>
+    /// <remarks>The placement group goes on, because only a new placement can replace a node that fails to catch up.</remarks>
     public string? WhyTooFewVoters(ServerContext server, IPeerDirectory peers)
     {
         var voters = server.Configuration.Voters.Length;
@@ -140,7 +142,7 @@ internal sealed class Replica(LocalReplica local, ReplicaServices node) : IServe
         // The node closes the file of the marks, once for all its replicas.
     }
 
-    /// <summary>The node reports it, or each group would repeat the warning.</summary>
+    /// <summary>Always false. The node reports that it is downed, or each group would repeat the warning.</summary>
     public bool IsDowned(ActorSystem system) => false;
 
     public bool TryDefer(ElectionTimeout timeout)

@@ -18,7 +18,7 @@ internal sealed class ReplicaActors(IActorContext context, NodeSetup setup, Repl
     private readonly Dictionary<LocalReplica, Replica> _running = [];
     private readonly BoundedLog _log = BoundedLog.For(context);
 
-    /// <summary>Returns null if the replica has not been started yet, or has been stopped.</summary>
+    /// <summary>Returns a replica's host, or null if the replica has not been started yet, or has been stopped.</summary>
     public Replica? Of(LocalReplica? replica) => replica is null ? null : _running.GetValueOrDefault(replica);
 
     public void Tell(LocalReplica replica, object message) => Of(replica)?.Server?.Tell(message, context.Self);
@@ -57,7 +57,9 @@ internal sealed class ReplicaActors(IActorContext context, NodeSetup setup, Repl
         Task.Factory.StartNew(() => DeleteFolder(folder), CancellationToken.None, TaskCreationOptions.None, setup.Background);
     }
 
-    /// <summary>Tries for as long as the placement wants the replica, because the journal may fail for a while.</summary>
+    /// <summary>
+    /// Seeds a replica. It tries for as long as the placement wants the replica, because the journal may fail for a while.
+    /// </summary>
     private async Task SeedAsync(ActorSystem system, LocalReplica replica)
     {
         var settings = GroupSettings.Of(setup, replica.Group, replica.Id);

@@ -12,7 +12,7 @@ internal sealed class ReplicaPaths(IActorRef nodeActor, PeerNodes peers)
     /// <summary>Reads a node's id from itself, or from the name or the path of one of its replicas.</summary>
     public static NodeId NodeIn(string contact) => NodeId.In(contact[(contact.LastIndexOf('/') + 1)..]);
 
-    /// <summary>Returns null if the replica's node is unknown.</summary>
+    /// <summary>Returns a replica's path, or null if its node is unknown.</summary>
     public string? Of(int group, ReplicaId replica) => peers.AddressOf(replica.Node) is { } address
         ? $"{address}{nodeActor.Path.ToStringWithoutAddress()}/{ActorNameOf(group, replica)}"
         : null;

@@ -10,7 +10,7 @@ namespace AkkaRaft.Sharding.Replicas;
 /// <summary>Adds the <see cref="SeedRecords"/> to the journal of a replica that is not running.</summary>
 internal static class ReplicaSeed
 {
-    /// <summary>The records are one atomic write, so this can be repeated after a crash.</summary>
+    /// <summary>Adds the records in one atomic write, so this can be repeated after a crash.</summary>
     /// <param name="system">The node's actor system.</param>
     /// <param name="settings">The replica's settings.</param>
     /// <param name="history">The history that it begins.</param>

@@ -11,8 +11,8 @@ internal sealed class SeededQueue
     private readonly Lock _lock = new();
 
     /// <summary>
-    /// Sorted by age, and not by arrival. Akka notifies children and watchers in the order of their hash codes, which differs from process
-    /// to process.
+    /// The work that is ready, sorted by age and not by arrival. Akka notifies children and watchers in the order of their hash codes,
+    /// which differs from process to process.
     /// </summary>
     private readonly SortedList<long, IRunnable> _ready = [];
     private readonly ConditionalWeakTable<IRunnable, StrongBox<long>> _ages = [];
@@ -41,7 +41,7 @@ internal sealed class SeededQueue
         }
     }
 
-    /// <summary>Returns null if nothing is ready.</summary>
+    /// <summary>Takes the next work at random, or returns null if nothing is ready.</summary>
     public IRunnable? Take()
     {
         lock (_lock)

@@ -10,7 +10,8 @@ namespace AkkaRaft.TestKit.Time;
 /// </summary>
 internal sealed class SpecContext(SpecThread thread, SynchronizationContext inner, ActorCell? implicitSender) : SynchronizationContext
 {
-    /// <summary>Akka and xunit replace the context at several points, so call this whenever the spec calls the kit.</summary>
+    /// <summary>Installs this context on the spec's thread.</summary>
+    /// <remarks>Akka and xunit replace the context at several points, so call this whenever the spec calls the kit.</remarks>
     public static void Enter(SpecThread thread)
     {
         // A thread without a context is one of the spec's other threads.

@@ -11,7 +11,7 @@ internal sealed class SpecTasks(SpecThread thread) : TaskScheduler
         thread.OnAdded();
     }
 
-    /// <summary>An actor that stops waits for its tasks, and no other thread would run them.</summary>
+    // An actor that stops waits for its tasks, and no other thread would run them.
     protected override bool TryExecuteTaskInline(Task task, bool taskWasPreviouslyQueued) =>
         taskWasPreviouslyQueued && thread.IsCurrent && TryExecuteTask(task);
 

@@ -16,7 +16,7 @@ internal sealed class SpecThread
     /// <summary>The unit of waiting in real time. Waits count ticks, so that a pause of the whole process counts as only one.</summary>
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>After this many ticks without a word from the spec, it is evidently waiting in some other way.</summary>
+    // After this many ticks without a word from the spec, the spec is evidently waiting in some other way.
     private const int TicksUntilQuiet = 4;
 
     [ThreadStatic]
@@ -87,7 +87,10 @@ internal sealed class SpecThread
     /// <summary>Runs code of the spec. If that sends a message, the actors run at once, as they do for the spec's own thread.</summary>
     public T RunSpecCode<T>(Func<T> code) => RunHere(code, isSpecCode: true);
 
-    /// <summary>Call this after adding work. Unless an actor or the kit calls it, it returns when the actors are idle.</summary>
+    /// <summary>
+    /// Lets this thread run work that has just been added. Unless an actor or the kit calls this method, it returns when the actors are
+    /// idle.
+    /// </summary>
     public void OnAdded()
     {
         if (IsCurrent)
@@ -217,7 +220,7 @@ internal sealed class SpecThread
         }
     }
 
-    /// <summary>Returns false if the thread has been stuck at one step for that many ticks.</summary>
+    /// <summary>Waits for a job. Returns false if the thread has been stuck at one step for <c>maxTicks</c>.</summary>
     private bool Await(Job job, int maxTicks, Func<bool> isStuck)
     {
         for (var ticks = 0; ticks < maxTicks;)
@@ -234,7 +237,8 @@ internal sealed class SpecThread
         return false;
     }
 
-    /// <summary>Unlike other ways to block, <c>Task.Wait</c> makes the thread pool replace the blocked thread at once.</summary>
+    /// <summary>Waits up to one tick for a job, and returns whether it has ended.</summary>
+    /// <remarks>Unlike other ways to block, <c>Task.Wait</c> makes the thread pool replace the blocked thread at once.</remarks>
     private static bool HasEnded(Job job) => Task.WhenAny(job.Done.Task).Wait(Tick);
 
     private Job Submit(Action action, out bool isAlone)
@@ -290,7 +294,10 @@ internal sealed class SpecThread
         }
     }
 
-    /// <summary>Returns null if the thread should end. The next job starts another, so nobody has to dispose of it.</summary>
+    /// <summary>
+    /// Waits for the next job, or returns null if the thread should end. A later job starts another thread, so nobody has to dispose of
+    /// this one.
+    /// </summary>
     private Job? NextJob()
     {
         lock (_gate)

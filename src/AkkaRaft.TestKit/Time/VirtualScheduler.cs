@@ -35,7 +35,9 @@ public sealed class VirtualScheduler(Config config, ILoggingAdapter log) : Sched
 
     bool ITaskRunner.IsAwaitedInRealTime => Thread.IsAwaitedInRealTime;
 
-    /// <summary>It is kept here, because the scheduler is the only part of a system that its dispatchers can reach.</summary>
+    /// <summary>
+    /// The thread of the spec's actors. It is kept here, because the scheduler is the only part of a system that its dispatchers can reach.
+    /// </summary>
     internal SpecThread Thread { get; } = new();
 
     /// <summary>Sees each message before it enters a mailbox. If it returns true, it has kept the message, to deliver it later.</summary>

@@ -120,7 +120,8 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
         return messages;
     }
 
-    /// <summary>As in Akka, the message that ends the series stays in the queue.</summary>
+    /// <summary>Collects messages until the filter returns null or a limit is reached.</summary>
+    /// <remarks>As in Akka, the message that ends the series stays in the queue.</remarks>
     public IReadOnlyList<T> ReceiveWhile<T>(
         TestKitBase receiver, Func<object, T?> filter, TimeSpan? max, TimeSpan? idle, int count, CancellationToken cancellation)
     {
@@ -199,9 +200,10 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
         async Task Attempt() => await assertion();
     }
 
-    /// <summary>
+    /// <summary>Pauses for a moment in real time.</summary>
+    /// <remarks>
     /// Virtual time does not wait for the spec's own threads, and passes in moments. So a wait gives them some real time before it fails.
-    /// </summary>
+    /// </remarks>
     private static void PauseForOtherThreads(ref TimeSpan grace, CancellationToken cancellation)
     {
         cancellation.WaitHandle.WaitOne(RealPause);
@@ -211,7 +213,7 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
-    /// <summary>Virtual time never ends, so an infinite timeout must.</summary>
+    /// <summary>Returns the timeout of a wait. Virtual time never ends, so an infinite timeout must.</summary>
     private TimeSpan TimeoutOf(TimeSpan? timeout) =>
         timeout == Timeout.InfiniteTimeSpan ? DefaultWait : timeout ?? Remaining ?? settings.SingleExpectDefault;
 

@@ -69,7 +69,8 @@ internal static class AdministrationCommands
         return ClientCall.Define("form", help, [without], call => FormAsync(call, call.Get(without)!), RegionScope.Members);
     }
 
-    /// <summary>Operators know the ids of a region's nodes. The name of a replica is that id, a period and a number.</summary>
+    /// <summary>Returns the name of the group's replica on a node.</summary>
+    /// <remarks>Operators know the ids of a region's nodes. The name of a replica is that id, a period and a number.</remarks>
     private static async Task<string> ReplicaOnAsync(ClientCall call, string node)
     {
         var names = (await call.NewView().LeaderStatusAsync()).Members.Select(member => member.Id.Value).ToList();

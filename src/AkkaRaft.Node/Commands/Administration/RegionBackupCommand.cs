@@ -64,7 +64,7 @@ internal sealed class RegionBackupCommand(ActorSelection region, TimeSpan timeou
         return taken;
     }
 
-    /// <summary>Asks again for as long as the node answers that it is still writing.</summary>
+    /// <summary>Sends a query about the backup, and asks again for as long as the node answers that it is still writing.</summary>
     private async Task<T> AskAsync<T>(BackupQuery query)
     {
         try

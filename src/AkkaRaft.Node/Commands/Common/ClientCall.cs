@@ -196,7 +196,8 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
                 + forwarded;
     }
 
-    /// <summary>A command that refuses an option still parses it, so that its error can say what to do instead.</summary>
+    /// <summary>Creates the options that choose a state machine, a region or a group.</summary>
+    /// <remarks>A command that refuses an option still parses it, so that its error can say what to do instead.</remarks>
     private static Option[] TargetOptions(RegionScope scope)
     {
         var all = scope == RegionScope.EachGroup ? " Default: all groups of entities." : "";
@@ -330,9 +331,10 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
         }
     }
 
-    /// <summary>
-    /// The program's own nodes run only the store, and a path already selects a state machine. Both save this round trip.
-    /// </summary>
+    /// <summary>Asks the hosts for the path of the chosen state machine, if that is necessary.</summary>
+    /// <remarks>
+    /// The program's own nodes run only the store, and a contact's path already selects a state machine. Both save this round trip.
+    /// </remarks>
     private async Task ChooseStateMachineAsync(string? name)
     {
         var hasPaths = Given.Any(contact => contact.Contains("/user/", StringComparison.Ordinal));
@@ -383,6 +385,7 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
         return Environment.GetEnvironmentVariable(variable) is { Length: > 0 } value ? new TlsFile(variable, value) : null;
     }
 
-    /// <summary>The server that advises a command cannot know the operator's files, so variables can stand in for the options.</summary>
+    /// <summary>Returns the name of the environment variable for an option.</summary>
+    /// <remarks>The server that advises a command cannot know the operator's files, so variables can stand in for the options.</remarks>
     private static string VariableOf(string option) => $"AKKARAFT_{option.TrimStart('-').Replace('-', '_').ToUpperInvariant()}";
 }

@@ -5,7 +5,7 @@ namespace AkkaRaft.Node.Commands.Common;
 /// <summary>Runs a command on each group of entities, and prints their results in order. A failure stops no other group.</summary>
 internal static class EachGroup
 {
-    /// <summary>A group without a majority takes the whole timeout, and must not hold up all the others.</summary>
+    // A group without a majority takes the whole timeout, and must not hold up all the others.
     private const int AtOnce = 16;
 
     public static async Task RunAsync(ClientCall call, string region, Func<ClientCall, Task> run)

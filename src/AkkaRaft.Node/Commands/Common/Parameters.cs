@@ -39,7 +39,7 @@ internal static class Parameters
     public static Option<long?> SizeOption(string name, string description) =>
         new(name) { Description = description, CustomParser = result => Parse<long>(name, result, ToSize, "a size, like 64KiB or 2GiB") };
 
-    /// <summary>The word <c>unlimited</c> stands for <see cref="long.MaxValue"/>.</summary>
+    /// <summary>Creates an option for a size. The word <c>unlimited</c> stands for <see cref="long.MaxValue"/>.</summary>
     public static Option<long?> SizeOrUnlimitedOption(string name, string description) => new(name)
     {
         Description = description,
@@ -56,7 +56,8 @@ internal static class Parameters
         return argument;
     }
 
-    /// <summary>On Windows, .NET's methods for paths throw an <see cref="ArgumentException"/> if a path has only spaces.</summary>
+    /// <summary>Makes an argument refuse an empty or blank path.</summary>
+    /// <remarks>On Windows, .NET's methods for paths throw an <see cref="ArgumentException"/> if a path has only spaces.</remarks>
     public static Argument<T> ForPath<T>(this Argument<T> argument)
     {
         argument.Validators.Add(result =>

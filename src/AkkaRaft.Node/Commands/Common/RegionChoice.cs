@@ -88,7 +88,8 @@ internal static class RegionChoice
         }
     }
 
-    /// <summary>Other text stands for a group that no region has, so that the answer says which groups there are.</summary>
+    /// <summary>Parses a group's number, or the word <c>placement</c>.</summary>
+    /// <remarks>Other text stands for a group that no region has, so that the answer says which groups there are.</remarks>
     private static int NumberOf(string group) => group switch
     {
         "placement" => RegionGroup.Placement,

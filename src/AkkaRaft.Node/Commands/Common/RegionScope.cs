@@ -3,18 +3,18 @@ namespace AkkaRaft.Node.Commands.Common;
 /// <summary>What a command does in a region.</summary>
 internal enum RegionScope
 {
-    /// <summary>It is refused, because it needs the key-value store.</summary>
+    /// <summary>The command is refused, because it needs the key-value store.</summary>
     Store,
 
-    /// <summary>It is refused, because the placement owns the members.</summary>
+    /// <summary>The command is refused, because the placement owns the members.</summary>
     Members,
 
-    /// <summary>It needs a group or an entity.</summary>
+    /// <summary>The command needs a group or an entity.</summary>
     OneGroup,
 
-    /// <summary>It works on one group, or else on each group of entities.</summary>
+    /// <summary>The command works on one group, or else on each group of entities.</summary>
     EachGroup,
 
-    /// <summary>It works on the region as a whole, and refuses a group.</summary>
+    /// <summary>The command works on the region as a whole, and refuses a group.</summary>
     WholeRegion,
 }

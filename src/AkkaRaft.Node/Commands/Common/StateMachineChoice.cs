@@ -11,7 +11,7 @@ internal static class StateMachineChoice
 {
     public const string Option = "--name";
 
-    /// <summary>A host that is starting drops messages, so the question is repeated.</summary>
+    // A host that is starting drops messages, so the question is repeated.
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(1);
 
     /// <summary>Returns the path of the state machine's actor, such as <c>/user/raft-payments</c>.</summary>

@@ -10,17 +10,22 @@ namespace AkkaRaft.Node.Commands.Import;
 /// <summary>Copies the keys of an etcd at one revision, and its leases, into an empty store. See <see cref="StoreImport"/>.</summary>
 internal sealed class EtcdImport(EtcdSource source, KeyValueClient target, WorkProgress progress)
 {
-    /// <summary>A larger command would hold up the heartbeats behind it.</summary>
+    // A larger command would hold up the heartbeats behind it.
     private const int PartBytes = 256 * 1024;
 
-    /// <summary>etcd limits a page only by its keys, so the limit follows the size of the last page.</summary>
+    /// <summary>
+    /// The intended size of a page from etcd. etcd limits a page only by its keys, so that limit follows the size of the last page.
+    /// </summary>
     private const long PageBytes = 4 << 20;
     private const long FirstPageKeys = 32;
     private const long MaxPageKeys = 10_000;
 
     private const int LeasesAtOnce = 64;
 
-    /// <summary>etcd rounds the remaining time down to a second, and the store's clock lags by up to half a second.</summary>
+    /// <summary>
+    /// What is added to a lease's remaining time. etcd rounds that time down to a second, and the store's clock lags by up to half a
+    /// second.
+    /// </summary>
     private static readonly TimeSpan LeaseMargin = TimeSpan.FromSeconds(1.5);
 
     private readonly long _id = Random.Shared.NextInt64(1, long.MaxValue);
@@ -115,7 +120,8 @@ internal sealed class EtcdImport(EtcdSource source, KeyValueClient target, WorkP
         }
     }
 
-    /// <summary>A lease that has ended since the revision of the keys ends here too, with its keys, once the import is complete.</summary>
+    /// <summary>Reads a lease from etcd.</summary>
+    /// <remarks>A lease that has ended since the revision of the keys ends here too, with its keys, once the import is complete.</remarks>
     private async Task<ImportedLease> ReadLeaseAsync(long id)
     {
         var lease = await source.LeaseAsync(id);
@@ -128,7 +134,7 @@ internal sealed class EtcdImport(EtcdSource source, KeyValueClient target, WorkP
         };
     }
 
-    /// <summary>Returns what has become of the copied keys.</summary>
+    /// <summary>Cancels the import, and returns what has become of the copied keys.</summary>
     private async Task<string> CancelAsync()
     {
         try

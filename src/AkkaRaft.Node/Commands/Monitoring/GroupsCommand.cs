@@ -9,7 +9,7 @@ namespace AkkaRaft.Node.Commands.Monitoring;
 /// <summary>The command <c>groups</c>, which shows the nodes and groups of an application's region, removes a node, or recovers.</summary>
 internal static class GroupsCommand
 {
-    /// <summary>An outage gives hundreds of groups the same problem.</summary>
+    /// <summary>How many groups are listed at most. An outage gives hundreds of groups the same problem.</summary>
     private const int MaxListed = 20;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
@@ -62,7 +62,9 @@ internal static class GroupsCommand
         call.Failed = status.Troubled.Any();
     }
 
-    /// <summary>Waits for as long as replicas keep leaving the node, so that the exit code says whether it may be stopped.</summary>
+    /// <summary>
+    /// Removes a node. It waits for as long as replicas keep leaving the node, so that the exit code says whether the node may be stopped.
+    /// </summary>
     private static async Task RemoveAsync(ClientCall call, string region, string node, bool all)
     {
         var status = (await RegionChoice.AskAsync(call, region, new RegionRequest(node))).Status;

@@ -83,7 +83,7 @@ internal sealed class LogCommand
         }
     }
 
-    /// <summary>An entity's story with a silent gap would mislead, so this says what may be missing.</summary>
+    /// <summary>Prints an entity's entries, and says what may be missing. A story with a silent gap would mislead.</summary>
     private async Task PrintEntityAsync(
         ClientCall call, string contact, ReadLogRequest request, IAsyncEnumerable<RaftLogEntry> entries, RaftStatus status)
     {
@@ -171,7 +171,8 @@ internal sealed class LogCommand
         return new ReadLogRequest(new LogIndex(from), new LogIndex(to));
     }
 
-    /// <summary>Only a running server has a status. A journal does not record which entries are committed.</summary>
+    /// <summary>Prints entries as text or JSON.</summary>
+    /// <remarks>Only a running server has a status. A journal does not record which entries are committed.</remarks>
     private static async Task PrintAsync(ClientCall call, string server, IAsyncEnumerable<RaftLogEntry> entries, RaftStatus? status)
     {
         if (call.Json)
