@@ -7,12 +7,10 @@ namespace AkkaRaft.Benchmarks;
 /// <summary>Starts this program again, for its hidden commands. Parent and child talk over standard input and output.</summary>
 internal static class ThisProgram
 {
-    /// <summary>Starts a process, optionally with the <c>runtimeconfig.json</c> of another program.</summary>
-    public static Process Start(IEnumerable<string> arguments, string? runtimeConfig = null)
+    public static Process Start(IEnumerable<string> arguments)
     {
         var dotnet = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "..", "dotnet"));
-        string[] runtime = runtimeConfig is null ? [] : ["--runtimeconfig", runtimeConfig];
-        var start = new ProcessStartInfo(dotnet, ["exec", .. runtime, typeof(ThisProgram).Assembly.Location, .. arguments])
+        var start = new ProcessStartInfo(dotnet, [typeof(ThisProgram).Assembly.Location, .. arguments])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

@@ -19,7 +19,7 @@ internal sealed class AkkaRaftCluster : BenchmarkCluster
         var free = (settings.Ports ?? Ports.Free(ClusterSettings.PortCount)).Chunk(ClusterSettings.Nodes).ToList();
         var ports = free[0];
         Contacts = [.. ports.Select(port => ContactPoint.Parse($"127.0.0.1:{port}"))];
-        HttpPorts = system.IsScraped || settings.ServesMetrics ? free[1] : [];
+        var httpPorts = system.IsScraped ? free[1] : [];
         _etcdPorts = system.ServesEtcd ? free[2] : [];
         var members = string.Concat(ports.Select((port, i) =>
             $"    {{ id = node{i + 1}, address = \"{ContactPoint.AddressAt("127.0.0.1", port, tls: false)}\" }}\n"));
@@ -31,7 +31,7 @@ internal sealed class AkkaRaftCluster : BenchmarkCluster
                 include "{{common}}"
 
                 akkaraft.data-directory = "{{Path.Combine(Folder, $"node{i + 1}")}}"
-                akkaraft.http.port = {{HttpPorts.ElementAtOrDefault(i)}}
+                akkaraft.http.port = {{httpPorts.ElementAtOrDefault(i)}}
                 akkaraft.etcd.port = {{_etcdPorts.ElementAtOrDefault(i)}}
                 akka.remote.dot-netty.tcp.port = {{port}}
                 akka-raft {
@@ -47,16 +47,11 @@ internal sealed class AkkaRaftCluster : BenchmarkCluster
             _files.Add(file);
         }
 
-        _scraper = system.IsScraped ? new Scraper(HttpPorts) : null;
+        _scraper = system.IsScraped ? new Scraper(httpPorts) : null;
         _session = new Lazy<ClusterConnection>(() => ClusterConnection.Start(Contacts, StatusPatience));
     }
 
     public override IReadOnlyList<string> Contacts { get; }
-
-    /// <summary>Empty if the nodes serve no metrics.</summary>
-    public IReadOnlyList<int> HttpPorts { get; }
-
-    public IReadOnlyList<string> ConfigFiles => _files;
 
     public override async Task<IReadOnlyList<string>> LoadContactsAsync(CancellationToken cancellation)
     {

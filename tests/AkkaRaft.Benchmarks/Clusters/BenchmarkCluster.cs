@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Runtime.InteropServices;
 using AkkaRaft.Benchmarks.Load;
 
 namespace AkkaRaft.Benchmarks.Clusters;
@@ -16,7 +15,6 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
     /// <summary>The key that <see cref="SecondsToWriteAsync"/> sets.</summary>
     public const string FirstKey = "first";
 
-    private const int TerminateSignal = 15;
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan ReadyPatience = TimeSpan.FromMinutes(10);
@@ -113,18 +111,6 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
     /// <summary>Ends all nodes as <c>kill -9</c> does, and waits until they are gone.</summary>
     public Task KillAllAsync() => Task.WhenAll(Enumerable.Range(0, ClusterSettings.Nodes).Select(KillAsync));
 
-    /// <summary>Asks all nodes to stop (SIGTERM), and waits until they have.</summary>
-    public async Task StopAsync()
-    {
-        foreach (var id in ProcessIds)
-        {
-            _ = SendSignal(id, TerminateSignal);
-        }
-
-        await Task.WhenAll(_processes.OfType<NodeProcess>().Select(process => process.WaitForExitAsync(StopPatience)));
-        Array.Clear(_processes);
-    }
-
     /// <summary>Waits until a linearizable read is answered.</summary>
     public async Task WaitUntilReadyAsync(CancellationToken cancellation)
     {
@@ -200,9 +186,6 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
         }, cancellation);
     }
 
-    /// <summary>How many bytes the nodes' files have.</summary>
-    public long DataBytes() => new DirectoryInfo(Folder).EnumerateFiles("*", SearchOption.AllDirectories).Sum(SizeOf);
-
     /// <summary>Opens a client of the cluster in this process.</summary>
     public Task<IStoreClient> ConnectAsync() => Task.FromResult(StoreClient.Open(System.Kind, Contacts));
 
@@ -231,19 +214,6 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
     /// <summary>The program and the arguments of a node.</summary>
     protected abstract (string Program, IReadOnlyList<string> Arguments) CommandOf(int node);
 
-    private static long SizeOf(FileInfo file)
-    {
-        try
-        {
-            return file.Length;
-        }
-        catch (FileNotFoundException)
-        {
-            // The node has removed it meanwhile.
-            return 0;
-        }
-    }
-
     private async Task<NodeState?> TryStateAsync(int node, CancellationToken cancellation)
     {
         try
@@ -255,7 +225,4 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
             return null;
         }
     }
-
-    [DllImport("libc", EntryPoint = "kill")]
-    private static extern int SendSignal(int process, int signal);
 }

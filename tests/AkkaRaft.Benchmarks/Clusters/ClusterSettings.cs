@@ -20,10 +20,4 @@ internal sealed record ClusterSettings
 
     /// <summary>HOCON that nodes of AkkaRaft get on top of that of their system.</summary>
     public string Hocon { get; init; } = "";
-
-    /// <summary>Whether nodes of AkkaRaft serve their metrics even if nothing scrapes them regularly.</summary>
-    public bool ServesMetrics { get; init; }
-
-    /// <summary>Arguments that nodes of etcd get on top.</summary>
-    public IReadOnlyList<string> EtcdArguments { get; init; } = [];
 }

@@ -63,7 +63,6 @@ internal sealed class EtcdCluster : BenchmarkCluster
             "--listen-peer-urls", PeerUrl(node), "--initial-advertise-peer-urls", PeerUrl(node),
             "--initial-cluster", string.Join(',', peers), "--initial-cluster-token", Path.GetFileName(Folder),
             "--logger=zap", "--log-level", "error",
-            .. Settings.EtcdArguments,
         ]);
     }
 

@@ -20,6 +20,8 @@ internal enum SystemKind
 /// <param name="Hocon">HOCON that its nodes get on top, for <see cref="SystemKind.AkkaRaft"/> alone.</param>
 internal sealed record SystemUnderTest(string Label, SystemKind Kind, string Program, string Hocon = "")
 {
+    public const string EtcdLabel = "etcd";
+
     /// <summary>Whether each node of AkkaRaft serves its metrics, and is scraped once a second.</summary>
     public bool IsScraped { get; init; }
 

@@ -18,27 +18,16 @@ internal static class BenchmarkCommands
         var root = new RootCommand("Measures AkkaRaft beside etcd on this machine. Without a command it runs `compare`.")
         {
             CompareCommand.Create(),
-            TargetsCommand.Create(),
             EtcdApiCommand.Create(),
             FailoverCommand.Create(),
             KubernetesCommand.Create(),
             ShardingCommand.Create(),
             GroupsCommand.Create(),
             RegionCostCommand.Create(),
-            RecoveryCommand.Create(),
-            GrowthCommand.Create(),
             LargeStateCommand.Create(),
             RestartCommand.Create(),
-            IdleCommand.Create(),
-            WatchesCommand.Create(),
-            TypedCommand.Create(),
-            EffectsCommand.Create(),
-            TestKitCommand.Create(),
-            MicroCommand.Create(),
             LoadCommand.Create(),
-            HostCommand.Create(),
             ShardingHostCommand.Create(),
-            EffectsHostCommand.Create(),
         };
         var parsed = root.Parse(WithCommand(arguments));
         if (parsed.Errors.Count > 0)

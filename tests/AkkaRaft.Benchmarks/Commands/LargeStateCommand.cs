@@ -66,7 +66,7 @@ internal sealed class LargeStateCommand
         var typed = hosts.Count == 0 ? null : new TypedTable(hosts, figures, repeats, seconds);
         var store = etcd is null
             ? null
-            : new StoreTable(SystemsOf(current, baseline, etcd), current.PrecompiledBareHost, figures, repeats, loadSeconds: seconds / 5);
+            : new StoreTable(SystemsOf(current, baseline, etcd), figures, repeats, loadSeconds: seconds / 5);
         var sizes = parts.Contains(Part.Sizes) ? new SizePlot(current.Host, figures) : null;
 
         if (store is not null)
@@ -106,7 +106,6 @@ internal sealed class LargeStateCommand
         if (hosts.Count > 0)
         {
             hosts.Insert(1, new HostProgram(baseline.Label, baseline.Host));
-            hosts.Add(new HostProgram("no Raft", current.BareHost, IsBrief: true));
         }
 
         return hosts;
@@ -116,6 +115,6 @@ internal sealed class LargeStateCommand
     [
         new(current.Label, SystemKind.AkkaRaft, current.Node),
         new(baseline.Label, SystemKind.AkkaRaft, baseline.Node),
-        new(StoreTable.EtcdLabel, SystemKind.Etcd, etcd),
+        new(SystemUnderTest.EtcdLabel, SystemKind.Etcd, etcd),
     ];
 }

@@ -8,7 +8,6 @@ namespace AkkaRaft.Benchmarks.Commands;
 internal sealed class SystemOptions
 {
     private const string OwnLabel = "akkaraft";
-    private const string EtcdLabel = "etcd";
 
     private readonly Option<string[]> _programs = new("--program")
     {
@@ -100,7 +99,7 @@ internal sealed class SystemOptions
         systems.AddRange(parsed.GetRequiredValue(_scraped).Select(label => systems[0] with { Label = label, IsScraped = true }));
         if (!parsed.GetValue(_withoutEtcd))
         {
-            systems.Add(new SystemUnderTest(EtcdLabel, SystemKind.Etcd, FindEtcd(parsed.GetRequiredValue(_etcd))));
+            systems.Add(new SystemUnderTest(SystemUnderTest.EtcdLabel, SystemKind.Etcd, FindEtcd(parsed.GetRequiredValue(_etcd))));
         }
 
         return systems.DistinctBy(system => system.Label).Count() == systems.Count

@@ -1,6 +1,6 @@
+using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.Benchmarks.Machine;
 using AkkaRaft.Benchmarks.Reports;
-using AkkaRaft.Benchmarks.Targets;
 
 namespace AkkaRaft.Benchmarks.EtcdApi;
 
@@ -10,13 +10,16 @@ internal sealed record Figure(string Name, double? AtLeast = null, double? AtMos
 /// <summary>One measurement. <c>P99</c> is in milliseconds, and CPU times are in microseconds per operation.</summary>
 internal sealed record ApiSample(Figure Figure, string System, double Value, double P99, long Operations, Usage Usage, string? Failure)
 {
+    /// <summary>A sample is marked as busy if other processes have used more cores than this.</summary>
+    private const double MaxOtherCores = 0.15;
+
     public double NodeCpu => 1e6 * Usage.NodeCpuSeconds.Sum() / Math.Max(1, Operations);
 
     public double BusiestNodeCpu => 1e6 * Usage.NodeCpuSeconds.Max() / Math.Max(1, Operations);
 
     public double ClientCpu => 1e6 * Usage.LoadCpuSeconds / Math.Max(1, Operations);
 
-    public bool IsBusy => Usage.OtherCores > Measurement.MaxOtherCores;
+    public bool IsBusy => Usage.OtherCores > MaxOtherCores;
 
     public override string ToString() =>
         $"{System,-8} {Figure.Name,-50} {Value,9:n1}  p99 {P99:n1} ms  CPU us/op: nodes {NodeCpu:n0} (busiest {BusiestNodeCpu:n0}),"
@@ -38,17 +41,18 @@ internal sealed record ApiReport(MachineFacts Machine, ApiPlan Plan, IReadOnlyLi
 
     private string[] Row(Figure figure, string system, ApiSample[] samples)
     {
-        var other = figure.Baseline is { } name ? (name, system) : (figure.Name, TargetsPlan.EtcdLabel);
+        var other = figure.Baseline is { } name ? (name, system) : (figure.Name, SystemUnderTest.EtcdLabel);
         var baseline = Median(Samples.Where(each => (each.Figure.Name, each.System) == other), each => each.Value);
         var value = Median(samples, each => each.Value);
-        var target = new Target(figure.Name, baseline > 0 ? value / baseline : null, figure.AtLeast, figure.AtMost);
-        var applies = system != TargetsPlan.EtcdLabel && baseline > 0 && (figure.AtLeast ?? figure.AtMost) is not null;
+        double? ratio = baseline > 0 ? value / baseline : null;
+        var isMet = ratio >= figure.AtLeast || ratio <= figure.AtMost;
+        var applies = system != SystemUnderTest.EtcdLabel && baseline > 0 && (figure.AtLeast ?? figure.AtMost) is not null;
         var limit = figure.AtLeast is null ? $"at most {figure.AtMost}" : $"at least {figure.AtLeast}";
         return
         [
             figure.Name, system, $"{value:n1}", $"{Median(samples, each => each.P99):n1}", $"{Median(samples, each => each.NodeCpu):n0}",
-            $"{Median(samples, each => each.ClientCpu):n0}", $"{target.Value:n2}",
-            applies ? $"{limit}: {(target.IsMet ? "met" : "MISSED")}" : "",
+            $"{Median(samples, each => each.ClientCpu):n0}", $"{ratio:n2}",
+            applies ? $"{limit}: {(isMet ? "met" : "MISSED")}" : "",
             samples.Any(each => each.Failure is not null) ? "FAILED" : samples.Any(each => each.IsBusy) ? "BUSY" : "",
         ];
     }

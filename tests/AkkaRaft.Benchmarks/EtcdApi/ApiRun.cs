@@ -4,7 +4,6 @@ using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.Benchmarks.Load;
 using AkkaRaft.Benchmarks.Machine;
 using AkkaRaft.Benchmarks.Reports;
-using AkkaRaft.Benchmarks.Targets;
 using Etcdserverpb;
 using Google.Protobuf;
 
@@ -29,6 +28,7 @@ internal sealed class ApiRun(
     BenchmarkCluster cluster, LoadProcess load, ulong term, ApiPlan plan, Action<ApiSample> record, CancellationToken cancellation)
 {
     private const int Clients = 64;
+    private const int ValueBytes = 256;
     private const int IdleWatches = 10_000;
     private const int IdleStreams = 100;
     private const int WatchersOfOneKey = 1000;
@@ -55,7 +55,7 @@ internal sealed class ApiRun(
 
         var keys = plan.Parts.Contains(ApiPart.Million) ? plan.MillionKeys : plan.Keys;
         await using var cluster = await BenchmarkCluster.StartAsync(systems[started.Length], settings, cancellation);
-        await using var load = await LoadProcess.StartAsync(cluster, keys, TargetsPlan.ValueBytes, cancellation);
+        await using var load = await LoadProcess.StartAsync(cluster, keys, ValueBytes, cancellation);
         var next = new ApiRun(cluster, load, await cluster.TermAsync(cancellation), plan, record, cancellation);
         await RunAsync(systems, settings, plan, record, cancellation, [.. started, next]);
     }
@@ -147,7 +147,7 @@ internal sealed class ApiRun(
             while (clock.Elapsed.TotalSeconds < seconds)
             {
                 var (seen, sent) = (watchers.ExpectAsync(WatchersOfOneKey), Stopwatch.GetTimestamp());
-                await writer.SetAsync(key, new byte[TargetsPlan.ValueBytes], cancellation);
+                await writer.SetAsync(key, new byte[ValueBytes], cancellation);
                 milliseconds.Add(Stopwatch.GetElapsedTime(sent, await seen).TotalMilliseconds);
             }
 

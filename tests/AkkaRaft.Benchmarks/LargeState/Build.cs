@@ -14,8 +14,6 @@ internal sealed class Build(string label, string source, string output, bool reu
     private const string PublishedMark = ".published";
     private const string RegionProject = "tests/AkkaRaft.RegionHost";
     private const string HostProject = "tests/AkkaRaft.Benchmarks.TypedHost";
-    private const string BareProject = "tests/AkkaRaft.Benchmarks.BareHost";
-    private const string SpecProject = "tests/AkkaRaft.Benchmarks.Spec";
 
     public string Label => label;
 
@@ -32,22 +30,12 @@ internal sealed class Build(string label, string source, string output, bool reu
     public string TunedHost => field ??= Publish(
         HostProject, "tuned", "AkkaRaft.Benchmarks.TypedHost", "-p:Tuned=true", "-p:PublishReadyToRun=true", "--use-current-runtime");
 
-    /// <summary>The typed host's work without Raft, with default settings.</summary>
-    public string BareHost => field ??= Publish(BareProject, "bare", "AkkaRaft.Benchmarks.BareHost");
-
-    /// <summary>The same program, precompiled like <see cref="Node"/>.</summary>
-    public string PrecompiledBareHost => field ??= Publish(
-        BareProject, "bare-precompiled", "AkkaRaft.Benchmarks.BareHost", "-p:PublishReadyToRun=true", "--use-current-runtime");
-
-    /// <summary>A spec that measures the TestKit.</summary>
-    public string Spec => field ??= Publish(SpecProject, "spec", "AkkaRaft.Benchmarks.Spec");
-
     /// <summary>A user's host with a region, with default settings.</summary>
     public string RegionHost => field ??= Publish(RegionProject, "region", "AkkaRaft.RegionHost.dll");
 
     public static Build OfCheckout(string folder) => new("this", Repository.Root, Path.Combine(folder, "this"), reusesPrograms: false);
 
-    /// <summary>Unpacks a commit of this repository, and adds the hosts and the spec, so that both sides take the same orders.</summary>
+    /// <summary>Unpacks a commit of this repository, and adds the hosts, so that both sides take the same orders.</summary>
     public static Build OfCommit(string commit, string folder)
     {
         var output = Directory.CreateDirectory(Path.Combine(folder, commit)).FullName;
@@ -60,7 +48,7 @@ internal sealed class Build(string label, string source, string output, bool reu
             File.Delete(archive);
         }
 
-        foreach (var project in new[] { HostProject, SpecProject, RegionProject })
+        foreach (var project in new[] { HostProject, RegionProject })
         {
             var copies = Directory.CreateDirectory(Path.Combine(source, project)).FullName;
             foreach (var file in Directory.GetFiles(Path.Combine(Repository.Root, project)))

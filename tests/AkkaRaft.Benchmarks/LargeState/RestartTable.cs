@@ -27,7 +27,7 @@ internal sealed class RestartTable
             Add(new SystemUnderTest(build.Label, SystemKind.AkkaRaft, build.BuiltNode), $"{build.Label}-sqlite", [Built]);
         }
 
-        Add(new SystemUnderTest(StoreTable.EtcdLabel, SystemKind.Etcd, etcd), StoreTable.EtcdLabel, [Published, Built]);
+        Add(new SystemUnderTest(SystemUnderTest.EtcdLabel, SystemKind.Etcd, etcd), SystemUnderTest.EtcdLabel, [Published, Built]);
 
         void Add(SystemUnderTest system, string name, RowGroup[] groups) =>
             _contenders.Add(new Contender(new FilledState(system, Path.Combine(folder, name)), groups));
@@ -92,10 +92,10 @@ internal sealed class RestartTable
     /// <summary>The rows of one way to build and run the program.</summary>
     private sealed class RowGroup(string name, double target)
     {
-        public Row Time { get; } = new($"{name}: restart, s", target, Reference: StoreTable.EtcdLabel);
+        public Row Time { get; } = new($"{name}: restart, s", target, Reference: SystemUnderTest.EtcdLabel);
 
-        public Row Cpu { get; } = new($"{name}: its CPU time, s", Reference: StoreTable.EtcdLabel);
+        public Row Cpu { get; } = new($"{name}: its CPU time, s", Reference: SystemUnderTest.EtcdLabel);
 
-        public Row Fill { get; } = new($"{name}: the one fill, s", Reference: StoreTable.EtcdLabel);
+        public Row Fill { get; } = new($"{name}: the one fill, s", Reference: SystemUnderTest.EtcdLabel);
     }
 }

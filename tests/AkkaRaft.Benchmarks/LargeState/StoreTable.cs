@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Akka.Actor;
 using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.Benchmarks.Load;
 using AkkaRaft.Benchmarks.Machine;
@@ -8,10 +7,8 @@ using AkkaRaft.Benchmarks.Reports;
 namespace AkkaRaft.Benchmarks.LargeState;
 
 /// <summary>Measures how soon <c>akkaraft</c> and etcd start, and how much memory they use. Indented rows are lower bounds.</summary>
-internal sealed class StoreTable(IReadOnlyList<SystemUnderTest> systems, string bareHost, Figures figures, int repeats, double loadSeconds)
+internal sealed class StoreTable(IReadOnlyList<SystemUnderTest> systems, Figures figures, int repeats, double loadSeconds)
 {
-    public const string EtcdLabel = "etcd";
-
     private const int FewKeys = 20_000;
     private const int ValueBytes = 256;
     private const int GetsPerRepeat = 9;
@@ -20,10 +17,9 @@ internal sealed class StoreTable(IReadOnlyList<SystemUnderTest> systems, string 
     private static readonly Row Start = new("Empty cluster: start to the first write, s", 0.5);
     private static readonly Row StartAtOnce = new("  the same with listen-before-forming = 1ms, s");
     private static readonly Row Restart = new("One key: kill -9 of all to the next write, s");
-    private static readonly Row Memory = new("20,000 keys: memory of the leader under load, MB", 1, Reference: EtcdLabel);
+    private static readonly Row Memory = new("20,000 keys: memory of the leader under load, MB", 1, Reference: SystemUnderTest.EtcdLabel);
     private static readonly Row IdleMemory = new("  an idle node with one key, MB");
     private static readonly Row Get = new("get, whole process, s", 0.4);
-    private static readonly Row Ping = new("  a program that only waits for a remote actor's reply, s");
 
     public async Task MeasureAsync(CancellationToken cancellation)
     {
@@ -50,7 +46,7 @@ internal sealed class StoreTable(IReadOnlyList<SystemUnderTest> systems, string 
 
     public void Print() => figures.Print(
         $"akkaraft, three nodes: medians of {repeats}",
-        [Start, StartAtOnce, Restart, Memory, IdleMemory, Get, Ping],
+        [Start, StartAtOnce, Restart, Memory, IdleMemory, Get],
         [.. systems.Select(system => system.Label)]);
 
     private static double SecondsToGet(BenchmarkCluster cluster)
@@ -99,22 +95,11 @@ internal sealed class StoreTable(IReadOnlyList<SystemUnderTest> systems, string 
             figures.Add(IdleMemory, cluster.System.Label, ProcessFigures.Of(cluster.ProcessIds[0]).ResidentBytes / Figures.Megabyte);
         }
 
-        var turns = Enumerable.Range(0, GetsPerRepeat)
-            .Select(_ => (Gets: clusters.ConvertAll(SecondsToGet), Ping: SecondsToPing(clusters[0])))
-            .ToList();
+        var turns = Enumerable.Range(0, GetsPerRepeat).Select(_ => clusters.ConvertAll(SecondsToGet)).ToList();
         foreach (var (column, cluster) in clusters.Index())
         {
-            figures.Add(Get, cluster.System.Label, Statistics.Median(turns.Select(turn => turn.Gets[column])));
+            figures.Add(Get, cluster.System.Label, Statistics.Median(turns.Select(turn => turn[column])));
         }
-
-        figures.Add(Ping, systems[0].Label, Statistics.Median(turns.Select(turn => turn.Ping)));
-    }
-
-    private double SecondsToPing(BenchmarkCluster cluster)
-    {
-        var watch = Stopwatch.StartNew();
-        Build.Run(bareHost, cluster.Folder, ["ping", $"{ActorPath.Parse(cluster.Contacts[0]).Address}/user/raft"]);
-        return watch.Elapsed.TotalSeconds;
     }
 
     /// <summary>The repeats follow each other in one cluster, so the median is the memory after more than one period of load.</summary>

@@ -16,7 +16,6 @@ internal sealed class ClosedLoop(IStoreClient client, KeySpace keys, LoadOrder o
     private readonly HistogramBase _gets = Latencies.NewHistogram();
     private readonly HistogramBase _all = Latencies.NewHistogram();
     private readonly ConcurrentQueue<string> _firstErrors = new();
-    private PauseMeter _pauses = new();
     private long _started;
     private long _errors;
     private volatile bool _isMeasured;
@@ -43,7 +42,6 @@ internal sealed class ClosedLoop(IStoreClient client, KeySpace keys, LoadOrder o
             await Task.Delay(TimeSpan.FromSeconds(order.WarmUpSeconds));
             tell(LoadEvent.Begin);
             watch.Restart();
-            _pauses = new PauseMeter();
             _isMeasured = true;
             await Task.Delay(TimeSpan.FromSeconds(order.Seconds));
             _isMeasured = false;
@@ -53,8 +51,6 @@ internal sealed class ClosedLoop(IStoreClient client, KeySpace keys, LoadOrder o
             await workers;
         }
 
-        // A pause that lasts until the end counts too.
-        _pauses.Mark();
         var seconds = watch.Elapsed.TotalSeconds;
         tell(LoadEvent.End);
         _isStopped = true;
@@ -68,7 +64,6 @@ internal sealed class ClosedLoop(IStoreClient client, KeySpace keys, LoadOrder o
         Operations = _all.TotalCount,
         Errors = Interlocked.Read(ref _errors),
         FirstErrors = [.. _firstErrors],
-        LongestPause = _pauses.Longest.TotalMilliseconds,
         Latency = Latencies.Of(_all),
         SetLatency = _sets.TotalCount > 0 ? Latencies.Of(_sets) : null,
         GetLatency = _gets.TotalCount > 0 ? Latencies.Of(_gets) : null,
@@ -103,7 +98,6 @@ internal sealed class ClosedLoop(IStoreClient client, KeySpace keys, LoadOrder o
                 var took = Stopwatch.GetTimestamp() - begun;
                 (isSet ? _sets : _gets).RecordValue(took);
                 _all.RecordValue(took);
-                _pauses.Mark();
             }
         }
         catch (Exception failure) when (StoreFailures.IsFailure(failure))

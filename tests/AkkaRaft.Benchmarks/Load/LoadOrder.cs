@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using AkkaRaft.Benchmarks.Clusters;
 
 namespace AkkaRaft.Benchmarks.Load;
 
@@ -32,8 +31,7 @@ internal sealed record LoadOrder(Workload Workload, int Clients, double WarmUpSe
 /// <summary>What the load process says, one object a line.</summary>
 /// <param name="Event">Which of <see cref="LoadEvent"/>'s it is.</param>
 /// <param name="Result">The result, with <see cref="LoadEvent.Result"/>.</param>
-/// <param name="State">The state of the hosted node, with <see cref="LoadEvent.State"/>.</param>
-internal sealed record LoadMessage(LoadEvent Event, LoadResult? Result = null, NodeState? State = null);
+internal sealed record LoadMessage(LoadEvent Event, LoadResult? Result = null);
 
 /// <summary>What happens to an order.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<LoadEvent>))]
@@ -50,9 +48,6 @@ internal enum LoadEvent
 
     /// <summary>All operations have ended.</summary>
     Result,
-
-    /// <summary>The process reports the state of the node that it hosts.</summary>
-    State,
 }
 
 /// <summary>The figures of a run of load, as its client sees it.</summary>
@@ -78,9 +73,6 @@ internal sealed record LoadResult
 
     /// <summary>How long the reads took, where there were any.</summary>
     public Latencies? GetLatency { get; init; }
-
-    /// <summary>The longest interval in which no operation succeeded, in milliseconds.</summary>
-    public double LongestPause { get; init; }
 
     /// <summary>Operations a second.</summary>
     public double Throughput => Operations / Seconds;

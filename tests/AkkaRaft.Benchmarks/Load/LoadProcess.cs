@@ -12,8 +12,6 @@ internal sealed class LoadProcess : IAsyncDisposable
     /// <summary>The hidden command.</summary>
     public const string Command = "load";
 
-    private const string StateQuery = "state";
-
     // One that still works on an order when the program is interrupted has nothing to lose.
     private static readonly TimeSpan ExitPatience = TimeSpan.FromSeconds(5);
     private readonly Process _process;
@@ -27,25 +25,10 @@ internal sealed class LoadProcess : IAsyncDisposable
     public static async Task<LoadProcess> StartAsync(BenchmarkCluster cluster, int keys, int valueBytes, CancellationToken cancellation)
     {
         var contacts = await cluster.LoadContactsAsync(cancellation);
-        var load = Start(
-            [Command, "--kind", $"{cluster.System.Client}", "--keys", $"{keys}", "--value-bytes", $"{valueBytes}",
-                "--contact", .. contacts]);
-        await load.WaitUntilReadyAsync(cancellation);
+        string[] sizes = ["--keys", $"{keys}", "--value-bytes", $"{valueBytes}"];
+        var load = new LoadProcess(ThisProgram.Start([Command, "--kind", $"{cluster.System.Client}", .. sizes, "--contact", .. contacts]));
+        await load.ExpectAsync(LoadEvent.Ready, cancellation);
         return load;
-    }
-
-    /// <summary>Starts this program again, optionally with the <c>runtimeconfig.json</c> of another program.</summary>
-    public static LoadProcess Start(IEnumerable<string> arguments, string? runtimeConfig = null) =>
-        new(ThisProgram.Start(arguments, runtimeConfig));
-
-    public Task WaitUntilReadyAsync(CancellationToken cancellation) => ExpectAsync(LoadEvent.Ready, cancellation);
-
-    /// <summary>Asks for the state of the node that the process hosts.</summary>
-    public async Task<NodeState> StateAsync(CancellationToken cancellation)
-    {
-        await _process.StandardInput.WriteLineAsync(StateQuery.AsMemory(), cancellation);
-        await _process.StandardInput.FlushAsync(cancellation);
-        return (await ExpectAsync(LoadEvent.State, cancellation)).State!;
     }
 
     /// <summary>Runs an order, and throws if any of its operations fails.</summary>
@@ -95,14 +78,9 @@ internal sealed class LoadProcess : IAsyncDisposable
     public static async Task<int> ServeAsync(SystemKind kind, IReadOnlyList<string> contacts, int keys, int valueBytes)
     {
         await using var client = StoreClient.Open(kind, contacts);
-        await ServeAsync(client, new KeySpace(keys, valueBytes), state: null);
-        return 0;
-    }
+        var space = new KeySpace(keys, valueBytes);
 
-    /// <summary>Runs orders on the given client. A process that hosts a node also reports its state.</summary>
-    public static async Task ServeAsync(IStoreClient client, KeySpace space, Func<Task<NodeState>>? state)
-    {
-        // Console.In would block a pool thread, which a hosted node needs.
+        // Console.In would block a pool thread, which the client needs.
         static Task<string?> ReadAsync() =>
             Task.Factory.StartNew(Console.ReadLine, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
@@ -110,15 +88,11 @@ internal sealed class LoadProcess : IAsyncDisposable
         Tell(new LoadMessage(LoadEvent.Ready));
         while (await ReadAsync() is { } line)
         {
-            if (line == StateQuery && state is not null)
-            {
-                Tell(new LoadMessage(LoadEvent.State, State: await state()));
-                continue;
-            }
-
             var result = await new ClosedLoop(client, space, LoadWire.Read<LoadOrder>(line)).RunAsync(kind => Tell(new LoadMessage(kind)));
             Tell(new LoadMessage(LoadEvent.Result, result));
         }
+
+        return 0;
 
         void Tell(LoadMessage message) => output.WriteLine(LoadWire.Write(message));
     }

@@ -1,5 +1,4 @@
 using AkkaRaft.KeyValue;
-using DotNext.Net.Cluster.Consensus.Raft;
 using Grpc.Core;
 
 namespace AkkaRaft.Benchmarks.Load;
@@ -10,7 +9,7 @@ internal static class StoreFailures
     /// <summary>Whether an exception tells that an operation failed.</summary>
     public static bool IsFailure(Exception exception) =>
         exception is RaftRequestException or KeyValueException or RpcException or OperationCanceledException or TimeoutException
-            or HttpRequestException or WrongValueException or NotLeaderException;
+            or HttpRequestException or WrongValueException;
 }
 
 /// <summary>A read gave what cannot be.</summary>
