@@ -16,12 +16,10 @@ public sealed class HostProcess : IDisposable
     private long _lastId;
     private bool _hasEnded;
 
-    /// <param name="settings">How to start it.</param>
-    /// <param name="program">The assembly of another build of this program, or null.</param>
-    public HostProcess(HostSettings settings, string? program = null)
+    public HostProcess(HostSettings settings)
     {
         Settings = settings;
-        Process = Launcher.Start(new ProcessStartInfo("dotnet", [program ?? ProgramPath(), JsonSerializer.Serialize(settings)])
+        Process = Launcher.Start(new ProcessStartInfo("dotnet", [ProgramPath(), JsonSerializer.Serialize(settings)])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

@@ -12,7 +12,6 @@ namespace AkkaRaft.Benchmarks.LargeState;
 internal sealed class Build(string label, string source, string output, bool reusesPrograms)
 {
     private const string PublishedMark = ".published";
-    private const string RegionProject = "tests/AkkaRaft.RegionHost";
     private const string HostProject = "tests/AkkaRaft.Benchmarks.TypedHost";
 
     public string Label => label;
@@ -30,12 +29,9 @@ internal sealed class Build(string label, string source, string output, bool reu
     public string TunedHost => field ??= Publish(
         HostProject, "tuned", "AkkaRaft.Benchmarks.TypedHost", "-p:Tuned=true", "-p:PublishReadyToRun=true", "--use-current-runtime");
 
-    /// <summary>A user's host with a region, with default settings.</summary>
-    public string RegionHost => field ??= Publish(RegionProject, "region", "AkkaRaft.RegionHost.dll");
-
     public static Build OfCheckout(string folder) => new("this", Repository.Root, Path.Combine(folder, "this"), reusesPrograms: false);
 
-    /// <summary>Unpacks a commit of this repository, and adds the hosts, so that both sides take the same orders.</summary>
+    /// <summary>Unpacks a commit of this repository, and adds the typed host, so that both sides take the same orders.</summary>
     public static Build OfCommit(string commit, string folder)
     {
         var output = Directory.CreateDirectory(Path.Combine(folder, commit)).FullName;
@@ -48,17 +44,14 @@ internal sealed class Build(string label, string source, string output, bool reu
             File.Delete(archive);
         }
 
-        foreach (var project in new[] { HostProject, RegionProject })
+        var copies = Directory.CreateDirectory(Path.Combine(source, HostProject)).FullName;
+        foreach (var file in Directory.GetFiles(Path.Combine(Repository.Root, HostProject)))
         {
-            var copies = Directory.CreateDirectory(Path.Combine(source, project)).FullName;
-            foreach (var file in Directory.GetFiles(Path.Combine(Repository.Root, project)))
+            var copy = Path.Combine(copies, Path.GetFileName(file));
+            if (!File.Exists(copy) || File.ReadAllText(copy) != File.ReadAllText(file))
             {
-                var copy = Path.Combine(copies, Path.GetFileName(file));
-                if (!File.Exists(copy) || File.ReadAllText(copy) != File.ReadAllText(file))
-                {
-                    Array.ForEach(Directory.GetFiles(output, $"*{PublishedMark}"), File.Delete);
-                    File.WriteAllText(copy, File.ReadAllText(file));
-                }
+                Array.ForEach(Directory.GetFiles(output, $"*{PublishedMark}"), File.Delete);
+                File.WriteAllText(copy, File.ReadAllText(file));
             }
         }
 

@@ -1,5 +1,6 @@
 using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.Benchmarks.Machine;
+using AkkaRaft.Benchmarks.Reports;
 
 namespace AkkaRaft.Benchmarks.LargeState;
 

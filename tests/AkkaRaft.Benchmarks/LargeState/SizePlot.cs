@@ -1,3 +1,4 @@
+using AkkaRaft.Benchmarks.Reports;
 using AkkaRaft.Benchmarks.TypedHost;
 using ScottPlot;
 

@@ -1,3 +1,5 @@
+using AkkaRaft.Benchmarks.Reports;
+
 namespace AkkaRaft.Benchmarks.LargeState;
 
 /// <summary>A column of the table. If it <c>IsBrief</c>, it has no target, and its long load takes only a third of the time.</summary>

@@ -1,11 +1,7 @@
-using AkkaRaft.Benchmarks.Reports;
-
-namespace AkkaRaft.Benchmarks.LargeState;
+namespace AkkaRaft.Benchmarks.Reports;
 
 /// <summary>A row of a table. <c>Target</c> is a ratio to the system with the label <c>Reference</c>.</summary>
 internal sealed record Row(string Name, double? Target = null, bool IsHigherBetter = false, string? Reference = null);
-
-internal sealed record Figure(string Row, string System, double Value);
 
 /// <summary>Collects the figures of all repeats. It prints and saves each at once, so that an interrupted run leaves what it has.</summary>
 internal sealed class Figures(ReportFolder output, string reportName)
@@ -61,4 +57,6 @@ internal sealed class Figures(ReportFolder output, string reportName)
         var values = _figures.Where(figure => figure.Row == row.Name && figure.System == system).Select(figure => figure.Value).ToList();
         return values.Count == 0 ? null : Statistics.Median(values);
     }
+
+    private sealed record Figure(string Row, string System, double Value);
 }
