@@ -18,7 +18,7 @@ public sealed class BankTests(ITestOutputHelper output) : IAsyncLifetime, IDispo
 
     private readonly TemporaryFolder _folder = new();
     private readonly int _port = Ports.Row(3);
-    private readonly Process[] _hosts = new Process[3];
+    private readonly RunningProgram[] _hosts = new RunningProgram[3];
     private readonly ConcurrentQueue<string> _log = new();
     private readonly ActorSystem _system = ActorSystem.Create("client", ConfigurationFactory.ParseString(
         """
@@ -64,9 +64,7 @@ public sealed class BankTests(ITestOutputHelper output) : IAsyncLifetime, IDispo
         {
             var node = (seed + step) % 3;
             Assert.Equal(0, await Client.QueryAsync(new Balance("fees")));
-            Signals.Terminate(_hosts[node].Id);
-            await _hosts[node].WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(1));
-            Assert.Equal(0, _hosts[node].ExitCode);
+            Assert.Equal(0, await _hosts[node].TerminateAsync());
             Start(node, rules: 2);
             await ReadOnAsync(node);
             if (step == seed / 3 % 3)
@@ -89,8 +87,7 @@ public sealed class BankTests(ITestOutputHelper output) : IAsyncLifetime, IDispo
 
         Kill(0);
         Start(0, rules: 1);
-        await _hosts[0].WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(1));
-        Assert.NotEqual(0, _hosts[0].ExitCode);
+        Assert.NotEqual(0, await _hosts[0].ExitCodeAsync());
         Assert.Contains(_log, line => line.Contains("Deploy a program that supports version 2"));
     }
 
@@ -202,30 +199,20 @@ public sealed class BankTests(ITestOutputHelper output) : IAsyncLifetime, IDispo
             (status.Digest, status.RulesVersion, status.Divergence, status.StateMachineFailure, status.LastFailure)));
     }
 
-    private async Task<string> RunAsync(params string[] arguments)
-    {
-        var run = await ReadmeProgram.RunAsync("dotnet", _folder.Path, [Path.Combine(AppContext.BaseDirectory, "AkkaRaft.Node.dll"), .. arguments]);
-        Assert.True(run.ExitCode == 0, run.Output + run.Error);
-        return run.Output;
-    }
+    private async Task<string> RunAsync(params string[] arguments) =>
+        (await CommandLineRun.RunInAsync(_folder.Path, "dotnet", [CommandLineRun.Program, .. arguments])).AssertSucceeded();
 
     private void Start(int node, int rules)
     {
         _hosts[node]?.Dispose();
-        var host = _hosts[node] = ReadmeProgram.Start(
-            "dotnet", _folder.Path, ReadmeProgram.SampleAssembly("Bank"), $"--node={node + 1}", $"--rules={rules}", $"--port={_port}",
-            $"--raft:OnException={OnException.Halt}");
-        host.OutputDataReceived += (_, line) => _log.Enqueue($"{node + 1}: {line.Data}");
-        host.ErrorDataReceived += (_, line) => _log.Enqueue($"{node + 1}: {line.Data}");
-        host.BeginOutputReadLine();
-        host.BeginErrorReadLine();
+        string[] options = [$"--node={node + 1}", $"--rules={rules}", $"--port={_port}", $"--raft:OnException={OnException.Halt}"];
+        _hosts[node] = new RunningProgram(
+            _folder.Path, ["dotnet", ReadmeProgram.SampleAssembly("Bank"), .. options], onOutput: Log, onError: Log);
+
+        void Log(string? line) => _log.Enqueue($"{node + 1}: {line}");
     }
 
-    private void Kill(int node)
-    {
-        _hosts[node].Kill();
-        _hosts[node].WaitForExit();
-    }
+    private void Kill(int node) => _hosts[node].Dispose();
 
     /// <summary>Another application's command, with the name of one of the bank's.</summary>
     [System.Text.Json.Serialization.JsonDerivedType(typeof(Other), "deposit")]

@@ -20,29 +20,23 @@ public sealed partial class EmbeddingTests
         var asker = await ReadmeProgram.BuildAsync(folder, "asker", WithPorts(ReadmeProgram.BlockWith("csharp", "Raft.Propose(5L)"), ports));
         WriteFiles(folder, ports);
 
-        var nodes = Enumerable.Range(1, 3).Select(node => ReadmeProgram.Start("dotnet", folder.Path, server, $"node{node}.conf")).ToList();
+        var nodes = "123".Select(node => new RunningProgram(folder.Path, ["dotnet", server, $"node{node}.conf"])).ToList();
         try
         {
             var sums = new List<string>();
             foreach (var node in nodes)
             {
-                sums.Add(Committed().Match(await LineOf(node, "at index")).Groups[1].Value);
+                sums.Add(Committed().Match(await node.PrintsAsync("at index")).Groups[1].Value);
             }
 
             Assert.Equal(["10", "15", "5"], sums.Order(StringComparer.Ordinal));
             var asked = await AskAsync(folder, asker);
             Assert.True(Asked().IsMatch(asked.Output), $"No line says what was committed: {asked.Output}{asked.Error}");
-            foreach (var node in nodes)
-            {
-                await node.StandardInput.WriteLineAsync();
-            }
-
-            await Task.WhenAll(nodes.Select(node => node.WaitForExitAsync())).WaitAsync(Patience);
-            Assert.All(nodes, node => Assert.Equal(0, node.ExitCode));
+            nodes.ForEach(node => node.Send(""));
+            Assert.All(await Task.WhenAll(nodes.Select(node => node.ExitCodeAsync())), exitCode => Assert.Equal(0, exitCode));
         }
         finally
         {
-            nodes.Where(node => !node.HasExited).ToList().ForEach(node => node.Kill());
             nodes.ForEach(node => node.Dispose());
         }
 
@@ -72,12 +66,12 @@ public sealed partial class EmbeddingTests
     }
 
     /// <summary>Runs the program that asks, again as long as it says that this is safe: an election may be under way.</summary>
-    private static async Task<(int ExitCode, string Output, string Error)> AskAsync(TemporaryFolder folder, string asker)
+    private static async Task<CommandLineRun> AskAsync(TemporaryFolder folder, string asker)
     {
         var waited = Stopwatch.StartNew();
         while (true)
         {
-            var run = await ReadmeProgram.RunAsync("dotnet", folder.Path, asker);
+            var run = await CommandLineRun.RunInAsync(folder.Path, "dotnet", asker);
             if (!run.Output.Contains("It is safe to send it again.", StringComparison.Ordinal) || waited.Elapsed > Patience)
             {
                 return run;
@@ -93,7 +87,7 @@ public sealed partial class EmbeddingTests
 
         // It lists what there was. Without it the host takes what lies in the folder.
         File.Delete(Path.ChangeExtension(server, ".deps.json"));
-        var run = await ReadmeProgram.RunAsync("dotnet", folder.Path, server, "node1.conf");
+        var run = await CommandLineRun.RunInAsync(folder.Path, "dotnet", server, "node1.conf");
 
         Assert.NotEqual(0, run.ExitCode);
         var told = run.Error.Split('\n').Where(line => line.Contains("Microsoft.Data.Sqlite", StringComparison.Ordinal));
@@ -122,23 +116,6 @@ public sealed partial class EmbeddingTests
         .Replace(":5001", $":{ports[0]}", StringComparison.Ordinal)
         .Replace(":5002", $":{ports[1]}", StringComparison.Ordinal)
         .Replace(":5003", $":{ports[2]}", StringComparison.Ordinal);
-
-    private static async Task<string> LineOf(Process process, string text)
-    {
-        using var deadline = new CancellationTokenSource(Patience);
-        var lines = new List<string>();
-        while (await process.StandardOutput.ReadLineAsync(deadline.Token) is { } line)
-        {
-            lines.Add(line);
-            if (line.Contains(text, StringComparison.Ordinal))
-            {
-                return line;
-            }
-        }
-
-        throw new InvalidOperationException(
-            $"The program ended without the line. It printed: {string.Join('\n', lines)}{await process.StandardError.ReadToEndAsync()}");
-    }
 
     [GeneratedRegex("^20 at index [0-9]+\r?$", RegexOptions.Multiline)]
     private static partial Regex Asked();

@@ -85,13 +85,10 @@ public sealed partial class FailingSeedTests
             var start = new ProcessStartInfo("dotnet", $"test {arguments} --no-build -c {configuration} --disable-build-servers")
             {
                 WorkingDirectory = Path.Combine(Checkout.Root, folder),
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
                 Environment = { [variable] = value },
             };
-            using var process = Launcher.Start(start);
-            var outputs = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
-            return string.Concat(outputs).ReplaceLineEndings("\n");
+            var run = await FinishedProgram.RunAsync(start);
+            return (run.Output + run.Error).ReplaceLineEndings("\n");
         }
     }
 }

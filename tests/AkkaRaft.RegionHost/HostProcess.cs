@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Text.Json;
 using AkkaRaft.Testing;
 
@@ -8,10 +7,9 @@ namespace AkkaRaft.RegionHost;
 /// <summary>Starts this program, and gives it orders.</summary>
 public sealed class HostProcess : IDisposable
 {
-    private const int KeptLogLines = 400;
+    private const int ShownLogLines = 400;
 
     private readonly ConcurrentDictionary<long, TaskCompletionSource<Outcome>> _open = new();
-    private readonly ConcurrentQueue<string> _log = new();
     private readonly Lock _gate = new();
     private long _lastId;
     private bool _hasEnded;
@@ -19,23 +17,16 @@ public sealed class HostProcess : IDisposable
     public HostProcess(HostSettings settings)
     {
         Settings = settings;
-        Process = Launcher.Start(new ProcessStartInfo("dotnet", [ProgramPath(), JsonSerializer.Serialize(settings)])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            Environment = { ["AKKARAFT_CRASH_AT"] = settings.CrashAt },
-        });
-        new Thread(ReadOutcomes) { IsBackground = true }.Start();
-        new Thread(ReadLog) { IsBackground = true }.Start();
+        var environment = new Dictionary<string, string?> { ["AKKARAFT_CRASH_AT"] = settings.CrashAt };
+        Process = new RunningProgram("", ["dotnet", ProgramPath(), JsonSerializer.Serialize(settings)], environment, OnOutput);
     }
 
     public HostSettings Settings { get; }
 
-    public Process Process { get; }
+    public RunningProgram Process { get; }
 
     /// <summary>The last lines of its log.</summary>
-    public string Log => string.Join('\n', _log);
+    public string Log => string.Join('\n', Process.Lines.TakeLast(ShownLogLines));
 
     /// <exception cref="InvalidOperationException">The order has failed, or the process has ended.</exception>
     public async Task<T> AskAsync<T>(Order order)
@@ -55,7 +46,10 @@ public sealed class HostProcess : IDisposable
         _open[_lastId] = outcome;
         try
         {
-            Process.StandardInput.WriteLine(JsonSerializer.Serialize(order with { Id = _lastId }));
+            if (!_hasEnded)
+            {
+                Process.Send(JsonSerializer.Serialize(order with { Id = _lastId }));
+            }
         }
         catch (IOException)
         {
@@ -70,11 +64,7 @@ public sealed class HostProcess : IDisposable
         return outcome.Task;
     }
 
-    public void Dispose()
-    {
-        Process.Kill();
-        Process.WaitForExit();
-    }
+    public void Dispose() => Process.Dispose();
 
     /// <summary>The copy next to the caller lacks the assemblies that the caller gets from ASP.NET Core.</summary>
     private static string ProgramPath()
@@ -84,32 +74,21 @@ public sealed class HostProcess : IDisposable
         return Path.Combine(framework.FullName, "../../../..", name, "bin", framework.Parent!.Name, framework.Name, $"{name}.dll");
     }
 
-    private void ReadOutcomes()
+    private void OnOutput(string? line)
     {
         // A kill can cut off the last line.
-        while (Process.StandardOutput.ReadLine() is { } line && line.EndsWith('}'))
+        if (line is null || !line.EndsWith('}'))
         {
-            var outcome = JsonSerializer.Deserialize<Outcome>(line)!;
-            if (_open.TryRemove(outcome.Id, out var waiting))
-            {
-                waiting.SetResult(outcome);
-            }
+            using var scope = _gate.EnterScope();
+            _hasEnded = true;
+            FailOpenOrders();
+            return;
         }
 
-        using var scope = _gate.EnterScope();
-        _hasEnded = true;
-        FailOpenOrders();
-    }
-
-    private void ReadLog()
-    {
-        while (Process.StandardError.ReadLine() is { } line)
+        var outcome = JsonSerializer.Deserialize<Outcome>(line)!;
+        if (_open.TryRemove(outcome.Id, out var waiting))
         {
-            _log.Enqueue(line);
-            if (_log.Count > KeptLogLines)
-            {
-                _log.TryDequeue(out _);
-            }
+            waiting.SetResult(outcome);
         }
     }
 
@@ -119,7 +98,7 @@ public sealed class HostProcess : IDisposable
         {
             if (_open.TryRemove(id, out var waiting))
             {
-                var error = $"The host at port {Settings.Port} has ended. It logged: {_log.LastOrDefault()}";
+                var error = $"The host at port {Settings.Port} has ended. It logged: {Process.Lines.LastOrDefault()}";
                 waiting.SetResult(new Outcome(id, default, error));
             }
         }

@@ -3,6 +3,7 @@ using System.Diagnostics;
 namespace AkkaRaft.Testing;
 
 /// <summary>Starts all child processes of tests and benchmarks. On Linux, neither they nor their children outlive this process.</summary>
+/// <remarks>Use <see cref="RunningProgram"/> or <see cref="FinishedProgram"/>, unless the test must handle the pipes itself.</remarks>
 public static class Launcher
 {
     public static Process Start(ProcessStartInfo start)

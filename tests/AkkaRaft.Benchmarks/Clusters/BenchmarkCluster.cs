@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using AkkaRaft.Benchmarks.Load;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.Benchmarks.Clusters;
 
@@ -16,9 +17,8 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
     public const string FirstKey = "first";
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan ReadyPatience = TimeSpan.FromMinutes(10);
-    private readonly NodeProcess?[] _processes = new NodeProcess?[ClusterSettings.Nodes];
+    private readonly RunningProgram?[] _processes = new RunningProgram?[ClusterSettings.Nodes];
 
     protected BenchmarkCluster(SystemUnderTest system, ClusterSettings settings)
     {
@@ -39,7 +39,7 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
 
     /// <summary>The processes' numbers.</summary>
     public IReadOnlyList<int> ProcessIds =>
-        [.. _processes.OfType<NodeProcess>().Where(process => process.IsRunning).Select(process => process.Id)];
+        [.. _processes.OfType<RunningProgram>().Where(process => !process.HasExited).Select(process => process.Id)];
 
     /// <summary>The folder with the nodes' data.</summary>
     public string Folder { get; }
@@ -95,7 +95,7 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
     {
         _processes[node]?.Dispose();
         var (program, arguments) = CommandOf(node);
-        _processes[node] = new NodeProcess(program, arguments);
+        _processes[node] = new RunningProgram("", [program, .. arguments], ClusterSettings.NodeEnvironment);
     }
 
     /// <summary>Ends a node's process as <c>kill -9</c> does, and waits until it is gone.</summary>
@@ -103,7 +103,7 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
     {
         var process = _processes[node]!;
         process.Kill();
-        await process.WaitForExitAsync(StopPatience);
+        await process.ExitCodeAsync();
         process.Dispose();
         _processes[node] = null;
     }
@@ -129,9 +129,9 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
         while (watch.Elapsed < ReadyPatience)
         {
             cancellation.ThrowIfCancellationRequested();
-            if (_processes.FirstOrDefault(process => process is { IsRunning: false }) is { } ended)
+            if (_processes.FirstOrDefault(process => process is { HasExited: true }) is { } ended)
             {
-                throw new BenchmarkException($"A node of {System.Label} has ended: {ended.LastOutput}");
+                throw new BenchmarkException($"A node of {System.Label} has ended:\n{ended.LastLines}");
             }
 
             try
@@ -199,16 +199,15 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
     public virtual Task<long?> CountedSyncsAsync(CancellationToken cancellation) => Task.FromResult<long?>(null);
 
     /// <summary>Kills what runs, and removes the data.</summary>
-    public virtual async ValueTask DisposeAsync()
+    public virtual ValueTask DisposeAsync()
     {
-        foreach (var process in _processes.OfType<NodeProcess>())
+        foreach (var process in _processes.OfType<RunningProgram>())
         {
-            process.Kill();
-            await process.WaitForExitAsync(StopPatience);
             process.Dispose();
         }
 
         Directory.Delete(Folder, recursive: true);
+        return ValueTask.CompletedTask;
     }
 
     /// <summary>The program and the arguments of a node.</summary>

@@ -9,6 +9,13 @@ internal sealed record ClusterSettings
     /// <summary>How many ports any kind of cluster needs at most.</summary>
     public const int PortCount = 3 * Nodes;
 
+    /// <summary>The variable by which this program tunes its clients.</summary>
+    public const string ArrayPoolSize = "DOTNET_SYSTEM_BUFFERS_SHAREDARRAYPOOL_MAXARRAYSPERPARTITION";
+
+    /// <summary>The changes to the environment of a measured node, which runs with the runtime's defaults.</summary>
+    public static IReadOnlyDictionary<string, string?> NodeEnvironment { get; } =
+        new Dictionary<string, string?> { [ArrayPoolSize] = null };
+
     /// <summary>The folder in which each cluster gets a folder of its own; null for the one of the system's temporary files.</summary>
     public string? Directory { get; init; }
 

@@ -30,7 +30,7 @@ internal sealed class CompareMeasure(ClusterSettings settings, ComparePlan plan)
     public async Task MeasureAsync(SystemUnderTest system, int repeat, CancellationToken cancellation)
     {
         await using var cluster = await BenchmarkCluster.StartAsync(system, settings, cancellation);
-        await using var load = await LoadProcess.StartAsync(cluster, plan.Keys, plan.ValueBytes, cancellation);
+        using var load = await LoadProcess.StartAsync(cluster, plan.Keys, plan.ValueBytes, cancellation);
 
         // Gets run over keys that exist.
         await RunAsync(Workload.Fill, FillClients);

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Diagnostics;
 using System.Text.Json;
 using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.Benchmarks.Reports;
@@ -11,9 +10,6 @@ namespace AkkaRaft.Benchmarks.Commands;
 /// <summary><c>sharding</c>: how long a Raft state machine and a sharded entity in the same hosts are silent after a kill -9.</summary>
 internal static class ShardingCommand
 {
-    // The longest wait for a host to start, or for a round to end.
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
-
     public static Command Create()
     {
         var rounds = Measures.Number("--rounds", "How often each case is measured. Each kill takes about a minute.", 3, 1);
@@ -60,45 +56,26 @@ internal static class ShardingCommand
         // The lowest address leads an Akka.Cluster. Sorting gives that job to the same host in every round.
         var ports = Ports.Free(ClusterSettings.Nodes).Order().Select(port => $"{port}").ToList();
         var folder = Directory.CreateTempSubdirectory("akkaraft-sharding-");
-        var hosts = new List<Process>();
+        var hosts = new List<Worker>();
         try
         {
             // One at a time, because a host that misses the seed node waits several seconds before it tries again.
             foreach (var port in ports)
             {
-                var host = ThisProgram.Start(
+                var host = Worker.OfThisProgram(
                     [ShardingHostCommand.Name, "--port", port, "--victim", ports[victim], "--folder", folder.FullName, "--ports", .. ports]);
                 hosts.Add(host);
-                await ReadLineAsync(host, cancellation);
+                await host.ReadAsync(seconds: 0, cancellation);
             }
 
             var observer = hosts[^1];
-            await observer.StandardInput.WriteLineAsync($"{hosts[victim].Id}");
-            return JsonSerializer.Deserialize<ShardingRound>(await ReadLineAsync(observer, cancellation))!;
+            observer.Program.Send($"{hosts[victim].Program.Id}");
+            return JsonSerializer.Deserialize<ShardingRound>(await observer.ReadAsync(seconds: 0, cancellation))!;
         }
         finally
         {
-            foreach (var host in hosts)
-            {
-                host.Kill();
-                await host.WaitForExitAsync(CancellationToken.None);
-                host.Dispose();
-            }
-
+            hosts.ForEach(host => host.Dispose());
             folder.Delete(recursive: true);
-        }
-    }
-
-    private static async Task<string> ReadLineAsync(Process host, CancellationToken cancellation)
-    {
-        try
-        {
-            return await host.StandardOutput.ReadLineAsync(cancellation).AsTask().WaitAsync(Patience, cancellation)
-                ?? throw new BenchmarkException("A host has ended; see its error above.");
-        }
-        catch (TimeoutException)
-        {
-            throw new BenchmarkException($"A host did not answer within {Patience.TotalMinutes:0} minutes.");
         }
     }
 }

@@ -55,7 +55,7 @@ internal sealed class ApiRun(
 
         var keys = plan.Parts.Contains(ApiPart.Million) ? plan.MillionKeys : plan.Keys;
         await using var cluster = await BenchmarkCluster.StartAsync(systems[started.Length], settings, cancellation);
-        await using var load = await LoadProcess.StartAsync(cluster, keys, ValueBytes, cancellation);
+        using var load = await LoadProcess.StartAsync(cluster, keys, ValueBytes, cancellation);
         var next = new ApiRun(cluster, load, await cluster.TermAsync(cancellation), plan, record, cancellation);
         await RunAsync(systems, settings, plan, record, cancellation, [.. started, next]);
     }

@@ -61,19 +61,11 @@ internal sealed class Build(string label, string source, string output, bool reu
     /// <summary>Runs a program to its end, and returns its standard output.</summary>
     public static string Run(string program, string directory, IEnumerable<string> arguments)
     {
-        var start = new ProcessStartInfo(program, arguments) { WorkingDirectory = directory, RedirectStandardOutput = true };
-        using var process = Launcher.Start(start);
-        var output = process.StandardOutput.ReadToEndAsync();
-        if (!process.WaitForExit(Answers.Patience) || !output.Wait(Answers.Patience))
-        {
-            process.Kill(entireProcessTree: true);
-            throw new BenchmarkException($"{program} {string.Join(' ', arguments)} has not ended after {Answers.Patience}.");
-        }
-
-        var printed = output.Result;
-        return process.ExitCode == 0
-            ? printed
-            : throw new BenchmarkException($"{program} {string.Join(' ', arguments)} failed with exit code {process.ExitCode}. {printed}");
+        var run = FinishedProgram.Run(new ProcessStartInfo(program, arguments) { WorkingDirectory = directory }, Worker.Patience);
+        return run.ExitCode == 0
+            ? run.Output
+            : throw new BenchmarkException(
+                $"{program} {string.Join(' ', arguments)} failed with exit code {run.ExitCode}. {run.Output}{run.Error}");
     }
 
     private string BuildLikeTheScript()

@@ -35,7 +35,7 @@ internal sealed class FilledState(SystemUnderTest system, string folder)
         var ports = Ports.Free(ClusterSettings.PortCount);
         await using var cluster = Create(ports);
         await cluster.SecondsToWriteAsync(cancellation);
-        await using var load = await LoadProcess.StartAsync(cluster, Keys, ValueBytes, cancellation);
+        using var load = await LoadProcess.StartAsync(cluster, Keys, ValueBytes, cancellation);
         var started = Stopwatch.GetTimestamp();
         await load.RunWithoutErrorsAsync(new LoadOrder(Workload.Fill, Clients, WarmUpSeconds: 0, Seconds: 0, Keys), cancellation);
         var facts = new Facts(ports, Stopwatch.GetElapsedTime(started).TotalSeconds);

@@ -12,14 +12,13 @@ namespace AkkaRaft.Benchmarks.LargeState;
 internal sealed record HostLoad(HostResult Result, double LeaderBytes, double CpuMicrosecondsPerCommand);
 
 /// <summary>Three processes of the typed host, with their data in a temporary folder.</summary>
-internal sealed class HostCluster(string program, int records, bool isMutable = false) : IAsyncDisposable
+internal sealed class HostCluster(string program, int records, bool isMutable = false) : IDisposable
 {
     private const int FillingCallers = 1024;
-    private static readonly TimeSpan ExitPatience = TimeSpan.FromMinutes(1);
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("akkaraft-benchmark-");
     private readonly IReadOnlyList<int> _ports = Ports.Free(ClusterSettings.Nodes);
-    private readonly List<NodeProcess> _hosts = [];
+    private readonly List<Worker> _hosts = [];
 
     /// <summary>Starts all hosts on the data that they have, and returns the time until the first write.</summary>
     public async Task<TimeSpan> StartAsync(CancellationToken cancellation)
@@ -30,7 +29,7 @@ internal sealed class HostCluster(string program, int records, bool isMutable = 
         for (var node = 1; node <= ClusterSettings.Nodes; node++)
         {
             string[] arguments = [isMutable ? "mutable" : "immutable", _folder.FullName, $"{node}", .. _ports.Select(port => $"{port}")];
-            _hosts.Add(new NodeProcess(program, arguments, takesOrders: true, directory));
+            _hosts.Add(new Worker(directory, [program, .. arguments], ClusterSettings.NodeEnvironment));
         }
 
         await AskAsync(_hosts[0], new HostOrder(OrderKind.FirstWrite), cancellation);
@@ -48,7 +47,7 @@ internal sealed class HostCluster(string program, int records, bool isMutable = 
         List<double> memory = [];
         while (!load.IsCompleted)
         {
-            memory.Add(ProcessFigures.Of(leader.Id).ResidentBytes);
+            memory.Add(ProcessFigures.Of(leader.Program.Id).ResidentBytes);
             await Task.WhenAny(load, Task.Delay(TimeSpan.FromSeconds(1), cancellation));
         }
 
@@ -66,30 +65,28 @@ internal sealed class HostCluster(string program, int records, bool isMutable = 
         }
     }
 
-    public async Task KillAsync()
+    public void Kill()
     {
-        _hosts.ForEach(host => host.Kill());
-        foreach (var host in _hosts)
-        {
-            await host.WaitForExitAsync(ExitPatience);
-            host.Dispose();
-        }
-
+        _hosts.ForEach(host => host.Program.Kill());
+        _hosts.ForEach(host => host.Dispose());
         _hosts.Clear();
     }
 
-    public async ValueTask DisposeAsync()
+    public void Dispose()
     {
-        await KillAsync();
+        Kill();
         _folder.Delete(recursive: true);
     }
 
-    private static async Task<HostResult> AskAsync(NodeProcess host, HostOrder order, CancellationToken cancellation) =>
-        JsonSerializer.Deserialize<HostResult>(await host.AskAsync(JsonSerializer.Serialize(order), order.Seconds, cancellation))!;
+    private static async Task<HostResult> AskAsync(Worker host, HostOrder order, CancellationToken cancellation)
+    {
+        host.Program.Send(JsonSerializer.Serialize(order));
+        return JsonSerializer.Deserialize<HostResult>(await host.ReadAsync(order.Seconds, cancellation))!;
+    }
 
-    private double CpuSeconds() => _hosts.Sum(host => ProcessFigures.CpuSecondsOf(host.Id));
+    private double CpuSeconds() => _hosts.Sum(host => ProcessFigures.CpuSecondsOf(host.Program.Id));
 
-    private async Task<NodeProcess> LeaderAsync(CancellationToken cancellation)
+    private async Task<Worker> LeaderAsync(CancellationToken cancellation)
     {
         var waited = Stopwatch.StartNew();
         while (waited.Elapsed < Eventually.Patience)

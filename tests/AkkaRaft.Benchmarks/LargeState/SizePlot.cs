@@ -35,7 +35,7 @@ internal sealed class SizePlot(string program, Figures figures)
 
     private async Task MeasureAsync(int records, bool isMutable, CancellationToken cancellation)
     {
-        await using var cluster = new HostCluster(program, records, isMutable);
+        using var cluster = new HostCluster(program, records, isMutable);
         await cluster.StartAsync(cancellation);
         await cluster.FillAsync(cancellation);
         await cluster.LoadAsync(Callers, WarmUpSeconds, cancellation);

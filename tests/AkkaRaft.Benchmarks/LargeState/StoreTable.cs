@@ -106,7 +106,7 @@ internal sealed class StoreTable(IReadOnlyList<SystemUnderTest> systems, Figures
     private async Task MeasureMemoryAsync(SystemUnderTest system, CancellationToken cancellation)
     {
         await using var cluster = await BenchmarkCluster.StartAsync(system, new ClusterSettings(), cancellation);
-        await using var load = await LoadProcess.StartAsync(cluster, FewKeys, ValueBytes, cancellation);
+        using var load = await LoadProcess.StartAsync(cluster, FewKeys, ValueBytes, cancellation);
         for (var repeat = 0; repeat < repeats; repeat++)
         {
             await load.RunWithoutErrorsAsync(new LoadOrder(Workload.Sets, 64, WarmUpSeconds: 0, loadSeconds), cancellation);

@@ -64,10 +64,7 @@ internal sealed class TypedTable(IReadOnlyList<HostProgram> programs, Figures fi
         }
         finally
         {
-            foreach (var cluster in clusters)
-            {
-                await cluster.DisposeAsync();
-            }
+            clusters.ForEach(cluster => cluster.Dispose());
         }
     }
 
@@ -120,10 +117,10 @@ internal sealed class TypedTable(IReadOnlyList<HostProgram> programs, Figures fi
         figures.Add(Allocated, label, (double)load.Result.AllocatedBytes / load.Result.Commands);
         figures.Add(Failures, label, load.Result.Failures);
 
-        await cluster.KillAsync();
+        cluster.Kill();
         var restart = await cluster.StartAsync(cancellation);
         await cluster.RequireAllRecordsAsync(cancellation);
         figures.Add(Restart, label, restart.TotalSeconds);
-        await cluster.KillAsync();
+        cluster.Kill();
     }
 }

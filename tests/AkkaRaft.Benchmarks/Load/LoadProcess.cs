@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using AkkaRaft.Benchmarks.Clusters;
 
 namespace AkkaRaft.Benchmarks.Load;
@@ -7,26 +6,25 @@ namespace AkkaRaft.Benchmarks.Load;
 /// The process that carries the load of one system: this program again, with its hidden command <c>load</c>, so that neither the heap of
 /// another system's client nor that of the measuring program is in the figures.
 /// </summary>
-internal sealed class LoadProcess : IAsyncDisposable
+internal sealed class LoadProcess : IDisposable
 {
     /// <summary>The hidden command.</summary>
     public const string Command = "load";
 
-    // One that still works on an order when the program is interrupted has nothing to lose.
-    private static readonly TimeSpan ExitPatience = TimeSpan.FromSeconds(5);
-    private readonly Process _process;
+    private readonly Worker _worker;
 
-    private LoadProcess(Process process) => _process = process;
+    private LoadProcess(Worker worker) => _worker = worker;
 
     /// <summary>The operating system's number for the process.</summary>
-    public int Id => _process.Id;
+    public int Id => _worker.Program.Id;
 
     /// <summary>Starts the process, and waits until its client is open.</summary>
     public static async Task<LoadProcess> StartAsync(BenchmarkCluster cluster, int keys, int valueBytes, CancellationToken cancellation)
     {
         var contacts = await cluster.LoadContactsAsync(cancellation);
+        string[] client = ["--kind", $"{cluster.System.Client}", "--contact", .. contacts];
         string[] sizes = ["--keys", $"{keys}", "--value-bytes", $"{valueBytes}"];
-        var load = new LoadProcess(ThisProgram.Start([Command, "--kind", $"{cluster.System.Client}", .. sizes, "--contact", .. contacts]));
+        var load = new LoadProcess(Worker.OfThisProgram([Command, .. client, .. sizes]));
         await load.ExpectAsync(LoadEvent.Ready, cancellation);
         return load;
     }
@@ -48,8 +46,7 @@ internal sealed class LoadProcess : IAsyncDisposable
     /// <param name="cancellation">Ends the wait.</param>
     public async Task<LoadResult> RunAsync(LoadOrder order, Action begin, Action end, CancellationToken cancellation)
     {
-        await _process.StandardInput.WriteLineAsync(LoadWire.Write(order).AsMemory(), cancellation);
-        await _process.StandardInput.FlushAsync(cancellation);
+        _worker.Program.Send(LoadWire.Write(order));
         await ExpectAsync(LoadEvent.Begin, cancellation);
         begin();
         await ExpectAsync(LoadEvent.End, cancellation, order.Seconds);
@@ -58,21 +55,7 @@ internal sealed class LoadProcess : IAsyncDisposable
     }
 
     /// <summary>Ends the process.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        _process.StandardInput.Close();
-        using var deadline = new CancellationTokenSource(ExitPatience);
-        try
-        {
-            await _process.WaitForExitAsync(deadline.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            _process.Kill();
-        }
-
-        _process.Dispose();
-    }
+    public void Dispose() => _worker.Dispose();
 
     /// <summary>What the process itself does: it takes orders from its standard input until that ends.</summary>
     public static async Task<int> ServeAsync(SystemKind kind, IReadOnlyList<string> contacts, int keys, int valueBytes)
@@ -99,9 +82,7 @@ internal sealed class LoadProcess : IAsyncDisposable
 
     private async Task<LoadMessage> ExpectAsync(LoadEvent expected, CancellationToken cancellation, double seconds = 0)
     {
-        var line = await Answers.ReadAsync(_process, seconds, cancellation)
-            ?? throw new BenchmarkException("The load process has ended; what it printed stands above.");
-        var message = LoadWire.Read<LoadMessage>(line);
+        var message = LoadWire.Read<LoadMessage>(await _worker.ReadAsync(seconds, cancellation));
         return message.Event == expected
             ? message
             : throw new BenchmarkException($"The load process said {message.Event} where {expected} was due.");

@@ -1,7 +1,5 @@
 using System.ComponentModel;
-using System.Diagnostics;
 using System.Globalization;
-using System.Runtime.InteropServices;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.Benchmarks.Machine;
@@ -9,9 +7,8 @@ namespace AkkaRaft.Benchmarks.Machine;
 /// <summary>Counts the calls by which processes have files synced to disk, with <c>strace</c>. That slows the processes.</summary>
 internal sealed class SyncTrace : IAsyncDisposable
 {
-    private const int InterruptSignal = 2;
     private static readonly string[] Calls = ["fsync", "fdatasync", "sync_file_range"];
-    private readonly List<(Process Strace, string File)> _traces = [];
+    private readonly List<(RunningProgram Strace, string File)> _traces = [];
 
     private SyncTrace()
     {
@@ -78,15 +75,14 @@ internal sealed class SyncTrace : IAsyncDisposable
     {
         var file = Path.GetTempFileName();
         string[] arguments = ["-f", "-c", "-e", $"trace={string.Join(',', Calls)}", "-o", file, "-p", $"{process}"];
-        var strace = Launcher.Start(new ProcessStartInfo("strace", arguments) { RedirectStandardError = true });
+        var said = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var strace = new RunningProgram("", ["strace", .. arguments], onError: line => said.TrySetResult(line));
         _traces.Add((strace, file));
-        var first = await strace.StandardError.ReadLineAsync();
+        var first = await said.Task;
         if (first?.Contains("attached", StringComparison.Ordinal) != true)
         {
             throw new BenchmarkException($"strace says: {first}");
         }
-
-        _ = strace.StandardError.ReadToEndAsync();
     }
 
     // Told to end, strace lets its process go; killed, it might take it along.
@@ -94,11 +90,8 @@ internal sealed class SyncTrace : IAsyncDisposable
     {
         foreach (var (strace, _) in _traces.Where(trace => !trace.Strace.HasExited))
         {
-            _ = SendSignal(strace.Id, InterruptSignal);
-            await strace.WaitForExitAsync();
+            Signals.Interrupt(strace.Id);
+            await strace.ExitCodeAsync();
         }
     }
-
-    [DllImport("libc", EntryPoint = "kill")]
-    private static extern int SendSignal(int process, int signal);
 }

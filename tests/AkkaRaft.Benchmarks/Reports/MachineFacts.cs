@@ -35,14 +35,8 @@ internal sealed record MachineFacts
     public static MachineFacts Of(IEnumerable<SystemUnderTest> systems) =>
         new() { Versions = systems.ToDictionary(system => system.Label, VersionOf) };
 
-    private static string VersionOf(SystemUnderTest system)
-    {
-        using var process = Launcher.Start(new ProcessStartInfo(system.Program, "--version") { RedirectStandardOutput = true });
-        var first = process.StandardOutput.ReadLine() ?? "";
-        process.StandardOutput.ReadToEnd();
-        process.WaitForExit();
-        return first;
-    }
+    private static string VersionOf(SystemUnderTest system) =>
+        FinishedProgram.Run(new ProcessStartInfo(system.Program, "--version")).Output.Split('\n')[0];
 
     private static string ProcessorName() =>
         File.ReadLines("/proc/cpuinfo").FirstOrDefault(line => line.StartsWith("model name", StringComparison.Ordinal))

@@ -43,7 +43,7 @@ public sealed class SecurityGuideTests
             etcdctl --user app:change-me-too get app/before
             """;
 
-        var run = await ReadmeProgram.RunAsync("bash", folder.Path, "-c", WithPorts(script));
+        var run = await CommandLineRun.RunInAsync(folder.Path, "bash", "-c", WithPorts(script));
 
         Assert.True(run.ExitCode == 0, run.Output + run.Error);
         Assert.Contains("app/colour\nblue\n", run.Output);

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Net.Http.Json;
 using System.Text.Json;
 using AkkaRaft.EndToEnd.Harness;
@@ -12,7 +11,7 @@ internal sealed class ClusterProcess(int nodes, params string[] options) : IAsyn
 {
     private readonly TemporaryFolder _folder = new();
     private readonly HttpClient _http = new();
-    private Process? _process;
+    private RunningProgram? _process;
 
     public int Port { get; } = Ports.Row(nodes);
 
@@ -36,9 +35,7 @@ internal sealed class ClusterProcess(int nodes, params string[] options) : IAsyn
             CommandLineRun.Program, "cluster", "--nodes", $"{nodes}", "--port", $"{Port}", "--etcd-port", $"{EtcdPort}",
             "--dashboard-port", $"{Dashboard.Port}", "--data", ".", .. options,
         ];
-        _process = ReadmeProgram.Start("dotnet", Folder, arguments);
-        _process.OutputDataReceived += (_, line) => Lines.Enqueue(line.Data ?? "");
-        _process.BeginOutputReadLine();
+        _process = new RunningProgram(Folder, ["dotnet", .. arguments], onOutput: line => Lines.Enqueue(line ?? ""));
         await LineAsync(until);
     }
 
@@ -84,8 +81,7 @@ internal sealed class ClusterProcess(int nodes, params string[] options) : IAsyn
         using var process = Interlocked.Exchange(ref _process, null);
         if (process is { HasExited: false })
         {
-            Signals.Terminate(process.Id);
-            await process.WaitForExitAsync();
+            await process.TerminateAsync();
         }
     }
 

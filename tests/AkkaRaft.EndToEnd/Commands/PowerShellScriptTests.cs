@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Diagnostics;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Testing;
@@ -14,11 +12,9 @@ public sealed class PowerShellScriptTests : IDisposable
 {
     private const int Nodes = 3;
     private static readonly TimeSpan BuildPatience = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan StopPatience = TimeSpan.FromMinutes(1);
 
     private readonly CheckoutCopy _checkout = new();
-    private readonly ConcurrentQueue<string> _lines = new();
-    private Process? _script;
+    private RunningProgram? _script;
 
     [FactWith(SystemPackage.PowerShell)]
     public async Task The_script_builds_and_runs_a_cluster_until_Ctrl_C()
@@ -26,9 +22,8 @@ public sealed class PowerShellScriptTests : IDisposable
         var port = Ports.Row(Nodes);
         var data = Path.Combine(_checkout.Root, "my data");
         var script = StartScript("--port", $"{port}", "--etcd-port", "0", "--no-dashboard", "--data", data);
-        await Eventually.IsTrueAsync("a leader", () => Task.FromResult(script.HasExited || Printed(" leads in term ")), BuildPatience);
-        Assert.False(script.HasExited, string.Join('\n', _lines));
-        Assert.True(Printed("Building akkaraft"));
+        await script.UntilAsync("a leader", () => Task.FromResult(script.Output.Contains(" leads in term ")), BuildPatience);
+        Assert.Contains("Building akkaraft", script.Output);
         Assert.False(Directory.Exists(Path.Combine(_checkout.Root, "src/AkkaRaft.Node/obj/ahead")), "The script has precompiled.");
 
         (await CommandLineRun.SetAsync("colour", "blue", "--timeout", "40", "--contact", $"127.0.0.1:{port}")).AssertSucceeded();
@@ -37,8 +32,7 @@ public sealed class PowerShellScriptTests : IDisposable
         Assert.True(ProcessesOfCheckout().Count > Nodes);
 
         Signals.InterruptGroup(script.Id);
-        await script.WaitForExitAsync().WaitAsync(StopPatience);
-        Assert.Equal(ExitCodes.Success, script.ExitCode);
+        Assert.Equal(ExitCodes.Success, await script.ExitCodeAsync());
         Assert.Empty(ProcessesOfCheckout());
 
         // A second run builds nothing, and ends with the program's exit code.
@@ -59,27 +53,20 @@ public sealed class PowerShellScriptTests : IDisposable
 
     public void Dispose()
     {
-        _script?.Kill(entireProcessTree: true);
-        _script?.WaitForExit(StopPatience);
         _script?.Dispose();
         _checkout.Dispose();
     }
 
     /// <summary>Starts the script as a terminal would: in a process group of its own, and with SIGINT not ignored.</summary>
-    private Process StartScript(params string[] arguments)
+    private RunningProgram StartScript(params string[] arguments)
     {
         // Build servers would outlive the script.
-        string[] environment = ["--default-signal=INT", "MSBUILDDISABLENODEREUSE=1", "UseSharedCompilation=false"];
-        _script = ReadmeProgram.Start(
-            "setsid", Path.GetTempPath(), ["env", .. environment, "pwsh", "-NoProfile", "-File", _checkout.Script, .. arguments]);
-        _script.OutputDataReceived += (_, line) => _lines.Enqueue(line.Data ?? "");
-        _script.ErrorDataReceived += (_, line) => _lines.Enqueue(line.Data ?? "");
-        _script.BeginOutputReadLine();
-        _script.BeginErrorReadLine();
+        string[] environment =
+            ["--default-signal=INT", "MSBUILDDISABLENODEREUSE=1", "UseSharedCompilation=false", "DOTNET_CLI_TELEMETRY_OPTOUT=1"];
+        string[] command = ["setsid", "env", .. environment, "pwsh", "-NoProfile", "-File", _checkout.Script, .. arguments];
+        _script = new RunningProgram(Path.GetTempPath(), command) { KillsDescendants = true };
         return _script;
     }
-
-    private bool Printed(string text) => _lines.Any(line => line.Contains(text, StringComparison.Ordinal));
 
     /// <summary>The command lines of all processes that name a file in the copy.</summary>
     private List<string> ProcessesOfCheckout() =>

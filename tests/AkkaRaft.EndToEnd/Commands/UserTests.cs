@@ -5,6 +5,7 @@ using AkkaRaft.Coordination;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Errors;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Commands;
 
@@ -23,8 +24,9 @@ public sealed class UserTests(UserTests.Fixture fixture) : IClassFixture<UserTes
         await Cluster.OutputAsync("set", "a", "1", "--user", Ann);
         string[] get = ["dotnet", CommandLineRun.Program, "get", "a", .. Cluster.Contact];
 
-        Assert.Equal((0, "1\n", ""), await ReadmeProgram.RunAsync("env", Cluster.Folder, [$"AKKARAFT_USER={Ann}", .. get]));
-        Assert.Equal((0, "1\n", ""), await ReadmeProgram.RunAsync("env", Cluster.Folder, ["AKKARAFT_USER=x:y", .. get, "--user", Ann]));
+        var byVariable = await CommandLineRun.RunInAsync(Cluster.Folder, "env", [$"AKKARAFT_USER={Ann}", .. get]);
+        var byOption = await CommandLineRun.RunInAsync(Cluster.Folder, "env", ["AKKARAFT_USER=x:y", .. get, "--user", Ann]);
+        Assert.All([byVariable, byOption], run => Assert.Equal((0, "1\n", ""), (run.ExitCode, run.Output, run.Error)));
     }
 
     [Theory]
@@ -52,18 +54,15 @@ public sealed class UserTests(UserTests.Fixture fixture) : IClassFixture<UserTes
     public async Task A_terminal_prompts_for_a_missing_password()
     {
         var command = $"LC_ALL=C.UTF-8 TERM=dumb dotnet '{CommandLineRun.Program}' limits --user ann {string.Join(' ', Cluster.Contact)}";
-        using var terminal = ReadmeProgram.Start("script", Cluster.Folder, "--quiet", "--command", command, "/dev/null");
-        try
+        using var terminal = new RunningProgram(Cluster.Folder, ["script", "--quiet", "--command", command, "/dev/null"])
         {
-            await terminal.StandardInput.WriteAsync("ann:ä\n");
+            KillsDescendants = true,
+        };
 
-            var output = await terminal.StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromMinutes(1));
-            Assert.Matches("(?s)Password for ann:.*Quota", output);
-        }
-        finally
-        {
-            terminal.Kill(entireProcessTree: true);
-        }
+        terminal.Send("ann:ä");
+
+        await terminal.ExitCodeAsync();
+        Assert.Matches("(?s)Password for ann:.*Quota", terminal.Output);
     }
 
     [Fact]

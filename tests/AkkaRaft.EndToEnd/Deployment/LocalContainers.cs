@@ -81,6 +81,6 @@ internal sealed class LocalContainers : IDisposable
         return new RunningProgram(
             Directory.CreateDirectory(Path.Combine(_root.Path, Path.GetRandomFileName())).FullName,
             ["dotnet", program, .. container.Arguments.Select(argument => Translate(index, argument))],
-            container.Environment.ToDictionary(variable => variable.Key, variable => Translate(index, variable.Value)));
+            container.Environment.ToDictionary(variable => variable.Key, variable => (string?)Translate(index, variable.Value)));
     }
 }

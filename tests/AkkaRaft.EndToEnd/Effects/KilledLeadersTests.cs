@@ -1,6 +1,5 @@
 using Akka.Hosting;
 using Akka.Remote.Hosting;
-using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Hosting;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Testing;

@@ -123,7 +123,7 @@ public sealed class SeatsSampleTests : IDisposable
     private RunningProgram Start(int node) => new(
         _folder.Path,
         ["dotnet", ReadmeProgram.SampleAssembly("Seats"), $"--node={node}", $"--port={_raftPort}", $"--urls={UrlOf(node)}"],
-        new Dictionary<string, string> { ["DOTNET_SHUTDOWNTIMEOUTSECONDS"] = "3600" });
+        new Dictionary<string, string?> { ["DOTNET_SHUTDOWNTIMEOUTSECONDS"] = "3600" });
 
     private string UrlOf(int node) => $"http://127.0.0.1:{_httpPort + node - 1}";
 

@@ -16,7 +16,7 @@ public sealed class ConnectionLimitTests
     {
         await using var cluster = TestCluster.Prepare(new TestClusterOptions { Nodes = 1, WithEtcd = true });
         var command = $"ulimit -n {OpenFiles}; exec dotnet '{CommandLineRun.Program}' node --config '{cluster.Nodes[0].ConfigFile}'";
-        using var node = ReadmeProgram.Start("sh", cluster.Folder, "-c", command);
+        using var node = new RunningProgram(cluster.Folder, ["sh", "-c", command]);
         var sockets = new List<Socket>();
         try
         {
@@ -44,8 +44,6 @@ public sealed class ConnectionLimitTests
         finally
         {
             sockets.ForEach(socket => socket.Dispose());
-            node.Kill();
-            await node.WaitForExitAsync();
         }
     }
 }

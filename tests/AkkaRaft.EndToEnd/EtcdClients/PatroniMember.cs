@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Testing;
 
@@ -22,7 +21,7 @@ internal sealed class PatroniMember(string name, IEnumerable<string> etcdUrls, s
 
     private readonly TemporaryFolder _folder = new();
     private readonly IReadOnlyList<int> _ports = Ports.Free(2);
-    private Process? _shell;
+    private RunningProgram? _shell;
 
     public string Name => name;
 
@@ -50,8 +49,7 @@ internal sealed class PatroniMember(string name, IEnumerable<string> etcdUrls, s
             command = ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", .. command];
         }
 
-        var start = new ProcessStartInfo(command[0], command[1..]) { RedirectStandardInput = true, WorkingDirectory = _folder.Path };
-        _shell = Launcher.Start(start);
+        _shell = new RunningProgram(_folder.Path, command);
     }
 
     /// <summary>Ends Patroni and all processes of PostgreSQL with SIGKILL.</summary>
@@ -69,8 +67,8 @@ internal sealed class PatroniMember(string name, IEnumerable<string> etcdUrls, s
         _shell = null;
         if (shell is not null)
         {
-            await shell.StandardInput.WriteLineAsync(signal);
-            await shell.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(60));
+            shell.Send(signal);
+            await shell.ExitCodeAsync();
         }
     }
 }

@@ -81,8 +81,7 @@ internal sealed class BankHosts : IDisposable
 
     public async Task<(int ExitCode, string Output)> TryAsync(params string[] command)
     {
-        var program = Path.Combine(AppContext.BaseDirectory, "AkkaRaft.Node.dll");
-        var run = await ReadmeProgram.RunAsync("dotnet", _folder.Path, [program, .. command]);
+        var run = await CommandLineRun.RunInAsync(_folder.Path, "dotnet", [CommandLineRun.Program, .. command]);
         return (run.ExitCode, run.Output + run.Error);
     }
 

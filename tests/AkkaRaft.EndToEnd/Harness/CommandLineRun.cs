@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Text;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Testing;
@@ -17,7 +16,7 @@ internal sealed record CommandLineRun(int ExitCode, string Output, string Error)
 
     /// <summary>Runs `akkaraft` and waits for it to exit.</summary>
     public static Task<CommandLineRun> RunAsync(params string[] arguments) =>
-        RunAsync(new ProcessStartInfo("dotnet", [Program, .. arguments]), null, arguments);
+        RunAsync(new ProcessStartInfo("dotnet", [Program, .. arguments]));
 
     /// <summary>
     /// Runs `akkaraft set`, and retries if an election leaves the outcome in doubt. The command has no session, but setting the same value
@@ -37,53 +36,35 @@ internal sealed record CommandLineRun(int ExitCode, string Output, string Error)
         var command = string.Join(' ', new[] { "dotnet", Program }.Concat(arguments).Select(argument => $"'{argument}'"));
         var start = new ProcessStartInfo("script", ["--quiet", "--return", "--command", $"stty cols 160; {command}", "/dev/null"]);
         start.Environment["TERM"] = "xterm-256color";
-        return RunAsync(start, null, arguments);
+        return RunAsync(start);
     }
 
     /// <summary>Runs `akkaraft` with the given bytes as standard input.</summary>
     public static Task<CommandLineRun> RunWithInputAsync(byte[] input, params string[] arguments) =>
-        RunAsync(new ProcessStartInfo("dotnet", [Program, .. arguments]), input, arguments);
+        RunAsync(new ProcessStartInfo("dotnet", [Program, .. arguments]), input);
 
     /// <summary>Runs `akkaraft` through a shell that expands octal escapes, so that arguments can contain arbitrary bytes.</summary>
     public static Task<CommandLineRun> RunEscapedAsync(params string[] arguments) => RunAsync(
         new ProcessStartInfo(
-            "sh", ["-c", $"exec dotnet '{Program}' {string.Join(' ', arguments.Select(argument => $"\"$(printf '%b' '{argument}')\""))}"]),
-        null,
-        arguments);
+            "sh", ["-c", $"exec dotnet '{Program}' {string.Join(' ', arguments.Select(argument => $"\"$(printf '%b' '{argument}')\""))}"]));
 
     /// <summary>Runs another program and waits for it to exit.</summary>
     public static Task<CommandLineRun> RunOtherAsync(string program, params string[] arguments) =>
-        RunAsync(new ProcessStartInfo(program, arguments), null, arguments, minutes: 5);
+        RunAsync(new ProcessStartInfo(program, arguments), minutes: 5);
 
-    private static async Task<CommandLineRun> RunAsync(ProcessStartInfo start, byte[]? input, string[] arguments, int minutes = 1)
+    /// <summary>Runs another program in a folder, with an empty standard input, and waits for it to exit.</summary>
+    public static Task<CommandLineRun> RunInAsync(string folder, string program, params string[] arguments)
     {
-        (start.RedirectStandardInput, start.RedirectStandardOutput, start.RedirectStandardError) = (input is not null, true, true);
-        using var process = Launcher.Start(start);
-        using var outputBytes = new MemoryStream();
-        var output = process.StandardOutput.BaseStream.CopyToAsync(outputBytes);
-        var error = process.StandardError.ReadToEndAsync();
-        if (input is not null)
-        {
-            await process.StandardInput.BaseStream.WriteAsync(input);
-            process.StandardInput.Close();
-        }
+        var start = new ProcessStartInfo(program, arguments) { WorkingDirectory = folder };
+        start.Environment["DOTNET_CLI_TELEMETRY_OPTOUT"] = "1";
+        start.Environment["DOTNET_NOLOGO"] = "1";
+        return RunAsync(start, input: [], minutes: 3);
+    }
 
-        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(minutes));
-        try
-        {
-            await process.WaitForExitAsync(deadline.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            process.Kill(entireProcessTree: true);
-            Assert.Fail($"{start.FileName} {string.Join(' ', arguments)} did not end within {minutes} min.");
-        }
-
-        await output;
-        return new CommandLineRun(process.ExitCode, Encoding.UTF8.GetString(outputBytes.ToArray()), await error)
-        {
-            OutputBytes = outputBytes.ToArray(),
-        };
+    private static async Task<CommandLineRun> RunAsync(ProcessStartInfo start, byte[]? input = null, int minutes = 1)
+    {
+        var run = await FinishedProgram.RunAsync(start, TimeSpan.FromMinutes(minutes), input);
+        return new CommandLineRun(run.ExitCode, run.Output, run.Error) { OutputBytes = run.OutputBytes };
     }
 
     /// <summary>Asserts that the program succeeded.</summary>

@@ -12,7 +12,7 @@ internal sealed class PostgresServer : IAsyncDisposable
 
     private readonly TemporaryFolder _folder = new();
     private readonly string _programs;
-    private Process? _shell;
+    private RunningProgram? _shell;
 
     private PostgresServer(string programs) => _programs = programs;
 
@@ -63,13 +63,8 @@ internal sealed class PostgresServer : IAsyncDisposable
         _shell?.Dispose();
         var command = AsItsUser(
             "postgres", "-D", Data, "-p", $"{Port}", "-h", "127.0.0.1", "-k", _folder.Path, "-c", "shared_buffers=32MB");
-        var start = new ProcessStartInfo("/bin/sh") { RedirectStandardInput = true, WorkingDirectory = _folder.Path };
-        foreach (var argument in (string[])["-c", $"exec >> '{Log}' 2>&1; {EndWithInput}", "sh", .. command])
-        {
-            start.ArgumentList.Add(argument);
-        }
-
-        _shell = Launcher.Start(start);
+        string[] shell = ["/bin/sh", "-c", $"exec >> '{Log}' 2>&1; {EndWithInput}", "sh"];
+        _shell = new RunningProgram(_folder.Path, [.. shell, .. command]) { KillsDescendants = true };
         try
         {
             await Eventually.IsTrueAsync("PostgreSQL to answer", async () =>
@@ -128,21 +123,14 @@ internal sealed class PostgresServer : IAsyncDisposable
 
     private async Task EndShellAsync()
     {
-        if (_shell is { } shell)
+        using var shell = _shell;
+        _shell = null;
+        if (shell is not null)
         {
-            _shell = null;
-            shell.StandardInput.Close();
-            using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-            try
-            {
-                await shell.WaitForExitAsync(deadline.Token);
-            }
-            catch (OperationCanceledException)
-            {
-                shell.Kill(entireProcessTree: true);
-            }
+            shell.CloseInput();
 
-            shell.Dispose();
+            // A server that does not end in time is killed with its shell.
+            await ((Task)shell.ExitCodeAsync(TimeSpan.FromSeconds(30))).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -174,14 +162,6 @@ internal sealed class PostgresServer : IAsyncDisposable
         }
     }
 
-    private static async Task<string> RunAsync(params string[] command)
-    {
-        var start = new ProcessStartInfo(command[0], command[1..]) { RedirectStandardOutput = true, RedirectStandardError = true };
-        using var process = Launcher.Start(start);
-        var output = process.StandardOutput.ReadToEndAsync();
-        var error = process.StandardError.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        Assert.True(process.ExitCode == 0, $"{string.Join(' ', command)} failed: {await output}{await error}");
-        return await output;
-    }
+    private static async Task<string> RunAsync(params string[] command) =>
+        (await CommandLineRun.RunOtherAsync(command[0], command[1..])).AssertSucceeded();
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.RegularExpressions;
 using AkkaRaft.Testing;
 
@@ -34,8 +33,8 @@ internal static partial class ReadmeProgram
         await File.WriteAllTextAsync(Path.Combine(project, "Program.cs"), code);
 
         // The libraries are built already; two builds of them at once would write the same files.
-        var built = await RunAsync(
-            "dotnet", project, "build", file, "-c", configuration, "-m:1", "-nodeReuse:false", "-p:BuildProjectReferences=false");
+        var built = await CommandLineRun.RunInAsync(
+            project, "dotnet", "build", file, "-c", configuration, "-m:1", "-nodeReuse:false", "-p:BuildProjectReferences=false");
         Assert.True(built.ExitCode == 0, $"The guide's program does not build:\n{built.Output}");
         return Path.Combine(project, "bin", configuration, "net10.0", $"{name}.dll");
     }
@@ -45,41 +44,6 @@ internal static partial class ReadmeProgram
     {
         var configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
         return Path.Combine(RepositoryRoot(), "samples", name, "bin", configuration, "net10.0", $"{name}.dll");
-    }
-
-    /// <summary>Starts a program. The caller must read its output.</summary>
-    public static Process Start(string program, string folder, params string[] arguments)
-    {
-        var start = new ProcessStartInfo(program, arguments)
-        {
-            WorkingDirectory = folder,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        start.Environment["DOTNET_CLI_TELEMETRY_OPTOUT"] = "1";
-        start.Environment["DOTNET_NOLOGO"] = "1";
-        return Launcher.Start(start);
-    }
-
-    /// <summary>Runs a program and waits for it to exit.</summary>
-    public static async Task<(int ExitCode, string Output, string Error)> RunAsync(string program, string folder, params string[] arguments)
-    {
-        using var process = Start(program, folder, arguments);
-        process.StandardInput.Close();
-        var (output, error) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
-        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(3));
-        try
-        {
-            await process.WaitForExitAsync(deadline.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            process.Kill(entireProcessTree: true);
-            Assert.Fail($"{program} {string.Join(' ', arguments)} did not end within three minutes.");
-        }
-
-        return (process.ExitCode, await output, await error);
     }
 
     public static string Read(string path) => File.ReadAllText(Path.Combine(RepositoryRoot(), path));

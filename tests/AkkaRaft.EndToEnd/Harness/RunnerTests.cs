@@ -96,7 +96,7 @@ public sealed class RunnerTests : IDisposable
             "dotnet", "test", "tests/AkkaRaft.EndToEnd", "--no-build", "-c", configuration, "--results-directory", _folder.Path,
             "--filter", nameof(A_runner_starts_children_and_hangs_if_told), .. options,
         ];
-        return new RunningProgram(Checkout.Root, command, new Dictionary<string, string> { [ReportVariable] = ReportFile });
+        return new RunningProgram(Checkout.Root, command, new Dictionary<string, string?> { [ReportVariable] = ReportFile });
     }
 
     private async Task<Report> ReportAsync(RunningProgram runner)

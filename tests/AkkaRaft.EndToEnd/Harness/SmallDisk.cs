@@ -88,11 +88,6 @@ internal sealed class SmallDisk : IDisposable
         OperatingSystem.IsLinux() && SystemPackages.Find("mount") is not null
         && Run("mount", "-t", "tmpfs", "-o", $"size={SizeBytes}", "akkaraft-test", folder);
 
-    private static bool Run(string program, params string[] arguments)
-    {
-        using var process = Launcher.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true });
-        process.StandardError.ReadToEnd();
-        process.WaitForExit();
-        return process.ExitCode == 0;
-    }
+    private static bool Run(string program, params string[] arguments) =>
+        FinishedProgram.Run(new ProcessStartInfo(program, arguments)).ExitCode == 0;
 }

@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using AkkaRaft.Testing;
@@ -18,23 +17,18 @@ internal sealed record Syscall(string Name, string File, string Text, DateTime B
 internal sealed partial class SyscallTrace : IAsyncDisposable
 {
     private readonly TemporaryFolder _folder = new();
-    private readonly Process _strace;
+    private readonly RunningProgram _strace;
 
     private SyscallTrace(int process, string inject, IEnumerable<string> paths)
     {
-        var start = new ProcessStartInfo("strace", Only(paths)) { RedirectStandardError = true };
-        foreach (var argument in new[]
-        {
-            "-f", "-y", "-ttt", "-T", "-s", "5000", "-e", "trace=fsync,fdatasync,pwrite64", "-e", $"inject=fsync,fdatasync:{inject}",
-            "-o", Output, "-p", $"{process}",
-        })
-        {
-            start.ArgumentList.Add(argument);
-        }
-
+        string[] command =
+        [
+            "strace", .. Only(paths), "-f", "-y", "-ttt", "-T", "-s", "5000", "-e", "trace=fsync,fdatasync,pwrite64",
+            "-e", $"inject=fsync,fdatasync:{inject}", "-o", Output, "-p", $"{process}",
+        ];
         try
         {
-            _strace = Launcher.Start(start);
+            _strace = new RunningProgram("", command);
         }
         catch (Win32Exception failure)
         {
@@ -51,9 +45,7 @@ internal sealed partial class SyscallTrace : IAsyncDisposable
     public static async Task<SyscallTrace> StartAsync(int process, string inject, params IEnumerable<string> paths)
     {
         var trace = new SyscallTrace(process, inject, paths);
-        var first = await trace._strace.StandardError.ReadLineAsync();
-        Assert.True(first?.Contains("attached", StringComparison.Ordinal) == true, $"strace says: {first}");
-        _ = trace._strace.StandardError.ReadToEndAsync();
+        await trace._strace.PrintsAsync("attached");
         return trace;
     }
 
@@ -105,7 +97,7 @@ internal sealed partial class SyscallTrace : IAsyncDisposable
         if (!_strace.HasExited)
         {
             Signals.Interrupt(_strace.Id);
-            await _strace.WaitForExitAsync();
+            await _strace.ExitCodeAsync();
         }
     }
 

@@ -86,12 +86,8 @@ internal static class SystemPackages
         (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
             .Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists);
 
-    private static bool HasEtcd34()
-    {
-        var start = new ProcessStartInfo("etcd", "--version") { RedirectStandardOutput = true };
-        using var etcd = Find("etcd") is null ? null : Launcher.Start(start);
-        return etcd is not null && etcd.StandardOutput.ReadToEnd().Contains("etcd Version: 3.4.");
-    }
+    private static bool HasEtcd34() =>
+        Find("etcd") is not null && FinishedProgram.Run(new ProcessStartInfo("etcd", "--version")).Output.Contains("etcd Version: 3.4.");
 
     private static bool HasModule(string name) => Directory.Exists($"/usr/lib/python3/dist-packages/{name}");
 }

@@ -22,14 +22,12 @@ public sealed class ActorSelectionTests
 
         // The sample uses the first node that answers, so it loses its own node too.
         var ports = cluster.Contacts.OrderBy(contact => contact != cluster.Contacts[leader]).Select(contact => $"{new Uri(contact).Port}");
-        using var sample = ReadmeProgram.Start("dotnet", cluster.Folder, [ReadmeProgram.SampleAssembly("ActorSelectionClient"), .. ports]);
-        Assert.NotNull(await sample.StandardOutput.ReadLineAsync());
+        using var sample = new RunningProgram(cluster.Folder, ["dotnet", ReadmeProgram.SampleAssembly("ActorSelectionClient"), .. ports]);
+        await sample.UntilAsync("its first line", () => Task.FromResult(sample.Lines.Count > 0));
         await cluster.KillAsync(leader);
-        var output = await sample.StandardOutput.ReadToEndAsync();
-        await sample.WaitForExitAsync();
 
-        Assert.True(sample.ExitCode == 0, output + await sample.StandardError.ReadToEndAsync());
-        Assert.Matches(@"Committed at revision \d+\.\s+round = 20\s*$", output);
+        Assert.True(await sample.ExitCodeAsync() == 0, sample.Output);
+        Assert.Matches(@"Committed at revision \d+\.\s+round = 20\s*$", sample.Output);
     }
 
     [Fact]

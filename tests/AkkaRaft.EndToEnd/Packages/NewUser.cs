@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
 using AkkaRaft.EndToEnd.Harness;
@@ -49,31 +48,24 @@ internal sealed class NewUser : IDisposable
     public async Task<string> RunAsync(string folder, string commands)
     {
         using var shell = Start(folder, $"exec 2>&1\n{commands}");
-        try
-        {
-            var output = await shell.StandardOutput.ReadToEndAsync().WaitAsync(Patience);
-            await shell.WaitForExitAsync();
-            Assert.True(shell.ExitCode == 0, $"These commands ended with {shell.ExitCode}:\n{commands}\n{output}");
-            return output;
-        }
-        finally
-        {
-            shell.Kill(entireProcessTree: true);
-        }
+        var exitCode = await shell.ExitCodeAsync(Patience);
+        Assert.True(exitCode == 0, $"These commands ended with {exitCode}:\n{commands}\n{shell.Output}");
+        return shell.Output;
     }
 
-    /// <summary>Starts commands in a shell. The caller must read their output.</summary>
-    public Process Start(string folder, string commands)
+    /// <summary>Starts commands in a shell.</summary>
+    public RunningProgram Start(string folder, string commands)
     {
         string[] environment =
         [
             "--unset=NUGET_PACKAGES", $"HOME={Home}", $"DOTNET_CLI_HOME={Home}",
             $"PATH={Tools}:{Environment.GetEnvironmentVariable("PATH")}",
+            "DOTNET_CLI_TELEMETRY_OPTOUT=1", "DOTNET_NOLOGO=1",
 
             // Idle build nodes would keep the output open.
             "MSBUILDDISABLENODEREUSE=1",
         ];
-        return ReadmeProgram.Start("env", folder, [.. environment, "sh", "-ec", commands]);
+        return new RunningProgram(folder, ["env", .. environment, "sh", "-ec", commands]) { KillsDescendants = true };
     }
 
     public void Dispose() => _folder.Dispose();

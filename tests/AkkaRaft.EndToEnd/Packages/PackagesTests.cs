@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.IO.Compression;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
@@ -30,18 +29,16 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
         var nodes = "abc".Select(node => feed.User.Start(feed.Counter, run[..^1] + node)).ToList();
         try
         {
-            await Task.WhenAll(nodes.Select(node => LineOf(node, "The counter is ")));
+            await Task.WhenAll(nodes.Select(node => node.PrintsAsync("The counter is ")));
             var status = await feed.User.RunAsync(feed.Counter, feed.Printed("akkaraft status --contact app@127.0.0.1:5001"));
             Assert.Contains("leads in term", status);
 
-            nodes[0].Kill(entireProcessTree: true);
-            await nodes[0].WaitForExitAsync().WaitAsync(Patience);
+            nodes[0].Dispose();
             nodes.Add(feed.User.Start(feed.Counter, run));
-            await LineOf(nodes[^1], "The counter is 20.");
+            await nodes[^1].PrintsAsync("The counter is 20.");
         }
         finally
         {
-            nodes.ForEach(node => node.Kill(entireProcessTree: true));
             nodes.ForEach(node => node.Dispose());
         }
     }
@@ -114,7 +111,7 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
     [Fact]
     public async Task A_wrong_option_is_printed_once_and_fails_the_process()
     {
-        var run = await ReadmeProgram.RunAsync("dotnet", feed.NewFolder("wrong"), UserHost, "b", "a=127.0.0.1:1");
+        var run = await CommandLineRun.RunInAsync(feed.NewFolder("wrong"), "dotnet", UserHost, "b", "a=127.0.0.1:1");
 
         Assert.NotEqual(0, run.ExitCode);
         Assert.Equal(1, Regex.Count(run.Output + run.Error, "RaftServerOptions.ServerId is 'b'"));
@@ -125,25 +122,16 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
     {
         var (ports, folder) = (Ports.Free(2), feed.NewFolder("shop"));
         var members = $"a=127.0.0.1:{ports[0]},b=127.0.0.1:{ports[1]}";
-        using var first = ReadmeProgram.Start("dotnet", folder, UserHost, "a", members);
-        try
-        {
-            await LineOf(first, "Waiting for the cluster");
-            await Eventually.IsTrueAsync("the status of the host", async () =>
-                (await ReadmeProgram.RunAsync(feed.Tool, folder, "status", "--contact", $"shop@127.0.0.1:{ports[0]}")).ExitCode == 0);
+        using var first = new RunningProgram(folder, ["dotnet", UserHost, "a", members]);
+        await first.PrintsAsync("Waiting for the cluster");
+        await Eventually.IsTrueAsync("the status of the host", async () =>
+            (await CommandLineRun.RunInAsync(folder, feed.Tool, "status", "--contact", $"shop@127.0.0.1:{ports[0]}")).ExitCode == 0);
 
-            var second = await ReadmeProgram.RunAsync("dotnet", folder, UserHost, "b", members, "fail");
-            Assert.Contains("The worker failed.", second.Output);
-            Assert.Equal(1, second.ExitCode);
+        var second = await CommandLineRun.RunInAsync(folder, "dotnet", UserHost, "b", members, "fail");
+        Assert.Contains("The worker failed.", second.Output);
+        Assert.Equal(1, second.ExitCode);
 
-            Signals.Terminate(first.Id);
-            await first.WaitForExitAsync().WaitAsync(Patience);
-            Assert.Equal(0, first.ExitCode);
-        }
-        finally
-        {
-            first.Kill();
-        }
+        Assert.Equal(0, await first.TerminateAsync());
     }
 
     [Fact]
@@ -188,43 +176,34 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
     private async Task RunClusterAsync()
     {
         var port = Ports.Row(3);
-        using var cluster = ReadmeProgram.Start(
-            feed.Tool, feed.NewFolder("tool"), "cluster", "--port", $"{port}", "--etcd-port", "0", "--data", ".");
-        try
+        using var cluster = new RunningProgram(
+            feed.NewFolder("tool"), [feed.Tool, "cluster", "--port", $"{port}", "--etcd-port", "0", "--data", "."])
         {
-            await LineOf(cluster, " leads in term ");
-            string[] set = ["set", "colour", "blue", "--contact", $"127.0.0.1:{port + 1}"];
-            await Eventually.IsTrueAsync(
-                "a write", async () => (await ReadmeProgram.RunAsync(feed.Tool, feed.NewFolder("tool"), set)).ExitCode == 0);
-            await JoinAsync(port);
-            Signals.Terminate(cluster.Id);
-            await cluster.WaitForExitAsync().WaitAsync(Patience);
-            Assert.Equal(0, cluster.ExitCode);
-        }
-        finally
-        {
-            cluster.Kill(entireProcessTree: true);
-        }
+            KillsDescendants = true,
+        };
+        await cluster.PrintsAsync(" leads in term ");
+        string[] set = ["set", "colour", "blue", "--contact", $"127.0.0.1:{port + 1}"];
+        await Eventually.IsTrueAsync(
+            "a write", async () => (await CommandLineRun.RunInAsync(feed.NewFolder("tool"), feed.Tool, set)).ExitCode == 0);
+        await JoinAsync(port);
+        Assert.Equal(0, await cluster.TerminateAsync());
     }
 
     /// <summary>The guide's host runs three times, and one of them is restarted.</summary>
     private async Task CountAsync()
     {
         var folder = feed.NewFolder("counter");
-        var nodes = "abc".Select(node => ReadmeProgram.Start("dotnet", folder, feed.Sample("Counter"), $"{node}")).ToList();
+        var nodes = "abc".Select(node => new RunningProgram(folder, ["dotnet", feed.Sample("Counter"), $"{node}"])).ToList();
         try
         {
-            await Task.WhenAll(nodes.Select(node => LineOf(node, "The counter is ")));
-            Signals.Terminate(nodes[0].Id);
-            await nodes[0].WaitForExitAsync().WaitAsync(Patience);
-            Assert.Equal(0, nodes[0].ExitCode);
+            await Task.WhenAll(nodes.Select(node => node.PrintsAsync("The counter is ")));
+            Assert.Equal(0, await nodes[0].TerminateAsync());
 
-            nodes.Add(ReadmeProgram.Start("dotnet", folder, feed.Sample("Counter"), "a"));
-            await LineOf(nodes[^1], "The counter is 20.");
+            nodes.Add(new RunningProgram(folder, ["dotnet", feed.Sample("Counter"), "a"]));
+            await nodes[^1].PrintsAsync("The counter is 20.");
         }
         finally
         {
-            nodes.ForEach(node => node.Kill());
             nodes.ForEach(node => node.Dispose());
         }
     }
@@ -234,10 +213,10 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
     {
         var folder = feed.NewFolder("lease");
         var nodes = Enumerable.Range(1, 3)
-            .Select(node => ReadmeProgram.Start("dotnet", folder, feed.Sample("LeaseMajority"), $"{node}")).ToList();
+            .Select(node => new RunningProgram(folder, ["dotnet", feed.Sample("LeaseMajority"), $"{node}"])).ToList();
         try
         {
-            await Task.WhenAll(nodes.Select(node => LineOf(node, "This node is up.")));
+            await Task.WhenAll(nodes.Select(node => node.PrintsAsync("This node is up.")));
             nodes[2].Kill();
 
             await using var session = ClusterConnection.Start([$"akka.tcp://app@127.0.0.1:{feed.LeaseMajorityPort}/user/raft"], Patience);
@@ -252,7 +231,6 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
         }
         finally
         {
-            nodes.ForEach(node => node.Kill());
             nodes.ForEach(node => node.Dispose());
         }
     }
@@ -261,54 +239,21 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
     private async Task JoinAsync(int clusterPort)
     {
         var port = Ports.Free(1)[0];
-        using var node = ReadmeProgram.Start(
-            feed.Tool, feed.NewFolder("node4"), "node", "--config", "hocon/join.conf", "--id", "node4", "--port", $"{port}",
-            "--set", $"akka-raft.cluster-id=local-{clusterPort}");
-        try
-        {
-            await LineOf(node, $"node4 of cluster 'local-{clusterPort}' listens on ");
+        string[] options = ["--id", "node4", "--port", $"{port}", "--set", $"akka-raft.cluster-id=local-{clusterPort}"];
+        using var node = new RunningProgram(feed.NewFolder("node4"), [feed.Tool, "node", "--config", "hocon/join.conf", .. options]);
+        await node.PrintsAsync($"node4 of cluster 'local-{clusterPort}' listens on ");
 
-            // The leader gives the node seconds to answer, and a busy machine may need more: what changed nothing is done again.
-            (int ExitCode, string Output, string Error) added = default;
-            await Eventually.IsTrueAsync("node4 to answer the leader", async () =>
-            {
-                added = await ReadmeProgram.RunAsync(
-                    feed.Tool, feed.NewFolder("node4"),
-                    "member", "add", "node4", $"127.0.0.1:{port}", "--timeout", "60", "--contact", $"127.0.0.1:{clusterPort}");
-                return !added.Error.Contains("Nothing was changed", StringComparison.Ordinal);
-            });
-            Assert.True(added.ExitCode == 0, $"{added.Output}{added.Error}");
-            Assert.Matches("node4 .* voter ", added.Output);
-        }
-        finally
+        // The leader gives the node seconds to answer, and a busy machine may need more: what changed nothing is done again.
+        CommandLineRun added = null!;
+        await Eventually.IsTrueAsync("node4 to answer the leader", async () =>
         {
-            node.Kill();
-        }
-    }
-
-    /// <summary>Waits for a line of a program, and reads on behind it, so that the program never waits for a reader.</summary>
-    private static async Task LineOf(Process process, params string[] texts)
-    {
-        using var deadline = new CancellationTokenSource(Patience);
-        var lines = new List<string>();
-        try
-        {
-            while (await process.StandardOutput.ReadLineAsync(deadline.Token) is { } line)
-            {
-                lines.Add(line);
-                if (texts.Any(text => line.Contains(text, StringComparison.Ordinal)))
-                {
-                    _ = process.StandardOutput.ReadToEndAsync(CancellationToken.None);
-                    return;
-                }
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            Assert.Fail($"Waited {Patience.TotalMinutes:0} minutes in vain for the line '{texts[0]}': {string.Join('\n', lines)}");
-        }
-
-        Assert.Fail($"The program ended without '{texts[0]}': {string.Join('\n', lines)}{await process.StandardError.ReadToEndAsync()}");
+            added = await CommandLineRun.RunInAsync(
+                feed.NewFolder("node4"), feed.Tool,
+                "member", "add", "node4", $"127.0.0.1:{port}", "--timeout", "60", "--contact", $"127.0.0.1:{clusterPort}");
+            return !added.Error.Contains("Nothing was changed", StringComparison.Ordinal);
+        });
+        Assert.True(added.ExitCode == 0, $"{added.Output}{added.Error}");
+        Assert.Matches("node4 .* voter ", added.Output);
     }
 
     [GeneratedRegex(@"\.[0-9]+\.[0-9]+\.[0-9]+.*$")]

@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using AkkaRaft.EndToEnd.Harness;
@@ -82,9 +81,8 @@ internal sealed class PowerLossRecording
             finally
             {
                 // strace ends with the process that it traces.
-                using var node = Process.GetProcessById(TracedBy(strace));
-                node.Kill();
-                await strace.WaitForExitAsync();
+                Signals.Kill(TracedBy(strace));
+                await strace.ExitCodeAsync();
             }
         }
 
@@ -95,7 +93,7 @@ internal sealed class PowerLossRecording
     private static TestClusterOptions OptionsOf(JournalKind journal) => new() { Nodes = 1, Overrides = Overrides, Journal = journal };
 
     /// <summary>The number of the process that strace has started; its only child.</summary>
-    private static int TracedBy(Process strace) =>
+    private static int TracedBy(RunningProgram strace) =>
         int.Parse(File.ReadAllText($"/proc/{strace.Id}/task/{strace.Id}/children"), CultureInfo.InvariantCulture);
 
     private static async Task<List<RecordedWrite>> WriteAsync(TestCluster cluster, int start, int acknowledgements)
@@ -124,24 +122,16 @@ internal sealed class PowerLossRecording
         return [.. (await Task.WhenAll(clients)).SelectMany(writes => writes)];
     }
 
-    private static Process StartTraced(string configFile, string trace)
+    private static RunningProgram StartTraced(string configFile, string trace)
     {
-        var start = new ProcessStartInfo("strace") { RedirectStandardOutput = true, RedirectStandardError = true };
-        foreach (var argument in new[]
-        {
-            "-f", "-y", "-ttt", "-T", "-xx", "-s", "1000000", "--seccomp-bpf", "-e", $"trace={FileTrace.Calls}", "-e", "signal=none",
-            "-A", "-o", trace, "dotnet", typeof(NodeProcess).Assembly.Location, "node", "--config", configFile,
-        })
-        {
-            start.ArgumentList.Add(argument);
-        }
-
+        string[] command =
+        [
+            "strace", "-f", "-y", "-ttt", "-T", "-xx", "-s", "1000000", "--seccomp-bpf", "-e", $"trace={FileTrace.Calls}",
+            "-e", "signal=none", "-A", "-o", trace, "dotnet", typeof(NodeProcess).Assembly.Location, "node", "--config", configFile,
+        ];
         try
         {
-            var process = Launcher.Start(start);
-            _ = process.StandardOutput.ReadToEndAsync();
-            _ = process.StandardError.ReadToEndAsync();
-            return process;
+            return new RunningProgram("", command);
         }
         catch (Win32Exception failure)
         {

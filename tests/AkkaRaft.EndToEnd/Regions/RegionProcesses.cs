@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.RegionHost;
 using AkkaRaft.Testing;
 
@@ -53,9 +52,9 @@ internal sealed class RegionProcesses(int groups) : IDisposable
     public async Task<int> AwaitExitAsync(int node)
     {
         var host = this[node];
-        await host.Process.WaitForExitAsync().WaitAsync(Patience);
+        var exitCode = await host.Process.ExitCodeAsync(Patience);
         _running.TryRemove(node, out _);
-        return host.Process.ExitCode;
+        return exitCode;
     }
 
     /// <summary>Sends SIGKILL to all of them before it waits for any.</summary>

@@ -67,8 +67,7 @@ public sealed class RestoreCrashTests
             return false;
         }
 
-        await host.Process.WaitForExitAsync().WaitAsync(Eventually.Patience);
-        Assert.True(host.Process.ExitCode is 137 or -1, $"The process was not killed at {crashAt}: {host.Log}");
+        Assert.True(await host.Process.ExitCodeAsync() is 137 or -1, $"The process was not killed at {crashAt}: {host.Log}");
         Directory.Move(Path.Combine(folder, $"{port}"), nodes.DirectoryOf(0));
         return true;
     }

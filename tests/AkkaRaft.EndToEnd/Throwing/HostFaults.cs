@@ -1,5 +1,4 @@
 using AkkaRaft.EndToEnd.Chaos;
-using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Terminal;
 
 namespace AkkaRaft.EndToEnd.Throwing;
@@ -109,7 +108,7 @@ internal sealed class HostFaults(LedgerHosts hosts, Deployments deployments, Ran
     private void KillAll()
     {
         // All get the signal before any is waited for, so that none can react to the end of another.
-        hosts.All.ForEach(host => Signals.Kill(host.Program.Id));
+        hosts.All.ForEach(host => host.Program.Kill());
         hosts.All.ForEach(host => host.Kill());
         hosts.All.ForEach(host => host.Start());
     }

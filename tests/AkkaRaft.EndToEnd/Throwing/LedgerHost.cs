@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
-using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Throwing;
 
@@ -17,7 +17,7 @@ internal sealed class LedgerHost(int node, int firstPort, Variant variant, strin
     ];
 
     /// <summary>The command line needs them too. <c>tests.runsettings</c> gives the reasons.</summary>
-    private static readonly Dictionary<string, string> Variables = new()
+    private static readonly Dictionary<string, string?> Variables = new()
     {
         ["DOTNET_TieredPGO"] = "0",
         ["DOTNET_TC_CallCountingDelayMs"] = "EA60",
@@ -70,7 +70,7 @@ internal sealed class LedgerHost(int node, int firstPort, Variant variant, strin
             $"{Build.Number}", $"{Build.Fixes}",
         ];
         Log($"Starting a new process with {Build}.");
-        _program = new RunningProgram(folder, ["dotnet", typeof(LedgerHost).Assembly.Location, .. arguments], Variables, OnLine);
+        _program = new RunningProgram(folder, ["dotnet", typeof(LedgerHost).Assembly.Location, .. arguments], Variables, OnLine, OnLine);
     }
 
     public void Kill()

@@ -63,11 +63,9 @@ public sealed class RepeatabilityTests
         using var folder = new TemporaryFolder();
         var file = Path.Combine(folder.Path, "trace.txt");
         string[] arguments = ["test", GetType().Assembly.Location, "--filter", nameof(A_second_process_gives_the_same_trace)];
-        var start = new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true, Environment = { [TraceVariable] = file } };
-        using var process = Launcher.Start(start);
-        var output = await process.StandardOutput.ReadToEndAsync();
+        var run = await FinishedProgram.RunAsync(new ProcessStartInfo("dotnet", arguments) { Environment = { [TraceVariable] = file } });
 
-        Assert.True(File.Exists(file), output);
+        Assert.True(File.Exists(file), run.Output);
         Assert.Equal(trace, await File.ReadAllTextAsync(file));
     }
 

@@ -1,9 +1,9 @@
 using AkkaRaft.Node.Terminal;
 
-namespace AkkaRaft.EndToEnd.Harness;
+namespace AkkaRaft.Testing;
 
 /// <summary>The signals that .NET has no method for.</summary>
-internal static class Signals
+public static class Signals
 {
     private const int InterruptNumber = 2;
     private const int KillNumber = 9;
