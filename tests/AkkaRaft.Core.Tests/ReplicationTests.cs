@@ -20,6 +20,20 @@ public class ReplicationTests
     }
 
     [Fact]
+    public void Long_conflicts_are_skipped_a_term_at_a_time()
+    {
+        long[] LogOf(params long[] terms) => [.. terms.SelectMany(term => Enumerable.Repeat(term, 1000))];
+        var logs = new Dictionary<ServerId, long[]> { [S1] = LogOf(1, 3, 5), [S2] = LogOf(1, 2, 4), [S3] = LogOf(1, 3, 5) };
+        var cluster = new ScriptedCluster(3, disks: id => Disk(Members(3), term: 5, vote: null, log: logs[id]));
+        var refusals = cluster.CountRefusals();
+
+        cluster.Elect(S1);
+
+        Assert.Equal(cluster.TermsOf(S1), cluster.TermsOf(S2));
+        Assert.InRange(refusals[S2], 1, 3);
+    }
+
+    [Fact]
     public void Requests_are_pipelined_up_to_the_window()
     {
         var scene = Scene.SettledLeader(members: 3, term: 2, options: Settings with { MaxInFlight = 2 });

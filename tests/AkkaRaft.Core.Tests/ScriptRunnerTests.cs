@@ -108,7 +108,7 @@ public class ScriptRunnerTests
     [Fact]
     public void A_broken_property_of_figure_3_fails_whatever_was_recorded()
     {
-        var cluster = new ScriptCluster(FaultyRules.Of(RaftFault.SkipUpToDateCheck));
+        var run = new ScriptRun(FaultyRules.Of(RaftFault.SkipUpToDateCheck));
         Run("options pre-vote=off check-quorum=off", "servers 3", "elect s1", "cut s3", "propose s1 x", "settle", "cut s1", "heal s2 s3");
 
         var failure = Assert.Throws<ScriptException>(() => Run("elect s3"));
@@ -116,7 +116,7 @@ public class ScriptRunnerTests
         Assert.Contains("Leader Completeness does not hold: s3 lacks 2/1 x of term 1", failure.Message);
 
         void Run(params string[] commands) =>
-            Array.ForEach(commands, command => ScriptCommands.Run(new ScriptLine("script.txt", 1, command), cluster));
+            Array.ForEach(commands, command => ScriptCommands.Run(new ScriptLine("script.txt", 1, command), run));
     }
 
     [Fact]

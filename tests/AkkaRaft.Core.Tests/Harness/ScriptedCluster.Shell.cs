@@ -31,32 +31,47 @@ internal sealed partial class ScriptedCluster
             Crash(id);
         }
 
-        _nodes[id] = new Node(new PersistentState()) { Incarnation = incarnation, Members = members ?? ClusterConfiguration.Empty };
+        Add(new ScriptedNode(id, new PersistentState()) { Incarnation = incarnation, Members = members ?? ClusterConfiguration.Empty });
         Start(id);
     }
 
-    private void Interpret(Node node, RaftEffect effect)
+    /// <summary>Carries out an effect, and adds what the shell then tells the server to <paramref name="results"/>.</summary>
+    private void Interpret(ScriptedNode node, RaftEffect effect, List<RaftInput> results)
     {
         switch (effect)
         {
+            case Persist persist:
+                node.Unwritten.Enqueue(persist);
+                break;
+            case Send send:
+                Send(node, send.Message);
+                break;
+            case SetTimer timer:
+                Assert.True(timer.After >= TimeSpan.Zero, $"{node.Id} sets {timer}");
+                node.Timers[timer.Timer] = Now + timer.After;
+                break;
+            case Serve or Reply or Forward or Done:
+                node.Answers.Add(effect);
+                break;
             case Joined joined:
                 node.Initial = joined.Configuration;
                 break;
             case Apply apply:
+                node.Answers.Add(apply);
                 node.Applied.AddRange(apply.Entries);
-                node.Inputs.Enqueue(new Applied(Now, apply.Entries[^1].Index));
+                results.Add(new Applied(Now, apply.Entries[^1].Index));
                 break;
             case TakeSnapshot:
                 var last = node.Applied[^1];
-                var name = $"{node.Server!.Id} at {last.Index}";
+                var name = $"{node.Id} at {last.Index}";
                 var taken = new SnapshotMetadata(last.Index, last.Term, node.AppliedConfiguration, SnapshotSize, name);
                 _contents[taken] = [.. node.Applied];
                 node.Files.Add(taken);
-                node.Inputs.Enqueue(new SnapshotTaken(Now, taken));
+                results.Add(new SnapshotTaken(Now, taken));
                 break;
             case SendSnapshotChunk chunk:
                 var data = new byte[chunk.Length];
-                var from = node.Server!.Id;
+                var from = node.Id;
                 Send(node, new InstallSnapshot(from, chunk.To, chunk.Term, chunk.Snapshot, chunk.Offset, data, chunk.HeartbeatSequence));
                 break;
             case StoreSnapshotChunk chunk:
@@ -68,7 +83,7 @@ internal sealed partial class ScriptedCluster
                     node.Files.Add(chunk.Snapshot);
                 }
 
-                node.Inputs.Enqueue(
+                results.Add(
                     chunk.IsLast
                         ? new SnapshotReceived(Now, chunk.Snapshot)
                         : new SnapshotChunkStored(Now, chunk.Snapshot, node.PartLength));
@@ -77,101 +92,12 @@ internal sealed partial class ScriptedCluster
                 Assert.Contains(restore.Snapshot, node.Files);
                 node.Applied.Clear();
                 node.Applied.AddRange(_contents[restore.Snapshot]);
-                node.Inputs.Enqueue(new Applied(Now, restore.Snapshot.LastIncludedIndex));
+                results.Add(new Applied(Now, restore.Snapshot.LastIncludedIndex));
                 break;
             case Compact compact:
                 node.Files.RemoveAll(file => !compact.Keep.Contains(file));
                 node.Trim(compact);
                 break;
-        }
-    }
-
-    private sealed class Node
-    {
-        public Node(PersistentState disk)
-        {
-            if (disk.Bootstrap is { } initial)
-            {
-                Initial = initial;
-                Journal.Add([new Bootstrapped(initial)]);
-            }
-
-            if (disk.CurrentTerm > Term.Zero)
-            {
-                Journal.Add([new TermAndVote(disk.CurrentTerm, disk.VotedFor)]);
-            }
-
-            if (disk.Entries.Count > 0)
-            {
-                Journal.Add([new EntriesAppended([.. disk.Entries])]);
-            }
-        }
-
-        public RaftServer? Server { get; set; }
-
-        public long Incarnation { get; init; }
-
-        /// <summary>The members that it is configured with.</summary>
-        public ClusterConfiguration Members { get; init; } = ClusterConfiguration.Empty;
-
-        /// <summary>The configuration before the first entry.</summary>
-        public ClusterConfiguration Initial { get; set; } = ClusterConfiguration.Empty;
-
-        public SortedDictionary<RaftTimer, TimeSpan> Timers { get; } = [];
-
-        /// <summary>Each write's events.</summary>
-        public List<IReadOnlyList<RaftEvent>> Journal { get; } = [];
-
-        public int Trimmed { get; private set; }
-
-        public Queue<Persist> Unwritten { get; } = new();
-
-        /// <summary>What the shell has to say once the effects of a step are carried out.</summary>
-        public Queue<RaftInput> Inputs { get; } = new();
-
-        /// <summary>All that the state machine has applied, or that whoever made its snapshot had.</summary>
-        public List<LogEntry> Applied { get; } = [];
-
-        public ClusterConfiguration AppliedConfiguration =>
-            Applied.Select(entry => entry.Payload).OfType<ConfigurationChange>().LastOrDefault()?.Configuration ?? Initial;
-
-        public List<RaftEffect> Answers { get; } = [];
-
-        public List<SnapshotMetadata> Files { get; } = [];
-
-        public long PartLength { get; set; }
-
-        public bool DiskIsStalled { get; set; }
-
-        public PersistentState Replay()
-        {
-            var state = new PersistentState();
-            foreach (var raftEvent in Journal.SelectMany(events => events))
-            {
-                state.Replay(raftEvent);
-            }
-
-            state.Complete();
-            while (state.Snapshot is { } snapshot && !Files.Contains(snapshot))
-            {
-                Assert.True(state.FallBack(), $"{snapshot} is gone, and nothing to fall back to");
-            }
-
-            return state;
-        }
-
-        public void Trim(Compact compact)
-        {
-            var needed = Journal.FindIndex(
-                events => events.OfType<SnapshotRecorded>().Any(recorded => recorded.Snapshot == compact.OldestBase));
-            var gone = 0;
-            while (gone < needed && Journal[gone].OfType<EntriesAppended>().All(appended => appended.Entries[^1].Index <= compact.UpTo))
-            {
-                gone++;
-            }
-
-            Journal.RemoveRange(0, gone);
-            Trimmed += gone;
         }
     }
 }

@@ -12,7 +12,7 @@ namespace AkkaRaft.Core.Tests.Harness;
 /// </summary>
 internal sealed partial class ScriptedCluster
 {
-    private readonly SortedDictionary<ServerId, Node> _nodes = [];
+    private readonly SortedDictionary<ServerId, ScriptedNode> _nodes = [];
     private readonly HashSet<(ServerId From, ServerId To)> _cut = [];
     private readonly Dictionary<RaftMessage, (long Incarnation, long History)> _senders = new(ReferenceEqualityComparer.Instance);
     private readonly Func<ServerId, RaftOptions> _optionsOf;
@@ -32,12 +32,11 @@ internal sealed partial class ScriptedCluster
         ulong seed = 1,
         Func<ServerId, long>? incarnations = null,
         bool isNew = false)
+        : this(optionsOf, seed)
     {
-        _optionsOf = optionsOf;
-        _seed = seed;
         foreach (var id in Members(members).Voters)
         {
-            _nodes[id] = new Node(disks?.Invoke(id) ?? (isNew ? new PersistentState() : Disk(Members(members))))
+            _nodes[id] = new ScriptedNode(id, disks?.Invoke(id) ?? (isNew ? new PersistentState() : Disk(Members(members))))
             {
                 Incarnation = incarnations?.Invoke(id) ?? 0,
                 Members = isNew ? Members(members) : ClusterConfiguration.Empty,
@@ -45,6 +44,24 @@ internal sealed partial class ScriptedCluster
             Start(id);
         }
     }
+
+    /// <summary>Creates a cluster without servers.</summary>
+    public ScriptedCluster(Func<ServerId, RaftOptions> optionsOf, ulong seed)
+    {
+        _optionsOf = optionsOf;
+        _seed = seed;
+    }
+
+    /// <summary>Reports each effect once it is carried out, with the role that the server had before the step.</summary>
+    public event Action<ScriptedNode, RaftEffect, RaftRole>? CarriedOut;
+
+    /// <summary>Reports the end of each step of any server.</summary>
+    public event Action? Stepped;
+
+    /// <summary>The rules of the servers that are added later.</summary>
+    public ProtocolRules Rules { get; init; } = ProtocolRules.Correct;
+
+    public IReadOnlyDictionary<ServerId, ScriptedNode> Nodes => _nodes;
 
     /// <summary>Messages on their way, in the order in which they were sent.</summary>
     public List<RaftMessage> Bag { get; } = [];
@@ -65,18 +82,25 @@ internal sealed partial class ScriptedCluster
 
     public void StallDisk(ServerId id) => _nodes[id].DiskIsStalled = true;
 
+    /// <summary>Writes all that waits, and reports that to the server at once.</summary>
     public void ResumeDisk(ServerId id)
     {
-        _nodes[id].DiskIsStalled = false;
-        Write(id);
+        var node = _nodes[id];
+        node.DiskIsStalled = false;
+        if (Write(node) is [.., var last])
+        {
+            Step(id, last);
+        }
     }
+
+    /// <summary>Adds a server that is down, or replaces the one with its id.</summary>
+    public void Add(ScriptedNode node) => _nodes[node.Id] = node;
 
     /// <summary>The process dies, and with it what was not durable and every message that it had not sent.</summary>
     public void Crash(ServerId id)
     {
         _nodes[id].Server = null;
         _nodes[id].Unwritten.Clear();
-        _nodes[id].Inputs.Clear();
         _nodes[id].Timers.Clear();
         _nodes[id].Applied.Clear();
         _nodes[id].DiskIsStalled = false;
@@ -105,7 +129,15 @@ internal sealed partial class ScriptedCluster
         }
     }
 
+    public bool IsCut(RaftMessage message) => _cut.Contains((message.From, message.To));
+
     public void Heal() => _cut.Clear();
+
+    public void Heal(ServerId one, ServerId other)
+    {
+        _cut.Remove((one, other));
+        _cut.Remove((other, one));
+    }
 
     /// <summary>From here on messages that match are lost.</summary>
     public void LoseOnTheWay(Func<RaftMessage, bool> which) => _isLost = which;
@@ -156,7 +188,7 @@ internal sealed partial class ScriptedCluster
 
     public void Drop(Func<RaftMessage, bool> which) => Bag.RemoveAll(message => which(message));
 
-    public void DropAll(Func<RaftMessage, bool>? but = null) => Bag.RemoveAll(message => but?.Invoke(message) != true);
+    public void DropAll() => Bag.Clear();
 
     /// <summary>Counts, from here on, how often each server refuses an append.</summary>
     public IReadOnlyDictionary<ServerId, int> CountRefusals()
@@ -235,13 +267,38 @@ internal sealed partial class ScriptedCluster
         }
     }
 
-    private void Start(ServerId id)
+    /// <summary>Starts a server that is down, with what its disk has.</summary>
+    public void Start(ServerId id)
     {
         var node = _nodes[id];
         var seed = (_seed * 1000) + id.Value[^1];
         node.Server = new RaftServer(
-            id, node.Members.Members, node.Replay(), _optionsOf(id), seed, node.Incarnation, newHistory: 1 + Now.Ticks);
+            id, node.Members.Members, node.Replay(), _optionsOf(id), seed, node.Incarnation, newHistory: 1 + Now.Ticks)
+        {
+            Rules = Rules,
+        };
         Step(id, new Started(Now));
+    }
+
+    /// <summary>Gives a server an input, and then the inputs with which its shell answers the effects.</summary>
+    public void Step(ServerId id, RaftInput input)
+    {
+        var node = _nodes[id];
+        var inputs = new Queue<RaftInput>([input]);
+        while (inputs.TryDequeue(out var next))
+        {
+            List<RaftInput> results = [];
+            var former = node.Server!.Role;
+            foreach (var effect in node.Server.Step(next))
+            {
+                Interpret(node, effect, results);
+                CarriedOut?.Invoke(node, effect, former);
+            }
+
+            Write(node).ForEach(inputs.Enqueue);
+            results.ForEach(inputs.Enqueue);
+            Stepped?.Invoke();
+        }
     }
 
     private (TimeSpan Due, ServerId Server, RaftTimer Timer)? NextTimer()
@@ -259,58 +316,28 @@ internal sealed partial class ScriptedCluster
     {
         var message = Bag[position];
         Bag.RemoveAt(position);
-        var isLost = _cut.Contains((message.From, message.To)) || _isLost(message);
+        var isLost = IsCut(message) || _isLost(message);
         if (!isLost && _nodes.TryGetValue(message.To, out var node) && node.Server is not null)
         {
             Hand(message);
         }
     }
 
-    private void Step(ServerId id, RaftInput input)
-    {
-        var node = _nodes[id];
-        foreach (var effect in node.Server!.Step(input))
-        {
-            switch (effect)
-            {
-                case Persist persist:
-                    node.Unwritten.Enqueue(persist);
-                    break;
-                case Send send:
-                    Send(node, send.Message);
-                    break;
-                case SetTimer timer:
-                    Assert.True(timer.After >= TimeSpan.Zero, $"{id} sets {timer}");
-                    node.Timers[timer.Timer] = Now + timer.After;
-                    break;
-                case Apply or Serve or Reply or Forward or Done:
-                    node.Answers.Add(effect);
-                    break;
-            }
-
-            Interpret(node, effect);
-        }
-
-        Write(id);
-        while (node.Inputs.TryDequeue(out var next))
-        {
-            Step(id, next);
-        }
-    }
-
-    private void Send(Node node, RaftMessage message)
+    private void Send(ScriptedNode node, RaftMessage message)
     {
         _senders[message] = (node.Incarnation, node.Server!.History);
         Bag.Add(message);
     }
 
-    private void Write(ServerId id)
+    private List<Persisted> Write(ScriptedNode node)
     {
-        var node = _nodes[id];
+        List<Persisted> written = [];
         while (!node.DiskIsStalled && node.Unwritten.TryDequeue(out var persist))
         {
             node.Journal.Add(persist.Events);
-            Step(id, new Persisted(Now, persist.Sequence));
+            written.Add(new Persisted(Now, persist.Sequence));
         }
+
+        return written;
     }
 }

@@ -1,6 +1,7 @@
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Tests.Harness;
 using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests.Scripts;
@@ -8,7 +9,7 @@ namespace AkkaRaft.Core.Tests.Scripts;
 /// <summary>What a script may say. docs/internals/testing.md has the same list, in words.</summary>
 internal static class ScriptCommands
 {
-    private static readonly Dictionary<string, (string Usage, Action<ScriptLine, ScriptCluster> Run)> All = new()
+    private static readonly Dictionary<string, (string Usage, Action<ScriptLine, ScriptRun> Run)> All = new()
     {
         ["options"] = ("options [SERVER] KEY=VALUE ..., for servers that start from here on", ScriptSettings.SetOptions),
         ["servers"] = ("servers COUNT [term=T] [SERVER=TERM,TERM,...] ...", ScriptSettings.Servers),
@@ -36,18 +37,18 @@ internal static class ScriptCommands
         ["disconnect"] = ("disconnect SERVER SERVER, the first sees its connection with the second end", OnDisconnect),
         ["crash"] = ("crash SERVER ...", OnCrash),
         ["restart"] = ("restart SERVER ...", OnRestart),
-        ["status"] = ("status [SERVER ...]", (line, cluster) => ScriptReports.Status(cluster, Named(line, cluster))),
-        ["logs"] = ("logs [SERVER ...]", (line, cluster) => ScriptReports.Logs(cluster, Named(line, cluster))),
-        ["members"] = ("members [SERVER ...]", (line, cluster) => ScriptReports.Members(cluster, Named(line, cluster))),
-        ["states"] = ("states [SERVER ...]", (line, cluster) => ScriptReports.States(cluster, Named(line, cluster))),
-        ["log"] = ("log SERVER", (line, cluster) => ScriptReports.Log(cluster, Up(line, cluster))),
-        ["progress"] = ("progress SERVER", (line, cluster) => ScriptReports.Progress(cluster, Up(line, cluster))),
-        ["flight"] = ("flight", (_, cluster) => ScriptReports.Flight(cluster)),
+        ["status"] = ("status [SERVER ...]", (line, run) => ScriptReports.Status(run, Named(line, run))),
+        ["logs"] = ("logs [SERVER ...]", (line, run) => ScriptReports.Logs(run, Named(line, run))),
+        ["members"] = ("members [SERVER ...]", (line, run) => ScriptReports.Members(run, Named(line, run))),
+        ["states"] = ("states [SERVER ...]", (line, run) => ScriptReports.States(run, Named(line, run))),
+        ["log"] = ("log SERVER", (line, run) => ScriptReports.Log(run, Up(line, run))),
+        ["progress"] = ("progress SERVER", (line, run) => ScriptReports.Progress(run, Up(line, run))),
+        ["flight"] = ("flight", (_, run) => ScriptReports.Flight(run)),
     };
 
     public static IEnumerable<string> Names => All.Keys;
 
-    public static void Run(ScriptLine line, ScriptCluster cluster)
+    public static void Run(ScriptLine line, ScriptRun run)
     {
         if (!All.TryGetValue(line.Name, out var command))
         {
@@ -55,10 +56,10 @@ internal static class ScriptCommands
         }
 
         line.Usage = command.Usage;
-        cluster.Output.IsQuiet = line.IsQuiet;
+        run.Output.IsQuiet = line.IsQuiet;
         try
         {
-            command.Run(line, cluster);
+            command.Run(line, run);
         }
         catch (Exception broken) when (broken is not ScriptException)
         {
@@ -70,93 +71,93 @@ internal static class ScriptCommands
     }
 
     /// <summary>The servers that are named, or all of them.</summary>
-    private static IReadOnlyList<ScriptServer> Named(ScriptLine line, ScriptCluster cluster)
+    private static IReadOnlyList<ScriptedNode> Named(ScriptLine line, ScriptRun run)
     {
-        var named = line.Servers().Select(id => Known(line, cluster, id)).ToList();
-        return named.Count > 0 ? named : [.. cluster.Servers];
+        var named = line.Servers().Select(id => Known(line, run, id)).ToList();
+        return named.Count > 0 ? named : [.. run.Servers];
     }
 
-    private static ScriptServer Known(ScriptLine line, ScriptCluster cluster, ServerId id) => cluster.Has(id)
-        ? cluster[id]
-        : throw line.Error($"there is no {id}; there are {string.Join(", ", cluster.Servers.Select(server => server.Id))}");
+    private static ScriptedNode Known(ScriptLine line, ScriptRun run, ServerId id) => run.Has(id)
+        ? run[id]
+        : throw line.Error($"there is no {id}; there are {string.Join(", ", run.Servers.Select(server => server.Id))}");
 
     /// <summary>The next word is a server that runs.</summary>
-    private static ScriptServer Up(ScriptLine line, ScriptCluster cluster)
+    private static ScriptedNode Up(ScriptLine line, ScriptRun run)
     {
-        var server = Known(line, cluster, line.Server());
+        var server = Known(line, run, line.Server());
         return server.Server is not null ? server : throw line.Error($"{server.Id} is down; 'restart {server.Id}' starts it");
     }
 
-    private static void OnTimeout(ScriptLine line, ScriptCluster cluster)
+    private static void OnTimeout(ScriptLine line, ScriptRun run)
     {
-        var server = Up(line, cluster);
-        cluster.FireTimer(server.Id, RaftTimer.Election, $"{server.Id}: election timeout");
+        var server = Up(line, run);
+        run.FireTimer(server.Id, RaftTimer.Election, $"{server.Id}: election timeout");
     }
 
-    private static void OnHeartbeat(ScriptLine line, ScriptCluster cluster)
+    private static void OnHeartbeat(ScriptLine line, ScriptRun run)
     {
-        var server = Up(line, cluster);
-        cluster.FireTimer(server.Id, RaftTimer.Heartbeat, $"{server.Id}: heartbeat timeout");
+        var server = Up(line, run);
+        run.FireTimer(server.Id, RaftTimer.Heartbeat, $"{server.Id}: heartbeat timeout");
     }
 
-    private static void OnRetryReads(ScriptLine line, ScriptCluster cluster)
+    private static void OnRetryReads(ScriptLine line, ScriptRun run)
     {
-        var server = Up(line, cluster);
-        cluster.FireTimer(server.Id, RaftTimer.Reads, $"{server.Id}: time to ask for read indexes again");
+        var server = Up(line, run);
+        run.FireTimer(server.Id, RaftTimer.Reads, $"{server.Id}: time to ask for read indexes again");
     }
 
-    private static void OnPass(ScriptLine line, ScriptCluster cluster) => cluster.Pass(line.Time(line.Word("a time")));
+    private static void OnPass(ScriptLine line, ScriptRun run) => run.Cluster.Pass(line.Time(line.Word("a time")));
 
-    private static void OnElect(ScriptLine line, ScriptCluster cluster)
+    private static void OnElect(ScriptLine line, ScriptRun run)
     {
-        var server = Up(line, cluster);
-        cluster.FireTimer(server.Id, RaftTimer.Election, $"{server.Id}: election timeout");
-        OnSettle(line, cluster);
+        var server = Up(line, run);
+        run.FireTimer(server.Id, RaftTimer.Election, $"{server.Id}: election timeout");
+        OnSettle(line, run);
         if (server.Server!.Role != RaftRole.Leader)
         {
             throw line.Error($"{server.Id} is {server.Server.Role} and does not lead");
         }
     }
 
-    private static void OnDeliver(ScriptLine line, ScriptCluster cluster)
+    private static void OnDeliver(ScriptLine line, ScriptRun run)
     {
-        foreach (var message in Chosen(line, cluster.Network.Flight))
+        foreach (var message in Chosen(line, run.Cluster.Bag))
         {
-            Remove(cluster.Network.Flight, message);
-            cluster.Deliver(message);
+            Remove(run.Cluster.Bag, message);
+            run.Deliver(message);
         }
     }
 
-    private static void OnSettle(ScriptLine line, ScriptCluster cluster)
+    private static void OnSettle(ScriptLine line, ScriptRun run)
     {
-        for (var bound = 2_000; cluster.Network.Flight.Count > 0; bound--)
+        for (var bound = 2_000; run.Cluster.Bag.Count > 0; bound--)
         {
             if (bound == 0)
             {
-                throw line.Error($"the servers do not come to rest; on its way is {ScriptNetwork.Of(cluster.Network.Flight[0])}");
+                throw line.Error($"the servers do not come to rest; on its way is {ScriptMessages.Of(run.Cluster.Bag[0])}");
             }
 
-            var message = cluster.Network.Flight[0];
-            cluster.Network.Flight.RemoveAt(0);
-            cluster.Deliver(message);
+            var message = run.Cluster.Bag[0];
+            run.Cluster.Bag.RemoveAt(0);
+            run.Deliver(message);
         }
     }
 
-    private static void OnDrop(ScriptLine line, ScriptCluster cluster)
+    private static void OnDrop(ScriptLine line, ScriptRun run)
     {
-        foreach (var message in Chosen(line, cluster.Network.Flight))
+        foreach (var message in Chosen(line, run.Cluster.Bag))
         {
-            Remove(cluster.Network.Flight, message);
-            cluster.Output.AddHeader($"{ScriptNetwork.Of(message)} (dropped)");
+            Remove(run.Cluster.Bag, message);
+            run.Output.AddHeader($"{ScriptMessages.Of(message)} (dropped)");
         }
     }
 
-    private static void OnDuplicate(ScriptLine line, ScriptCluster cluster) =>
-        cluster.Network.Flight.AddRange(Chosen(line, cluster.Network.Flight));
+    private static void OnDuplicate(ScriptLine line, ScriptRun run) =>
+        run.Cluster.Bag.AddRange(Chosen(line, run.Cluster.Bag));
 
-    private static void OnHold(ScriptLine line, ScriptCluster cluster) => Move(line, cluster.Network.Flight, cluster.Network.Late);
+    private static void OnHold(ScriptLine line, ScriptRun run) => Move(line, run.Cluster.Bag, run.Late);
 
-    private static void OnRelease(ScriptLine line, ScriptCluster cluster) => Move(line, cluster.Network.Late, cluster.Network.Flight);
+    private static void OnRelease(ScriptLine line, ScriptRun run) => Move(line, run.Late, run.Cluster.Bag);
 
     private static void Move(ScriptLine line, List<RaftMessage> from, List<RaftMessage> to)
     {
@@ -176,96 +177,95 @@ internal static class ScriptCommands
     {
         var (from, to) = line.Take("all") ? (null, null) : line.Way();
         var chosen = messages.Where(message => (from ?? message.From) == message.From && (to ?? message.To) == message.To).ToList();
-        if (Array.Find(ScriptNetwork.Kinds, line.Take) is { } kind)
+        if (Array.Find(ScriptMessages.Kinds, line.Take) is { } kind)
         {
-            chosen.RemoveAll(message => ScriptNetwork.KindOf(message) != kind);
+            chosen.RemoveAll(message => ScriptMessages.KindOf(message) != kind);
         }
 
         chosen = line.Take("first") ? [.. chosen.Take(1)] : line.Take("last") ? [.. chosen.TakeLast(1)] : chosen;
         if (line.HasMore)
         {
-            throw line.Error($"'{line.Word("")}' is none of the kinds {string.Join(", ", ScriptNetwork.Kinds)}, nor first or last");
+            throw line.Error($"'{line.Word("")}' is none of the kinds {string.Join(", ", ScriptMessages.Kinds)}, nor first or last");
         }
 
         return chosen.Count > 0 ? chosen : throw line.Error(
             "there is no such message; there are "
             + (messages.Count == 0
                 ? "none"
-                : string.Join("; ", messages.Select(message => $"{ScriptNetwork.KindOf(message)} {ScriptNetwork.Of(message)}"))));
+                : string.Join("; ", messages.Select(message => $"{ScriptMessages.KindOf(message)} {ScriptMessages.Of(message)}"))));
     }
 
-    private static void OnCut(ScriptLine line, ScriptCluster cluster)
+    private static void OnCut(ScriptLine line, ScriptRun run)
     {
         if (line.IsAtWay())
         {
-            CutWay(line, cluster);
+            CutWay(line, run);
             return;
         }
 
-        List<ServerId> ones = [Known(line, cluster, line.Server()).Id];
+        List<ServerId> ones = [Known(line, run, line.Server()).Id];
         List<ServerId> others = [];
         while (line.HasMore && !line.Take("|"))
         {
-            ones.Add(Known(line, cluster, line.Server()).Id);
+            ones.Add(Known(line, run, line.Server()).Id);
         }
 
-        others.AddRange(line.Servers().Select(id => Known(line, cluster, id).Id));
+        others.AddRange(line.Servers().Select(id => Known(line, run, id).Id));
         if (others.Count == 0)
         {
-            others = ones.Count == 1 ? [.. cluster.Servers.Select(server => server.Id)] : ones[1..];
+            others = ones.Count == 1 ? [.. run.Servers.Select(server => server.Id)] : ones[1..];
             ones = ones[..1];
         }
 
         foreach (var (one, other) in ones.SelectMany(one => others.Select(other => (one, other))))
         {
-            cluster.Network.Cut(one, other);
-            cluster.Network.Cut(other, one);
+            run.Cluster.Cut(one, other);
         }
     }
 
-    private static void CutWay(ScriptLine line, ScriptCluster cluster)
+    private static void CutWay(ScriptLine line, ScriptRun run)
     {
         var (from, to) = line.Way();
-        foreach (var one in cluster.Servers.Where(server => from is null || server.Id == from))
+        foreach (var one in run.Servers.Where(server => from is null || server.Id == from))
         {
-            foreach (var other in cluster.Servers.Where(server => to is null || server.Id == to))
+            foreach (var other in run.Servers.Where(server => to is null || server.Id == to))
             {
-                cluster.Network.Cut(one.Id, other.Id);
+                run.Cluster.CutWay(one.Id, other.Id);
             }
         }
     }
 
-    private static void OnHeal(ScriptLine line, ScriptCluster cluster)
+    private static void OnHeal(ScriptLine line, ScriptRun run)
     {
         if (line.HasMore)
         {
-            cluster.Network.Heal(Known(line, cluster, line.Server()).Id, Known(line, cluster, line.Server()).Id);
+            run.Cluster.Heal(Known(line, run, line.Server()).Id, Known(line, run, line.Server()).Id);
         }
         else
         {
-            cluster.Network.HealAll();
+            run.Cluster.Heal();
         }
     }
 
-    private static void OnPropose(ScriptLine line, ScriptCluster cluster)
+    private static void OnPropose(ScriptLine line, ScriptRun run)
     {
-        var id = Up(line, cluster).Id;
+        var id = Up(line, run).Id;
         List<string> commands = [line.Word("a command")];
         while (line.HasMore)
         {
             commands.Add(line.Word(""));
         }
 
-        var proposals = commands.Select(command => new Proposal(cluster.NextRequest(), Put(command), Forwarded: false)).ToList();
+        var proposals = commands.Select(command => new Proposal(run.NextRequest(), Put(command), Forwarded: false)).ToList();
         var names = proposals.Zip(commands, (proposal, command) => $"{command} as {proposal.Request}");
-        cluster.Step(id, new Propose(cluster.Now, proposals), $"{id}: propose {string.Join(", ", names)}");
+        run.Step(id, new Propose(run.Now, proposals), $"{id}: propose {string.Join(", ", names)}");
     }
 
-    private static void OnRead(ScriptLine line, ScriptCluster cluster)
+    private static void OnRead(ScriptLine line, ScriptRun run)
     {
-        var id = Up(line, cluster).Id;
+        var id = Up(line, run).Id;
         var how = line.OneOf("linearizable", "linearizable-local", "local", "stale", "at-index");
-        var read = new Read(cluster.Now, cluster.NextRequest(), Forwarded: false);
+        var read = new Read(run.Now, run.NextRequest(), Forwarded: false);
         read = how switch
         {
             "linearizable-local" => read with { Consistency = ReadConsistency.LinearizableLocal },
@@ -282,12 +282,12 @@ internal static class ScriptCommands
             },
             _ => read,
         };
-        cluster.Step(id, read, $"{id}: read {read.Request}, {how}");
+        run.Step(id, read, $"{id}: read {read.Request}, {how}");
     }
 
-    private static void OnChange(ScriptLine line, ScriptCluster cluster)
+    private static void OnChange(ScriptLine line, ScriptRun run)
     {
-        var id = Up(line, cluster).Id;
+        var id = Up(line, run).Id;
         List<MemberChange> changes = [];
         List<string> words = [];
         do
@@ -299,76 +299,76 @@ internal static class ScriptCommands
             {
                 "promote" => new PromoteMember(member),
                 "remove" => new RemoveMember(member),
-                _ => new AddMember(member, Address: "", cluster.IncarnationOf(member), AsLearner: what == "add-learner"),
+                _ => new AddMember(member, Address: "", run.IncarnationOf(member), AsLearner: what == "add-learner"),
             });
         }
         while (line.HasMore);
-        var request = cluster.NextRequest();
-        var change = new ChangeMembers(cluster.Now, request, changes, Forwarded: false);
-        cluster.Step(id, change, $"{id}: {string.Join(", ", words)} as {request}");
+        var request = run.NextRequest();
+        var change = new ChangeMembers(run.Now, request, changes, Forwarded: false);
+        run.Step(id, change, $"{id}: {string.Join(", ", words)} as {request}");
     }
 
-    private static void OnTransfer(ScriptLine line, ScriptCluster cluster)
+    private static void OnTransfer(ScriptLine line, ScriptRun run)
     {
-        var id = Up(line, cluster).Id;
+        var id = Up(line, run).Id;
         var target = line.OptionalServer();
-        var request = cluster.NextRequest();
+        var request = run.NextRequest();
         var header = $"{id}: transfer the leadership to {target?.Value ?? "the best placed"} as {request}";
-        cluster.Step(id, new TransferLeadership(cluster.Now, request, target, Forwarded: false), header);
+        run.Step(id, new TransferLeadership(run.Now, request, target, Forwarded: false), header);
     }
 
-    private static void OnSnapshot(ScriptLine line, ScriptCluster cluster)
+    private static void OnSnapshot(ScriptLine line, ScriptRun run)
     {
-        var id = Up(line, cluster).Id;
-        cluster.Step(id, new SnapshotWanted(cluster.Now), $"{id}: a snapshot is wanted");
+        var id = Up(line, run).Id;
+        run.Step(id, new SnapshotWanted(run.Now), $"{id}: a snapshot is wanted");
     }
 
-    private static void OnDisk(ScriptLine line, ScriptCluster cluster)
+    private static void OnDisk(ScriptLine line, ScriptRun run)
     {
-        var server = Up(line, cluster);
+        var server = Up(line, run);
         switch (line.OneOf("stall", "catch-up", "full", "free"))
         {
             case "stall":
                 server.DiskIsStalled = true;
                 break;
             case "catch-up":
-                cluster.LetDiskCatchUp(server.Id);
+                run.ResumeDisk(server.Id);
                 break;
             case "full":
-                cluster.Step(server.Id, new DiskSpaceChanged(cluster.Now, IsFull: true), $"{server.Id}: the disk is full");
+                run.Step(server.Id, new DiskSpaceChanged(run.Now, IsFull: true), $"{server.Id}: the disk is full");
                 break;
             default:
-                cluster.Step(server.Id, new DiskSpaceChanged(cluster.Now, IsFull: false), $"{server.Id}: the disk has room");
+                run.Step(server.Id, new DiskSpaceChanged(run.Now, IsFull: false), $"{server.Id}: the disk has room");
                 break;
         }
     }
 
-    private static void OnDisconnect(ScriptLine line, ScriptCluster cluster)
+    private static void OnDisconnect(ScriptLine line, ScriptRun run)
     {
-        var (server, peer) = (Up(line, cluster).Id, Known(line, cluster, line.Server()).Id);
-        cluster.Step(server, new PeerDisconnected(cluster.Now, peer), $"{server}: its connection with {peer} ends");
+        var (server, peer) = (Up(line, run).Id, Known(line, run, line.Server()).Id);
+        run.Step(server, new PeerDisconnected(run.Now, peer), $"{server}: its connection with {peer} ends");
     }
 
-    private static void OnCrash(ScriptLine line, ScriptCluster cluster)
+    private static void OnCrash(ScriptLine line, ScriptRun run)
     {
         do
         {
-            cluster.Crash(Up(line, cluster).Id);
+            run.Crash(Up(line, run).Id);
         }
         while (line.HasMore);
     }
 
-    private static void OnRestart(ScriptLine line, ScriptCluster cluster)
+    private static void OnRestart(ScriptLine line, ScriptRun run)
     {
         do
         {
-            var server = Known(line, cluster, line.Server());
+            var server = Known(line, run, line.Server());
             if (server.Server is not null)
             {
-                cluster.Crash(server.Id);
+                run.Crash(server.Id);
             }
 
-            cluster.Start(server.Id);
+            run.Start(server.Id);
         }
         while (line.HasMore);
     }

@@ -1,4 +1,5 @@
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Tests.Harness;
 
 namespace AkkaRaft.Core.Tests.Scripts;
 
@@ -13,7 +14,7 @@ internal sealed class ScriptProperties
     /// <summary>What is committed, and the term in which that was seen first.</summary>
     private readonly Dictionary<LogIndex, (LogEntry Entry, Term Since)> _committed = [];
 
-    public void Check(IEnumerable<ScriptServer> running)
+    public void Check(IEnumerable<ScriptedNode> running)
     {
         var servers = running.ToList();
         foreach (var server in servers)
@@ -34,7 +35,7 @@ internal sealed class ScriptProperties
         }
     }
 
-    private static void CheckLogMatching(ScriptServer one, ScriptServer other)
+    private static void CheckLogMatching(ScriptedNode one, ScriptedNode other)
     {
         var pairs = one.Log().Join(other.Log(), entry => entry.Index, entry => entry.Index, (left, right) => (left, right)).ToList();
         var lastMatch = pairs.FindLastIndex(pair => pair.left.Term == pair.right.Term);
@@ -52,14 +53,14 @@ internal sealed class ScriptProperties
         }
     }
 
-    private void CheckElectionSafety(ScriptServer leader)
+    private void CheckElectionSafety(ScriptedNode leader)
     {
         var term = leader.Server!.CurrentTerm;
         var first = _leaders.TryAdd(term, leader.Id) ? leader.Id : _leaders[term];
         Require("Election Safety", first == leader.Id, $"{first} and {leader.Id} lead in term {term}");
     }
 
-    private void CheckLeaderAppendOnly(ScriptServer leader)
+    private void CheckLeaderAppendOnly(ScriptedNode leader)
     {
         var term = leader.Server!.CurrentTerm;
         var log = leader.Log().ToDictionary(entry => entry.Index);
@@ -73,7 +74,7 @@ internal sealed class ScriptProperties
     }
 
     /// <summary>A leader that was elected by votes that came late may be of an earlier term than what was committed since.</summary>
-    private void CheckLeaderCompleteness(ScriptServer leader)
+    private void CheckLeaderCompleteness(ScriptedNode leader)
     {
         var (term, gone) = (leader.Server!.CurrentTerm, leader.Server.LastIncludedIndex);
         foreach (var (entry, since) in _committed.Values.Where(committed => committed.Since < term && committed.Entry.Index > gone))
@@ -82,7 +83,7 @@ internal sealed class ScriptProperties
         }
     }
 
-    private void CheckStateMachineSafety(ScriptServer server)
+    private void CheckStateMachineSafety(ScriptedNode server)
     {
         var commit = server.Server!.CommitIndex;
         foreach (var entry in server.Log().Where(entry => entry.Index <= commit))

@@ -1,4 +1,5 @@
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Tests.Harness;
 
 namespace AkkaRaft.Core.Tests.Scripts;
 
@@ -6,7 +7,7 @@ namespace AkkaRaft.Core.Tests.Scripts;
 internal static class ScriptReports
 {
     /// <summary>Roles, terms, votes and positions.</summary>
-    public static void Status(ScriptCluster cluster, IEnumerable<ScriptServer> servers)
+    public static void Status(ScriptRun run, IEnumerable<ScriptedNode> servers)
     {
         List<IReadOnlyList<string>> rows = [["server", "role", "term", "vote", "leader", "last", "commit", "applied"]];
         foreach (var each in servers)
@@ -20,11 +21,11 @@ internal static class ScriptReports
                 ]);
         }
 
-        cluster.Output.AddTable(rows);
+        run.Output.AddTable(rows);
     }
 
     /// <summary>The term of each entry, by index, as in the paper's figures. A dot stands for an entry that only a snapshot has.</summary>
-    public static void Logs(ScriptCluster cluster, IReadOnlyList<ScriptServer> servers)
+    public static void Logs(ScriptRun run, IReadOnlyList<ScriptedNode> servers)
     {
         var last = servers.Max(server => server.Server?.LastLogIndex.Value ?? 0);
         var indexes = Enumerable.Range(1, (int)last).Select(index => new LogIndex(index)).ToList();
@@ -34,55 +35,55 @@ internal static class ScriptReports
             rows.Add(each.Server is { } server ? [each.Id.Value, .. indexes.Select(index => CellOf(server, index))] : [each.Id.Value, "down"]);
         }
 
-        cluster.Output.AddTable(rows);
+        run.Output.AddTable(rows);
     }
 
     /// <summary>The entries of one server, with what they carry.</summary>
-    public static void Log(ScriptCluster cluster, ScriptServer server)
+    public static void Log(ScriptRun run, ScriptedNode server)
     {
         foreach (var entry in server.Log())
         {
-            cluster.Output.Add($"{ScriptText.Of(entry)}{(entry.Index <= server.Server!.CommitIndex ? "" : " (not committed)")}");
+            run.Output.Add($"{ScriptText.Of(entry)}{(entry.Index <= server.Server!.CommitIndex ? "" : " (not committed)")}");
         }
     }
 
     /// <summary>The latest configuration in each server's log.</summary>
-    public static void Members(ScriptCluster cluster, IEnumerable<ScriptServer> servers)
+    public static void Members(ScriptRun run, IEnumerable<ScriptedNode> servers)
     {
         foreach (var each in servers)
         {
-            cluster.Output.Add($"{each.Id}: {each.Server?.Configuration.ToString() ?? "down"}");
+            run.Output.Add($"{each.Id}: {each.Server?.Configuration.ToString() ?? "down"}");
         }
     }
 
     /// <summary>What a leader knows of the others.</summary>
-    public static void Progress(ScriptCluster cluster, ScriptServer leader)
+    public static void Progress(ScriptRun run, ScriptedNode leader)
     {
         List<IReadOnlyList<string>> rows = [["member", "match", "next"]];
         rows.AddRange(leader.Server!.Progress.Select(
             member => (IReadOnlyList<string>)[member.Id.Value, member.MatchIndex.ToString(), member.NextIndex.ToString()]));
-        cluster.Output.AddTable(rows);
+        run.Output.AddTable(rows);
     }
 
     /// <summary>What each state machine has applied.</summary>
-    public static void States(ScriptCluster cluster, IEnumerable<ScriptServer> servers)
+    public static void States(ScriptRun run, IEnumerable<ScriptedNode> servers)
     {
         foreach (var each in servers)
         {
-            cluster.Output.Add($"{each.Id}: {(each.Server is null ? "down" : each.State.Length == 0 ? "nothing" : each.State)}");
+            run.Output.Add($"{each.Id}: {(each.Server is null ? "down" : ScriptText.StateOf(each))}");
         }
     }
 
-    public static void Flight(ScriptCluster cluster)
+    public static void Flight(ScriptRun run)
     {
-        foreach (var message in cluster.Network.Flight)
+        foreach (var message in run.Cluster.Bag)
         {
-            cluster.Output.Add(ScriptNetwork.Of(message));
+            run.Output.Add(ScriptMessages.Of(message));
         }
 
-        foreach (var message in cluster.Network.Late)
+        foreach (var message in run.Late)
         {
-            cluster.Output.Add($"{ScriptNetwork.Of(message)} (late)");
+            run.Output.Add($"{ScriptMessages.Of(message)} (late)");
         }
     }
 

@@ -49,10 +49,10 @@ internal static class ScriptRunner
     public static void Check(string name, string text, ProtocolRules? rules = null)
     {
         var file = new ScriptFile(name, text);
-        var cluster = new ScriptCluster(rules ?? ProtocolRules.Correct);
+        var run = new ScriptRun(rules ?? ProtocolRules.Correct);
         foreach (var block in file.Blocks)
         {
-            Compare(file, block, Run(block, cluster));
+            Compare(file, block, Run(block, run));
         }
     }
 
@@ -60,33 +60,33 @@ internal static class ScriptRunner
     public static (string Text, ScriptException? Error) Record(string name, string text)
     {
         var file = new ScriptFile(name, text);
-        var cluster = new ScriptCluster(ProtocolRules.Correct);
+        var run = new ScriptRun(ProtocolRules.Correct);
         List<IReadOnlyList<string>> outputs = [];
         ScriptException? error = null;
         foreach (var block in file.Blocks)
         {
             try
             {
-                outputs.Add(error is null ? Run(block, cluster) : block.Output);
+                outputs.Add(error is null ? Run(block, run) : block.Output);
             }
             catch (ScriptException broken)
             {
                 error = broken;
-                outputs.Add(cluster.Output.TakeAll());
+                outputs.Add(run.Output.TakeAll());
             }
         }
 
         return (file.With(outputs), error);
     }
 
-    private static IReadOnlyList<string> Run(ScriptFile.Block block, ScriptCluster cluster)
+    private static IReadOnlyList<string> Run(ScriptFile.Block block, ScriptRun run)
     {
         foreach (var command in block.Commands)
         {
-            ScriptCommands.Run(command, cluster);
+            ScriptCommands.Run(command, run);
         }
 
-        return cluster.Output.TakeAll();
+        return run.Output.TakeAll();
     }
 
     private static void Compare(ScriptFile file, ScriptFile.Block block, IReadOnlyList<string> actual)

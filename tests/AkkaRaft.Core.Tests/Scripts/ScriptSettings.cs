@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Reflection;
 using System.Text.RegularExpressions;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Tests.Harness;
 using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests.Scripts;
@@ -15,10 +16,10 @@ internal static class ScriptSettings
         .Where(property => property.CanWrite)
         .ToDictionary(property => Regex.Replace(property.Name, "(?<!^)([A-Z])", "-$1").ToLowerInvariant());
 
-    public static void SetOptions(ScriptLine line, ScriptCluster cluster)
+    public static void SetOptions(ScriptLine line, ScriptRun run)
     {
         var server = line.OptionalServer();
-        var options = server is { } one ? cluster.OptionsOf(one) : cluster.Options;
+        var options = server is { } one ? run.OptionsOf(one) : run.Options;
         do
         {
             options = With(line, options);
@@ -26,20 +27,20 @@ internal static class ScriptSettings
         while (line.HasMore);
         if (server is { } id)
         {
-            cluster.SetOptionsOf(id, options);
+            run.SetOptionsOf(id, options);
         }
         else
         {
-            cluster.Options = options;
+            run.Options = options;
         }
     }
 
-    public static void Servers(ScriptLine line, ScriptCluster cluster)
+    public static void Servers(ScriptLine line, ScriptRun run)
     {
         var count = (int)line.Number(line.Word("a number of servers"));
-        if (count is < 1 or > 9 || cluster.Servers.Any())
+        if (count is < 1 or > 9 || run.Servers.Any())
         {
-            throw line.Error(cluster.Servers.Any() ? "there are servers already; 'join' adds one" : "there are 1 to 9 servers");
+            throw line.Error(run.Servers.Any() ? "there are servers already; 'join' adds one" : "there are 1 to 9 servers");
         }
 
         var logs = Members(count).Voters.ToDictionary(id => id.Value, _ => Array.Empty<long>());
@@ -59,42 +60,42 @@ internal static class ScriptSettings
         foreach (var id in Members(count).Voters)
         {
             var log = logs[id.Value];
-            cluster.Add(id, Disk(Members(count), term ?? log.LastOrDefault(), vote: null, log));
+            run.Cluster.Add(new ScriptedNode(id, Disk(Members(count), term ?? log.LastOrDefault(), vote: null, log)));
         }
 
-        cluster.Output.IsQuiet = true;
-        Members(count).Voters.ToList().ForEach(cluster.Start);
+        run.Output.IsQuiet = true;
+        Members(count).Voters.ToList().ForEach(run.Start);
         if (hasLogs)
         {
-            ScriptReports.Logs(cluster, [.. cluster.Servers]);
+            ScriptReports.Logs(run, [.. run.Servers]);
         }
     }
 
     /// <summary>A server with an empty disk, which waits to be added.</summary>
-    public static void Join(ScriptLine line, ScriptCluster cluster)
+    public static void Join(ScriptLine line, ScriptRun run)
     {
         var id = line.Server();
-        if (cluster.Has(id))
+        if (run.Has(id))
         {
             throw line.Error($"there is an {id} already; 'restart {id}' starts it again");
         }
 
-        cluster.Add(id, new PersistentState());
-        cluster.Start(id);
+        run.Cluster.Add(new ScriptedNode(id, new PersistentState()));
+        run.Start(id);
     }
 
     /// <summary>A server loses its disk, and comes back with an empty one.</summary>
-    public static void Wipe(ScriptLine line, ScriptCluster cluster)
+    public static void Wipe(ScriptLine line, ScriptRun run)
     {
         var id = line.Server();
-        if (!cluster.Has(id))
+        if (!run.Has(id))
         {
             throw line.Error($"there is no {id} that could lose its disk");
         }
 
-        cluster.Crash(id);
-        cluster.Wipe(id);
-        cluster.Start(id);
+        run.Crash(id);
+        run.Cluster.Add(new ScriptedNode(id, new PersistentState()) { Incarnation = run.IncarnationOf(id) + 1 });
+        run.Start(id);
     }
 
     private static RaftOptions With(ScriptLine line, RaftOptions options)

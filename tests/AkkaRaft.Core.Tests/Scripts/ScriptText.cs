@@ -1,3 +1,4 @@
+using System.Text;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Tests.Harness;
@@ -8,7 +9,7 @@ namespace AkkaRaft.Core.Tests.Scripts;
 internal static class ScriptText
 {
     /// <summary>The line for an effect, or null for one that is not told: timers are the script's, and their times are drawn.</summary>
-    public static string? Of(RaftEffect effect, ScriptServer server)
+    public static string? Of(RaftEffect effect, ScriptedNode server)
     {
         if (effect is SetTimer)
         {
@@ -20,7 +21,7 @@ internal static class ScriptText
         {
             Persist persist => text + MembersIn(persist) + (server.DiskIsStalled ? " (not durable yet)" : ""),
             Reply { Failure: Rejection { Detail: { } detail } } => $"{text} ({detail})",
-            Serve => $"{text}: {(server.State.Length == 0 ? "nothing" : server.State)}",
+            Serve => $"{text}: {StateOf(server)}",
             _ => text,
         };
     }
@@ -31,10 +32,19 @@ internal static class ScriptText
 
     public static string Of(LogEntry entry) => $"{entry.Index}/{entry.Term} {PayloadOf(entry)}";
 
+    /// <summary>The commands that a server's state machine has applied.</summary>
+    public static string StateOf(ScriptedNode server)
+    {
+        var commands = server.Applied.Select(entry => entry.Payload).OfType<Command>().Select(TextOf).ToList();
+        return commands.Count == 0 ? "nothing" : string.Join(" ", commands);
+    }
+
+    private static string TextOf(Command command) => Encoding.UTF8.GetString(command.Data.Span);
+
     private static string PayloadOf(LogEntry entry) => entry.Payload switch
     {
         NoOp => "no-op",
-        Command command => ScriptServer.TextOf(command),
+        Command command => TextOf(command),
         ConfigurationChange change => change.Configuration.ToString(),
         _ => throw new ArgumentException(entry.ToString()),
     };

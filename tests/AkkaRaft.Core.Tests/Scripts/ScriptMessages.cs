@@ -4,8 +4,8 @@ using AkkaRaft.Core.Tests.Harness;
 
 namespace AkkaRaft.Core.Tests.Scripts;
 
-/// <summary>Messages between servers. None moves unless the script says so.</summary>
-internal sealed class ScriptNetwork
+/// <summary>The words with which scripts name and show messages.</summary>
+internal static class ScriptMessages
 {
     /// <summary>What messages are, as scripts call it.</summary>
     public static readonly string[] Kinds =
@@ -13,15 +13,6 @@ internal sealed class ScriptNetwork
         "pre-vote", "pre-vote-reply", "vote", "vote-reply", "heartbeat", "append", "append-reply", "snapshot", "snapshot-reply",
         "timeout-now", "read-index", "read-index-reply",
     ];
-
-    private readonly HashSet<(ServerId From, ServerId To)> _cut = [];
-    private readonly Dictionary<RaftMessage, long> _incarnations = new(ReferenceEqualityComparer.Instance);
-
-    /// <summary>Messages on their way, in the order in which they were sent.</summary>
-    public List<RaftMessage> Flight { get; } = [];
-
-    /// <summary>Messages that are late: they are on their way once they are released.</summary>
-    public List<RaftMessage> Late { get; } = [];
 
     public static string Of(RaftMessage message) => $"{message.From} to {message.To}: {TextOf(message)}";
 
@@ -42,27 +33,6 @@ internal sealed class ScriptNetwork
         ReadIndexReply => "read-index-reply",
         _ => throw new ArgumentException(message.ToString()),
     };
-
-    public void Send(RaftMessage message, long incarnation)
-    {
-        _incarnations[message] = incarnation;
-        Flight.Add(message);
-    }
-
-    /// <summary>The incarnation of a message's sender, as it was when the message was sent.</summary>
-    public long IncarnationOf(RaftMessage message) => _incarnations[message];
-
-    public bool IsCut(RaftMessage message) => _cut.Contains((message.From, message.To));
-
-    public void Cut(ServerId from, ServerId to) => _cut.Add((from, to));
-
-    public void Heal(ServerId one, ServerId other)
-    {
-        _cut.Remove((one, other));
-        _cut.Remove((other, one));
-    }
-
-    public void HealAll() => _cut.Clear();
 
     private static string TextOf(RaftMessage message)
     {

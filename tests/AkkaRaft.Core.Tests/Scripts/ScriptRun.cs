@@ -1,0 +1,138 @@
+using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Tests.Harness;
+
+namespace AkkaRaft.Core.Tests.Scripts;
+
+/// <summary>One run of a script. It writes down what its cluster does, and checks the paper's five properties after each step.</summary>
+internal sealed class ScriptRun
+{
+    private readonly Dictionary<ServerId, RaftOptions> _optionsOf = [];
+    private long _requests;
+    private long _shownEffects;
+
+    public ScriptRun(ProtocolRules rules)
+    {
+        var properties = new ScriptProperties();
+        Cluster = new ScriptedCluster(OptionsOf, seed: 0) { Rules = rules };
+        Cluster.CarriedOut += Show;
+        Cluster.Stepped += () => properties.Check(Servers.Where(node => node.Server is not null));
+    }
+
+    public ScriptedCluster Cluster { get; }
+
+    public ScriptOutput Output { get; } = new();
+
+    /// <summary>Messages that are held back. They are on their way again once they are released.</summary>
+    public List<RaftMessage> Late { get; } = [];
+
+    /// <summary>The settings of servers that start from here on and have none of their own.</summary>
+    public RaftOptions Options { get; set; } = Story.Settings;
+
+    public TimeSpan Now => Cluster.Now;
+
+    public IEnumerable<ScriptedNode> Servers => Cluster.Nodes.Values;
+
+    public ScriptedNode this[ServerId id] => Cluster.Nodes[id];
+
+    public bool Has(ServerId id) => Cluster.Nodes.ContainsKey(id);
+
+    /// <summary>Names the disk of a server; 0 if there is none yet.</summary>
+    public long IncarnationOf(ServerId id) => Cluster.Nodes.GetValueOrDefault(id)?.Incarnation ?? 0;
+
+    public RequestId NextRequest() => new(++_requests);
+
+    public RaftOptions OptionsOf(ServerId id) => _optionsOf.GetValueOrDefault(id, Options);
+
+    public void SetOptionsOf(ServerId id, RaftOptions options) => _optionsOf[id] = options;
+
+    public void Start(ServerId id)
+    {
+        Output.AddHeader($"{id}: start");
+        Cluster.Start(id);
+    }
+
+    public void Crash(ServerId id)
+    {
+        Output.AddHeader($"{id}: crash");
+        foreach (var write in this[id].Unwritten)
+        {
+            Output.AddEffect(id, $"write {write.Sequence} is lost", matters: false);
+        }
+
+        Cluster.Crash(id);
+    }
+
+    public void ResumeDisk(ServerId id)
+    {
+        if (this[id].Unwritten.LastOrDefault() is { } last)
+        {
+            Output.AddHeader($"{id}: durable up to write {last.Sequence}");
+        }
+
+        Cluster.ResumeDisk(id);
+    }
+
+    /// <summary>
+    /// Lets time pass until a server's timer is due, and fires it. The core moves an election deadline without setting the timer again, so
+    /// a timer that was only early fires once more.
+    /// </summary>
+    public void FireTimer(ServerId id, RaftTimer timer, string header)
+    {
+        var shownBefore = _shownEffects;
+        AwaitTimer(id, timer);
+        Step(id, new TimerElapsed(Now, timer), header);
+        if (timer == RaftTimer.Election && _shownEffects == shownBefore)
+        {
+            AwaitTimer(id, timer);
+            Cluster.Step(id, new TimerElapsed(Now, timer));
+        }
+    }
+
+    /// <summary>Hands a message over, or has it lost where the way is cut or the addressee down.</summary>
+    public void Deliver(RaftMessage message)
+    {
+        var text = ScriptMessages.Of(message);
+        if (Cluster.IsCut(message))
+        {
+            Output.AddHeader($"{text} (lost: the way is cut)");
+        }
+        else if (!Has(message.To) || this[message.To].Server is null)
+        {
+            Output.AddHeader($"{text} (lost: {message.To} is down)");
+        }
+        else
+        {
+            Output.AddHeader(text);
+            Cluster.Hand(message);
+        }
+    }
+
+    public void Step(ServerId id, RaftInput input, string header)
+    {
+        Output.AddHeader(header);
+        Cluster.Step(id, input);
+    }
+
+    private void AwaitTimer(ServerId id, RaftTimer timer)
+    {
+        if (!this[id].Timers.Remove(timer, out var due))
+        {
+            throw new InvalidOperationException($"the {timer} timer of {id} is not set");
+        }
+
+        if (due > Now)
+        {
+            Cluster.Pass(due - Now);
+        }
+    }
+
+    private void Show(ScriptedNode node, RaftEffect effect, RaftRole former)
+    {
+        if (ScriptText.Of(effect, node) is { } text)
+        {
+            Output.AddEffect(node.Id, text, ScriptText.Matters(effect, former));
+            _shownEffects++;
+        }
+    }
+}
