@@ -130,34 +130,18 @@ public sealed class DamageTests
 
     [Fact]
     [Trait("Lane", "ci")]
-    public async Task A_repaired_node_neither_restores_its_backup_nor_forms_a_region()
-    {
-        await using var cluster = new RegionCluster(groups: 1);
-        Directory.CreateDirectory(cluster.DirectoryOf(1));
-        await File.WriteAllTextAsync(Path.Combine(cluster.DirectoryOf(1), "identity.json.damaged-20260101-000000"), "");
-        cluster.Configure = (region, node) => region.RestoreFrom = node == 1 ? cluster.PathOf("missing.zip") : null;
-
-        await cluster.LaunchAsync(1);
-
-        await cluster.AwaitAsync(1, "the reason", status => status.WhyWaiting!.Contains("waits for the placement from another node"));
-    }
-
-    [Theory]
-    [Trait("Lane", "ci")]
-    [InlineData("raft.db", "raft.db is missing or empty")]
-    [InlineData("placement", "The file 'placement' is missing")]
-    public async Task Without_repair_a_lost_file_stops_the_host(string file, string error)
+    public async Task Without_repair_a_lost_placement_stops_the_host()
     {
         await using var cluster = new RegionCluster(groups: 1) { Configure = (region, _) => region.Repair = false };
         await cluster.StartAsync(1, 2, 3);
         await cluster.DepositEverywhereAsync(3);
         await cluster.KillAsync(3);
-        Array.ForEach(Directory.GetFiles(cluster.DirectoryOf(3), $"{file}*"), File.Delete);
+        Array.ForEach(Directory.GetFiles(cluster.DirectoryOf(3), "placement*"), File.Delete);
 
         var failure = await Assert.ThrowsAsync<RaftStartException>(() => cluster.LaunchAsync(3));
 
         Assert.IsType<DataDamagedException>(failure.InnerException);
-        Assert.Contains(error, failure.Message);
+        Assert.Contains("The file 'placement' is missing", failure.Message);
         Assert.Contains("If the other nodes have the same error, keep the directories", failure.Message);
     }
 

@@ -1,7 +1,6 @@
 using System.Runtime.Versioning;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Configuration;
-using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Disks;
 
@@ -37,24 +36,7 @@ public sealed class PrivateFilesTests
         AssertPrivate(cluster.DataFolder(0));
     }
 
-    [Fact]
-    public async Task A_host_creates_private_files_and_leaves_other_files_alone()
-    {
-        using var folder = new TemporaryFolder();
-        var data = Directory.CreateDirectory(Path.Combine(folder.Path, "data")).FullName;
-        var other = folder.File("data/notes.txt", "not a file of the server");
-        File.SetUnixFileMode(other, OwnerFile | UnixFileMode.OtherRead);
-        await using var host = SqliteHost.In(data);
-        await host.StartAsync();
-        await host.Client.ActivateRulesAsync(1);
-        await host.StopAsync();
-
-        Assert.Equal(OwnerFile | UnixFileMode.OtherRead, File.GetUnixFileMode(other));
-        File.Delete(other);
-        AssertPrivate(data);
-    }
-
-    private static void AssertPrivate(string directory) => Assert.All(
+    internal static void AssertPrivate(string directory) => Assert.All(
         Directory.GetFileSystemEntries(directory, "*", SearchOption.AllDirectories).Append(directory),
         path => Assert.Equal(Directory.Exists(path) ? OwnerFile | UnixFileMode.UserExecute : OwnerFile, File.GetUnixFileMode(path)));
 }

@@ -95,15 +95,14 @@ public sealed class HostRepairTests
     }
 
     [Theory]
-    [InlineData(2, true, "raft.db")]
-    [InlineData(2, true, "*.snapshot")]
-    [InlineData(3, false, "raft.db")]
-    public async Task A_host_keeps_its_files_if_the_others_are_no_majority_or_repair_is_off(int size, bool repair, string damaged)
+    [InlineData("raft.db")]
+    [InlineData("*.snapshot")]
+    public async Task A_host_keeps_its_files_if_the_others_are_no_majority(string damaged)
     {
-        await using var cluster = await StoppedClusterAsync(Typed, Sqlite, size);
+        await using var cluster = await StoppedClusterAsync(Typed, Sqlite, size: 2);
         Damage(cluster.DirectoryOf(0), damaged);
 
-        Assert.Contains("damaged", await cluster.RefusalAsync(0, raft => raft.Repair = repair));
+        Assert.Contains("damaged", await cluster.RefusalAsync(0, raft => raft.Repair = true));
         Assert.Empty(Directory.GetFileSystemEntries(cluster.DirectoryOf(0), SetAside));
     }
 

@@ -21,6 +21,9 @@ internal class HostNodes : ThreeNodes
     /// <summary>The backup that node 0 gets at its next start.</summary>
     public string? RestoreFrom { get; set; }
 
+    /// <summary>The exception whose message <see cref="RefusalAsync"/> has returned last.</summary>
+    public RaftStartException? LastRefusal { get; private set; }
+
     protected override IEnumerable<string> Log => Hosts.Running.Order().Reverse().SelectMany(node => Hosts[node].Printed);
 
     protected override string[] Target => ["--contact", .. All.Select(node => $"app@{AddressOf(node)}")];
@@ -35,9 +38,9 @@ internal class HostNodes : ThreeNodes
     public override async Task<string> RefusalAsync(int node)
     {
         Launch(node);
-        var refusal = await Assert.ThrowsAsync<RaftStartException>(() => Hosts[node].Started.WaitAsync(Eventually.Patience));
+        LastRefusal = await Assert.ThrowsAsync<RaftStartException>(() => Hosts[node].Started.WaitAsync(Eventually.Patience));
         await KillAsync(node);
-        return refusal.Message;
+        return LastRefusal.Message;
     }
 
     public override Task KillAsync(params int[] nodes) => Hosts.KillAsync(nodes);

@@ -1,4 +1,6 @@
+using System.Runtime.Versioning;
 using System.Text.Json.Nodes;
+using AkkaRaft.EndToEnd.Disks;
 using AkkaRaft.EndToEnd.Hosts;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Configuration;
@@ -12,6 +14,13 @@ namespace AkkaRaft.EndToEnd.Safeguards;
 public sealed class SafeguardTests
 {
     public static TheoryData<NodeKind> Kinds => [.. Enum.GetValues<NodeKind>()];
+
+    public static TheoryData<NodeKind, string> KindsAndJournals => new()
+    {
+        { NodeKind.Program, HostCluster.Sqlite }, { NodeKind.Program, HostCluster.RaftLog },
+        { NodeKind.Host, HostCluster.Sqlite }, { NodeKind.Host, HostCluster.RaftLog },
+        { NodeKind.Region, HostCluster.Sqlite }, { NodeKind.Region, HostCluster.RaftLog },
+    };
 
     // The data directory.
 
@@ -85,17 +94,26 @@ public sealed class SafeguardTests
 
     [Theory]
     [Trait("Lane", "nightly-safeguards")]
-    [MemberData(nameof(Kinds))]
-    public async Task The_file_journal_is_in_the_folder_raft_log_and_all_files_are_private(NodeKind kind)
+    [UnsupportedOSPlatform("windows")]
+    [MemberData(nameof(KindsAndJournals))]
+    public async Task The_journal_is_in_its_place_and_only_the_files_of_the_node_are_made_private(NodeKind kind, string journal)
     {
         await using var nodes = Of(kind);
-        nodes.Journal = HostCluster.RaftLog;
+        nodes.Journal = journal;
         var directory = Directory.CreateDirectory(nodes.DirectoryOf(0)).FullName;
+        var other = Path.Combine(directory, "notes.txt");
+        File.WriteAllText(other, "not a file of the server");
+        var shared = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.OtherRead;
+        File.SetUnixFileMode(other, shared);
 
         await CreateDirectoryAsync(nodes);
 
-        Assert.NotEmpty(Directory.GetFiles(Path.Combine(directory, "raft-log"), "*.segment", SearchOption.AllDirectories));
-        Assert.DoesNotContain(Directory.GetFileSystemEntries(directory, "*", SearchOption.AllDirectories).Append(directory), OthersCanRead);
+        Assert.NotEmpty(journal == HostCluster.RaftLog
+            ? Directory.GetFiles(Path.Combine(directory, "raft-log"), "*.segment", SearchOption.AllDirectories)
+            : Directory.GetFiles(directory, "raft.db"));
+        Assert.Equal(shared, File.GetUnixFileMode(other));
+        File.Delete(other);
+        PrivateFilesTests.AssertPrivate(directory);
     }
 
     [Theory]
@@ -123,12 +141,7 @@ public sealed class SafeguardTests
 
     [Theory]
     [Trait("Lane", "nightly-safeguards")]
-    [InlineData(NodeKind.Program, HostCluster.Sqlite)]
-    [InlineData(NodeKind.Program, HostCluster.RaftLog)]
-    [InlineData(NodeKind.Host, HostCluster.Sqlite)]
-    [InlineData(NodeKind.Host, HostCluster.RaftLog)]
-    [InlineData(NodeKind.Region, HostCluster.Sqlite)]
-    [InlineData(NodeKind.Region, HostCluster.RaftLog)]
+    [MemberData(nameof(KindsAndJournals))]
     public async Task A_directory_that_is_moved_while_in_use_takes_its_node_out_until_it_is_put_back(NodeKind kind, string journal)
     {
         await using var nodes = Of(kind);
@@ -164,7 +177,7 @@ public sealed class SafeguardTests
     [Theory]
     [Trait("Lane", "nightly-safeguards")]
     [MemberData(nameof(Kinds))]
-    public async Task Without_repair_a_lost_journal_stops_the_node(NodeKind kind)
+    public async Task Without_repair_a_lost_or_damaged_journal_stops_the_node(NodeKind kind)
     {
         await using var nodes = Of(kind);
         await CreateDirectoryAsync(nodes);
@@ -172,7 +185,17 @@ public sealed class SafeguardTests
 
         DeleteJournal(nodes);
 
-        Assert.Contains("raft.db is missing or empty", await nodes.RefusalAsync(0));
+        var refusal = await nodes.RefusalAsync(0);
+        Assert.Contains("raft.db is missing or empty", refusal);
+        if (nodes is RegionNodes region)
+        {
+            Assert.IsType<DataDamagedException>(region.LastRefusal!.InnerException);
+            Assert.Contains("If the other nodes have the same error, keep the directories", refusal);
+        }
+
+        File.WriteAllText(JournalOf(nodes), "not a database");
+
+        Assert.Contains("damaged", await nodes.RefusalAsync(0));
         Assert.Empty(SetAsideIn(nodes));
     }
 
@@ -230,6 +253,11 @@ public sealed class SafeguardTests
         await using var nodes = Of(kind);
         Directory.CreateDirectory(nodes.DirectoryOf(0));
         File.WriteAllText($"{IdentityOf(nodes)}.damaged-20260101-000000", "");
+        if (nodes is RegionNodes region)
+        {
+            // The start would fail if the node tried to restore this backup.
+            region.RestoreFrom = nodes.PathOf("missing.zip");
+        }
 
         nodes.Launch(0);
 
@@ -355,7 +383,4 @@ public sealed class SafeguardTests
 
     private static void DeleteJournal(ThreeNodes nodes) =>
         Array.ForEach(Directory.GetFiles(nodes.DirectoryOf(0), "raft.db*"), File.Delete);
-
-    private static bool OthersCanRead(string path) =>
-        !OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & (UnixFileMode.GroupRead | UnixFileMode.OtherRead)) != 0;
 }
