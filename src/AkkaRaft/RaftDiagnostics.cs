@@ -6,7 +6,7 @@ namespace AkkaRaft;
 /// <summary>The names to pass to OpenTelemetry's <c>AddMeter</c> and <c>AddSource</c>. Nothing is recorded without a listener.</summary>
 public static class RaftDiagnostics
 {
-    /// <summary>The name of the meter. <c>docs/guide/operations.md</c> lists its instruments.</summary>
+    /// <summary>The name of the meter. <c>docs/guide/reference/metrics.md</c> lists its instruments.</summary>
     public const string MeterName = "AkkaRaft";
 
     /// <summary>The name of the <see cref="ActivitySource"/>.</summary>

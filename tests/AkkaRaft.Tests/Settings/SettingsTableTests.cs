@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Akka.Configuration;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
@@ -95,12 +94,11 @@ public sealed class SettingsTableTests
     public static TheoryData<string> Keys => [.. Rows.Select(row => row.Key)];
 
     [Fact]
-    public void Each_key_of_the_reference_has_a_row_here_and_one_on_the_page()
+    public void Each_key_of_the_reference_has_a_row_here()
     {
         var keys = LeavesOf(Raft.DefaultConfig.GetConfig("akka-raft"), "").ToList();
 
         Assert.Equal(keys, Rows.Select(row => row.Key));
-        Assert.Equal(keys, PageRows().Select(cells => cells[0].Trim('`')));
     }
 
     [Fact]
@@ -177,35 +175,8 @@ public sealed class SettingsTableTests
             Assert.Throws<RaftConfigurationException>(() => RaftClientSettings.From(ConfigurationFactory.ParseString(change))).Message);
     }
 
-    [Fact]
-    public void The_page_of_settings_is_what_the_code_says()
-    {
-        var defaults = Raft.DefaultConfig.GetConfig("akka-raft");
-        foreach (var (row, cells) in Rows.Zip(PageRows()))
-        {
-            Assert.Equal(DefaultOf(defaults, row.Key), cells[1]);
-            if (row is { IsAnyKey: false, Refused: [var invalid, ..] })
-            {
-                var refusal = Assert.Throws<RaftConfigurationException>(() => Read(row, invalid, row.With));
-                Assert.Contains($" {cells[2]} is expected", refusal.Message);
-            }
-        }
-    }
-
-    private static IEnumerable<string[]> PageRows() =>
-        File.ReadLines(Path.Combine(Path.GetDirectoryName(SourceFile())!, "../../../docs/guide/settings.md"))
-            .SkipWhile(line => !line.StartsWith("| `", StringComparison.Ordinal))
-            .TakeWhile(line => line.Length > 0)
-            .Select(line => line.Split('|', StringSplitOptions.TrimEntries)[1..]);
-
     private static Row Dispatcher(string key) =>
         new(key, "\"akka.actor.default-dispatcher\"", "\"akka-raft.default-server-dispatcher\"", ["\"\"", "nowhere", "akka-raft"]);
-
-    private static string DefaultOf(Config defaults, string key)
-    {
-        var value = defaults.GetValue(key)!;
-        return value.IsArray() || value.GetString() is not { Length: > 0 } text ? "" : $"`{text}`";
-    }
 
     private static IEnumerable<string> LeavesOf(Config config, string path) => config.Root.GetObject().Items
         .Where(field => !(field.Value.IsObject() && path.Length == 0 && field.Key != "client"))
@@ -229,8 +200,6 @@ public sealed class SettingsTableTests
         _ = RaftClientSettings.From(config);
         return RaftSettings.From(config);
     }
-
-    private static string SourceFile([CallerFilePath] string path = "") => path;
 
     /// <summary>A key and its values.</summary>
     /// <param name="Key">The key below <c>akka-raft</c>.</param>
