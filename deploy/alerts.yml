@@ -1,4 +1,4 @@
-# Prometheus alerts for the scrape job "akkaraft". The thresholds suit hocon/cluster.conf; docs/guide/operations.md lists the metrics.
+# Prometheus alerts for the scrape job "akkaraft". The thresholds suit hocon/cluster.conf. See docs/guide/reference/metrics.md.
 # After a change, run: promtool test rules alerts.test.yml
 groups:
   - name: akkaraft

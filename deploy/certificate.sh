@@ -1,5 +1,5 @@
 #!/bin/sh
-# Creates or renews a key and a certificate below the current directory. It needs OpenSSL 3. See docs/guide/deployment.md.
+# Creates or renews a key and a certificate below the current directory. It needs OpenSSL 3. See docs/guide/program/containers.md.
 #
 #   certificate.sh node NAME HOSTS      tls/NAME.crt and .key, from the members' CA. HOSTS is a list such as DNS:raft1,IP:127.0.0.1
 #   certificate.sh operator NAME        certificates/NAME.crt and .key, from the members' CA

@@ -1,4 +1,4 @@
-# Three akkaraft nodes on one machine. They need certificates in ./tls; see docs/guide/deployment.md.
+# Three akkaraft nodes on one machine. They need certificates in ./tls; see docs/guide/program/containers.md.
 name: akkaraft
 
 x-node: &node

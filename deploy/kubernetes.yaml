@@ -1,4 +1,4 @@
-# Three akkaraft nodes. They need the image of deploy/Dockerfile and the secret akkaraft-tls; see docs/guide/deployment.md.
+# Three akkaraft nodes. They need the image of deploy/Dockerfile and the secret akkaraft-tls; see docs/guide/program/containers.md.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -82,7 +82,7 @@ metadata:
   name: akkaraft
 spec:
   serviceName: akkaraft
-  # Changing this number does not change the members. See docs/guide/deployment.md.
+  # Changing this number does not change the members. See docs/guide/program/containers.md.
   replicas: 3
   # A new cluster forms only when all members run.
   podManagementPolicy: Parallel

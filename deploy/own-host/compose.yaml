@@ -1,4 +1,4 @@
-# Three hosts of samples/WebCounter on one machine. They need certificates in ./tls; see docs/guide/deployment.md.
+# Three hosts of samples/WebCounter on one machine. They need certificates in ./tls; see docs/guide/host/containers.md.
 name: counter
 
 x-host: &host

@@ -1,4 +1,4 @@
-# Three hosts of samples/WebCounter. They need its image and the secret counter-tls; see docs/guide/deployment.md.
+# Three hosts of samples/WebCounter. They need its image and the secret counter-tls; see docs/guide/host/containers.md.
 # Gives each pod the name POD.counter.
 apiVersion: v1
 kind: Service
@@ -56,7 +56,7 @@ metadata:
   name: counter
 spec:
   serviceName: counter
-  # Changing this number does not change the members. See docs/guide/deployment.md.
+  # Changing this number does not change the members. See docs/guide/host/containers.md.
   replicas: 3
   # A new cluster forms only when all members run.
   podManagementPolicy: Parallel

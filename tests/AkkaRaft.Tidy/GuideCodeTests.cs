@@ -29,6 +29,7 @@ public partial class GuideCodeTests
         {
             protected RaftClient raft; protected IActorRef server; protected KeyValueClient store;
             protected ActorSystem system; protected AkkaConfigurationBuilder akka; protected IServiceCollection services;
+            protected RaftRegionOptions region;
             protected string[] args, contacts; protected CancellationToken stop; protected ConcurrentDictionary<string, string> settings;
             protected Func<long, CancellationToken, Task> WriteReportAsync; protected Func<CancellationToken, Task> LeadAsync;
         }

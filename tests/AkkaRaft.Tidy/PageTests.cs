@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace AkkaRaft.Tidy;
 
-/// <summary>The links and excerpts of the pages are right. SettingsTableTests checks that every setting is documented.</summary>
+/// <summary>The links and excerpts of the pages are right. ReferenceTests checks the reference pages.</summary>
 public partial class PageTests
 {
     [Fact]
@@ -12,9 +12,17 @@ public partial class PageTests
     [Fact]
     public void The_index_of_the_guide_lists_every_page() => Findings.AssertNone(
         from page in Repository.Files("docs/guide", "*.md")
-        let name = Path.GetFileName(page)
+        let name = page["docs/guide/".Length..]
         where name != "README.md" && !Repository.Read("docs/guide/README.md").Contains($"]({name})")
         select page);
+
+    /// <summary>Comments name pages by their path, where no link can be checked.</summary>
+    [Fact]
+    public void The_files_for_operators_name_only_pages_that_exist() => Findings.AssertNone(
+        from path in Repository.Files("deploy", "*").Concat(Repository.Files("hocon", "*"))
+        from page in NamedPage().Matches(Repository.Read(path))
+        where !File.Exists(Path.Combine(Repository.Root, page.Value))
+        select $"{path}: {page.Value}");
 
     [Fact]
     public void The_page_for_clients_names_each_way_in_which_a_request_fails() => Findings.AssertNone(
@@ -73,6 +81,9 @@ public partial class PageTests
 
     [GeneratedRegex(@"\]\((?!https?:|mailto:)([^)\s]+)\)")]
     private static partial Regex LinkPattern();
+
+    [GeneratedRegex(@"\bdocs/[\w/-]+\.md")]
+    private static partial Regex NamedPage();
 
     [GeneratedRegex("^#+ (.*)$", RegexOptions.Multiline)]
     private static partial Regex HeadingPattern();

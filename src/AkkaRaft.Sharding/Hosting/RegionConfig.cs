@@ -28,7 +28,7 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
     private const string OwnName = "Its groups are named after the region";
     private const string NoLease = "A sleeping leader sends no heartbeats, so it has no lease";
 
-    /// <summary>The settings of a single group that have no effect on a region, and why. The guide lists them too.</summary>
+    /// <summary>The settings of a single group that have no effect on a region, and why.</summary>
     private static readonly (string Key, string Why)[] Ignored =
     [
         ("akka-raft.cluster-id", OwnName),

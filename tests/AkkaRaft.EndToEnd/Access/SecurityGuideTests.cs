@@ -4,7 +4,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Access;
 
-/// <summary>Follows the steps of <c>docs/guide/security.md</c> in a shell. Only the ports differ.</summary>
+/// <summary>Follows the steps of <c>docs/guide/program/secure.md</c> in a shell. Only the ports differ.</summary>
 [Trait("Lane", "nightly-etcd")]
 public sealed class SecurityGuideTests
 {
@@ -21,7 +21,7 @@ public sealed class SecurityGuideTests
         }
 
         Directory.CreateSymbolicLink(Path.Combine(folder.Path, "deploy"), Path.Combine(Checkout.Root, "deploy"));
-        var steps = ReadmeProgram.Read("docs/guide/security.md").Split("\n## ").Single(section => section.StartsWith("Close the README"));
+        var steps = ReadmeProgram.Read("docs/guide/program/secure.md");
         folder.File("closed.conf", BlocksOf(steps, "hocon").Single());
 
         // A line with a comment must fail with the comment's words.

@@ -3,7 +3,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Deployment;
 
-/// <summary>Runs the commands of the guide's page on deployment in a temporary copy of <c>deploy</c>.</summary>
+/// <summary>Runs the commands of the guide's pages on containers in a temporary copy of <c>deploy</c>.</summary>
 internal sealed class DeployFolder : IDisposable
 {
     private const string Script = "certificate.sh";
@@ -15,10 +15,10 @@ internal sealed class DeployFolder : IDisposable
         Copy($"deploy/{Script}");
     }
 
-    /// <summary>Returns the lines of the one block of commands under a heading.</summary>
-    public static string[] CommandsUnder(string heading)
+    /// <summary>Returns the lines of the one block of commands under a heading, on the page for "program" or for "host".</summary>
+    public static string[] CommandsUnder(string reader, string heading)
     {
-        var sections = ReadmeProgram.Read("docs/guide/deployment.md").Split("\n## ");
+        var sections = ReadmeProgram.Read($"docs/guide/{reader}/containers.md").Split("\n## ");
         return sections.Single(section => section.StartsWith($"{heading}\n")).Split("```")[1].Split('\n');
     }
 
@@ -34,9 +34,11 @@ internal sealed class DeployFolder : IDisposable
     /// <summary>Creates the certificates of the store and of the counter, for "Docker Compose" or for "Kubernetes".</summary>
     public async Task CreateCertificatesAsync(string platform)
     {
-        var store = CommandsUnder("Image and certificates").Concat(CommandsUnder(platform)).Where(line => line.Contains(Script));
-        await RunAsync("deploy", string.Join('\n', store));
-        await RunAsync("deploy/own-host", CommandsUnder("Your own host").Single(line => line.EndsWith($"# {platform}")));
+        await RunScriptLinesAsync("deploy", [.. CommandsUnder("program", "Image and certificates"), .. CommandsUnder("program", platform)]);
+        await RunScriptLinesAsync("deploy/own-host", CommandsUnder("host", platform));
+
+        Task RunScriptLinesAsync(string folder, string[] lines) =>
+            RunAsync(folder, string.Join('\n', lines.Where(line => line.Contains(Script))));
     }
 
     /// <summary>Returns what <c>kubectl create secret --from-file=tls</c> would store.</summary>

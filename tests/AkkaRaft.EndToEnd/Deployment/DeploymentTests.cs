@@ -88,7 +88,7 @@ public sealed class DeploymentTests : IDisposable
         if (IsStore(services))
         {
             await AssertEachCaOpensOnlyItsPortAsync(running, "raft1");
-            var put = DeployFolder.CommandsUnder("Docker Compose").Single(command => command.StartsWith("etcdctl"));
+            var put = DeployFolder.CommandsUnder("program", "Docker Compose").Single(command => command.StartsWith("etcdctl"));
             await _deploy.RunAsync("deploy", $"{running.Translate(0, put)} --dial-timeout=30s --command-timeout=30s");
         }
     }
@@ -114,8 +114,9 @@ public sealed class DeploymentTests : IDisposable
     public async Task Git_ignores_the_keys_that_the_guide_creates()
     {
         await _deploy.CreateCertificatesAsync("Kubernetes");
-        var commands = Directory.GetFiles(Path.Combine(Checkout.Root, "docs/guide"), "*.md")
+        var commands = Directory.GetFiles(Path.Combine(Checkout.Root, "docs/guide"), "*.md", SearchOption.AllDirectories)
             .SelectMany(File.ReadLines)
+            .Select(line => line.TrimStart())
             .Where(line => line.StartsWith("openssl req -x509") && !line.EndsWith('\\'));
         await _deploy.RunAsync(".", string.Join('\n', commands));
         _deploy.Copy(".gitignore");

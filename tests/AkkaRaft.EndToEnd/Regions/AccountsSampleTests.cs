@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 
 namespace AkkaRaft.EndToEnd.Regions;
 
-/// <summary>Processes of samples/Accounts, administered with <c>akkaraft groups</c> as docs/guide/regions.md shows it.</summary>
+/// <summary>Processes of samples/Accounts, administered with <c>akkaraft groups</c> as docs/guide/region shows it.</summary>
 [Trait("Lane", "ci")]
 public sealed class AccountsSampleTests(ITestOutputHelper output) : IDisposable
 {

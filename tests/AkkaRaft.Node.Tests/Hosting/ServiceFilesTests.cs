@@ -26,7 +26,7 @@ public sealed partial class ServiceFilesTests
     public void The_nodes_file_on_the_page_is_whole()
     {
         using var folder = new TemporaryFolder();
-        var file = folder.File("node.conf", NodeFile().Match(Read("docs/guide/operations.md")).Groups[1].Value);
+        var file = folder.File("node.conf", NodeFile().Match(Read("docs/guide/program/run.md")).Groups[1].Value);
 
         var settings = NodeSettings.Load(NodeConfiguration.Load(file)).Server;
 
@@ -43,6 +43,6 @@ public sealed partial class ServiceFilesTests
     [GeneratedRegex(@"^CMD (\[.*\])$", RegexOptions.Multiline)]
     private static partial Regex Arguments();
 
-    [GeneratedRegex("^```hocon\n(include \"tls.conf\".*?)^```", RegexOptions.Multiline | RegexOptions.Singleline)]
+    [GeneratedRegex("^ *```hocon\n( *include \"tls.conf\".*?)^ *```", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex NodeFile();
 }
