@@ -14,7 +14,7 @@ internal sealed class LargeStateCommand
     private readonly Option<string> _baseline = new("--baseline")
     {
         Description = "The commit to compare with.",
-        DefaultValueFactory = _ => "bcfd81b",
+        Required = true,
     };
 
     private readonly Option<string> _etcd = new("--etcd")
