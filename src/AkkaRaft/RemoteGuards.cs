@@ -15,6 +15,7 @@ public static class RemoteGuards
 
     private const string Adapter = "raft-gate";
     private const string JsonKey = "akka.actor.serializers.json";
+    private const string SelectionsKey = "akka.actor.serializers.akka-containers";
 
     /// <summary>
     /// The guard that turns off Akka's JSON serializer. It is the only guard that a host may have to do without: the host's own messages
@@ -58,7 +59,7 @@ public static class RemoteGuards
         return new HoconLines()
             .Add(UntrustedKey, true)
             .Add(PathsKey, paths.Append(GuardedSelectionSerializer.WatcherPath).Distinct())
-            .Add("akka.actor.serializers.akka-containers", NameOf(typeof(GuardedSelectionSerializer)))
+            .Add(SelectionsKey, NameOf(typeof(GuardedSelectionSerializer)))
             .Add($"akka.remote.adapters.{Adapter}", adapter)
             .Add($"{AkkaChecks.Tcp}.applied-adapters", new[] { Adapter })
             .ToConfig();
@@ -76,6 +77,13 @@ public static class RemoteGuards
         if (system.Settings.Config.GetString(JsonKey) != NameOf(typeof(RefusedJsonSerializer)))
         {
             missing.Add($"choose a type to create ({JsonKey})");
+        }
+
+        // The guard replaces Akka's serializer by its name. If Akka chose another name, the watcher's path would still be trusted.
+        if (system.Settings.Config.GetString(SelectionsKey) == NameOf(typeof(GuardedSelectionSerializer))
+            && system.Serialization.FindSerializerForType(typeof(ActorSelectionMessage)) is not GuardedSelectionSerializer)
+        {
+            missing.Add($"stop the remote watcher (Akka does not use {SelectionsKey})");
         }
 
         return missing;

@@ -64,11 +64,15 @@ internal sealed class Associations : IExtension
         {
             _handshakeTimeout = new AkkaProtocolSettings(_provider.RemoteSettings.Config).HandshakeTimeout;
             _listener = system.SystemActorOf(Props.Create(() => new Listener(this)), ListenerName);
-            LiftsBans = !_provider.GetType().Name.Contains("Cluster", StringComparison.Ordinal);
+
+            // Akka's own setting does not recognize a custom provider that is derived from that of Akka.Cluster.
+            LiftsBans = !system.Settings.HasCluster && !_provider.GetType().Name.Contains("Cluster", StringComparison.Ordinal);
         }
     }
 
     public bool LiftsBans { get; set; }
+
+    private bool HasChecks => !_suspectedAt.IsEmpty || (_endpoints.NeedsVerifying && !_established.IsEmpty);
 
     private TimeSpan Now => _system.Scheduler.HighResMonotonicClock;
 
@@ -282,6 +286,7 @@ internal sealed class Associations : IExtension
         {
             if (message is CheckDue)
             {
+                associations._endpoints.Verify(associations._established.Keys);
                 associations.CheckSuspects();
             }
             else
@@ -312,7 +317,7 @@ internal sealed class Associations : IExtension
         /// </summary>
         private void ScheduleCheck()
         {
-            if (!associations._suspectedAt.IsEmpty && !Timers.IsTimerActive(nameof(CheckDue)))
+            if (associations.HasChecks && !Timers.IsTimerActive(nameof(CheckDue)))
             {
                 Timers.StartSingleTimer(nameof(CheckDue), new CheckDue(), CheckInterval);
             }

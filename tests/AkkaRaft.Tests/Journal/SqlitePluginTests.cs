@@ -9,6 +9,7 @@ using Akka.Persistence;
 using Akka.Persistence.Sql.Config;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Data;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Storage;
 using AkkaRaft.Testing;
@@ -373,7 +374,8 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
 
         Replay();
 
-        Assert.IsType<IllegalStateException>(FishForMessage<ReplayMessagesFailure>(_ => true).Cause);
+        var cause = Assert.IsType<IllegalStateException>(FishForMessage<ReplayMessagesFailure>(_ => true).Cause);
+        Assert.True(JournalAccess.IsDamage(cause), $"Akka has changed its message to: {cause.Message}");
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Event;
 using Akka.Remote;
 using AkkaRaft.Remoting;
 using AkkaRaft.Testing;
@@ -19,11 +20,13 @@ public sealed class AssociationsTests : IAsyncLifetime
     private static Config Remoting => ConfigurationFactory.ParseString(
         """
         akka {
-          stdout-loglevel = OFF, loglevel = OFF, log-dead-letters = off
+          stdout-loglevel = OFF, loggers = [], loglevel = WARNING, log-dead-letters = off
           actor.provider = remote
           remote { retry-gate-closed-for = 200 ms, dot-netty.tcp { hostname = "127.0.0.1", port = 0 } }
         }
         """);
+
+    private Address Here => ((ExtendedActorSystem)_here).Provider.DefaultAddress;
 
     private Address There => ((ExtendedActorSystem)_there).Provider.DefaultAddress;
 
@@ -143,6 +146,81 @@ public sealed class AssociationsTests : IAsyncLifetime
         Assert.Equal(ContactGap.None, watch.Asked(TimeSpan.FromSeconds(2), associations.EchoesOf(There)));
     }
 
+    /// <summary>The test reports a connection that has no actors. That is what AkkaRaft would see if Akka renamed them.</summary>
+    [Fact]
+    public async Task A_version_of_Akka_whose_endpoints_cannot_be_found_is_reported()
+    {
+        var warnings = ListenForWarnings();
+        var associations = Associations.Of(_here);
+
+        // The listener subscribes some time after its creation.
+        await Eventually.IsTrueAsync("the connection to be noted", () =>
+        {
+            _here.EventStream.Publish(new AssociatedEvent(Here, There.WithPort(1), inbound: false));
+            return associations.IsEstablished(There.WithPort(1));
+        });
+
+        await Eventually.IsTrueAsync("the warning", () => warnings.Any(IsAboutEndpoints));
+    }
+
+    [Fact]
+    public async Task Missing_endpoints_are_reported_once_and_not_after_a_single_miss()
+    {
+        var warnings = ListenForWarnings();
+        var endpoints = new Endpoints((ExtendedActorSystem)_here);
+        endpoints.Verify([There]);
+        Assert.True(endpoints.NeedsVerifying);
+
+        VerifyOften(endpoints, There);
+
+        Assert.Equal(1, await CountAboutEndpointsAsync(warnings));
+    }
+
+    [Fact]
+    public async Task Both_ends_find_their_endpoint_and_never_warn_of_a_connection_that_closes_later()
+    {
+        var warnings = ListenForWarnings();
+        var ofCaller = new Endpoints((ExtendedActorSystem)_here);
+        var ofCallee = new Endpoints((ExtendedActorSystem)_there);
+        await EchoAsync(Patience);
+
+        ofCaller.Verify([There]);
+        ofCallee.Verify([Here]);
+        Assert.False(ofCaller.NeedsVerifying);
+        Assert.False(ofCallee.NeedsVerifying);
+
+        await _there.Terminate();
+        await Eventually.IsTrueAsync("the connection to close", () => ofCaller.ReaderFor(There) is null);
+        VerifyOften(ofCaller, There);
+        Assert.Equal(0, await CountAboutEndpointsAsync(warnings));
+    }
+
+    private static bool IsAboutEndpoints(Warning warning) => warning.LogClass == typeof(Endpoints);
+
+    private static void VerifyOften(Endpoints endpoints, Address node)
+    {
+        for (var round = 0; round < 3 * Endpoints.MaxMisses; round++)
+        {
+            endpoints.Verify([node]);
+        }
+    }
+
+    private ConcurrentQueue<Warning> ListenForWarnings()
+    {
+        var warnings = new ConcurrentQueue<Warning>();
+        _here.EventStream.Subscribe(_here.ActorOf(Props.Create(() => new WarningListener(warnings))), typeof(Warning));
+        return warnings;
+    }
+
+    /// <summary>Counts the warnings so far. They reach the listener before a last one that this method publishes.</summary>
+    private async Task<int> CountAboutEndpointsAsync(ConcurrentQueue<Warning> warnings)
+    {
+        var last = new Warning("test", typeof(AssociationsTests), "the last one");
+        _here.EventStream.Publish(last);
+        await Eventually.IsTrueAsync("the last warning", () => warnings.Contains(last));
+        return warnings.Count(IsAboutEndpoints);
+    }
+
     private static int UidOf(ActorSystem system) => AddressUidExtension.Uid(system);
 
     private bool Renew(Address node) => Associations.Of(_here).Renew(node);
@@ -199,6 +277,11 @@ public sealed class AssociationsTests : IAsyncLifetime
     private sealed class Listener : ReceiveActor
     {
         public Listener(BlockingCollection<Address> told) => Receive<ConnectionEnded>(ended => told.Add(ended.Node));
+    }
+
+    private sealed class WarningListener : ReceiveActor
+    {
+        public WarningListener(ConcurrentQueue<Warning> warnings) => Receive<Warning>(warnings.Enqueue);
     }
 
     private sealed class Echo : ReceiveActor

@@ -116,6 +116,21 @@ public sealed class ExposureTests : IDisposable
         await AssertOnlyOrdersAnswersAsync(hosts.StartSystem(Remoting(_port).WithRaftGuards("/user/orders")));
     }
 
+    [Fact]
+    public async Task A_version_of_Akka_that_reads_selections_without_the_guard_is_reported()
+    {
+        await using var hosts = new TestHosts();
+        var renamed = ConfigurationFactory.ParseString(
+            """
+            akka.actor.serializers.renamed = "Akka.Remote.Serialization.MessageContainerSerializer, Akka.Remote"
+            akka.actor.serialization-bindings { "Akka.Actor.ActorSelectionMessage, Akka" = renamed }
+            """);
+        var guarded = Remoting(port: 0).WithRaftGuards();
+
+        Assert.Empty(RemoteGuards.MissingIn(hosts.StartSystem(guarded)));
+        Assert.Contains("remote watcher", Assert.Single(RemoteGuards.MissingIn(hosts.StartSystem(renamed.WithFallback(guarded)))));
+    }
+
     public void Dispose()
     {
         _tls.Dispose();
