@@ -49,11 +49,11 @@ public class SourceTests
     [InlineData("private static extern int fsync(int file);")]
     public void Another_way_to_sync_is_found(string code) => Assert.Single(SourceRules.Syncs("bad.cs", code));
 
-    /// <summary>On Windows, .NET's own renames are not durable. The startup profile is only a cache.</summary>
+    /// <summary>On Windows, .NET's own renames are not durable.</summary>
     [Fact]
     public void Only_DiskSync_renames_files() => Findings.AssertNone(
         Repository.Sources("src")
-            .Where(path => path is not ("src/AkkaRaft/Storage/DiskSync.cs" or "src/AkkaRaft.Node/Commands/StartupProfile.cs"))
+            .Where(path => path is not "src/AkkaRaft/Storage/DiskSync.cs")
             .SelectMany(path => SourceRules.Matching(path, Repository.Read(path), @"\b(File|Directory)\.(Move|Replace)\(")));
 
     /// <summary>On Windows, <see cref="DriveInfo"/> refuses a share, and measures the wrong disk for a mounted folder.</summary>
