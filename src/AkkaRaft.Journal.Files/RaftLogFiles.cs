@@ -9,15 +9,7 @@ internal sealed class RaftLogFiles(string directory) : IJournalFiles
 {
     public string Location => directory;
 
-    /// <summary>The folder is <c>raft-log</c>. Hosts once named it <c>log</c>, which may also be a folder of the user's.</summary>
-    public static RaftLogFiles Of(string dataDirectory)
-    {
-        var usual = Path.Combine(dataDirectory, "raft-log");
-        var former = Path.Combine(dataDirectory, "log");
-        var inServersFolders = new EnumerationOptions { RecurseSubdirectories = true, MaxRecursionDepth = 1 };
-        var hasFormer = Directory.Exists(former) && Directory.EnumerateFiles(former, "*.segment", inServersFolders).Any();
-        return new RaftLogFiles(hasFormer && !Directory.Exists(usual) ? former : usual);
-    }
+    public static RaftLogFiles Of(string dataDirectory) => new(Path.Combine(dataDirectory, "raft-log"));
 
     public IJournalFiles In(string dataDirectory) => Of(dataDirectory);
 

@@ -94,14 +94,14 @@ public sealed class RaftRegion
     /// <exception cref="RaftRequestException">As for <see cref="RaftClient.ProposeAsync{T}(object, CancellationToken)"/>.</exception>
     public async Task<T> ProposeAsync<T>(string entityId, IReturns<T> command, CancellationToken cancellationToken = default)
     {
-        var proposal = ClientFor(entityId, command).ProposeAsync<T>(CommandFor(entityId, command), cancellationToken);
+        var proposal = ClientFor(entityId, command).ProposeAsync<T>(new EntityMessage(entityId, command), cancellationToken);
         return (await proposal.ConfigureAwait(false)).Result;
     }
 
     /// <summary>Proposes a command that declares no result, and returns its index in the log of the entity's group.</summary>
     /// <inheritdoc cref="ProposeAsync{T}(string, IReturns{T}, CancellationToken)" />
     public Task<LogIndex> ProposeAsync(string entityId, object command, CancellationToken cancellationToken = default) =>
-        ClientFor(entityId, command).ProposeAsync(CommandFor(entityId, command), cancellationToken);
+        ClientFor(entityId, command).ProposeAsync(new EntityMessage(entityId, command), cancellationToken);
 
     /// <summary>Runs a linearizable query on an entity. One that has had no command answers from the initial state.</summary>
     /// <exception cref="ArgumentException">The id is invalid, or the extractor maps it to no group.</exception>
@@ -304,9 +304,6 @@ public sealed class RaftRegion
 
         return group;
     }
-
-    internal EntityMessage CommandFor(string entityId, object command) =>
-        new(entityId, command) { CreatesOnlyOnChange = _hosted.Running.Setup.PeerBuilds.ReadMarkedCommands };
 
     private static void CheckIdText(string text, string parameter)
     {

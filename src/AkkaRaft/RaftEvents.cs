@@ -79,13 +79,13 @@ public static class RaftEvents
         return client.CallAsync(new ProposeRequest(new HandlerChange(handler, HandlerAction.Remove)), cancellationToken);
     }
 
-    /// <summary>Streams the events of one entity. The server leaves out the others, unless it runs an earlier build.</summary>
+    /// <summary>Streams the events of one entity. The server filters out the others.</summary>
     internal static IAsyncEnumerable<Published<TEvent>> SubscribeToEntityAsync<TEvent>(
         this RaftClient client, string entity, long? after, CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(after ?? 0, nameof(after));
         var poller = new EventPoller(client, contactPoint: null, entity);
-        return ReadAsync(poller, new EventReader<TEvent>(client.Codec), after, cancellationToken).Where(each => each.Entity == entity);
+        return ReadAsync(poller, new EventReader<TEvent>(client.Codec), after, cancellationToken);
     }
 
     private static async IAsyncEnumerable<Published<TEvent>> ReadAsync<TEvent>(

@@ -1,11 +1,8 @@
-using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
 using AkkaRaft.Rules;
 using AkkaRaft.Sharding.Entities;
-using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Wire;
 using AkkaRaft.Wire;
 using Proto = AkkaRaft.Sharding.Wire.Proto;
@@ -44,43 +41,11 @@ public sealed class EntityLifeTests
     }
 
     [Fact]
-    public void A_command_in_the_log_of_an_earlier_build_creates_its_entity_as_it_did_then()
+    public void A_command_has_its_serializer_and_the_id_of_its_entity_before_its_data()
     {
-        var group = GroupOf(() => new Notes());
+        var wrapped = EntityPayload.Wrap("a", new Command(7, "m", new byte[] { 9 }));
 
-        group.Apply(new LogIndex(1), new EntityMessage("old", "look"));
-        Apply(group, "old", "look");
-
-        Assert.Equal(["old"], IdsOf(group));
-    }
-
-    [Fact]
-    public void Only_a_marked_command_has_other_bytes_and_an_earlier_build_reads_an_empty_id_in_them()
-    {
-        var command = new Command(7, "m", new byte[] { 9 });
-
-        var plain = EntityPayload.Wrap("a", command);
-        var marked = EntityPayload.Wrap("a", command, createsOnlyOnChange: true);
-
-        Assert.Equal("0700000001006109", Convert.ToHexString(plain.Data.Span));
-        Assert.Equal("07000000000001006109", Convert.ToHexString(marked.Data.Span));
-        Assert.False(EntityPayload.CreatesOnlyOnChange(plain));
-        Assert.True(EntityPayload.CreatesOnlyOnChange(marked));
-        Assert.Equal(("a", command), EntityPayload.Unwrap(marked));
-    }
-
-    [Fact]
-    public void Commands_are_not_marked_while_a_node_of_an_earlier_build_is_linked()
-    {
-        var builds = new PeerBuilds();
-        var peer = new Peer(default, Address.AllSystems, new ContactGapWatch(Order.Day), TimeSpan.Zero) { IsUp = true };
-
-        builds.Update([peer]);
-        Assert.False(builds.ReadMarkedCommands);
-
-        peer.Beat = new Proto.Beat { ReadsMarkedCommands = true };
-        builds.Update([peer]);
-        Assert.True(builds.ReadMarkedCommands);
+        Assert.Equal("0700000001006109", Convert.ToHexString(wrapped.Data.Span));
     }
 
     [Fact]
@@ -144,7 +109,7 @@ public sealed class EntityLifeTests
     }
 
     private static object? Apply(EntityGroup group, string id, object command) =>
-        group.Apply(new LogIndex(1), new EntityMessage(id, command) { CreatesOnlyOnChange = true });
+        group.Apply(new LogIndex(1), new EntityMessage(id, command));
 
     private static string[] IdsOf(EntityGroup group) => [.. ((IdPage)group.Query(new IdQuery(new Proto.IdQuery { Limit = 9 }))!).Page.Ids];
 

@@ -2,7 +2,10 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Hosting;
 using AkkaRaft.Hosting;
+using AkkaRaft.Sharding.Hosting;
+using AkkaRaft.Sharding.Wire;
 using AkkaRaft.Testing;
+using Proto = AkkaRaft.Sharding.Wire.Proto;
 
 namespace AkkaRaft.Sharding.Tests;
 
@@ -47,6 +50,17 @@ public sealed class LinkTests : IAsyncLifetime, IDisposable
         var absent = AddressOf(1).WithPort(_cluster.Hosts.PortOf(3));
         var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => _cluster[1].RemoveNodeAsync($"{absent}"));
         Assert.StartsWith("Only 2 nodes would remain", refusal.Message);
+    }
+
+    [Fact]
+    public async Task A_message_in_another_version_is_ignored_with_an_error()
+    {
+        await _cluster.StartAsync(1, 2, 3);
+        var message = new LinkMessage(new Proto.Envelope { Version = RegionSerializer.Format - 1, From = 7, Beat = new Proto.Beat() });
+
+        _cluster.SystemOf(1).ActorSelection(_cluster[1].Actor.Path / RegionActor.NodeName).Tell(message);
+
+        await _cluster.AwaitLogAsync($"it uses version {RegionSerializer.Format - 1} of the messages");
     }
 
     [Theory]

@@ -86,15 +86,12 @@ public sealed record ConfigurationChange(ClusterConfiguration Configuration) : E
 
 /// <summary>Opens a client's session (dissertation, section 6.3).</summary>
 /// <param name="Timeout">The session expires after this much replicated time without a command.</param>
-/// <param name="Id">The session id. Null in older logs, where the entry's index is the id.</param>
+/// <param name="Id">The session id, which the leader chooses. A client's request has 0.</param>
 [Experimental("RAFT100")]
-public sealed record OpenSession(TimeSpan Timeout, SessionId? Id = null) : EntryPayload
+public sealed record OpenSession(TimeSpan Timeout, SessionId Id = default) : EntryPayload
 {
     /// <inheritdoc />
     public override int SizeBytes => 2 * sizeof(long);
-
-    /// <summary>Returns the id of the session that this entry opens, given the entry's index.</summary>
-    public SessionId IdAt(LogIndex index) => Id ?? new SessionId(index.Value);
 }
 
 /// <summary>Closes a client's session and discards its cached answers.</summary>

@@ -7,5 +7,8 @@ namespace AkkaRaft.Core.Messages;
 public static class ProtocolVersion
 {
     /// <summary>The version that this server sends, and the latest that it reads.</summary>
-    public const int Current = 1;
+    public const int Current = 2;
+
+    /// <summary>The oldest version that this server reads.</summary>
+    public const int Oldest = 2;
 }

@@ -202,7 +202,7 @@ public sealed class ReplicatedState<TAnswer>
             case HandlerChange change:
                 return new Outcome<TAnswer>(null) { Refusal = Context.Events.Apply(change) };
             case OpenSession open:
-                _sessions.Open(open.IdAt(entry.Index), open.Timeout);
+                _sessions.Open(open.Id, open.Timeout);
                 break;
             case CloseSession close:
                 _sessions.Close(close.SessionId);
@@ -244,9 +244,7 @@ public sealed class ReplicatedState<TAnswer>
         if (failed.Original is FireTimer && TimerToFire is { } timer)
         {
             _lastFailedTimer = entry.Index;
-
-            // Timers did not back off before leaders had marks, and a replay must fire them as they fired then.
-            Context.Timers.OnFired(timer, Context.Now, backsOff: _leader.LeaderMark != 0);
+            Context.Timers.OnFired(timer, Context.Now, backsOff: true);
         }
 
         if (failed.IsPresumed && ((failed.Original as SessionCommand)?.Command ?? failed.Original) is Command presumed)

@@ -7,13 +7,12 @@ using AkkaRaft.Wire.Json;
 namespace AkkaRaft.Sharding.Entities;
 
 /// <summary>
-/// The entities of a group at one moment. The snapshot has a format number and a count, and then each entity's id, the length of its state,
-/// and that state as JSON. Format 2 has the id of a history before the count. <see cref="BinaryWriter"/> writes these values.
+/// The entities of a group at one moment. The snapshot has a format number, the id of a history or 0, and a count. Each entity follows with
+/// its id, the length of its state, and that state as JSON. <see cref="BinaryWriter"/> writes these values.
 /// </summary>
 internal sealed class EntityCapture(KeyValuePair<string, object?>[] entities, Type stateType) : IReadableCapture, IStateDigest
 {
-    private const int Format = 1;
-    private const int FormatWithHistory = 2;
+    private const int Format = 2;
 
     // Room for further entities is made only as they are read, because a damaged count may be huge.
     private const int MaxReserved = 1_000_000;
@@ -39,12 +38,8 @@ internal sealed class EntityCapture(KeyValuePair<string, object?>[] entities, Ty
     public void WriteTo(Stream target) => DeepStack.Run(() =>
     {
         using var writer = new BinaryWriter(new BufferedStream(target), Encoding.UTF8, leaveOpen: true);
-        writer.Write(History is null ? Format : FormatWithHistory);
-        if (History is { } history)
-        {
-            writer.Write(history.Id);
-        }
-
+        writer.Write(Format);
+        writer.Write(History?.Id ?? 0);
         writer.Write(entities.Length);
         foreach (var (id, state) in entities)
         {
@@ -63,13 +58,13 @@ internal sealed class EntityCapture(KeyValuePair<string, object?>[] entities, Ty
     {
         using var reader = new BinaryReader(new BufferedStream(source), Encoding.UTF8, leaveOpen: true);
         var format = reader.ReadInt32();
-        if (format is not (Format or FormatWithHistory))
+        if (format != Format)
         {
-            throw new InvalidDataException(
-                $"the entities are in format {format}, and this version of AkkaRaft reads up to format {FormatWithHistory}");
+            throw new InvalidDataException($"the entities are in format {format}, and this version of AkkaRaft reads format {Format}");
         }
 
-        HistoryStart? history = format == FormatWithHistory ? new HistoryStart(reader.ReadInt64()) : null;
+        var historyId = reader.ReadInt64();
+        HistoryStart? history = historyId == 0 ? null : new HistoryStart(historyId);
         var count = reader.ReadInt32();
         onCount(count);
         for (var left = count; left > 0; left--)

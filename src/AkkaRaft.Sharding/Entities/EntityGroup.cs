@@ -109,7 +109,7 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long
     }
 
     private EntityMessage? ForEntity(object message) =>
-        onlyEntity is null ? message as EntityMessage : new EntityMessage(onlyEntity, message) { CreatesOnlyOnChange = true };
+        onlyEntity is null ? message as EntityMessage : new EntityMessage(onlyEntity, message);
 
     private object? ApplyToStored(LogIndex index, EntityMessage command, object? before)
     {
@@ -135,7 +135,7 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long
         var initial = NewState(isForQuery: false);
 
         // If a migration has published an event, the entity must stay. Otherwise each later command would publish that event again.
-        var mayStayAbsent = command.CreatesOnlyOnChange && !_context.HasPublished;
+        var mayStayAbsent = !_context.HasPublished;
 
         // Equals would miss a change in place, and compares the collections of a record by reference. A digest takes null for empty.
         var before = mayStayAbsent ? EntityCopies.JsonOf(initial, Rules.StateType) : null;

@@ -44,8 +44,7 @@ internal sealed class EntityRequests(RaftRegion region, IMessageExtractor extrac
                 return new Raft.Answered(index, answer);
             }
 
-            var committed = await client.ProposeAsync<object?>(region.CommandFor(request.Message.Id, request.Message.Message))
-                .ConfigureAwait(false);
+            var committed = await client.ProposeAsync<object?>(request.Message).ConfigureAwait(false);
             return new Raft.Committed(committed.Index, committed.Result);
         }
         catch (Exception failure) when (failure is RaftRequestException or SerializationException or ObjectDisposedException)

@@ -36,8 +36,6 @@ internal sealed record NodeSetup
     /// <summary>Identifies the node's code. See <see cref="RaftStatus.Build"/>.</summary>
     public string Build { get; init; } = "";
 
-    public PeerBuilds PeerBuilds { get; } = new();
-
     public required IActorRef Journal { get; init; }
 
     public required string PlacementJournalId { get; init; }

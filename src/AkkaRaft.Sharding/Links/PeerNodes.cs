@@ -146,8 +146,7 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
             _associations.RenewUnanswered(peer.Address, setup.Settings.ReconnectAfter);
         }
 
-        // An earlier version sends no start, and checks none. Its replicas still check their own groups.
-        if (envelope.Start != 0 && !StartCheck.OnAnswer(id, new SeenStart(peer.Beat.SeenStart, peer.Beat.SeenWritten)))
+        if (!StartCheck.OnAnswer(id, new SeenStart(peer.Beat.SeenStart, peer.Beat.SeenWritten)))
         {
             return [];
         }
@@ -213,7 +212,6 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
             SendBeat(peer);
         }
 
-        setup.PeerBuilds.Update(All);
         return changed.Count > 0;
     }
 
@@ -225,7 +223,6 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
             var seen = StartCheck.AnswerFor(peer.Id);
             beat.SeenStart = seen.Start;
             beat.SeenWritten = seen.WrittenBefore;
-            beat.ReadsMarkedCommands = true;
             beat.IsDowned = Cluster.IsDowned;
             addNews(beat);
             Send(peer, new Proto.Envelope { Beat = beat });

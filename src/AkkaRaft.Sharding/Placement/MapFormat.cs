@@ -50,7 +50,7 @@ internal static class MapFormat
     public static PlacementMap Read(Proto.Map map)
     {
         RegionSerializer.RequireFormat(map.Format, "The placement");
-        var isValid = map is { History: > 0, Version: > 0, Groups.Count: > 1 }
+        var isValid = map is { History: > 0, Version: > 0, Groups.Count: > 1, FirstNodes.Count: > 0 }
             && map.Nodes.DistinctBy(node => node.Id).Count() == map.Nodes.Count
             && map.Nodes.All(node => Address.TryParse(node.Address, out _))
             && map.Groups.All(group => group.Replicas.Count == 2 * PlacementMap.ReplicasPerGroup);
@@ -99,9 +99,7 @@ internal static class MapFormat
         {
             History = group.History,
             Generation = (int)group.Generation,
-
-            // Earlier builds did not count the changes of a move.
-            OpenChanges = Math.Max((int)group.OpenChanges, group.Leaving.Count > 0 && group.Seed == 0 ? 1 : 0),
+            OpenChanges = (int)group.OpenChanges,
         };
         if (group.Seed == 0)
         {

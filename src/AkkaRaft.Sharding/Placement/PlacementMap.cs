@@ -32,7 +32,7 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
     /// <summary>Whether the region began with a backup.</summary>
     public bool IsRestored { get; init; }
 
-    /// <summary>The nodes of the first placement, in its order. Empty if an earlier build has formed the region.</summary>
+    /// <summary>The nodes of the first placement, in its order.</summary>
     public ImmutableArray<NodeId> FirstNodes { get; init; } = [];
 
     /// <summary>The groups of the <see cref="SampleIds"/>, by the extractor that the region was formed with.</summary>
@@ -95,14 +95,7 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
             return [];
         }
 
-        if (!FirstNodes.IsEmpty)
-        {
-            return FirstReplicas(FirstNodes, group);
-        }
-
-        // The placement of an earlier build has the founders only until one of them is dropped.
-        var remaining = this[group].All.Where(replica => replica.Number <= ReplicasPerGroup).ToImmutableArray();
-        return remaining.Length == ReplicasPerGroup ? remaining : [];
+        return FirstReplicas(FirstNodes, group);
     }
 
     /// <summary>Whether a recovery has given up the nodes that a group needs, and has found no survivor to continue it.</summary>

@@ -10,7 +10,7 @@ namespace AkkaRaft.Sharding.Wire;
 internal sealed class RegionSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     /// <summary>The version of the messages, the journal and the placement.</summary>
-    public const uint Format = 1;
+    public const uint Format = 2;
 
     public override int Identifier => JournalRecord.RegionSerializerId;
 

@@ -124,9 +124,9 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
                     LastToken = call.Token;
                 }
 
-                if (call == _opening)
+                if (call == _opening && result.OpenedSession is { } opened)
                 {
-                    _session = new ClientSession(result.OpenedSession ?? new SessionId(result.Index.Value));
+                    _session = new ClientSession(opened);
                     LastToken = call.Request.Token;
                     _opening = null;
                     _openingRefusal = null;

@@ -106,7 +106,6 @@ internal sealed class DataDirectory : IDisposable
     [
         new(Combine(Path, "raft.db"), forSqlite),
         new(Combine(Path, "raft-log", Owner.Server), forRaftLog),
-        new(Combine(Path, "log", Owner.Server), forRaftLog),
     ];
 
     /// <summary>Checks the journal, or creates it. A failure leaves the directory locked, for a repair or a retry.</summary>

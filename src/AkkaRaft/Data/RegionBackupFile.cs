@@ -13,30 +13,25 @@ internal sealed class RegionBackupFile : IDisposable
 {
     public const string ManifestName = "region.json";
 
-    /// <summary>Format 1 has one region, and no checksums but those within each group's backup.</summary>
     private const int Format = 2;
-
-    /// <summary>The most groups that a region can have. The limit keeps a damaged manifest from taking all memory.</summary>
-    private const int MaxGroups = 4096;
 
     private static readonly JsonSerializerOptions Strict =
         new() { RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true };
 
     private readonly ZipArchive _zip;
-    private readonly int _format;
 
     private RegionBackupFile(FileStream file)
     {
         SizeBytes = file.Length;
         Checksum = Convert.ToHexStringLower(SHA256.HashData(file));
         _zip = new ZipArchive(file, ZipArchiveMode.Read);
-        _format = ReadManifest<ManifestFormat>().Format;
-        Regions = _format switch
+        var format = ReadManifest<ManifestFormat>().Format;
+        if (format != Format)
         {
-            1 => [RegionOf(ReadManifest<FirstManifest>())],
-            Format => ReadManifest<Manifest>().Regions,
-            _ => throw new SerializationException($"it is in format {_format}, and this version of AkkaRaft reads up to format {Format}"),
-        };
+            throw new SerializationException($"it is in format {format}, and this version of AkkaRaft reads format {Format}");
+        }
+
+        Regions = ReadManifest<Manifest>().Regions;
     }
 
     public long SizeBytes { get; }
@@ -55,7 +50,7 @@ internal sealed class RegionBackupFile : IDisposable
 
     /// <summary>Opens a backup, and verifies all its regions. Each message is the end of a sentence about the file.</summary>
     /// <exception cref="InvalidDataException">The file is damaged, incomplete, or something else.</exception>
-    /// <exception cref="SerializationException">A newer version wrote it.</exception>
+    /// <exception cref="SerializationException">Another version wrote it.</exception>
     /// <exception cref="IOException">It cannot be read.</exception>
     public static RegionBackupFile Open(string path)
     {
@@ -78,13 +73,9 @@ internal sealed class RegionBackupFile : IDisposable
     public static byte[] ManifestOf(IReadOnlyList<SavedRegion> regions) =>
         JsonSerializer.SerializeToUtf8Bytes(new Manifest(Format, regions));
 
-    public Stream OpenGroup(SavedRegion region, int group) => OpenEntry(_format == 1 ? $"{group}.snapshot" : EntryOf(region.Name, group));
+    public Stream OpenGroup(SavedRegion region, int group) => OpenEntry(EntryOf(region.Name, group));
 
     public void Dispose() => _zip.Dispose();
-
-    private static SavedRegion RegionOf(FirstManifest manifest) => manifest.Groups is > 0 and <= MaxGroups
-        ? new SavedRegion(manifest.Region, [.. Enumerable.Repeat(new SavedGroup(GroupSource.Majority, Checksum: null), manifest.Groups)])
-        : throw new InvalidDataException($"its {ManifestName} names {manifest.Groups} groups");
 
     private void Verify()
     {
@@ -108,7 +99,7 @@ internal sealed class RegionBackupFile : IDisposable
 
             // Valid blocks could still be those of another group, or of another backup.
             using var whole = OpenGroup(region, number);
-            if (group.Checksum is { } expected && Convert.ToHexStringLower(SHA256.HashData(whole)) != expected)
+            if (Convert.ToHexStringLower(SHA256.HashData(whole)) != group.Checksum)
             {
                 throw new InvalidDataException($"its SHA-256 is not the one in {ManifestName}");
             }
@@ -116,8 +107,8 @@ internal sealed class RegionBackupFile : IDisposable
         catch (InvalidDataException fault)
         {
             var why = $"group {number} of '{region.Name}': {fault.Message}";
-            var isNewer = fault.InnerException is SerializationException;
-            throw isNewer ? new SerializationException(why, fault) : new InvalidDataException(why, fault);
+            var isOtherFormat = fault.InnerException is SerializationException;
+            throw isOtherFormat ? new SerializationException(why, fault) : new InvalidDataException(why, fault);
         }
     }
 
@@ -138,8 +129,6 @@ internal sealed class RegionBackupFile : IDisposable
         ?? throw new InvalidDataException($"it has no {name}, so it is incomplete or not the backup of a region");
 
     private sealed record ManifestFormat(int Format);
-
-    private sealed record FirstManifest(string Region, int Groups);
 
     private sealed record Manifest(int Format, IReadOnlyList<SavedRegion> Regions);
 }
@@ -168,7 +157,7 @@ internal sealed record SavedRegion(string Name, IReadOnlyList<SavedGroup> Groups
     };
 }
 
-/// <summary>A group in a backup. <c>Checksum</c> is the SHA-256 of its entry.</summary>
+/// <summary>A group in a backup. <c>Checksum</c> is the SHA-256 of its entry, or null if it has none.</summary>
 internal sealed record SavedGroup(GroupSource Source, string? Checksum);
 
 /// <summary>Where a group's state in a backup comes from. Do not change the values: they are stored.</summary>

@@ -34,10 +34,10 @@ internal sealed class SnapshotFileReader : ForwardStream
         }
 
         var version = BinaryPrimitives.ReadInt32LittleEndian(head[Magic.Length..]);
-        if (version is < 1 or > FormatVersion)
+        if (version != FormatVersion)
         {
-            var why = $"The snapshot is in format {version}, but this version of AkkaRaft reads up to {FormatVersion}: "
-                + "it was written by a newer version.";
+            var why = $"The snapshot is in format {version}, and this version of AkkaRaft reads format {FormatVersion}."
+                + " Use the version that wrote it.";
 
             // The inner exception tells an inspection that this is no damage.
             throw new InvalidDataException(why, new SerializationException(why));
@@ -61,9 +61,9 @@ internal sealed class SnapshotFileReader : ForwardStream
             RulesVersion = Math.Max(1, header.RulesVersion),
             StateMachine = header.StateMachine,
             IsRestored = header.IsRestored,
-            StateMachineTime = header.HasStateMachineTime ? ProtoReader.Time(header.StateMachineTime) : null,
+            StateMachineTime = ProtoReader.Time(header.StateMachineTime),
             LeftOut = header.LeftOut.Count == 0 ? [] : header.LeftOut.Select(ProtoReader.Index).ToArray(),
-            LastDecided = header.HasLastDecided ? ProtoReader.Index(header.LastDecided) : null,
+            LastDecided = ProtoReader.Index(header.LastDecided),
             LastFailedTimer = ProtoReader.Index(header.LastFailedTimer),
             Leader = new NoOp { LeaderCode = ProtoReader.Number(header.LeaderCode), LeaderMark = ProtoReader.Number(header.LeaderMark) },
             Presumed = header.Presumed.Count == 0 ? [] : header.Presumed.Select(ProtoReader.Read).ToArray(),

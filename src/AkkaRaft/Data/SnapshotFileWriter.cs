@@ -18,7 +18,7 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
     public static void Write(Stream target, SnapshotHeader header, SessionsCapture<Answer> sessions, Action<Stream> writeState)
     {
         Span<byte> number = stackalloc byte[sizeof(long)];
-        BinaryPrimitives.WriteInt32LittleEndian(number, header.HasContextBlocks ? FormatVersion : 1);
+        BinaryPrimitives.WriteInt32LittleEndian(number, FormatVersion);
         target.Write([.. Magic, .. number[..sizeof(int)]]);
         using var writer = new SnapshotFileWriter(target);
         var stored = new Wire.Proto.SnapshotHeader
@@ -31,23 +31,15 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
             RulesVersion = header.RulesVersion,
             StateMachine = header.StateMachine,
             IsRestored = header.IsRestored,
+            StateMachineTime = header.StateMachineTime.Ticks,
             Now = header.Context.Now.Ticks,
             LeftOut = { header.LeftOut.Select(index => index.Value) },
+            LastDecided = header.LastDecided.Value,
             LastFailedTimer = header.LastFailedTimer.Value,
             LeaderCode = header.Leader.LeaderCode,
             LeaderMark = header.Leader.LeaderMark,
             Presumed = { header.Presumed.Select(ProtoWriter.Write) },
         };
-        if (header.LastDecided is { } decided)
-        {
-            stored.LastDecided = decided.Value;
-        }
-
-        if (header.StateMachineTime is { } time)
-        {
-            stored.StateMachineTime = time.Ticks;
-        }
-
         writer.WriteSection(SnapshotBlock.Header, stored.WriteTo);
         if (header.HasContextBlocks)
         {

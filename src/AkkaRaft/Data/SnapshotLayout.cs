@@ -11,20 +11,20 @@ internal sealed record SnapshotHeader(
 {
     public int RulesVersion { get; init; } = 1;
 
-    /// <summary>The state machine's name (see <see cref="IStateMachine.StateMachineName"/>). Empty if it is unknown.</summary>
+    /// <summary>The state machine's name (see <see cref="IStateMachine.StateMachineName"/>).</summary>
     public string StateMachine { get; init; } = "";
 
     /// <summary>Whether a restore wrote this file. A cluster's own snapshots are not checked by name, so that a class can be renamed.</summary>
     public bool IsRestored { get; init; }
 
-    /// <summary>The clock of an <see cref="ITimedStateMachine"/>. Null if it equals that of the sessions.</summary>
-    public TimeSpan? StateMachineTime { get; init; }
+    /// <summary>The clock of an <see cref="ITimedStateMachine"/>.</summary>
+    public TimeSpan StateMachineTime { get; init; }
 
     /// <summary>The entries that were left out, if the entry that decides so comes after the snapshot.</summary>
     public IReadOnlyList<LogIndex> LeftOut { get; init; } = [];
 
-    /// <summary>The highest entry whose decision the snapshot includes. Null if it is unknown.</summary>
-    public LogIndex? LastDecided { get; init; }
+    /// <summary>The highest entry whose decision the snapshot includes.</summary>
+    public LogIndex LastDecided { get; init; }
 
     /// <summary>The last entry whose timer was left out, or 0.</summary>
     public LogIndex LastFailedTimer { get; init; }
@@ -42,7 +42,7 @@ internal sealed record SnapshotHeader(
     /// <summary>Returns why a state machine must not take this state from a backup, or null.</summary>
     public string? WhyNotFor(string stateMachine)
     {
-        if (StateMachine.Length == 0 || StateMachine == stateMachine)
+        if (StateMachine == stateMachine)
         {
             return null;
         }
@@ -65,8 +65,7 @@ internal enum SnapshotBlock : byte
 /// <summary>The constants of the snapshot file format, which <c>snapshot.proto</c> describes.</summary>
 internal static class SnapshotLayout
 {
-    /// <summary>Format 2 adds timers and events. A snapshot without any is written in format 1.</summary>
-    public const int FormatVersion = 2;
+    public const int FormatVersion = 3;
     public const int MaxContentBytes = 64 * 1024;
     public const int BlockHeadBytes = 1 + sizeof(int);
     public const int ChecksumBytes = sizeof(uint);

@@ -14,7 +14,7 @@ internal sealed record ReadEvents(long After, int MaxBytes) : IServerQuery
     /// </summary>
     public string Handler { get; init; } = "";
 
-    /// <summary>If set, the reader wants only the events of this entity. A server of an earlier build returns all.</summary>
+    /// <summary>If set, the reader wants only the events of this entity.</summary>
     public string Entity { get; init; } = "";
 }
 

@@ -23,7 +23,6 @@ internal sealed class Associations : IExtension
 {
     private const int MaxRemembered = 256;
 
-    /// <summary>Do not rename this actor: nodes with an earlier version send their connection checks to it.</summary>
     private const string ListenerName = "akka-raft-associations";
 
     /// <summary>A uid that matches no actor system, because real uids are never negative.</summary>

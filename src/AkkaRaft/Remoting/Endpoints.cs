@@ -59,7 +59,7 @@ internal sealed class Endpoints(ExtendedActorSystem system)
             NeedsVerifying = false;
             BoundedLog.For(system, typeof(Endpoints)).Warning(
                 "With Akka.NET {Version}, AkkaRaft cannot find the actors of an open connection, so it cannot repair links. A link that"
-                + " works in one direction only stays broken until one of its nodes restarts. Upgrade AkkaRaft, or use an earlier Akka.NET.",
+                + " works in one direction only stays broken until one of its nodes restarts. Upgrade AkkaRaft, or downgrade Akka.NET.",
                 typeof(ActorSystem).Assembly.GetName().Version);
         }
     }

@@ -127,8 +127,7 @@ internal sealed class StateMachineFactory : ISpareSource
         if (_hasEntities && serialized.SerializerId == EntityPayload.SerializerId)
         {
             var (id, payload) = EntityPayload.Unwrap(serialized);
-            var isMarked = EntityPayload.CreatesOnlyOnChange(serialized);
-            return new EntityMessage(id, Decode(payload, isCommand)) { CreatesOnlyOnChange = isMarked };
+            return new EntityMessage(id, Decode(payload, isCommand));
         }
 
         var (serializerId, manifest, data) = serialized;

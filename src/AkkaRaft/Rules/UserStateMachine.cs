@@ -100,11 +100,9 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>
         return new ReplicatedCapture<Answer>(header.LastIncludedIndex, header.LastIncludedTerm, header.Configuration, restored.Sessions)
         {
             RulesVersion = header.RulesVersion,
-            StateMachineTime = header.StateMachineTime ?? restored.Sessions.ReplicatedTime,
+            StateMachineTime = header.StateMachineTime,
             LeftOut = header.LeftOut,
-
-            // An older snapshot does not say which decisions it has seen, so any decision about one of its entries may be a repeat.
-            LastDecided = header.LastDecided ?? header.LastIncludedIndex,
+            LastDecided = header.LastDecided,
             LastFailedTimer = header.LastFailedTimer,
             Leader = header.Leader,
             Presumed = header.Presumed,

@@ -7,7 +7,7 @@ namespace AkkaRaft.Storage;
 /// <summary>Names the owner of a data directory, so that it can be inspected and recovered without its settings.</summary>
 internal sealed record DirectoryIdentity(int Format, string Cluster, string Server)
 {
-    public const int LatestFormat = 1;
+    public const int LatestFormat = 2;
     public const string FileName = "identity.json";
 
     /// <summary>
@@ -35,7 +35,7 @@ internal sealed record DirectoryIdentity(int Format, string Cluster, string Serv
 
     public static bool ExistsIn(string directory) => File.Exists(Path.Combine(directory, FileName));
 
-    /// <exception cref="RaftJournalException">The file is missing or damaged, or a newer version wrote it.</exception>
+    /// <exception cref="RaftJournalException">The file is missing or damaged, or another version wrote it.</exception>
     public static DirectoryIdentity Read(string directory)
     {
         var file = Path.Combine(Path.GetFullPath(directory), FileName);
@@ -51,7 +51,10 @@ internal sealed record DirectoryIdentity(int Format, string Cluster, string Serv
                 { Format: > LatestFormat and var format } => throw new RaftJournalException(
                     $"{file} says that the data directory has format {format}; this program supports formats up to {LatestFormat}."
                     + " Use a newer version."),
-                { Format: > 0, Cluster.Length: > 0, Server.Length: > 0 } identity => identity,
+                { Format: > 0 and < LatestFormat and var format } => throw new RaftJournalException(
+                    $"{file} says that the data directory has format {format}; this program reads format {LatestFormat}."
+                    + " Use the version that wrote it, or choose another directory."),
+                { Format: LatestFormat, Cluster.Length: > 0, Server.Length: > 0 } identity => identity,
                 _ => throw new RaftJournalException($"{file} is damaged: it does not name a format, a server and a cluster."),
             };
         }

@@ -11,7 +11,7 @@ namespace AkkaRaft.Wire;
 /// </summary>
 internal static class JournalRecord
 {
-    public const uint Format = 1;
+    public const uint Format = 2;
 
     /// <summary>The id of the serializer in AkkaRaft.Sharding, which writes the records of a region.</summary>
     public const int RegionSerializerId = 121;
@@ -22,7 +22,7 @@ internal static class JournalRecord
 
     /// <summary>
     /// Verifies a record of entries, and returns its first index and the number of entries without decoding them. Returns null for a record
-    /// that only the full decoder can judge, such as one in a newer format.
+    /// that only the full decoder can judge, such as one in another format.
     /// </summary>
     public static (LogIndex First, int Count)? OutlineOf(byte[] record, string manifest)
     {

@@ -47,7 +47,7 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
     {
         if (request is EntityMessage entity)
         {
-            return EntityPayload.Wrap(entity.Id, Encode(entity.Message), entity.CreatesOnlyOnChange);
+            return EntityPayload.Wrap(entity.Id, Encode(entity.Message));
         }
 
         var format = FormatOf(request.GetType());

@@ -239,7 +239,7 @@ internal static partial class ProtoReader
         { Command: { } command } => Read(command),
         { HasNoOp: true } => new NoOp { LeaderCode = Number(entry.LeaderCode), LeaderMark = Number(entry.LeaderMark) },
         { Configuration: { } configuration } => new ConfigurationChange(Read(configuration)),
-        { OpenSession: { } open } => new OpenSession(Time(open.Timeout), open.Id == 0 ? null : Session(open.Id)),
+        { OpenSession: { } open } => new OpenSession(Time(open.Timeout), Session(open.Id)),
         { HasCloseSession: true } => new CloseSession(Session(entry.CloseSession)),
         { PartTime: { Part: (int)TimedPart.Sessions or (int)TimedPart.StateMachine } time } when time.Idle <= time.Elapsed =>
             new TimeEntry((TimedPart)time.Part, Time(time.Elapsed)) { Idle = Time(time.Idle) },

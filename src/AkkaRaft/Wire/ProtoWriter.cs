@@ -203,7 +203,7 @@ internal static partial class ProtoWriter
         Command command => new() { Command = ContentOf(command) },
         NoOp noOp => new() { NoOp = true, LeaderCode = noOp.LeaderCode, LeaderMark = noOp.LeaderMark },
         ConfigurationChange change => new() { Configuration = Write(change.Configuration) },
-        OpenSession open => new() { OpenSession = new() { Timeout = open.Timeout.Ticks, Id = open.Id?.Value ?? 0 } },
+        OpenSession open => new() { OpenSession = new() { Timeout = open.Timeout.Ticks, Id = open.Id.Value } },
         CloseSession close => new() { CloseSession = close.SessionId.Value },
         TimeEntry time => new() { PartTime = new() { Part = (int)time.Part, Elapsed = time.Elapsed.Ticks, Idle = time.Idle.Ticks } },
         FireTimer => new() { FireTimer = true },

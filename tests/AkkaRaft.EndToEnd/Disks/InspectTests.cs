@@ -80,7 +80,7 @@ public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
     [InlineData("null")]
     [InlineData("")]
     [InlineData("[1]")]
-    [InlineData("""{"Format":1,"Cluster":"end-to-end"}""")]
+    [InlineData("""{"Format":2,"Cluster":"end-to-end"}""")]
     [InlineData("""{"Format":7,"Cluster":"end-to-end","Server":"node1"}""")]
     public async Task A_name_that_says_nothing_is_one_clear_line(string identity)
     {

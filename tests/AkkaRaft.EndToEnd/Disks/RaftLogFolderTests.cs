@@ -219,13 +219,11 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
     }
 
     [Fact]
-    public void Neither_a_link_to_its_own_journal_nor_a_folder_of_text_logs_counts_as_another_journal()
+    public void A_link_to_its_own_journal_does_not_count_as_another_journal()
     {
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
         var link = Directory.CreateSymbolicLink(Path.Combine(folder.Path, "link"), directory).FullName;
-        var textLogs = Directory.CreateDirectory(Path.Combine(directory, "log", RaftLogData.ServerId));
-        File.WriteAllText(Path.Combine(textLogs.FullName, "out.txt"), "started");
 
         RaftLogData.StartOn(link, $"akka.persistence.journal.raft-log.directory={RaftLogData.PathIn(directory)}");
     }

@@ -7,8 +7,8 @@ using AkkaRaft.KeyValue.Wire;
 namespace AkkaRaft.EndToEnd.KeyValue;
 
 /// <summary>
-/// A node wrote this data directory and this backup in format 3. The directory has no snapshot, and its journal has every kind of command.
-/// Never write them again: if a test here fails, users' data has become unreadable or replays differently.
+/// This data directory and this backup are in format 3 of the store. The directory has no snapshot, and its journal has every kind of
+/// command. Never write them again after a release: if a test here fails, users' data has become unreadable or replays differently.
 /// </summary>
 [Trait("Lane", "nightly-commands")]
 public sealed class CurrentFormatTests

@@ -51,7 +51,7 @@ public sealed class SafeguardTests
     [Theory]
     [Trait("Lane", "nightly-safeguards")]
     [MemberData(nameof(Kinds))]
-    public async Task A_directory_of_a_newer_version_is_refused(NodeKind kind)
+    public async Task A_directory_of_another_version_is_refused(NodeKind kind)
     {
         await using var nodes = Of(kind);
         await CreateDirectoryAsync(nodes);
@@ -61,6 +61,11 @@ public sealed class SafeguardTests
         File.WriteAllText(IdentityOf(nodes), identity.ToJsonString());
 
         Assert.Contains("Use a newer version", await nodes.RefusalAsync(0));
+
+        identity["Format"] = DirectoryIdentity.LatestFormat - 1;
+        File.WriteAllText(IdentityOf(nodes), identity.ToJsonString());
+
+        Assert.Contains("Use the version that wrote it", await nodes.RefusalAsync(0));
     }
 
     [Theory]
@@ -87,9 +92,9 @@ public sealed class SafeguardTests
         nodes.Journal = HostCluster.RaftLog;
         await CreateDirectoryAsync(nodes);
 
-        Folders.Copy(Path.Combine(nodes.DirectoryOf(0), "raft-log"), Path.Combine(nodes.DirectoryOf(0), "log"));
+        File.WriteAllText(Path.Combine(nodes.DirectoryOf(0), "raft.db"), "SQLite format 3");
 
-        Assert.Matches(@"its journal is \S+[/\\]log\b.*raft-log has data too", await nodes.RefusalAsync(0));
+        Assert.Matches(@"its journal is \S+[/\\]raft\.db\b.*raft-log has data too", await nodes.RefusalAsync(0));
     }
 
     [Theory]

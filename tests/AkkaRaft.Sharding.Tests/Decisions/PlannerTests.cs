@@ -351,16 +351,6 @@ public sealed class PlannerTests
     }
 
     [Fact]
-    public void The_placement_of_an_earlier_build_has_the_founders_until_one_is_dropped()
-    {
-        var first = Formed(nodes: 5, groups: 8) with { FirstNodes = [] };
-        var moving = first[4].Move(first[4].Replicas[0], new NodeId(3));
-
-        Assert.Equivalent(first[4].Replicas, first.With(4, moving).FoundersOf(4), strict: true);
-        Assert.Empty(first.With(4, moving.Settle()).FoundersOf(4));
-    }
-
-    [Fact]
     public void The_largest_placement_fits_into_a_command_and_comes_back_unchanged()
     {
         var map = Formed(nodes: 100, groups: 4096);

@@ -227,7 +227,7 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
         }
     }
 
-    /// <summary>Earlier versions could log a decision several times, and their logs must still replay.</summary>
+    /// <summary>Logs the last decision again, because applying a decision twice must do nothing.</summary>
     private static void RepeatLastDecision(SimulatedServer leader)
     {
         if (leader.Log.Entries.LastOrDefault(entry => entry.Payload is SkipEntry) is { } decision)

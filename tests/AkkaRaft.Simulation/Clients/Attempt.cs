@@ -125,7 +125,7 @@ internal sealed class Attempt
 
     public void MakeDecision(EntryPayload decision) => Payload = decision;
 
-    public void MakeOpenSession(TimeSpan timeout, SessionId? id) => Payload = new OpenSession(timeout, id);
+    public void MakeOpenSession(TimeSpan timeout, SessionId id) => Payload = new OpenSession(timeout, id);
 
     public override string ToString() => $"client {Client} attempt {Number} ({(object?)Input ?? (object?)Payload ?? Administration})";
 }

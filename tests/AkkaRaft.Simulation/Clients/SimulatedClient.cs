@@ -198,7 +198,7 @@ internal sealed class SimulatedClient(World world, int number, SimulationRandom 
         if (attempt.Input is not { } input)
         {
             world.Statistics.Sessions++;
-            _session = new ClientSession(((OpenSession)attempt.Payload!).IdAt(new LogIndex(answer.Index)), random);
+            _session = new ClientSession(((OpenSession)attempt.Payload!).Id, random);
             return;
         }
 

@@ -38,7 +38,7 @@ internal sealed class SessionLifetime : Invariant
         switch (entry.Payload)
         {
             case OpenSession open:
-                _uses[open.IdAt(entry.Index)] = new Use(open.Timeout, _writtenAt[(entry.Index, entry.Term)]);
+                _uses[open.Id] = new Use(open.Timeout, _writtenAt[(entry.Index, entry.Term)]);
                 break;
             case TimeEntry tick:
                 OnTick(server, tick);

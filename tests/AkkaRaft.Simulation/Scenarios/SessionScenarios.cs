@@ -48,8 +48,9 @@ internal static class SessionScenarios
     {
         var leader = stage.StartWithLeader();
         var session = stage.OpenSession(leader);
+        var before = leader.Log.LastIndex;
         var lost = stage.AskInSession(leader, new CompareAndSetRegister("x", null, "1"), session, 1);
-        stage.Await(() => lost.Commits > 0 || leader.Log.LastIndex > session.Value, Duration.Second, "the leader has it");
+        stage.Await(() => lost.Commits > 0 || leader.Log.LastIndex > before, Duration.Second, "the leader has it");
         stage.World.Network.CutClients(leader.Index, 1);
         stage.Await(() => lost.CommittedAt > 0, Duration.Second, "it takes effect");
         stage.RunFor(Duration.Second);

@@ -157,10 +157,11 @@ internal sealed class Stage
     {
         var client = World.Clients[0];
         var attempt = World.NewAttempt(number => new Attempt(number, client.Number, null));
-        attempt.MakeOpenSession(TimeSpan.FromMinutes(1), id: null);
+        var session = new SessionId(attempt.Number + 1);
+        attempt.MakeOpenSession(TimeSpan.FromMinutes(1), session);
         client.Ask(attempt, server.Index);
         Await(() => attempt.Answer is { Failure: null }, 2 * Duration.Second, "a session is opened");
-        return new SessionId(attempt.Answer!.Index);
+        return session;
     }
 
     /// <summary>A client asks for a command in a session.</summary>

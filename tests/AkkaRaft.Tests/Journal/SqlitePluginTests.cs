@@ -393,12 +393,12 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
     public void A_record_in_a_newer_format_fails_the_replay()
     {
         Write(1);
-        var newer = JournalRecord.Seal(new Proto.EntriesAppended { Format = 2, FirstIndex = 1, Entries = { new Proto.Entry() } });
+        var newer = JournalRecord.Seal(new Proto.EntriesAppended { Format = 9, FirstIndex = 1, Entries = { new Proto.Entry() } });
         Execute($"UPDATE journal SET message = x'{Convert.ToHexString(newer)}'");
 
         Replay();
 
-        Assert.Contains("format 2", Assert.IsType<SerializationException>(ExpectMsg<ReplayMessagesFailure>().Cause).Message);
+        Assert.Contains("format 9", Assert.IsType<SerializationException>(ExpectMsg<ReplayMessagesFailure>().Cause).Message);
     }
 
     protected override void AfterAll()

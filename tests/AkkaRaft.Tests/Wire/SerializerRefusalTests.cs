@@ -10,7 +10,7 @@ using Proto = AkkaRaft.Wire.Proto;
 
 namespace AkkaRaft.Tests.Wire;
 
-/// <summary>What the serializer does not take from others, and what it takes of older versions.</summary>
+/// <summary>What the serializer does not take from others.</summary>
 public sealed class SerializerRefusalTests : IDisposable
 {
     private static readonly ServerId Node1 = new("node1");
@@ -104,12 +104,14 @@ public sealed class SerializerRefusalTests : IDisposable
         }
     }
 
-    [Fact]
-    public void A_journal_record_of_another_version_is_refused()
+    [Theory]
+    [InlineData(JournalRecord.Format - 1)]
+    [InlineData(JournalRecord.Format + 1)]
+    public void A_journal_record_of_another_version_is_refused(uint format)
     {
-        var formatTwo = JournalRecord.Seal(new Proto.TermAndVote { Format = 2, CurrentTerm = 5 });
+        var record = JournalRecord.Seal(new Proto.TermAndVote { Format = format, CurrentTerm = 5 });
 
-        var refusal = Assert.Throws<SerializationException>(() => _serializer.FromBinary(formatTwo, "jt"));
+        var refusal = Assert.Throws<SerializationException>(() => _serializer.FromBinary(record, "jt"));
 
         Assert.Contains("Start the version that wrote it", refusal.Message);
     }

@@ -338,8 +338,8 @@ public sealed class SerializerTests : IDisposable
         var vote = Peer(new RequestVote(Node1, Node2, new Term(3), new LogIndex(7), new Term(2), false));
         var entries = new EntriesAppended([new LogEntry(new LogIndex(8), new Term(3), SomeCommand)]);
 
-        Assert.Equal("0a026b7612056e6f6465311a056e6f64653220033001" + "7a04" + "0807" + "1002", Hex(vote));
-        Assert.Equal("0801" + "1008" + "1a10" + "0803" + "1a0c" + "0811" + "120153" + "1a0568656c6c6f" + "f618d051", Hex(entries));
+        Assert.Equal("0a026b7612056e6f6465311a056e6f64653220033002" + "7a04" + "0807" + "1002", Hex(vote));
+        Assert.Equal("0802" + "1008" + "1a10" + "0803" + "1a0c" + "0811" + "120153" + "1a0568656c6c6f" + "c19ece46", Hex(entries));
     }
 
     [Fact]

@@ -180,7 +180,7 @@ internal static class StoredValues
         from members in Configurations
         from rules in Between(1, int.MaxValue)
         from name in Text
-        from flags in Flag.ArrayOf(3)
+        from isRestored in Flag
         from time in Times
         from decided in Indexes
         from code in Counts
@@ -191,13 +191,13 @@ internal static class StoredValues
         {
             RulesVersion = (int)rules,
             StateMachine = name,
-            IsRestored = flags[0],
-            StateMachineTime = flags[1] ? time : null,
+            IsRestored = isRestored,
+            StateMachineTime = time,
             LeftOut = leftOut,
-            LastDecided = flags[2] ? decided : null,
+            LastDecided = decided,
             LastFailedTimer = index,
             Leader = new NoOp { LeaderCode = code, LeaderMark = code / 2 },
-            Presumed = [.. presumed.Select(command => new PresumedFailure(decided, term, command) { IsLost = flags[0] })],
+            Presumed = [.. presumed.Select(command => new PresumedFailure(decided, term, command) { IsLost = isRestored })],
             Context = context,
         };
 

@@ -233,7 +233,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         { Verdict: SessionVerdict.TooFarAhead } => FailureAnswer.Refusal(_replies.Term, RejectionReason.Overloaded),
         { Verdict: SessionVerdict.Expired } => FailureAnswer.Refusal(_replies.Term, RejectionReason.SessionExpired),
         { Refusal: { } why } => Rejected(RejectionReason.InvalidChange, why),
-        _ => new ResultAnswer(0, entry.Index, null) { OpenedSession = (entry.Payload as OpenSession)?.IdAt(entry.Index) },
+        _ => new ResultAnswer(0, entry.Index, null) { OpenedSession = (entry.Payload as OpenSession)?.Id },
     };
 
     private FailureAnswer Rejected(RejectionReason reason, string why) =>

@@ -21,6 +21,13 @@ internal sealed class MessageFilter(RaftSettings settings, ServerContext server,
                 + $" this server supports up to version {ProtocolVersion.Current}; upgrade it");
         }
 
+        if (received.Version < ProtocolVersion.Oldest)
+        {
+            return Accepts(
+                $"from {message.From} in version {received.Version} of the protocol:"
+                + $" this server needs at least version {ProtocolVersion.Oldest}; upgrade {message.From}");
+        }
+
         if (!Accepts(WhyDropped(received.ClusterId, message.From, message.To, mayBeStranger)))
         {
             return false;

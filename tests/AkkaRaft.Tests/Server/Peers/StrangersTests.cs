@@ -40,6 +40,24 @@ public sealed class StrangersTests : RaftTestKit
         ExpectNoMsg(0);
     }
 
+    [Theory]
+    [InlineData(ProtocolVersion.Oldest - 1)]
+    [InlineData(ProtocolVersion.Current + 1)]
+    public async Task A_message_in_another_version_of_the_protocol_is_dropped(int version)
+    {
+        var leader = await AwaitLeader();
+        var follower = Servers.First(server => server != leader);
+        var server = Sys.ActorSelection(RaftOf(follower).Path / "server");
+        var vote = PeerMessage.Of("spec", Vote(leader, follower, Status(leader).Term));
+        server.Tell(vote);
+        await Advance(TimeSpan.FromMilliseconds(1));
+        Assert.Equal(0, Status(follower).DroppedMessages);
+
+        server.Tell(vote with { Version = version });
+
+        await Await(() => Status(follower).DroppedMessages == 1, "the message to be dropped", within: TimeSpan.FromMilliseconds(1));
+    }
+
     [Fact]
     public async Task A_client_cannot_propose_the_entries_of_the_protocol()
     {

@@ -82,13 +82,16 @@ public sealed class SnapshotFileTests
         Assert.Throws<InvalidDataException>(() => ReadAll([.. file, 0]));
     }
 
-    [Fact]
-    public void A_file_of_a_newer_version_is_refused()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(SnapshotLayout.FormatVersion - 1)]
+    [InlineData(SnapshotLayout.FormatVersion + 1)]
+    public void A_file_of_another_version_is_refused(byte version)
     {
         var file = Written(NoSessions(), stream => stream.Write("the state"u8));
-        file[SnapshotLayout.Magic.Length] = SnapshotLayout.FormatVersion + 1;
+        file[SnapshotLayout.Magic.Length] = version;
 
-        Assert.Contains("newer", Assert.Throws<InvalidDataException>(() => ReadAll(file)).Message);
+        Assert.Contains($"is in format {version}", Assert.Throws<InvalidDataException>(() => ReadAll(file)).Message);
     }
 
     [Fact]
