@@ -1,11 +1,10 @@
-using System.Runtime.Serialization;
 using Akka;
 using Akka.Actor;
 using Akka.DependencyInjection;
 using Akka.Event;
 using Akka.Hosting;
+using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Hosting.Tls;
 using AkkaRaft.Rules;
 using AkkaRaft.Server.Health;
 using AkkaRaft.Server.Host;
@@ -40,100 +39,10 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
     private bool IsStore { get; set; }
 
     /// <summary>Starts the server, and waits until it has read its journal.</summary>
-    public async Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver resolver)
+    public Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver resolver)
     {
-        HostedTls.Check(system, isServer: true);
-        var host = new HostFailures(system);
-        var servers = HostedServers.Of(system);
-        var failure = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var services = resolver.GetService<IServiceProvider>();
-        var settings = SettingsOf(system) with { EventHandlers = [.. servers.HandlersOf(this).Select(each => each.Create(services))] };
-
-        // Create the state machine now, so that a missing dependency prevents the host from starting.
-        var first = stateMachine(services);
-        if (ReferenceEquals(first, stateMachine(services)))
-        {
-            throw CannotStart(system, new InvalidOperationException($"WithRaft was given the same {first.GetType().Name} twice:"
-                + " the server needs a new, empty instance each time it starts. Do not register it as a singleton."));
-        }
-
-        IsStore = first is IAttachedStateMachine;
-        if (servers.All.Count(server => server.IsStore) > 1)
-        {
-            throw CannotStart(system, new InvalidOperationException(
-                "A host can run only one key-value store, because its leases and its etcd API have no name."));
-        }
-
-        var outage = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        HostedData data;
-        try
-        {
-            RequireSnapshots(settings, first);
-            StopWithSystem(system, settings);
-            data = new HostedData(options, system, settings, StateFormats.Of(first));
-            var starting = StartServerAsync();
-            if (await Task.WhenAny(starting, outage.Task, system.WhenTerminated).ConfigureAwait(false) != starting)
-            {
-                // During an outage, the host must serve its health checks. And a journal that has stopped with its system never answers.
-                _ = WatchLateStartAsync(system, host, starting);
-                return;
-            }
-
-            await starting.ConfigureAwait(false);
-        }
-        catch (Exception cause) when (IsRefusal(cause))
-        {
-            throw CannotStart(system, cause);
-        }
-
-        // The instance that was created for the checks serves the first start. Each restart gets a new one.
-        IStateMachine NextStateMachine() => Interlocked.Exchange<IStateMachine?>(ref first, null) ?? stateMachine(services);
-
-        void OnOutage(string why)
-        {
-            Health.Wait(why);
-            outage.TrySetResult();
-        }
-
-        async Task StartServerAsync()
-        {
-            await data.OpenJournalAsync(OnOutage, host.Stopping).ConfigureAwait(false);
-            if (outage.Task.IsCompleted)
-            {
-                // The host has been running during the wait. If it has begun to stop, nothing would stop the server in order.
-                host.Stopping.ThrowIfCancellationRequested();
-                Health.Wait(HostHealth.Starting);
-            }
-
-            await data.FillIfAskedAsync(() => stateMachine(services)).ConfigureAwait(false);
-            var serverHost = new SingleServerHost(settings)
-            {
-                Data = data.Directory,
-                Repair = data.Repair,
-                StateMachines = servers.Listed,
-                WhenRefused = () => failure.TrySetResult(),
-            };
-            _raft = Raft.Start(system, NextStateMachine, serverHost, ActorName);
-            Health.Watch(_raft);
-            host.Stopping.Register(() => _raft.Tell(new HostIsStopping(), ActorRefs.NoSender));
-            var started = Raft.WhenStarted(_raft);
-            try
-            {
-                await started.WaitAsync(options.StartTimeout.ForTimer(), host.Stopping).ConfigureAwait(false);
-            }
-            catch (Exception late) when (late is TimeoutException or OperationCanceledException)
-            {
-                // A long replay or a busy machine is no fault. The server itself warns of damage, and of a journal that fails.
-                LogOf(system).Info("The Raft server is still starting. The host continues without it.");
-            }
-
-            _ = FailHostAsync(host, started, failure.Task);
-            registry.TryRegister(type, _raft);
-            if (options.Name is null)
-            {
-                registry.Register<Raft>(_raft);
-            }
-        }
+        var start = new HostedStart(system, Health, cause => CannotStart(system, cause));
+        return start.RunAsync(() => StartAsync(start, system, registry, resolver.GetService<IServiceProvider>()));
     }
 
     public RaftSettings SettingsOf(ActorSystem system)
@@ -150,27 +59,79 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
 
     private static BoundedLog LogOf(ActorSystem system) => BoundedLog.For(system, typeof(HostedServer));
 
-    public static bool IsRefusal(Exception cause) => cause
-        is RaftConfigurationException or RaftJournalException or DataDamagedException or RulesUnsupportedException
-        or SerializationException or IOException or UnauthorizedAccessException;
-
-    private async Task WatchLateStartAsync(ActorSystem system, HostFailures host, Task starting)
+    private async Task StartAsync(HostedStart start, ActorSystem system, IActorRegistry registry, IServiceProvider services)
     {
+        var servers = HostedServers.Of(system);
+        var settings = SettingsOf(system) with { EventHandlers = [.. servers.HandlersOf(this).Select(each => each.Create(services))] };
+        var first = CreateFirst(system, services);
+        RequireSnapshots(settings, first);
+        StopWithSystem(system, settings);
+        var repair = options is { Journal: { } journal, DataDirectory: { } path }
+            ? new ServerRepair(start.Lock(path, journal, DirectoryIdentity.Of(settings, StateFormats.Of(first))), settings, options.Repair)
+            : null;
+        var failure = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var raft = await start.Sequence.RunAsync(repair, StartServerAsync).ConfigureAwait(false);
+        await AwaitReplayAsync(system, raft, failure.Task).ConfigureAwait(false);
+        registry.TryRegister(type, raft);
+        if (options.Name is null)
+        {
+            registry.Register<Raft>(raft);
+        }
+
+        async Task<IActorRef> StartServerAsync()
+        {
+            await new HostedData(options, system, settings, repair).FillIfAskedAsync(() => stateMachine(services)).ConfigureAwait(false);
+            var serverHost = new SingleServerHost(settings)
+            {
+                Data = repair?.Data,
+                Repair = repair,
+                StateMachines = servers.Listed,
+                WhenRefused = () => failure.TrySetResult(),
+            };
+            _raft = Raft.Start(system, NextStateMachine, serverHost, ActorName);
+            return _raft;
+        }
+
+        // The instance that was created for the checks serves the first start. Each restart gets a new one.
+        IStateMachine NextStateMachine() => Interlocked.Exchange<IStateMachine?>(ref first, null) ?? stateMachine(services);
+    }
+
+    /// <summary>Creates a state machine before the server needs it, so that a missing dependency prevents the host from starting.</summary>
+    private IStateMachine CreateFirst(ActorSystem system, IServiceProvider services)
+    {
+        var first = stateMachine(services);
+        if (ReferenceEquals(first, stateMachine(services)))
+        {
+            throw CannotStart(system, new InvalidOperationException($"WithRaft was given the same {first.GetType().Name} twice:"
+                + " the server needs a new, empty instance each time it starts. Do not register it as a singleton."));
+        }
+
+        IsStore = first is IAttachedStateMachine;
+        if (HostedServers.Of(system).All.Count(server => server.IsStore) > 1)
+        {
+            throw CannotStart(system, new InvalidOperationException(
+                "A host can run only one key-value store, because its leases and its etcd API have no name."));
+        }
+
+        return first;
+    }
+
+    /// <summary>Waits up to <c>StartTimeout</c> for the server to read its journal, and watches for its failure from then on.</summary>
+    private async Task AwaitReplayAsync(ActorSystem system, IActorRef raft, Task failure)
+    {
+        var host = new HostFailures(system);
+        var started = Raft.WhenStarted(raft);
         try
         {
-            await starting.ConfigureAwait(false);
+            await started.WaitAsync(options.StartTimeout.ForTimer(), host.Stopping).ConfigureAwait(false);
         }
-        catch (Exception end) when (host.Stopping.IsCancellationRequested && end is OperationCanceledException or ObjectDisposedException)
+        catch (Exception late) when (late is TimeoutException or OperationCanceledException)
         {
-            // The stop has cancelled the wait, or closed the data directory just before the next check.
-            LogOf(system).Info("The host stopped while the Raft server was waiting for its database.");
+            // A long replay or a busy machine is no fault. The server itself warns of damage, and of a journal that fails.
+            LogOf(system).Info("The Raft server is still starting. The host continues without it.");
         }
-        catch (Exception cause)
-        {
-            // The host has started already, so there is no caller to throw to. CannotStart logs the cause.
-            CannotStart(system, cause);
-            host.Fail(stopsHost: true);
-        }
+
+        _ = FailHostAsync(host, started, failure);
     }
 
     private RaftStartException CannotStart(ActorSystem system, Exception cause)

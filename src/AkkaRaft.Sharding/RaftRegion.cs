@@ -177,7 +177,7 @@ public sealed class RaftRegion
     /// </summary>
     public async Task WhenReadyAsync(CancellationToken cancellationToken = default)
     {
-        while (!await IsReadyAsync(cancellationToken).ConfigureAwait(false))
+        while (!HasStarted || !await IsReadyAsync(cancellationToken).ConfigureAwait(false))
         {
             await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
         }

@@ -89,7 +89,7 @@ public sealed class RaftRegionOptions : IJournalOptions
 
     /// <summary>
     /// Whether a node that finds its journal or its placement damaged at startup moves its data aside, and gets its replicas again from
-    /// the other nodes; true by default. The host's start waits until each group has a leader without it. If false, damage stops the host.
+    /// the other nodes; true by default. It first waits until each group has a leader without it. If false, damage stops the host.
     /// It also lets the region rebuild a single damaged replica on this node.
     /// </summary>
     public bool Repair { get; set; } = true;

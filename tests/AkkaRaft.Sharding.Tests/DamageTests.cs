@@ -52,13 +52,11 @@ public sealed class DamageTests
         cluster.Hocon = $"""akka.cluster.seed-nodes = ["akka.tcp://app@127.0.0.1:{cluster.Hosts.PortOf(1)}"]""";
         cluster.Joins = false;
 
-        var starting = Task.Run(() => cluster.LaunchAsync(3));
+        await cluster.LaunchAsync(3);
 
         await AwaitLogAsync(cluster, "the other nodes have formed or restored another region");
         Assert.All(await cluster.DepositEverywhereAsync(1), balance => Assert.Equal(1m, balance));
         Assert.Empty(Directory.GetFiles(cluster.DirectoryOf(3), "*.damaged-*"));
-        await cluster.LastStarted.Terminate();
-        await Assert.ThrowsAsync<RaftStartException>(() => starting);
     }
 
     [Fact]
@@ -100,11 +98,12 @@ public sealed class DamageTests
         File.Delete(Path.Combine(cluster.DirectoryOf(3), "identity.json"));
         cluster.Hocon = $"""akka.cluster.seed-nodes = ["akka.tcp://app@127.0.0.1:{cluster.Hosts.PortOf(1)}"]""";
 
-        var starting = Task.Run(() => cluster.LaunchAsync(3));
+        await cluster.LaunchAsync(3);
 
         await AwaitLogAsync(cluster, "neither identity.json nor the placement says");
-        await cluster.LastStarted.Terminate();
-        Assert.Contains("placement is damaged", (await Assert.ThrowsAsync<RaftStartException>(() => starting)).Message);
+        await cluster.AwaitHealthAsync(3, HealthStatus.Unhealthy, "placement is damaged");
+        await cluster.StopAsync(3);
+        Assert.False(cluster.ExitCode.Task.IsCompleted);
         Assert.Empty(Directory.GetFiles(cluster.DirectoryOf(3), "*.damaged-*"));
     }
 

@@ -52,9 +52,6 @@ internal sealed class RegionCluster(int groups = 8) : IAsyncDisposable
     /// <summary>Whether a node joins the Akka.Cluster of the running ones.</summary>
     public bool Joins { get; set; } = true;
 
-    /// <summary>The actor system that was created last, even if its host is still starting.</summary>
-    public ActorSystem LastStarted { get; private set; } = null!;
-
     public RaftRegion this[int node] => Hosts[node].Services.GetRequiredKeyedService<RaftRegion>("wallets");
 
     public ActorSystem SystemOf(int node) => Hosts[node].System;
@@ -157,7 +154,6 @@ internal sealed class RegionCluster(int groups = 8) : IAsyncDisposable
         .WithRemoting("127.0.0.1", Hosts.PortOf(node))
         .WithClustering()
         .WithActors((system, _) => system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new Tap(Log))), typeof(LogEvent)))
-        .WithActors((system, _) => LastStarted = system)
         .WithRaftRegion("wallets", _ => entity(), Extractor, region => Configure(region.UseSqlite(DirectoryOf(node)), node));
 
     internal sealed class Tap(ConcurrentQueue<string> log) : UntypedActor

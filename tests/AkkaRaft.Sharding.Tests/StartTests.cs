@@ -88,11 +88,9 @@ public sealed class StartTests
 
         // Node 3 waits for a repair, which needs the nodes that are down.
         File.Delete(MapFormat.PathIn(cluster.DirectoryOf(3)));
-        var opening = cluster.LaunchAsync(3);
-        await cluster.AwaitAsync(4, "the notice", status => status.WhyWaiting!.Contains($"{AddressOf(cluster, 3)} has a region"));
+        await cluster.LaunchAsync(3);
 
-        await cluster.LastStarted.Terminate();
-        await Assert.ThrowsAsync<RaftStartException>(() => opening);
+        await cluster.AwaitAsync(4, "the notice", status => status.WhyWaiting!.Contains($"{AddressOf(cluster, 3)} has a region"));
     }
 
     [Fact]

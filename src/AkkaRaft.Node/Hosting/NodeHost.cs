@@ -1,3 +1,4 @@
+using System.IO.Pipes;
 using System.Runtime;
 using Akka.Actor;
 using Akka.Configuration;
@@ -11,15 +12,23 @@ using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Observer;
 using AkkaRaft.Node.Terminal;
 using AkkaRaft.Security;
+using AkkaRaft.Server;
 using AkkaRaft.Server.Host;
 
 namespace AkkaRaft.Node.Hosting;
 
-/// <summary>Runs one node: opens or repairs its data, starts the server and its listeners, and stops them in order.</summary>
-internal static class NodeHost
+/// <summary>Runs one node: starts its server with the <see cref="StartSequence"/>, adds its listeners, and stops them in order.</summary>
+internal sealed class NodeHost(NodeConfiguration file, NodeSettings node, TlsIdentity? identity, NodeServices services) : IAsyncDisposable
 {
     /// <summary>The option that makes a node stop when <c>akkaraft cluster</c> exits or is killed.</summary>
     public const string StopWithParent = "--stop-with-parent";
+
+    private readonly EtcdSettings? _etcd = EtcdSettings.In(node.Config);
+    private NamedPipeClientStream? _dashboard;
+    private NodeObserver? _observer;
+
+    /// <summary>The actor system, created at its first use. Until the journal is open, clients find a closed port and move on.</summary>
+    private ActorSystem System => field ??= CreateSystem();
 
     public static async Task<int> RunAsync(NodeConfiguration file, bool stopWithParent)
     {
@@ -46,11 +55,12 @@ internal static class NodeHost
         // The health checks must answer while the node waits for its database. A restart would not help.
         await using var services = await NodeServices.StartAsync(node.Config, node.Server);
         using var directory = node.LockDirectory();
-        var repair = new ServerRepair(directory, node.Server, node.Repairs);
+        await using var host = new NodeHost(file, node, identity, services);
         try
         {
-            await repair.OpenJournalAsync(node.Config, services.Wait, stop);
-            await RunAsync(file, node, identity, directory, repair, services, stop);
+            var repair = new ServerRepair(directory, node.Server, node.Repairs);
+            var raft = await new StartSequence(services.Health, node.Config, stop).RunAsync(repair, () => host.StartServerAsync(repair));
+            await host.ServeAsync(raft, directory, stop);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
@@ -58,64 +68,64 @@ internal static class NodeHost
         }
     }
 
-    private static async Task RunAsync(
-        NodeConfiguration file, NodeSettings node, TlsIdentity? identity, DataDirectory directory, DataRepair repair, NodeServices services,
-        CancellationToken stop)
+    public async ValueTask DisposeAsync()
     {
-        var (config, settings, _) = node;
+        // The observer writes to the pipe, so it ends first.
+        await using var dashboard = _dashboard;
+        await using var observer = _observer;
+    }
 
+    private async Task<IActorRef> StartServerAsync(DataRepair repair)
+    {
         // Avoid blocking full garbage collections. With a large state, they take longer than an election timeout.
         // BackgroundGcKeeper prevents those that this mode does not.
         GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
-        await using var dashboard = await NodeObserver.ConnectAsync(config);
-        var system = CreateSystem(file, node, identity);
-        await using var observer = dashboard is null ? null : await NodeObserver.StartAsync(dashboard, system, settings);
-        var etcd = EtcdSettings.In(config);
-        var host = new SingleServerHost(RaftSettings.From(system.Settings.Config))
+        _dashboard = await NodeObserver.ConnectAsync(node.Config);
+        _observer = _dashboard is null ? null : await NodeObserver.StartAsync(_dashboard, System, node.Server);
+        var host = new SingleServerHost(RaftSettings.From(System.Settings.Config))
         {
-            Data = directory,
+            Data = repair.Data,
             Repair = repair,
-            Hooks = observer?.Hooks ?? ServerHooks.None,
-            Certificates = [.. CertificatesOf(etcd)],
+            Hooks = _observer?.Hooks ?? ServerHooks.None,
+            Certificates = [.. CertificatesOf(_etcd)],
         };
-        Exposure.Of(system).Add(etcd is null ? services.Listeners : [EtcdHost.Describe(etcd), .. services.Listeners]);
-        var raft = await StartServerAsync(file, system, host);
-        services.Watch(system, raft);
-        observer?.Watch();
-        await using var stopping = stop.Register(() => StopInBackground(system, raft));
+        Exposure.Of(System).Add(_etcd is null ? services.Listeners : [EtcdHost.Describe(_etcd), .. services.Listeners]);
+        try
+        {
+            return Raft.Start(System, () => new KeyValueStore(), host);
+        }
+        catch (RaftConfigurationException refusal)
+        {
+            await System.Terminate();
+            throw file.WithPlaces(refusal);
+        }
+    }
+
+    private async Task ServeAsync(IActorRef raft, DataDirectory directory, CancellationToken stop)
+    {
+        var settings = node.Server;
+        services.LogTo(System);
+        _observer?.Watch();
+        await using var stopping = stop.Register(() => StopInBackground(System, raft));
         var started = Raft.WhenStarted(raft, stop);
         Console.WriteLine(
-            $"{settings.ServerId} of cluster '{settings.ClusterId}' listens on {AddressOf(system)}, data in {directory.Path}.");
-        await Task.WhenAny(started, system.WhenTerminated);
+            $"{settings.ServerId} of cluster '{settings.ClusterId}' listens on {AddressOf(System)}, data in {directory.Path}.");
+        await Task.WhenAny(started, System.WhenTerminated);
 
         // After other failures the process keeps running, so that its status says what is wrong.
         if (started.Exception?.InnerException is (RaftConfigurationException or RaftJournalException) and var refusal)
         {
-            await system.Terminate();
+            await System.Terminate();
             throw refusal;
         }
 
         // Stop the etcd API before the Raft server. In-flight calls still need the server, for example to remove a waiter from a lock.
-        if (etcd is not null && stopping.Unregister())
+        if (_etcd is not null && stopping.Unregister())
         {
-            await using var handingOver = stop.Register(() => raft.Tell(new HostIsStopping(), ActorRefs.NoSender));
-            await ServeEtcdAsync(etcd, system, raft, settings, stop);
+            await ServeEtcdAsync(_etcd, System, raft, settings, stop);
         }
 
-        await system.WhenTerminated;
-    }
-
-    private static async Task<IActorRef> StartServerAsync(NodeConfiguration file, ActorSystem system, SingleServerHost host)
-    {
-        try
-        {
-            return Raft.Start(system, () => new KeyValueStore(), host);
-        }
-        catch (RaftConfigurationException refusal)
-        {
-            await system.Terminate();
-            throw file.WithPlaces(refusal);
-        }
+        await System.WhenTerminated;
     }
 
     /// <summary>The certificates of the etcd port. The library finds those of remoting itself.</summary>
@@ -167,7 +177,7 @@ internal static class NodeHost
         }
     }
 
-    private static ActorSystem CreateSystem(NodeConfiguration file, NodeSettings node, TlsIdentity? identity)
+    private ActorSystem CreateSystem()
     {
         var config = node.Config;
         const string tcp = "akka.remote.dot-netty.tcp";

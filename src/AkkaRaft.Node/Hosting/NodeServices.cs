@@ -20,10 +20,11 @@ internal sealed class NodeServices : IAsyncDisposable
     // Probes and scrapers need few connections. None of them logs in, so all stay pending and end after a few seconds.
     private static readonly ConnectionLimits HttpLimits = new(Total: 512, PendingPerAddress: 64);
 
-    private readonly ServerHealth _health = new();
     private NodeTelemetry? _telemetry;
     private HttpHost? _http;
     private volatile AccessLog? _accessLog;
+
+    public ServerHealth Health { get; } = new();
 
     public IReadOnlyList<Listener> Listeners { get; private set; } = [];
 
@@ -41,13 +42,7 @@ internal sealed class NodeServices : IAsyncDisposable
         return services;
     }
 
-    public void Watch(ActorSystem system, IActorRef raft)
-    {
-        _health.Watch(raft);
-        _accessLog = _http is null ? null : new AccessLog(system, AccessLog.HttpPort);
-    }
-
-    public void Wait(string why) => _health.Wait(why);
+    public void LogTo(ActorSystem system) => _accessLog = _http is null ? null : new AccessLog(system, AccessLog.HttpPort);
 
     public ValueTask DisposeAsync() => _telemetry is null ? ValueTask.CompletedTask : EndAsync();
 
@@ -84,8 +79,8 @@ internal sealed class NodeServices : IAsyncDisposable
 
     private void Map(WebApplication application)
     {
-        application.MapGet("/livez", context => AnswerAsync(context, _health.LiveAsync()));
-        application.MapGet("/readyz", context => AnswerAsync(context, _health.ReadyAsync()));
+        application.MapGet("/livez", context => AnswerAsync(context, Health.LiveAsync()));
+        application.MapGet("/readyz", context => AnswerAsync(context, Health.ReadyAsync()));
         _telemetry?.MapMetrics(application);
     }
 

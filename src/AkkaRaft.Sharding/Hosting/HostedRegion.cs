@@ -9,14 +9,11 @@ using AkkaRaft.Client;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Hosting;
-using AkkaRaft.Hosting.Tls;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
 using AkkaRaft.Rules;
-using AkkaRaft.Security;
 using AkkaRaft.Server.Events;
-using AkkaRaft.Server.Host;
 using AkkaRaft.Sharding.Entities;
+using AkkaRaft.Sharding.Journal;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Node;
 using AkkaRaft.Sharding.Placement;
@@ -57,20 +54,36 @@ internal sealed class HostedRegion(
     public RunningRegion Running => _running
         ?? throw new InvalidOperationException($"The region '{name}' has not started yet. It starts with the host's actor system.");
 
-    public async Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver resolver)
+    public Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver resolver)
     {
-        HostedTls.Check(system, isServer: true);
-        NodeSetup setup;
+        var start = new HostedStart(system, Health, cause => CannotStart(system, cause));
+        return start.RunAsync(() => StartAsync(start, system, registry, resolver.GetService<IServiceProvider>()));
+    }
+
+    private async Task StartAsync(HostedStart start, ActorSystem system, IActorRegistry registry, IServiceProvider services)
+    {
+        var setup = Prepare(start, system, services);
+        setup.Journal.Tell(new UseDirectory(setup.Data));
+        var repair = new RegionRepair(system, setup);
+        var notice = OpeningNotice.Start(system, setup);
         try
         {
-            setup = await OpenAsync(system, Prepare(system, resolver.GetService<IServiceProvider>())).ConfigureAwait(false);
+            await start.Sequence.RunAsync(repair, ReadAndStartAsync).ConfigureAwait(false);
         }
-        catch (Exception cause) when (HostedServer.IsRefusal(cause))
+        finally
         {
-            var advice = cause is DataDamagedException ? $" {DamageAdvice}" : "";
-            throw new HostFailures(system).CannotStart($"{name}: {cause.Message}{advice}", cause);
+            notice?.Cancel();
         }
 
+        async Task<IActorRef> ReadAndStartAsync()
+        {
+            var read = await start.Sequence.ReadAsync(system, repair, () => RegionData.ReadAsync(system, setup)).ConfigureAwait(false);
+            return await StartNodeAsync(system, registry, read).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<IActorRef> StartNodeAsync(ActorSystem system, IActorRegistry registry, NodeSetup setup)
+    {
         var calls = new CallQueue();
         var started = new TaskCompletionSource<IActorRef>(TaskCreationOptions.RunContinuationsAsynchronously);
         var node = Props.Create(() => new NodeActor(setup, calls, Handlers))
@@ -79,76 +92,47 @@ internal sealed class HostedRegion(
         var queryType = setup.CreateEntities().QueryType;
         var props = Props.Create(() => new RegionActor(region, extractor, queryType, setup, node, started));
         var actor = system.ActorOf(props.WithMailbox(GuardedMailbox.Id), RegionRequest.ActorNameOf(name));
-        await AwaitActorAsync(system, actor, started.Task).ConfigureAwait(false);
+        await AwaitActorAsync(actor, started.Task).ConfigureAwait(false);
         _running = new RunningRegion(system, setup, calls, actor, await started.Task.ConfigureAwait(false))
         {
             Recovery = new RegionRecovery(region, system),
         };
-        Health.Watch(_running.Node);
         actor.Tell(new RegionStarted());
         registry.TryRegister(type, actor);
-        new HostFailures(system).Stopping.Register(() => Running.Node.Tell(new HostIsStopping(), ActorRefs.NoSender));
 
         // Neither task waits for an event of Akka.Cluster: after SIGTERM the member is still up, and a downed one gets no events.
         var shutdown = CoordinatedShutdown.Get(system);
         shutdown.AddTask(CoordinatedShutdown.PhaseClusterShardingShutdownRegion, actor.Path.Name, () => AskAsync(new HandOver()));
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, actor.Path.Name, () => AskAsync(new StopReplicas()));
+        return Running.Node;
     }
 
-    /// <summary>The host's start waits for the journal or for a repair, until the host or its actor system stops.</summary>
-    private async Task<NodeSetup> OpenAsync(ActorSystem system, NodeSetup setup)
-    {
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(new HostFailures(system).Stopping);
-        var notice = OpeningNotice.Start(system, setup);
-        var opening = RegionData.OpenAsync(system, setup, Health, over.Token);
-        try
-        {
-            if (await Task.WhenAny(opening, system.WhenTerminated).ConfigureAwait(false) != opening)
-            {
-                // Do not wait for the opening: a journal that has stopped with its system never answers.
-                await over.CancelAsync().ConfigureAwait(false);
-                over.Token.ThrowIfCancellationRequested();
-            }
-
-            return await opening.ConfigureAwait(false);
-        }
-        catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
-        {
-            throw new RaftJournalException($"The host has stopped before the node could start. Its last status: {Health.WhyAbsent}", end);
-        }
-        finally
-        {
-            notice?.Cancel();
-        }
-    }
-
-    private async Task AwaitActorAsync(ActorSystem system, IActorRef actor, Task started)
+    private static async Task AwaitActorAsync(IActorRef actor, Task started)
     {
         using var over = new CancellationTokenSource();
-
-        // An actor that is created just as its system terminates may never start, and is not reported as stopped either.
-        await Task.WhenAny(started, actor.WatchAsync(over.Token), system.WhenTerminated).ConfigureAwait(false);
+        await Task.WhenAny(started, actor.WatchAsync(over.Token)).ConfigureAwait(false);
         await over.CancelAsync().ConfigureAwait(false);
         if (!started.IsCompleted)
         {
-            var why = $"{name}: the region's actor or its system has stopped during the start."
-                + " If the actor has failed, its error is in the log.";
-            throw new HostFailures(system).CannotStart(why, new InvalidOperationException(why));
+            throw new OperationCanceledException(
+                "The region's actor or its system has stopped during the start. If the actor has failed, its error is in the log.");
         }
     }
 
-    private NodeSetup Prepare(ActorSystem system, IServiceProvider services)
+    private RaftStartException CannotStart(ActorSystem system, Exception cause)
+    {
+        var advice = cause is DataDamagedException ? $" {DamageAdvice}" : "";
+        return new HostFailures(system).CannotStart($"{name}: {cause.Message}{advice}", cause);
+    }
+
+    private NodeSetup Prepare(HostedStart start, ActorSystem system, IServiceProvider services)
     {
         options.Check();
         RequireCluster(system);
         DowningSettings.WarnIfMissing(system, name);
         Raft.Prepare(system);
-
-        // The other nodes connect while this one reads its journal, and those connections must be known later.
-        Associations.Of(system);
         var handlers = HostedServers.Of(system).HandlersOf(name).Select(handler => handler.Create(services).PausedBy(Handlers.WaitAsync));
         var (common, client) = Config.Read(system);
-        Exposure.Of(system).Check();
         var settings = common with { EventHandlers = [.. handlers] };
         var codec = new PayloadCodec(system, settings.AllowJsonPayloads);
         var sample = CreateRules(services);
@@ -159,7 +143,7 @@ internal sealed class HostedRegion(
 
         // Mistakes in the commands and the handlers must stop the start, and not each group.
         EventHandlerHost.Bind(settings, new StateMachineFactory(CreateEntities, codec, hasEntities: true));
-        var data = RegionData.Lock(system, name, options.DataDirectory!, Config.Storage!);
+        var data = RegionData.Lock(start, name, options.DataDirectory!, Config.Storage!);
         return new NodeSetup
         {
             Name = name,

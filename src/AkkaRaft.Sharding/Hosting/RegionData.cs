@@ -5,7 +5,6 @@ using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Hosting;
 using AkkaRaft.Messages;
-using AkkaRaft.Server.Health;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Journal;
 using AkkaRaft.Sharding.Links;
@@ -15,40 +14,19 @@ using AkkaRaft.Storage;
 
 namespace AkkaRaft.Sharding.Hosting;
 
-/// <summary>Opens a region's data directory: locks it, reads its journal and its placement, repairs it, and restores a backup.</summary>
+/// <summary>Locks a region's data directory, reads its journal and its placement, and restores a backup.</summary>
 internal static class RegionData
 {
     /// <summary>The stream that names the node. It is in the journal, so a node cannot keep its name and lose its votes.</summary>
     private const string IdentityStream = "node";
 
     /// <summary>Locks the directory until the actor system ends.</summary>
-    public static DataDirectory Lock(ActorSystem system, string name, string path, RaftJournal journal)
+    /// <exception cref="RaftConfigurationException">The directory has another owner, or is banned.</exception>
+    public static DataDirectory Lock(HostedStart start, string name, string path, RaftJournal journal)
     {
         var owner = new DirectoryIdentity(DirectoryIdentity.LatestFormat, name, SharedJournal.PersistenceId) { IsRegion = true };
-        return HostedData.Lock(system, path, journal, owner);
-    }
-
-    /// <summary>Completes the setup with the node's id and with what it has stored. Damage is repaired first, if that is possible.</summary>
-    public static async Task<NodeSetup> OpenAsync(ActorSystem system, NodeSetup setup, HostHealth health, CancellationToken cancellation)
-    {
-        if (DirectoryBan.Of(setup.Directory) is { } ban)
-        {
-            throw ban;
-        }
-
-        setup.Journal.Tell(new UseDirectory(setup.Data));
-        try
-        {
-            await setup.Data.OpenJournalAsync(health.Wait, cancellation).ConfigureAwait(false);
-            health.Wait(HostHealth.Starting);
-            return await ReadAsync(system, setup).ConfigureAwait(false);
-        }
-        catch (DataDamagedException damage)
-        {
-            health.Wait(DataRepair.WhyWaiting(damage));
-            await new RegionRepair(system, setup).RunAsync(system, damage, cancellation).ConfigureAwait(false);
-            return await ReadAsync(system, setup).ConfigureAwait(false);
-        }
+        var data = start.Lock(path, journal, owner);
+        return DirectoryBan.Of(data.Path) is { } ban ? throw ban : data;
     }
 
     /// <exception cref="DataDamagedException">The journal has lost records.</exception>
@@ -95,7 +73,9 @@ internal static class RegionData
         return await OwnerInAsync(journal).ConfigureAwait(false) is { } owner ? NodeId.In(owner.ServerId.Value) : default;
     }
 
-    private static async Task<NodeSetup> ReadAsync(ActorSystem system, NodeSetup setup)
+    /// <summary>Completes the setup with the node's id and with what it has stored. The journal must be open.</summary>
+    /// <exception cref="DataDamagedException">The journal or the placement is damaged.</exception>
+    public static async Task<NodeSetup> ReadAsync(ActorSystem system, NodeSetup setup)
     {
         var wasRepaired = setup.Data.WasRepaired;
         var backup = setup.Options.RestoreFrom;

@@ -13,14 +13,6 @@ internal sealed class DataDirectory : IDisposable
 {
     private const string SetAsideMark = ".damaged-";
 
-    /// <summary>
-    /// How many failed attempts share one warning. A journal that is down is tried each second, but the log gets its failure only about
-    /// once a minute.
-    /// </summary>
-    private const int AttemptsPerWarning = 60;
-
-    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
-
     private readonly FileStream _lock;
     private readonly FileInUse _lockInUse;
     private readonly Action<string> _warn;
@@ -126,31 +118,6 @@ internal sealed class DataDirectory : IDisposable
         if (PrivateFiles.RestrictDataDirectory(Path) is { } warning)
         {
             _warn(warning);
-        }
-    }
-
-    /// <summary>Calls <see cref="OpenJournal"/> until the journal's database is neither down nor locked.</summary>
-    /// <param name="onWaiting">Receives the reason after each failed attempt, for the health checks.</param>
-    /// <param name="cancellation">Ends the wait.</param>
-    public async Task OpenJournalAsync(Action<string> onWaiting, CancellationToken cancellation)
-    {
-        for (var attempt = 0L; ; attempt++)
-        {
-            try
-            {
-                OpenJournal();
-                return;
-            }
-            catch (RaftJournalException outage) when (outage.IsTransient)
-            {
-                onWaiting($"it is waiting for its journal. {outage.Message}");
-                if (attempt % AttemptsPerWarning == 0)
-                {
-                    Warn($"waiting for the journal. {outage.Message}");
-                }
-            }
-
-            await Task.Delay(RetryInterval, cancellation).ConfigureAwait(false);
         }
     }
 

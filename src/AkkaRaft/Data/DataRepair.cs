@@ -20,10 +20,10 @@ internal abstract class DataRepair(DataDirectory directory, bool isEnabled)
     /// </summary>
     private const int RoundsPerWarning = 5;
 
-    /// <summary>Damage that was found before the server was created. The server must not open that journal.</summary>
+    /// <summary>The damage to repair, or null. No server may open that journal before the repair.</summary>
     public DataDamagedException? KnownDamage { get; private set; }
 
-    protected DataDirectory Data => directory;
+    public DataDirectory Data => directory;
 
     /// <summary>What the repair waits for, in words that follow "once".</summary>
     protected abstract string Condition { get; }
@@ -31,19 +31,12 @@ internal abstract class DataRepair(DataDirectory directory, bool isEnabled)
     /// <summary>What the status and the health checks say until the repair has ended.</summary>
     public static string WhyWaiting(DataDamagedException damage) => $"it is waiting to repair itself: {damage.Message}";
 
-    /// <summary>Calls <see cref="DataDirectory.OpenJournalAsync"/>, and keeps repairable damage for <see cref="RunAsync"/>.</summary>
-    public async Task OpenJournalAsync(Config config, Action<string> onWaiting, CancellationToken cancellation)
+    /// <summary>Keeps damage as <see cref="KnownDamage"/> if <see cref="RunAsync"/> could repair it, and otherwise throws.</summary>
+    public async Task AcceptAsync(Config config, DataDamagedException damage)
     {
-        try
-        {
-            await directory.OpenJournalAsync(onWaiting, cancellation).ConfigureAwait(false);
-        }
-        catch (DataDamagedException damage)
-        {
-            RefuseShared(config, damage);
-            await RequirePossibleAsync(damage).ConfigureAwait(false);
-            KnownDamage = damage;
-        }
+        RefuseShared(config, damage);
+        await RequirePossibleAsync(damage).ConfigureAwait(false);
+        KnownDamage = damage;
     }
 
     /// <summary>Waits for the other nodes, and leaves an empty journal. No server of the directory is running.</summary>
@@ -51,8 +44,7 @@ internal abstract class DataRepair(DataDirectory directory, bool isEnabled)
     /// <exception cref="RaftJournalException">A file cannot be renamed, or also has the application's data.</exception>
     public async Task RunAsync(ActorSystem system, DataDamagedException damage, CancellationToken cancellation)
     {
-        RefuseShared(system.Settings.Config, damage);
-        await RequirePossibleAsync(damage).ConfigureAwait(false);
+        await AcceptAsync(system.Settings.Config, damage).ConfigureAwait(false);
         directory.Warn($"{damage.Message} The node will repair itself once {Condition}.");
         await WaitForOthersAsync(system, cancellation).ConfigureAwait(false);
         await directory.Journal.Files!.ClosePluginAsync(system, directory.Journal.Plugin, directory.Owner.Server).ConfigureAwait(false);

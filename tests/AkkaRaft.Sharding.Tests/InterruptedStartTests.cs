@@ -1,0 +1,111 @@
+using System.Data.Common;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Hosting;
+using Akka.Persistence;
+using AkkaRaft.Core;
+using AkkaRaft.Hosting;
+using AkkaRaft.Storage;
+using AkkaRaft.Testing;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace AkkaRaft.Sharding.Tests;
+
+/// <summary>A start that cannot finish ends in the same way for a single server and for a region, and unlocks the directory.</summary>
+[Trait("Lane", "ci")]
+public sealed class InterruptedStartTests
+{
+    private const string Stopped = "The actor system has stopped during the start";
+
+    [Fact]
+    public async Task A_region_fails_its_start_if_the_system_terminates_during_the_replay()
+    {
+        await using var cluster = new RegionCluster();
+        cluster.Configure = (region, node) => region.UseJournal(new BrokenJournal(isDown: false), cluster.DirectoryOf(node));
+
+        Assert.Contains(Stopped, await cluster.RefusalAsync(1).WaitAsync(Eventually.Patience));
+        AssertUnlocked(cluster.DirectoryOf(1));
+    }
+
+    [Fact]
+    public async Task A_server_fails_its_start_if_the_system_terminates_during_the_replay()
+    {
+        using var folder = new TemporaryFolder();
+        await using var host = HostOf(new BrokenJournal(isDown: false), folder.Path, _ => new Wallet());
+
+        var failure = await Assert.ThrowsAsync<RaftStartException>(() => host.StartAsync().WaitAsync(Eventually.Patience));
+
+        Assert.Contains(Stopped, failure.Message);
+        AssertUnlocked(folder.Path);
+    }
+
+    [Fact]
+    public async Task A_directory_that_is_locked_after_the_system_has_terminated_is_unlocked_again()
+    {
+        using var folder = new TemporaryFolder();
+        await using var host = HostOf(new BrokenJournal(isDown: false), folder.Path, CreateAfterTermination);
+
+        var failure = await Assert.ThrowsAsync<RaftStartException>(() => Task.Run(host.StartAsync).WaitAsync(Eventually.Patience));
+
+        Assert.Contains(Stopped, failure.Message);
+        AssertUnlocked(folder.Path);
+
+        static Wallet CreateAfterTermination(IServiceProvider services)
+        {
+            services.GetRequiredService<ActorSystem>().Terminate().Wait(Eventually.Patience);
+            return new Wallet();
+        }
+    }
+
+    [Fact]
+    public async Task A_stop_while_a_region_waits_for_its_journal_is_no_failure()
+    {
+        await using var cluster = new RegionCluster();
+        cluster.Configure = (region, node) => region.UseJournal(new BrokenJournal(isDown: true), cluster.DirectoryOf(node));
+        await cluster.LaunchAsync(1);
+
+        await cluster.Hosts[1].StopAsync();
+
+        Assert.False(cluster.ExitCode.Task.IsCompleted);
+        AssertUnlocked(cluster.DirectoryOf(1));
+    }
+
+    private static TestHost HostOf(RaftJournal journal, string directory, Func<IServiceProvider, Wallet> wallet) => new(
+        akka => akka.AddHocon("akka.stdout-loglevel = OFF", HoconAddMode.Prepend).WithRaft(wallet, raft =>
+        {
+            raft.ServerId = "a";
+            raft.StartTimeout = 2 * Eventually.Patience;
+            raft.AddMembers("a=akka://app").UseJournal(journal, directory);
+        }));
+
+    private static void AssertUnlocked(string directory)
+    {
+        Assert.True(File.Exists(Path.Combine(directory, "lock")), "The start has ended before it locked the directory.");
+        DirectoryLock.Take(directory).Dispose();
+    }
+
+    /// <summary>A journal whose database is down, or whose plugin terminates the actor system.</summary>
+    private sealed class BrokenJournal(bool isDown) : RaftJournal("broken", PluginSettings, Config.Empty)
+    {
+        private static Config PluginSettings => ConfigurationFactory.ParseString(
+            $$"""broken { class = "{{typeof(TerminatingPlugin).FullName}}, AkkaRaft.Sharding.Tests", replay-filter.mode = fail }""");
+
+        public override void Prepare(ServerId server)
+        {
+            if (isDown)
+            {
+                throw new RaftJournalException("The database is down.", new Outage());
+            }
+        }
+    }
+
+    private sealed class Outage : DbException
+    {
+        public override bool IsTransient => true;
+    }
+
+    internal sealed class TerminatingPlugin : ReceiveActor
+    {
+        public TerminatingPlugin() => Receive<ReplayMessages>(replay => _ = Context.System.Terminate());
+    }
+}
