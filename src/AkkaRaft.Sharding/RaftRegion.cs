@@ -19,6 +19,10 @@ namespace AkkaRaft.Sharding;
 /// The client of a region of replicated entities. It reaches any entity from any node of the region, and applies each command exactly once.
 /// The history of one entity is linearizable. There are no transactions across entities. The client is thread-safe.
 /// </summary>
+/// <remarks>
+/// The host starts even while its node waits for its journal or for a repair. Meanwhile commands are rejected and queries fail, with the
+/// reason. <see cref="WhenReadyAsync"/> waits, and other calls that need the node throw <see cref="InvalidOperationException"/>.
+/// </remarks>
 public sealed class RaftRegion
 {
     // Limits the memory of one call to about 20 MB, if all ids are as long as they can be.
@@ -41,9 +45,11 @@ public sealed class RaftRegion
     /// The actor that takes a <see cref="ShardingEnvelope"/>, or any message that the extractor knows. It answers with a
     /// <see cref="Raft.Reply"/>. Akka.Hosting's registry has it under the entity's class.
     /// </summary>
-    public IActorRef Actor => _hosted.Running.Region;
+    public IActorRef Actor => _hosted.Actor;
 
     internal bool HasStarted => _hosted.HasStarted;
+
+    internal string WhyNotStarted => _hosted.WhyNotStarted;
 
     internal ActorSystem ActorSystem => _hosted.Running.System;
 
@@ -94,14 +100,20 @@ public sealed class RaftRegion
     /// <exception cref="RaftRequestException">As for <see cref="RaftClient.ProposeAsync{T}(object, CancellationToken)"/>.</exception>
     public async Task<T> ProposeAsync<T>(string entityId, IReturns<T> command, CancellationToken cancellationToken = default)
     {
+        if (!HasStarted)
+        {
+            throw RejectionWhileStarting();
+        }
+
         var proposal = ClientFor(entityId, command).ProposeAsync<T>(new EntityMessage(entityId, command), cancellationToken);
         return (await proposal.ConfigureAwait(false)).Result;
     }
 
     /// <summary>Proposes a command that declares no result, and returns its index in the log of the entity's group.</summary>
     /// <inheritdoc cref="ProposeAsync{T}(string, IReturns{T}, CancellationToken)" />
-    public Task<LogIndex> ProposeAsync(string entityId, object command, CancellationToken cancellationToken = default) =>
-        ClientFor(entityId, command).ProposeAsync(new EntityMessage(entityId, command), cancellationToken);
+    public Task<LogIndex> ProposeAsync(string entityId, object command, CancellationToken cancellationToken = default) => HasStarted
+        ? ClientFor(entityId, command).ProposeAsync(new EntityMessage(entityId, command), cancellationToken)
+        : Task.FromException<LogIndex>(RejectionWhileStarting());
 
     /// <summary>Runs a linearizable query on an entity. One that has had no command answers from the initial state.</summary>
     /// <exception cref="ArgumentException">The id is invalid, or the extractor maps it to no group.</exception>
@@ -112,8 +124,9 @@ public sealed class RaftRegion
     /// <summary>Runs a query with a given consistency. If it needs no leader, a replica on this node answers first.</summary>
     /// <inheritdoc cref="QueryAsync{T}(string, IReturns{T}, CancellationToken)" />
     public Task<T> QueryAsync<T>(
-        string entityId, IReturns<T> query, Consistency consistency, CancellationToken cancellationToken = default) =>
-        ClientFor(entityId, query).QueryAsync<T>(new EntityMessage(entityId, query), consistency, contactPoint: null, cancellationToken);
+        string entityId, IReturns<T> query, Consistency consistency, CancellationToken cancellationToken = default) => HasStarted
+        ? ClientFor(entityId, query).QueryAsync<T>(new EntityMessage(entityId, query), consistency, contactPoint: null, cancellationToken)
+        : Task.FromException<T>(new QueryFailedException(WhyNotStarted, RequestFacts.None, RejectionReason.ShuttingDown));
 
     /// <summary>Streams the events of one entity, each once and in order. Positions count all events of its group.</summary>
     /// <typeparam name="TEvent">An event type, or the base type of several.</typeparam>
@@ -317,6 +330,8 @@ public sealed class RaftRegion
 
     private async Task<Proto.IdPage> FindIdsAsync(int group, Proto.IdQuery query, CancellationToken cancellationToken) =>
         (await ClientOf(group).QueryAsync<IdPage>(new IdQuery(query), cancellationToken).ConfigureAwait(false)).Page;
+
+    private ProposalRejectedException RejectionWhileStarting() => new(RejectionReason.ShuttingDown, WhyNotStarted, RequestFacts.None);
 
     private RaftClient ClientFor(string entityId, object message)
     {

@@ -1,5 +1,6 @@
 using System.Data.Common;
 using Akka.Actor;
+using Akka.Cluster.Sharding;
 using Akka.Configuration;
 using Akka.Hosting;
 using Akka.Persistence;
@@ -68,6 +69,27 @@ public sealed class InterruptedStartTests
 
         Assert.False(cluster.ExitCode.Task.IsCompleted);
         AssertUnlocked(cluster.DirectoryOf(1));
+    }
+
+    [Fact]
+    public async Task A_region_that_waits_for_its_journal_gives_each_caller_the_reason()
+    {
+        const string why = "it is waiting for its journal. The database is down";
+        await using var cluster = new RegionCluster();
+        cluster.Configure = (region, node) => region.UseJournal(new BrokenJournal(isDown: true), cluster.DirectoryOf(node));
+        await cluster.LaunchAsync(1);
+        var actor = cluster.Hosts[1].Services.GetRequiredService<IRequiredActor<IStateMachine>>().ActorRef;
+        var request = new Raft.Propose(new ShardingEnvelope("ann", new Deposit(1m))) { CorrelationId = 7 };
+
+        var command = await Assert.ThrowsAsync<ProposalRejectedException>(() => cluster[1].ProposeAsync("ann", new Deposit(1m)));
+        var query = await Assert.ThrowsAsync<QueryFailedException>(() => cluster[1].QueryAsync("ann", new Balance()));
+        var status = await Assert.ThrowsAsync<InvalidOperationException>(() => cluster[1].StatusAsync());
+        var bare = await actor.Ask<Raft.Rejected>(request.Command, Eventually.Patience);
+        var wrapped = await actor.Ask<Raft.Rejected>(request, Eventually.Patience);
+
+        Assert.All([command.Message, query.Message, status.Message, bare.Message, wrapped.Message], text => Assert.Contains(why, text));
+        Assert.Equal(7, wrapped.CorrelationId);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cluster[1].WhenReadyAsync(new CancellationToken(canceled: true)));
     }
 
     private static TestHost HostOf(RaftJournal journal, string directory, Func<IServiceProvider, Wallet> wallet) => new(

@@ -33,6 +33,7 @@ internal sealed class HostedRegion(
     /// <summary>Akka gives the phase ten seconds, and does not cancel a late task.</summary>
     private static readonly TimeSpan HandOverPatience = TimeSpan.FromSeconds(8);
 
+    private volatile IActorRef? _actor;
     private volatile RunningRegion? _running;
 
     public string Name => name;
@@ -51,8 +52,13 @@ internal sealed class HostedRegion(
 
     public bool HasStarted => _running is not null;
 
-    public RunningRegion Running => _running
-        ?? throw new InvalidOperationException($"The region '{name}' has not started yet. It starts with the host's actor system.");
+    public string WhyNotStarted => $"the region '{name}' has not started on this node, because {Health.WhyAbsent.TrimEnd('.')}";
+
+    /// <summary>The region's actor. It exists once the host has started, even while the node waits for its data.</summary>
+    public IActorRef Actor => _actor
+        ?? throw new InvalidOperationException($"The region '{name}' has no actor yet. It starts with the host's actor system.");
+
+    public RunningRegion Running => _running ?? throw new InvalidOperationException($"Call WhenReadyAsync first: {WhyNotStarted}.");
 
     public Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver resolver)
     {
@@ -64,6 +70,14 @@ internal sealed class HostedRegion(
     {
         var setup = Prepare(start, system, services);
         setup.Journal.Tell(new UseDirectory(setup.Data));
+
+        // The host may start before the data is open, and the application's actors then look for this one.
+        var region = new RaftRegion(this);
+        var queryType = setup.CreateEntities().QueryType;
+        var props = Props.Create(() => new RegionActor(region, extractor, queryType, setup)).WithMailbox(GuardedMailbox.Id);
+        _actor = system.ActorOf(props, RegionRequest.ActorNameOf(name));
+        registry.TryRegister(type, _actor);
+
         var repair = new RegionRepair(system, setup);
         var notice = OpeningNotice.Start(system, setup);
         try
@@ -78,33 +92,29 @@ internal sealed class HostedRegion(
         async Task<IActorRef> ReadAndStartAsync()
         {
             var read = await start.Sequence.ReadAsync(system, repair, () => RegionData.ReadAsync(system, setup)).ConfigureAwait(false);
-            return await StartNodeAsync(system, registry, read).ConfigureAwait(false);
+            return await StartNodeAsync(system, region, read).ConfigureAwait(false);
         }
     }
 
-    private async Task<IActorRef> StartNodeAsync(ActorSystem system, IActorRegistry registry, NodeSetup setup)
+    private async Task<IActorRef> StartNodeAsync(ActorSystem system, RaftRegion region, NodeSetup setup)
     {
         var calls = new CallQueue();
-        var started = new TaskCompletionSource<IActorRef>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var node = Props.Create(() => new NodeActor(setup, calls, Handlers))
-            .WithDispatcher(Config.Dispatcher).WithMailbox(GuardedMailbox.Id);
-        var region = new RaftRegion(this);
-        var queryType = setup.CreateEntities().QueryType;
-        var props = Props.Create(() => new RegionActor(region, extractor, queryType, setup, node, started));
-        var actor = system.ActorOf(props.WithMailbox(GuardedMailbox.Id), RegionRequest.ActorNameOf(name));
-        await AwaitActorAsync(actor, started.Task).ConfigureAwait(false);
-        _running = new RunningRegion(system, setup, calls, actor, await started.Task.ConfigureAwait(false))
-        {
-            Recovery = new RegionRecovery(region, system),
-        };
-        actor.Tell(new RegionStarted());
-        registry.TryRegister(type, actor);
+        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var props = Props.Create(() => new NodeActor(setup, calls, Handlers));
+        Actor.Tell(new StartNode(setup, props.WithDispatcher(Config.Dispatcher).WithMailbox(GuardedMailbox.Id), OnCreated));
+        await AwaitActorAsync(Actor, started.Task).ConfigureAwait(false);
 
         // Neither task waits for an event of Akka.Cluster: after SIGTERM the member is still up, and a downed one gets no events.
         var shutdown = CoordinatedShutdown.Get(system);
-        shutdown.AddTask(CoordinatedShutdown.PhaseClusterShardingShutdownRegion, actor.Path.Name, () => AskAsync(new HandOver()));
-        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, actor.Path.Name, () => AskAsync(new StopReplicas()));
+        shutdown.AddTask(CoordinatedShutdown.PhaseClusterShardingShutdownRegion, Actor.Path.Name, () => AskAsync(new HandOver()));
+        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, Actor.Path.Name, () => AskAsync(new StopReplicas()));
         return Running.Node;
+
+        void OnCreated(IActorRef node)
+        {
+            _running = new RunningRegion(system, setup, calls, node) { Recovery = new RegionRecovery(region, system) };
+            started.SetResult();
+        }
     }
 
     private static async Task AwaitActorAsync(IActorRef actor, Task started)
@@ -201,7 +211,7 @@ internal sealed class HostedRegion(
     }
 }
 
-internal sealed record RunningRegion(ActorSystem System, NodeSetup Setup, CallQueue Calls, IActorRef Region, IActorRef Node)
+internal sealed record RunningRegion(ActorSystem System, NodeSetup Setup, CallQueue Calls, IActorRef Node)
 {
     public required RegionRecovery Recovery { get; init; }
 

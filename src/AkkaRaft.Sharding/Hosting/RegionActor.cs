@@ -23,42 +23,29 @@ namespace AkkaRaft.Sharding.Hosting;
 /// Akka keeps the order of one sender's messages. A retry after a failover could change it, so a sender's next message for an entity waits
 /// for the outcome of the previous one. It is rejected if that takes longer than a call may. Each group has its own limit.
 /// </remarks>
-internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
+internal sealed class RegionActor : ReceiveActor
 {
     /// <summary>The name of the child that is the node's actor.</summary>
     public const string NodeName = "node";
 
     private readonly RaftRegion _region;
     private readonly EntityRequests _requests;
-    private readonly IActorRef _node;
     private readonly EntityShares[] _shares;
-    private readonly IActorRef _downloads;
     private readonly BoundedLog _log = BoundedLog.For(Context);
 
     /// <summary>For each sender and entity with a request under way, the requests after it.</summary>
     private readonly Dictionary<Lane, Queue<EntityRequest>> _lanes = [];
+    private IActorRef _node = ActorRefs.Nobody;
+    private IActorRef _downloads = ActorRefs.Nobody;
     private long _unheardFailures;
 
-    public RegionActor(
-        RaftRegion region, IMessageExtractor extractor, Type queryType, NodeSetup setup, Props node,
-        TaskCompletionSource<IActorRef> started)
+    public RegionActor(RaftRegion region, IMessageExtractor extractor, Type queryType, NodeSetup setup)
     {
         _region = region;
         _requests = new EntityRequests(region, extractor, queryType, setup.Codec);
         _shares = [.. Enumerable.Range(0, setup.Groups).Select(group => new EntityShares(group, setup.ClientSettings.MaxPendingRequests))];
-        _node = Context.ActorOf(node, NodeName);
-        started.SetResult(_node);
-        _downloads = Context.ActorOf(Props.Create(() => new RegionDownloads(setup)).WithMailbox(GuardedMailbox.Id), "downloads");
-        Receive<RegionStarted>(_ =>
-        {
-            ScheduleBackups(setup);
-            Become(Running);
-            Stash.UnstashAll();
-        });
-        ReceiveAny(_ => Stash.Stash());
+        Starting();
     }
-
-    public IStash Stash { get; set; } = null!;
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
@@ -68,6 +55,25 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
         _log.Error(cause, "{Region}: the region has stopped on this node: {Why}", _region.Name, cause.Message);
         new HostFailures(Context.System).Fail(stopsHost: true);
     });
+
+    /// <summary>Stops instead of restarting, because a new instance would wait forever for <see cref="StartNode"/>.</summary>
+    protected override void PostRestart(Exception reason) => Context.Stop(Self);
+
+    /// <summary>The node is opening its data, which may take as long as an outage of its database.</summary>
+    private void Starting()
+    {
+        Receive<StartNode>(OnStartNode);
+        Receive<Raft.Request>(request => RejectWhileStarting(request.CorrelationId));
+        Receive<AskMessage>(request => RejectWhileStarting(request.CorrelationId));
+        ReceiveAny(message =>
+        {
+            // Operators and other nodes get no answer, as from a node that is down. So they ask the next one.
+            if (message is not (RegionRequest or ListStateMachines or BackupQuery or Raft.Reply))
+            {
+                RejectWhileStarting(correlationId: null);
+            }
+        });
+    }
 
     private void Running()
     {
@@ -84,6 +90,18 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
         Receive<AskMessage>(request => OnMessage(request, request.ClusterId, request.CorrelationId));
         ReceiveAny(message => OnMessage(message, clusterId: "", correlationId: null));
     }
+
+    private void OnStartNode(StartNode start)
+    {
+        _node = Context.ActorOf(start.Node, NodeName);
+        _downloads = Context.ActorOf(Props.Create(() => new RegionDownloads(start.Setup)).WithMailbox(GuardedMailbox.Id), "downloads");
+        start.OnCreated(_node);
+        ScheduleBackups(start.Setup);
+        Become(Running);
+    }
+
+    private void RejectWhileStarting(long? correlationId) =>
+        Reject(RejectionReason.ShuttingDown, $"{_region.WhyNotStarted}.", correlationId);
 
     private void OnRegionRequest(RegionRequest request)
     {
@@ -256,4 +274,5 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
     private sealed record RequestEnded(Lane Lane, object Reply) : IDeadLetterSuppression;
 }
 
-internal sealed record RegionStarted;
+/// <summary>Makes the region's actor create the node's actor, once the data is open.</summary>
+internal sealed record StartNode(NodeSetup Setup, Props Node, Action<IActorRef> OnCreated) : INoSerializationVerificationNeeded;

@@ -52,6 +52,12 @@ internal class HostNodes : ThreeNodes
     public override async Task<(bool Passes, string Words)> ProbeAsync(int node, string kind)
     {
         Assert.Null(Hosts[node].Started.Exception);
+        if (!Hosts[node].Started.IsCompleted)
+        {
+            // A web server starts after the actor system, so nothing would answer a probe yet.
+            return (false, "");
+        }
+
         var (status, words) = await Hosts[node].HealthAsync(kind);
         return (status != HealthStatus.Unhealthy, words);
     }

@@ -124,7 +124,7 @@ public sealed class SafeguardTests
     [Theory]
     [Trait("Lane", "nightly-safeguards")]
     [MemberData(nameof(Kinds))]
-    public async Task A_node_waits_for_a_journal_that_a_tool_has_locked_and_says_so(NodeKind kind)
+    public async Task A_node_that_waits_for_a_locked_journal_is_live_but_not_ready_and_says_why(NodeKind kind)
     {
         await using var nodes = Of(kind);
         await FillAsync(nodes);
@@ -135,8 +135,6 @@ public sealed class SafeguardTests
             nodes.Launch(0);
             await nodes.AwaitNotReadyAsync(0, "database is locked");
             await nodes.AwaitLogAsync("database is locked");
-
-            // A region holds back its host's start meanwhile, so only a web server that has started earlier can serve these checks.
             await nodes.AwaitLiveAsync(0);
         }
 
