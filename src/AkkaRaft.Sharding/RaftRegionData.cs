@@ -1,5 +1,6 @@
 using AkkaRaft.Data;
 using AkkaRaft.Sharding.Hosting;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Sharding;
 
@@ -17,7 +18,7 @@ public static class RaftRegionData
     {
         ArgumentNullException.ThrowIfNull(node);
         return node is { Journal: { } journal, DataDirectory: { } path }
-            ? RegionInspection.RunAsync(journal, path)
+            ? InspectAsync(journal, path)
             : throw new ArgumentException("The options select no journal. Call UseSqlite, UseRaftLog or UseJournal.", nameof(node));
     }
 
@@ -30,6 +31,24 @@ public static class RaftRegionData
         ArgumentException.ThrowIfNullOrEmpty(file);
         using var backup = RegionBackupFile.Open(file);
         return [.. backup.Regions.Select(RegionBackupSummary.Of)];
+    }
+
+    private static async Task<RegionDataReport> InspectAsync(RaftJournal journal, string path)
+    {
+        var identity = DirectoryIdentity.Read(path);
+        if (!identity.IsRegion)
+        {
+            throw new RaftJournalException($"{path} belongs to {identity.Name}, not to a region. Use RaftData.InspectAsync.");
+        }
+
+        using var held = DirectoryLock.TryHold(path, out var obstacle);
+        var isInUse = obstacle is not null;
+        var found = await InspectedDirectory.RepeatAsync(isInUse, ReadOnceAsync, inspection => inspection.Faults).ConfigureAwait(false);
+        var replicas = found.Replicas.ToDictionary(replica => replica.Key, replica => RaftData.ReportOf(replica.Value));
+        return new RegionDataReport(found.Region, replicas, found.Problems);
+
+        Task<RegionInspection> ReadOnceAsync() =>
+            JournalCopy.ReadAsync(journal, identity.Server, isInUse, source => RegionInspection.OfAsync(path, identity, source));
     }
 }
 

@@ -1,11 +1,12 @@
 using AkkaRaft.Data;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Terminal;
+using AkkaRaft.Sharding.Hosting;
 using AkkaRaft.Storage;
 
 namespace AkkaRaft.Node.Data;
 
-/// <summary>Inspects the data directory that a command line names. It may belong to a node or to a host.</summary>
+/// <summary>Inspects the data directory that a command line names. It may belong to a node, a host or a region.</summary>
 internal static class DataDirectoryInspection
 {
     public static async Task<InspectedDirectory> OfAsync(
@@ -22,6 +23,19 @@ internal static class DataDirectoryInspection
             file => SnapshotInspection.Of(file, progress),
             isInUse);
         return inspection with { HowToNameSnapshots = "pass --snapshots" };
+    }
+
+    public static bool IsOfRegion(string path) => DirectoryIdentity.ExistsIn(path) && DirectoryIdentity.Read(path).IsRegion;
+
+    public static Task<RegionInspection> OfRegionAsync(string path, string? journal, bool isInUse)
+    {
+        path = Path.GetFullPath(path);
+        var identity = DirectoryIdentity.Read(path);
+        journal ??= JournalSource.Locate(path, identity.Server);
+        return InspectedDirectory.RepeatAsync(
+            isInUse,
+            () => JournalInspection.ReadAsync(journal, identity, isInUse, source => RegionInspection.OfAsync(path, identity, source)),
+            inspection => inspection.Faults);
     }
 
     public static DirectoryIdentity IdentityOf(string path)

@@ -7,13 +7,17 @@ namespace AkkaRaft.Node.Data;
 /// <summary>Replays the journal that a command line names, without changing it.</summary>
 internal static class JournalInspection
 {
-    public static async Task<InspectedJournal> OfAsync(string location, DirectoryIdentity identity, bool isInUse = false)
+    public static Task<InspectedJournal> OfAsync(string location, DirectoryIdentity identity, bool isInUse = false) =>
+        ReadAsync(location, identity, isInUse, source => InspectedJournal.OfAsync(source, identity));
+
+    /// <summary>Passes the journal to <c>read</c>: a copy if it is in local files, and otherwise the database itself.</summary>
+    public static async Task<T> ReadAsync<T>(string location, DirectoryIdentity identity, bool isInUse, Func<JournalCopy, Task<T>> read)
     {
         try
         {
             return JournalSource.FilesAt(location) is { } files
-                ? await InspectedJournal.OfFilesAsync(files, identity, isInUse)
-                : await InspectedJournal.OfAsync(JournalSource.DatabaseAt(location), identity, isInUse);
+                ? await JournalCopy.ReadAsync(files, identity.Server, isInUse, read)
+                : await JournalCopy.ReadAsync(JournalSource.DatabaseAt(location), identity.Server, isInUse, read);
         }
         catch (RaftJournalException failure)
         {

@@ -12,38 +12,57 @@ using AkkaRaft.Storage;
 
 namespace AkkaRaft.Sharding.Hosting;
 
-/// <summary>Reads a copy of a node's journal through <see cref="SharedJournal"/>, and checks each replica like a single server.</summary>
+/// <summary>
+/// A read-only check of the data directory of a region's node. It reads the journal through <see cref="SharedJournal"/>, and checks each
+/// replica like a single server.
+/// </summary>
 internal sealed class RegionInspection(string path, string region)
 {
     private const string Plugin = "akka-raft-regions.inspected";
 
-    private readonly Dictionary<int, DataReport> _replicas = [];
+    private readonly Dictionary<int, InspectedDirectory> _replicas = [];
     private readonly List<string> _faults = [];
 
-    public static async Task<RegionDataReport> RunAsync(RaftJournal journal, string path)
+    public string Directory => path;
+
+    public string Region => region;
+
+    /// <summary>The node's id; null if the journal does not have it or cannot be read.</summary>
+    public string? Node { get; private set; }
+
+    /// <inheritdoc cref="JournalCopy.Facts" />
+    public object? Facts { get; private init; }
+
+    /// <summary>Why the node refuses this directory even if it is intact, or null.</summary>
+    public string? Ban { get; } = DirectoryBan.Of(path)?.Message;
+
+    /// <summary>The replicas that have records, by the number of their group. Empty unless the placement is readable.</summary>
+    public IReadOnlyDictionary<int, InspectedDirectory> Replicas => _replicas;
+
+    /// <summary>What is damaged, missing or unreadable, in a replica or in what they share.</summary>
+    public IReadOnlyList<string> Faults => _faults;
+
+    /// <inheritdoc cref="InspectedDirectory.IsDamaged" />
+    public bool IsDamaged { get; private set; }
+
+    /// <summary>The ban and the faults.</summary>
+    public IReadOnlyList<string> Problems => Ban is null ? Faults : [Ban, .. Faults];
+
+    /// <summary>Reads the journal, the placement and the snapshots once.</summary>
+    /// <param name="path">The data directory.</param>
+    /// <param name="identity">Its identity, which must be a region's.</param>
+    /// <param name="source">Its journal.</param>
+    /// <exception cref="RaftJournalException">The journal is in a database server that cannot be read.</exception>
+    public static async Task<RegionInspection> OfAsync(string path, DirectoryIdentity identity, JournalCopy source)
     {
-        var identity = DirectoryIdentity.Read(path);
-        if (!identity.IsRegion)
-        {
-            throw new RaftJournalException($"{path} belongs to {identity.Name}, not to a region. Use RaftData.InspectAsync.");
-        }
-
-        using var held = DirectoryLock.TryHold(path, out var obstacle);
-        var isInUse = obstacle is not null;
-        return await InspectedDirectory.RepeatAsync(isInUse, ReadOnceAsync, report => report.Faults).ConfigureAwait(false);
-
-        Task<RegionDataReport> ReadOnceAsync() =>
-            JournalCopy.ReadAsync(journal, identity.Server, isInUse, new RegionInspection(path, identity.Cluster).ReadAsync);
+        var inspection = new RegionInspection(path, identity.Cluster) { Facts = source.Facts, IsDamaged = source.Faults.Count > 0 };
+        await inspection.ReadAsync(source).ConfigureAwait(false);
+        return inspection;
     }
 
-    private async Task<RegionDataReport> ReadAsync(JournalCopy source)
+    private async Task ReadAsync(JournalCopy source)
     {
         _faults.AddRange(source.NamedFaults);
-        if (DirectoryBan.Of(path) is { } ban)
-        {
-            _faults.Add(ban.Message);
-        }
-
         var shared = new HoconLines()
             .Add($"{Plugin}.class", $"{typeof(SharedJournal).FullName}, AkkaRaft.Sharding")
             .Add($"{Plugin}.storage", source.Plugin)
@@ -55,25 +74,30 @@ internal sealed class RegionInspection(string path, string region)
         {
             await ReadReplicasAsync(offline.System, source with { Plugin = Plugin }).ConfigureAwait(false);
         }
+        catch (RaftJournalException failure) when (source.Facts is null && !InspectedJournal.IsDamage(failure))
+        {
+            // A database server that is down says nothing about the data.
+            throw new RaftJournalException($"The journal's database cannot be read. {failure.Message}", failure);
+        }
         catch (Exception fault) when (fault is DataDamagedException or SerializationException or RaftJournalException)
         {
+            IsDamaged |= fault is not SerializationException || InspectedJournal.IsDamage(fault);
             _faults.Add(source.WithOriginalPaths(FailureText.Of(fault)));
         }
-
-        return new RegionDataReport(region, _replicas, _faults);
     }
 
     private async Task ReadReplicasAsync(ActorSystem system, JournalCopy source)
     {
         var streams = await RegionData.StreamsOfAsync(Akka.Persistence.Persistence.Instance.Apply(system).JournalFor(Plugin))
             .ConfigureAwait(false);
+        var self = await RegionData.ReadIdAsync(system, Plugin).ConfigureAwait(false);
+        Node = self == default ? null : $"{self}";
         var map = RegionData.LoadMap(path, streams);
         if (map is null)
         {
             return;
         }
 
-        var self = await RegionData.ReadIdAsync(system, Plugin).ConfigureAwait(false);
         foreach (var group in map.Numbers)
         {
             // The journal may still have parts of deleted replicas, and nothing yet of a new one.
@@ -90,8 +114,12 @@ internal sealed class RegionInspection(string path, string region)
         var identity = new DirectoryIdentity(DirectoryIdentity.LatestFormat, GroupSettings.NameOf(region, group), replica.Name.Value);
         var journal = await InspectedJournal.OfStreamAsync(system, source, stream, identity).ConfigureAwait(false);
         var snapshots = Path.Combine(NodeSetup.GroupsIn(path), stream);
-        var report = RaftData.ReportOf(InspectedDirectory.Of(path, identity, journal, snapshots, InspectedDirectory.ReadChecksums));
-        _replicas.Add(group, report);
-        _faults.AddRange(report.Faults.Select(fault => $"{identity.Cluster}: {fault}"));
+        var found = InspectedDirectory.Of(path, identity, journal, snapshots, InspectedDirectory.ReadChecksums) with
+        {
+            HowToNameSnapshots = null,
+        };
+        _replicas.Add(group, found);
+        _faults.AddRange(found.Faults.Select(fault => $"{identity.Cluster}: {fault}"));
+        IsDamaged |= found.IsDamaged;
     }
 }

@@ -8,8 +8,8 @@ internal sealed record InspectedDirectory(
 {
     private const int MaxAttempts = 3;
 
-    /// <summary>What the user does about snapshots in another folder.</summary>
-    public string HowToNameSnapshots { get; init; } = $"set {nameof(RaftServerOptions.SnapshotDirectory)}";
+    /// <summary>What the user does about snapshots in another folder. Null if they cannot be anywhere else.</summary>
+    public string? HowToNameSnapshots { get; init; } = $"set {nameof(RaftServerOptions.SnapshotDirectory)}";
 
     public IReadOnlyList<string> Faults => [.. Journal.Faults, .. SnapshotFaults()];
 
@@ -80,7 +80,8 @@ internal sealed record InspectedDirectory(
             // The server keeps only two snapshots, so the journal may still refer to an older one that was deleted.
             if (found is null && (recorded == Journal.State.Snapshot || UsableSnapshot is null))
             {
-                yield return $"{name} is missing, but the journal refers to it. If it is in another folder, {HowToNameSnapshots}";
+                var advice = HowToNameSnapshots is null ? "" : $". If it is in another folder, {HowToNameSnapshots}";
+                yield return $"{name} is missing, but the journal refers to it{advice}";
             }
             else if (found is { Fault: null } && found.Checksum != recorded.Checksum)
             {

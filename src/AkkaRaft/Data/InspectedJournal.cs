@@ -14,7 +14,7 @@ internal sealed class InspectedJournal(DirectoryIdentity identity)
 {
     private long _trimmedUpTo;
 
-    public object? Facts { get; private init; }
+    public object? Facts { get; private set; }
 
     public JournalOwner? Owner { get; private set; }
 
@@ -47,7 +47,7 @@ internal sealed class InspectedJournal(DirectoryIdentity identity)
     public static async Task<InspectedJournal> OfStreamAsync(
         ActorSystem system, JournalCopy source, string persistenceId, DirectoryIdentity identity)
     {
-        var inspection = new InspectedJournal(identity) { Facts = source.Facts };
+        var inspection = new InspectedJournal(identity);
         if (await inspection.ReplayAsync(new JournalAccess(system, persistenceId, source.Plugin), source).ConfigureAwait(false) is { } fault)
         {
             inspection.Faults.Add(source.WithOriginalPaths(fault));
@@ -56,14 +56,20 @@ internal sealed class InspectedJournal(DirectoryIdentity identity)
         return inspection;
     }
 
-    private static async Task<InspectedJournal> OfAsync(JournalCopy source, DirectoryIdentity identity)
+    /// <summary>Replays the journal of a single server.</summary>
+    public static async Task<InspectedJournal> OfAsync(JournalCopy source, DirectoryIdentity identity)
     {
         var offline = OfflineJournal.ToInspect(source, Config.Empty);
         await using var closing = offline.ConfigureAwait(false);
         var inspection = await OfStreamAsync(offline.System, source, identity.Server, identity).ConfigureAwait(false);
+        inspection.Facts = source.Facts;
         inspection.Faults.InsertRange(0, source.NamedFaults);
         return inspection;
     }
+
+    /// <summary>Whether an exception reports damage. A journal plugin may wrap the exception of the serializer.</summary>
+    public static bool IsDamage(Exception? fault) =>
+        fault is DataDamagedException || (fault is not null && IsDamage(fault.InnerException));
 
     /// <summary>Replays the journal. Returns the fault that ended the replay, or null.</summary>
     private async Task<string?> ReplayAsync(JournalAccess journal, JournalCopy source)
@@ -111,12 +117,6 @@ internal sealed class InspectedJournal(DirectoryIdentity identity)
         Records++;
         LastRecord = number;
     }
-
-    /// <summary>
-    /// Whether an exception or one of its causes reports damage. A journal plugin may wrap the exception of the serializer.
-    /// </summary>
-    private static bool IsDamage(Exception? fault) =>
-        fault is DataDamagedException || (fault is not null && IsDamage(fault.InnerException));
 
     private static void Require(bool condition, string fault)
     {

@@ -71,7 +71,7 @@ internal sealed record DirectoryIdentity(int Format, string Cluster, string Serv
     public static DirectoryIdentity ReadOfServer(string directory) => Read(directory) switch
     {
         { IsRegion: true } region => throw new RaftJournalException(
-            $"{directory} belongs to {region.Name}. Use RaftRegionData.InspectAsync, from AkkaRaft.Sharding, to verify it."),
+            $"{directory} belongs to {region.Name}, not to a server. Only akkaraft inspect and RaftRegionData can read it."),
         var server => server,
     };
 

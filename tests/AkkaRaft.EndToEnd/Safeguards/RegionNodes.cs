@@ -27,6 +27,9 @@ internal sealed class RegionNodes : HostNodes
     /// <summary>The seed nodes of the Akka.Cluster. Only the first one can form it.</summary>
     public IReadOnlyList<int> Seeds { get; init; } = All;
 
+    /// <summary>Returns the journal of a node, in place of <see cref="ThreeNodes.Journal"/>.</summary>
+    public Func<int, RaftJournal>? OwnJournal { get; init; }
+
     protected override string[] Target => ["--region", Name, "--group", Extractor.ShardId(Entity), .. base.Target];
 
     public RaftRegion this[int node] => RaftRegion.Get(Hosts[node].System);
@@ -51,5 +54,9 @@ internal sealed class RegionNodes : HostNodes
             region.Repair = Repairs;
             region.RestoreFrom = node == 0 ? RestoreFrom : null;
             WithJournal(region, node);
+            if (OwnJournal is not null)
+            {
+                region.UseJournal(OwnJournal(node), DirectoryOf(node));
+            }
         });
 }

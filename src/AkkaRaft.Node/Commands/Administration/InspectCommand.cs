@@ -7,6 +7,7 @@ using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Commands.Common;
 using AkkaRaft.Node.Data;
 using AkkaRaft.Node.Errors;
+using AkkaRaft.Sharding.Hosting;
 using AkkaRaft.Storage;
 
 namespace AkkaRaft.Node.Commands.Administration;
@@ -53,7 +54,7 @@ internal static class InspectCommand
 
             if (RegionBackupFile.IsOne(path))
             {
-                return InspectRegions(path, json);
+                return InspectRegionBackup(path, json);
             }
 
             var snapshot = SnapshotInspection.Of(path);
@@ -62,12 +63,29 @@ internal static class InspectCommand
         }
 
         using var held = DirectoryLock.TryHold(path, out var obstacle);
+        if (DataDirectoryInspection.IsOfRegion(path))
+        {
+            if (snapshots is not null)
+            {
+                throw new NodeException($"{path} belongs to a region, so its snapshots are there. Omit --snapshots.", ExitCodes.WrongUse);
+            }
+
+            return await InspectRegionAsync(path, json, journal, isInUse: obstacle is not null);
+        }
+
         var inspection = await DataDirectoryInspection.OfAsync(path, journal, snapshots, isInUse: obstacle is not null);
         Console.WriteLine(json ? JsonSerializer.Serialize(ToJson(inspection), JsonSerializerOptions.Web) : ToText(inspection));
         return inspection.Faults.Count == 0 ? ExitCodes.Success : ExitCodes.Failure;
     }
 
-    private static int InspectRegions(string path, bool json)
+    private static async Task<int> InspectRegionAsync(string path, bool json, string? journal, bool isInUse)
+    {
+        var inspection = await DataDirectoryInspection.OfRegionAsync(path, journal, isInUse);
+        Console.WriteLine(json ? JsonSerializer.Serialize(ToJson(inspection), JsonSerializerOptions.Web) : ToText(inspection));
+        return inspection.Problems.Count == 0 ? ExitCodes.Success : ExitCodes.Failure;
+    }
+
+    private static int InspectRegionBackup(string path, bool json)
     {
         var name = Path.GetFileName(path);
         try
@@ -89,13 +107,44 @@ internal static class InspectCommand
 
     private static string ToText(InspectedDirectory inspection)
     {
-        var journal = inspection.Journal;
-        var state = journal.State;
-        var owner = journal.Owner;
         string?[] lines =
         [
             $"{inspection.Path}: server '{inspection.Identity.Server}' of cluster '{inspection.Identity.Cluster}'.",
-            journal.Facts?.ToString(),
+            inspection.Journal.Facts?.ToString(),
+            .. StateOf(inspection),
+            .. VerdictOn(inspection.Faults, inspection.IsDamaged),
+        ];
+        return string.Join(Environment.NewLine, lines.OfType<string>());
+    }
+
+    private static string ToText(RegionInspection inspection)
+    {
+        string?[] lines =
+        [
+            $"{inspection.Directory}: {(inspection.Node is { } id ? $"node {id}" : "a node")} of region '{inspection.Region}'.",
+            inspection.Facts?.ToString(),
+            .. inspection.Replicas.SelectMany(replica => LinesOf(replica.Key, replica.Value)),
+            inspection is { Replicas.Count: 0, Faults.Count: 0 } ? "The node has no replicas." : null,
+            .. VerdictOn(inspection.Faults, inspection.IsDamaged),
+            inspection.Ban is { } ban ? $"BANNED {ban}" : null,
+        ];
+        return string.Join(Environment.NewLine, lines.OfType<string>());
+
+        static IEnumerable<string> LinesOf(int group, InspectedDirectory replica) =>
+        [
+            $"Group {(group == RegionGroup.Placement ? "placement" : group)}: replica {replica.Identity.Server}.",
+            .. StateOf(replica).Select(line => $"  {line}"),
+        ];
+    }
+
+    /// <summary>Describes what a single server or a region's replica has stored.</summary>
+    private static IEnumerable<string> StateOf(InspectedDirectory inspection)
+    {
+        var journal = inspection.Journal;
+        var state = journal.State;
+        var owner = journal.Owner;
+        return
+        [
             $"Journal: {journal.Records} records, from {journal.FirstRecord} to {journal.LastRecord}"
                 + (owner is { TrimmedUpTo: > 0 } ? $", trimmed up to {owner.TrimmedUpTo}" : "")
                 + (owner is null ? "." : $", incarnation {owner.Incarnation:x}."),
@@ -105,11 +154,14 @@ internal static class InspectCommand
                 : $"Log: entries {state.Entries[0].Index} to {state.LastIndex}; the last is from term {state.Entries[^1].Term}.",
             $"Members: {journal.Configuration?.ToString() ?? "not known"}.",
             .. inspection.Snapshots.Select(ToText),
-            .. inspection.Faults.Select(fault => $"{LabelOf(inspection.IsDamaged)} {fault}"),
-            inspection.Faults.Count == 0 ? "All checksums are valid." : $"{inspection.Faults.Count} faults.",
         ];
-        return string.Join(Environment.NewLine, lines.OfType<string>());
     }
+
+    private static IEnumerable<string> VerdictOn(IReadOnlyList<string> faults, bool isDamaged) =>
+    [
+        .. faults.Select(fault => $"{LabelOf(isDamaged)} {fault}"),
+        faults.Count == 0 ? "All checksums are valid." : $"{faults.Count} faults.",
+    ];
 
     private static string ToText(InspectedSnapshot snapshot)
     {
@@ -155,6 +207,17 @@ internal static class InspectCommand
         members = snapshot.Header?.Configuration.Members.Select(member => member.Value),
         digest = snapshot.Digest,
         fault = snapshot.Fault,
+    };
+
+    private static object ToJson(RegionInspection inspection) => new
+    {
+        path = inspection.Directory,
+        region = inspection.Region,
+        node = inspection.Node,
+        journalFile = inspection.Facts as SqliteFacts,
+        journalLog = inspection.Facts as RaftLogFacts,
+        groups = inspection.Replicas.Select(replica => new { group = replica.Key, replica = ToJson(replica.Value) }),
+        faults = inspection.Problems,
     };
 
     private static object ToJson(InspectedDirectory inspection) => new
