@@ -100,7 +100,9 @@ public class RaftJournal(string plugin, Config settings, Config defaults)
         var copy = (RaftJournal)MemberwiseClone();
         copy.Plugin = section;
         copy.Settings = Move(Settings);
-        copy.Defaults = Move(Defaults).WithFallback(Defaults);
+
+        // Akka refuses the empty configuration as its own fallback.
+        copy.Defaults = Defaults.IsEmpty ? Defaults : Move(Defaults).WithFallback(Defaults);
         return copy;
 
         Config Move(Config config)
