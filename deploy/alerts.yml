@@ -60,14 +60,14 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.raft_peer_id }} has lagged by more than 10000 entries for five minutes." }
-      - alert: AkkaRaftStateMachineFailed
+      - alert: AkkaRaftStateMachineHalted
         expr: raft_state_failed_index > 0
         labels: { severity: critical }
         annotations: { summary: "The state machine of {{ $labels.raft_server_id }} cannot apply entry {{ $value }}." }
       - alert: AkkaRaftCommandsFail
         expr: increase(raft_commands_failed_total[10m]) > 0
         labels: { severity: warning }
-        annotations: { summary: "Commands throw exceptions on {{ $labels.raft_server_id }}, and are left out. Check its log." }
+        annotations: { summary: "Commands throw exceptions on {{ $labels.raft_server_id }}, and are skipped. Check its log." }
       - alert: AkkaRaftStatesDiverged
         expr: raft_state_diverged_index > 0
         labels: { severity: critical }
@@ -97,12 +97,12 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.raft_cluster_id }} on {{ $labels.instance }} leads {{ $value }} groups with fewer than three caught-up voters." }
       - alert: AkkaRaftRegionUnfit
-        expr: raft_region_problems_by_kind{raft_problem_kind=~"journal_stalled|journal_fails|disk_full|apply_lagging|state_machine_.*|diverged|halted"} > 0
+        expr: raft_region_problems_by_kind{raft_problem_kind=~"journal_stalled|journal_fails|disk_full|apply_lagging|state_machine_.*|diverged|server_down"} > 0
         for: 30s
         labels: { severity: critical }
         annotations: { summary: "{{ $labels.raft_cluster_id }} on {{ $labels.instance }} has replicas that cannot serve: {{ $labels.raft_problem_kind }}." }
       - alert: AkkaRaftRegionWarns
-        expr: raft_region_problems_by_kind{raft_problem_kind!~"journal_stalled|journal_fails|disk_full|apply_lagging|state_machine_.*|diverged|halted"} > 0
+        expr: raft_region_problems_by_kind{raft_problem_kind!~"journal_stalled|journal_fails|disk_full|apply_lagging|state_machine_.*|diverged|server_down"} > 0
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.raft_cluster_id }} on {{ $labels.instance }} has a problem: {{ $labels.raft_problem_kind }}." }

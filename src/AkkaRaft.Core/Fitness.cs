@@ -36,8 +36,8 @@ public enum Unfitness
     /// <summary>A committed entry has waited for the state machine for <see cref="RaftOptions.MaxApplyDelay"/>.</summary>
     ApplyLagging = 4,
 
-    /// <summary>The state machine cannot apply an entry.</summary>
-    StateMachineFailed = 8,
+    /// <summary>The state machine has halted at an entry that it cannot apply.</summary>
+    StateMachineHalted = 8,
 
     /// <summary>The state differs from that of a majority.</summary>
     Diverged = 16,

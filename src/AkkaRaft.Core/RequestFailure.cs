@@ -69,8 +69,8 @@ public enum RejectionReason
     /// <summary>The state machine cannot apply the command, so it was not appended. The detail says why.</summary>
     InvalidCommand,
 
-    /// <summary>The state machine failed on an earlier entry and cannot apply commands or answer queries.</summary>
-    StateMachineFailed,
+    /// <summary>The state machine has halted at an earlier entry, and cannot apply commands or answer queries.</summary>
+    StateMachineHalted,
 
     /// <summary>The server is not fit to serve the request; the detail says why. Use another server.</summary>
     Unfit,
@@ -78,7 +78,7 @@ public enum RejectionReason
     /// <summary>The server belongs to another history than the client: its cluster was restored, recovered or formed again.</summary>
     OtherHistory,
 
-    /// <summary>The state machine threw an exception, and the servers left the command out. The detail has its type and message.</summary>
+    /// <summary>The state machine threw an exception, and the servers skipped the command. The detail has its type and message.</summary>
     CommandFailed,
 
     /// <summary>An event handler is too far behind. The detail names it.</summary>
@@ -97,6 +97,6 @@ public enum IndeterminateReason
     /// <summary>The session expired between two attempts. Reported by the client.</summary>
     SessionExpired,
 
-    /// <summary>The state machine failed at or before this command. The command is applied later unless an operator skips it.</summary>
-    StateMachineFailed,
+    /// <summary>The state machine halted at or before this command. The command is applied later unless an operator skips it.</summary>
+    StateMachineHalted,
 }

@@ -133,7 +133,7 @@ internal static class DashboardPage
             return $"<p>The entries cannot be shown. {Text(why)}</p>";
         }
 
-        var leftOut = cluster.Entries.Where(entry => entry.Index <= own.CommitIndex).Select(LeftOutBy).ToHashSet();
+        var skipped = cluster.Entries.Where(entry => entry.Index <= own.CommitIndex).Select(SkippedBy).ToHashSet();
         var latest = cluster.Entries.Reverse().ToList();
         var commands = latest.Where(entry => entry.IsCommand).Take(ClusterReader.ShownCommands).ToList();
 
@@ -149,9 +149,9 @@ internal static class DashboardPage
 
         TableRow RowOf(RaftLogEntry entry, string name, bool hasTime)
         {
-            var state = leftOut.Contains(entry.Index.Value) ? "left out" : StateOf(entry, own);
+            var state = skipped.Contains(entry.Index.Value) ? "skipped" : StateOf(entry, own);
             object[] cells = [entry.Index, entry.Term, state, name, ContentOf(entry)];
-            return new TableRow(state is "failed" or "left out" ? "bad" : "", hasTime ? [TimeOf(entry), .. cells] : cells);
+            return new TableRow(state is "failed" or "skipped" ? "bad" : "", hasTime ? [TimeOf(entry), .. cells] : cells);
         }
     }
 
@@ -171,9 +171,9 @@ internal static class DashboardPage
         return entry.UtcTicks == 0 ? "" : time.ToString(format, CultureInfo.InvariantCulture);
     }
 
-    /// <summary>Returns the index of the entry that this one fails or skips, or null.</summary>
-    private static long? LeftOutBy(RaftLogEntry entry) =>
-        entry is { Kind: "fail" or "skip", IsTruncated: false } ? JsonElement.Parse(entry.Json).GetProperty("entry").GetInt64() : null;
+    /// <summary>Returns the index of the entry that this one skips, or null.</summary>
+    private static long? SkippedBy(RaftLogEntry entry) =>
+        entry is { Kind: "skip", IsTruncated: false } ? JsonElement.Parse(entry.Json).GetProperty("entry").GetInt64() : null;
 
     private static string StateOf(RaftLogEntry entry, RaftStatus own) => entry.Index switch
     {

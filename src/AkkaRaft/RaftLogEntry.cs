@@ -23,7 +23,7 @@ public sealed record RaftLogEntry(LogIndex Index, Term Term, string Kind, string
     /// <summary>Whether <see cref="Json"/> was cut off to fit into a message. It is then not valid JSON.</summary>
     public bool IsTruncated { get; init; }
 
-    /// <summary>Why the servers have left the entry out, such as the exception of its command; null if they have not.</summary>
+    /// <summary>Why the servers have skipped the entry, such as the exception of its command; null if they have not.</summary>
     public string? Error { get; init; }
 
     /// <summary>When the leader accepted the command, or 0. The log has times only for a state machine that can read them.</summary>

@@ -242,7 +242,7 @@ public sealed record RaftSettings
 public enum OnException
 {
     /// <summary>
-    /// The command fails and is left out. The state machine halts only if a client may have seen the command succeed, which takes a change
+    /// The command fails and is skipped. The state machine halts only if a client may have seen the command succeed, which takes a change
     /// of code or an <c>Apply</c> that is not deterministic.
     /// </summary>
     FailCommand,

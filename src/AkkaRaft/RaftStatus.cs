@@ -34,7 +34,7 @@ public sealed record RaftStatus
 
     /// <summary>
     /// The number of committed entries that are not yet applied. A leader rejects proposals when unapplied and uncommitted entries together
-    /// reach 65,536 entries or 64 MiB.
+    /// reach 65,536 entries, or 64 MiB or eight times <c>max-command-size</c>, whichever is more.
     /// </summary>
     public long UnappliedEntries { get; init; }
 
@@ -212,7 +212,7 @@ public sealed record StateMachineFailure(LogIndex Index, string Error, IReadOnly
 
     /// <inheritdoc />
     public override string ToString() =>
-        $"the state machine failed on {Servers.Count} of {Members} servers at entry {Index}: {Error}. {Advice}";
+        $"the state machine has halted: it failed on {Servers.Count} of {Members} servers at entry {Index}: {Error}. {Advice}";
 
     internal static StateMachineFailure Of(StateMachineHalted halt, OperatorCommands commands) =>
         new(halt.Failure.Index, halt.Failure.Description + ExplanationOf(halt), halt.Servers, halt.Members)
@@ -223,9 +223,9 @@ public sealed record StateMachineFailure(LogIndex Index, string Error, IReadOnly
 
     private static string ExplanationOf(StateMachineHalted halt) => halt.Reason switch
     {
-        HaltReason.WasApplied => ". It is not left out automatically, because a client may have seen it succeed",
+        HaltReason.WasApplied => ". It is not skipped automatically, because a client may have seen it succeed",
         HaltReason.LeaderUnheard =>
-            ". It is not left out automatically, because a client may have seen it succeed on a former leader that is down or has forgotten"
+            ". It is not skipped automatically, because a client may have seen it succeed on a former leader that is down or has forgotten"
             + " it. If a member is down, starting it may be enough",
         _ when OutOfMemory.IsCauseOf(halt.Failure.Cause) => ". If the command is valid, restart the servers with more memory",
         _ => "",

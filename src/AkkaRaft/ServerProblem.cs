@@ -9,10 +9,10 @@ namespace AkkaRaft;
 public sealed record ServerProblem(ProblemKind Kind, string Description)
 {
     /// <summary>Whether the server is neither fit to lead nor ready to serve. Other problems are warnings.</summary>
-    public bool MakesUnfit => Kind <= ProblemKind.Halted;
+    public bool MakesUnfit => Kind <= ProblemKind.ServerDown;
 
     /// <summary>Whether restarting the process can help. Only such a problem fails the liveness check.</summary>
-    public bool RestartHelps => Kind is ProblemKind.StateMachineHangs or ProblemKind.Halted;
+    public bool RestartHelps => Kind is ProblemKind.StateMachineHangs or ProblemKind.ServerDown;
 
     /// <summary>Whether commands fail or are in danger. A warning can be grave too, if another leader would not do better.</summary>
     internal bool IsGrave => MakesUnfit
@@ -41,8 +41,8 @@ public enum ProblemKind
     /// </summary>
     StateMachineHangs,
 
-    /// <summary>The state machine cannot apply an entry. See <see cref="RaftStatus.StateMachineFailure"/>.</summary>
-    StateMachineFailed,
+    /// <summary>The state machine has halted at an entry. See <see cref="RaftStatus.StateMachineFailure"/>.</summary>
+    StateMachineHalted,
 
     /// <summary>The state differs from that of a majority. See <see cref="RaftStatus.Divergence"/>.</summary>
     Diverged,
@@ -54,7 +54,7 @@ public enum ProblemKind
     SecondCluster,
 
     /// <summary>A violated invariant or damaged data has stopped a running server. It stays down until its process restarts.</summary>
-    Halted,
+    ServerDown,
 
     /// <summary>Other members have diverged, or no majority agrees on the state.</summary>
     StatesDisagree = 32,
@@ -113,7 +113,7 @@ public enum ProblemKind
     /// <summary>The leader and a member have different values for Akka.Remote's <c>maximum-frame-size</c>.</summary>
     FrameSizesDiffer,
 
-    /// <summary>A command was left out while a server that had applied it was away. A client may have seen it succeed.</summary>
+    /// <summary>A command was skipped while a server that had applied it was away. A client may have seen it succeed.</summary>
     CommandLost,
 
     /// <summary>

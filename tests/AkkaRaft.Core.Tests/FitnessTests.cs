@@ -109,7 +109,7 @@ public class FitnessTests
     }
 
     [Fact]
-    public void A_follower_bounds_its_unapplied_entries_unless_it_needs_the_entry_that_skips_a_poisoned_one()
+    public void A_follower_bounds_its_unapplied_entries_unless_it_needs_the_entry_that_skips_a_failed_one()
     {
         var scene = Scene.FollowerOf(S2, log: [1, 1, 1, 1], options: Settings with { MaxUnappliedEntries = 2 });
         scene.Receive(scene.Append(S2, 4, 1, Nothing, commit: 4));

@@ -6,7 +6,7 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>Entries that the cluster leaves out. The state machine cannot apply entry 2.</summary>
+/// <summary>Entries that the cluster skips. The state machine cannot apply entry 2.</summary>
 public class SkipTests
 {
     private static readonly SkipEntry Skip = new(I(2));
@@ -18,7 +18,7 @@ public class SkipTests
         var scene = FailedFollower(Snapshots);
         scene.Step(new SnapshotTaken(scene.Now, Snapshot(1, 1, Members(3))));
         Append(scene, commit: 3, new ActivateRules(2));
-        Assert.Contains(new LeaveOutEntry(I(2), Error: null), Append(scene, commit: 4, Skip));
+        Assert.Contains(new ApplySkip(I(2), Error: null), Append(scene, commit: 4, Skip));
 
         var rebuild = Assert.Single(Undo(scene, upTo: 3).OfType<RebuildState>());
 
@@ -62,7 +62,7 @@ public class SkipTests
 
         var effects = scene.Accept(S2, 4);
 
-        Assert.Contains(new LeaveOutEntry(I(2), Error: null), effects);
+        Assert.Contains(new ApplySkip(I(2), Error: null), effects);
         Assert.Equal([Skip, NoOp.Instance], Payloads(effects));
     }
 
@@ -81,7 +81,7 @@ public class SkipTests
     }
 
     [Fact]
-    public void The_offer_of_a_snapshot_does_not_make_a_follower_apply_entries_that_the_snapshot_may_leave_out()
+    public void The_offer_of_a_snapshot_does_not_make_a_follower_apply_entries_that_the_snapshot_may_skip()
     {
         var scene = Scene.Follower(log: [1, 1]);
 
@@ -104,7 +104,7 @@ public class SkipTests
 
         var effects = Append(scene, commit: 7, Skip);
 
-        Assert.Empty(effects.OfType<LeaveOutEntry>());
+        Assert.Empty(effects.OfType<ApplySkip>());
         Assert.Equal([I(7)], effects.Applied());
     }
 
@@ -128,7 +128,7 @@ public class SkipTests
         scene.Step(new SnapshotTaken(scene.Now, Snapshot(2, 1, Members(3))));
         Append(scene, commit: 3, Skip);
 
-        Assert.Contains("left out entry 2", Assert.Throws<InvariantViolationException>(() => Undo(scene, upTo: 2)).Message);
+        Assert.Contains("skipped entry 2", Assert.Throws<InvariantViolationException>(() => Undo(scene, upTo: 2)).Message);
     }
 
     [Fact]

@@ -33,7 +33,7 @@ public sealed class BankOperationsTests(ITestOutputHelper output) : IAsyncLifeti
         await RestoreAsync();
         await RecoverFromOneSurvivorAsync();
         await RepairADamagedJournalAsync();
-        await SkipAPoisonedEntryAsync();
+        await SkipAFailedEntryAsync();
         await ReplaceAMemberAsync();
     }
 
@@ -134,7 +134,7 @@ public sealed class BankOperationsTests(ITestOutputHelper output) : IAsyncLifeti
         Assert.Empty(Directory.GetFiles(_hosts.PathOf("data/savings/node3"), "*.damaged-*"));
     }
 
-    private async Task SkipAPoisonedEntryAsync()
+    private async Task SkipAFailedEntryAsync()
     {
         await Assert.ThrowsAsync<CommandFailedException>(() => _hosts.Bank.ProposeAsync(new Deposit("ann", decimal.MaxValue)));
         await Assert.ThrowsAsync<ProposalIndeterminateException>(() => _hosts.Savings.ProposeAsync(new Deposit("ann", decimal.MaxValue)));

@@ -36,7 +36,7 @@ public sealed class ServerBudgetTests
     [Theory]
     [InlineData("out of memory")]
     [InlineData("wrapped")]
-    public async Task Running_out_of_memory_restarts_the_server_and_is_not_a_poisoned_entry(string command)
+    public async Task Running_out_of_memory_restarts_the_server_and_is_not_a_failed_entry(string command)
     {
         using var system = Start("");
         using var client = ClientOf(system);

@@ -104,7 +104,7 @@ internal sealed class Campaign(CommandLine line, TextWriter output)
         else if (report.Statistics.EndedAtKnownLimit > 0)
         {
             _endedEarly++;
-            output.WriteLine($"Seed {seed} ended early: a command was left out after other code had shown its effect.");
+            output.WriteLine($"Seed {seed} ended early: a command was skipped after other code had shown its effect.");
         }
     }
 

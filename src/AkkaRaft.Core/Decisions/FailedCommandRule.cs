@@ -7,7 +7,7 @@ using AkkaRaft.Core.Replicated;
 namespace AkkaRaft.Core.Decisions;
 
 /// <summary>
-/// Decides whether a leader may leave out a committed entry at which its state machine has thrown an exception. The Raft paper assumes
+/// Decides whether a leader may skip a committed entry at which its state machine has thrown an exception. The Raft paper assumes
 /// that applying never fails.
 /// </summary>
 /// <remarks>
@@ -60,11 +60,11 @@ internal sealed class FailedCommandRule(ServerState state, EntryFailure failure)
     /// <summary>Whether a member has applied the entry, in this run or an earlier one.</summary>
     /// <remarks>The member may have skipped the entry instead. A leader would have that decision, but a follower may not.</remarks>
     public bool HasEverApplied(StateReport report) => report.EverApplied >= Index
-        && (state.Term.Role == RaftRole.Leader || report.LastLeftOut < Index || state.Skips.About(report.LastLeftOut) is not null);
+        && (state.Term.Role == RaftRole.Leader || report.LastSkipped < Index || state.Skips.About(report.LastSkipped) is not null);
 
     private static bool IsFrom(StateReport report, NoOp leader) => leader.LeaderMark != 0 && report.MarkId == leader.LeaderMark;
 
-    private bool Threw(StateReport report) => report.FailedAt == Index && report.MayLeaveOut;
+    private bool Threw(StateReport report) => report.FailedAt == Index && report.MaySkip;
 
     /// <summary>Whether a report proves that a term's leader has not reported a success, and never will.</summary>
     private bool Denies(StateReport report, LeaderOfTerm leader)

@@ -27,7 +27,7 @@ internal sealed class FailedCommands(ServerState state, ProgressTracker follower
     /// </summary>
     public void AppendDue()
     {
-        if (state.Failures is { MayLeaveOut: true, Current: { } failure } && state.Skips.About(failure.Index) is null)
+        if (state.Failures is { MaySkip: true, Current: { } failure } && state.Skips.About(failure.Index) is null)
         {
             DecideIfAllowed(failure);
         }

@@ -60,7 +60,7 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
             return null;
         }
 
-        // The entry has been left out already, so the skip only ends the report of this loss and all earlier ones.
+        // The entry has been skipped already, so the skip only ends the report of this loss and all earlier ones.
         if (request.Decision is SkipEntry { Skipped: var index } && state.Machine.Summary.IsLost(index))
         {
             _pending = null;

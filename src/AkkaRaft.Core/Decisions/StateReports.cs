@@ -47,9 +47,9 @@ internal sealed class StateReports(ServerState state)
             Code = machine.Profile.Code,
             MarkId = machine.Profile.Mark.Id,
             EverApplied = machine.EverApplied,
-            LastLeftOut = machine.LastLeftOut,
+            LastSkipped = machine.LastSkipped,
             AnswersUpTo = state.Commits.AnswersUpTo,
-            MayLeaveOut = state.Failures.MayLeaveOut,
+            MaySkip = state.Failures.MaySkip,
             HasHalted = state.Fitness.HasFailed,
             UnrecordedLoss = machine.Summary.UnrecordedLoss,
         };
@@ -59,7 +59,7 @@ internal sealed class StateReports(ServerState state)
     public IEnumerable<StateReport> Last(AppliedMark mark) => state.OtherMembers.Select(member => To(member, wantsReply: false) with
     {
         EverApplied = LogIndex.Max(mark.Applied, state.Machine.EverApplied),
-        LastLeftOut = LogIndex.Max(mark.LeftOut, state.Machine.LastLeftOut),
+        LastSkipped = LogIndex.Max(mark.Skipped, state.Machine.LastSkipped),
         AnswersUpTo = LogIndex.Zero,
     });
 
@@ -114,7 +114,7 @@ internal sealed class StateReports(ServerState state)
         _received[report.From] = new ReceivedReport(report, Round);
 
         // A member whose snapshot has the command stops before its state machine can find the loss. Its mark shows that loss anyway.
-        var loss = report.UnrecordedLoss ?? new CommandsLost(report.LastLeftOut.Next, report.EverApplied);
+        var loss = report.UnrecordedLoss ?? new CommandsLost(report.LastSkipped.Next, report.EverApplied);
         if (state.Machine.Summary.IsNews(loss))
         {
             _reportedLoss = loss with { IsAccepted = false };

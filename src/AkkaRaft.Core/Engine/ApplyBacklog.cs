@@ -14,7 +14,7 @@ internal sealed class ApplyBacklog(ServerState state)
 
     /// <summary>
     /// Whether a follower must stop accepting entries. The limits are twice the leader's. A follower that keeps pace with its leader
-    /// therefore never reaches them. A failed state machine has no limit, because it waits for the entry that skips the poisoned one.
+    /// therefore never reaches them. After a failed entry there is no limit, because the server needs the later entry that skips it.
     /// </summary>
     public bool IsFull => (_entries / 2 >= state.Options.MaxUnappliedEntries || _sizeBytes / 2 >= state.Options.MaxUnappliedBytes)
         && state.Failures.Current is null;

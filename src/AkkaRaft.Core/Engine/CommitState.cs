@@ -110,7 +110,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     private void OnDecided(SkipDecision decision)
     {
         // This server has applied the entry, and may have to stop because of that. The leader must learn of the loss first.
-        if (decision.Entry.IsPresumed && decision.Skipped > state.Machine.LastLeftOut && decision.Skipped <= state.Machine.EverApplied)
+        if (decision.Entry.IsPresumed && decision.Skipped > state.Machine.LastSkipped && decision.Skipped <= state.Machine.EverApplied)
         {
             state.Reports.InformLeader();
         }
@@ -224,10 +224,10 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     }
 
     private LogEntry ToApply(LogEntry entry) => state.Skips.About(entry.Index) is { } decision && decision.At <= _decidedUpTo
-        ? entry with { Payload = LeftOutPayload.InPlaceOf(entry.Payload, EffectOf(decision)) }
+        ? entry with { Payload = SkippedPayload.InPlaceOf(entry.Payload, EffectOf(decision)) }
         : entry;
 
-    private static LeaveOutEntry EffectOf(SkipDecision decision) =>
+    private static ApplySkip EffectOf(SkipDecision decision) =>
         new(decision.Skipped, decision.Entry.Error) { IsPresumed = decision.Entry.IsPresumed };
 
     private readonly record struct ReadAtIndex(LogIndex Index, WaitingRead Read);

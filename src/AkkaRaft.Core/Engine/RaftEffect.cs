@@ -26,17 +26,17 @@ public sealed record Send(RaftMessage Message) : RaftEffect;
 
 /// <summary>Apply the next committed entries to the state machine in order, then report <see cref="Applied"/>.</summary>
 /// <param name="Entries">
-/// One or more entries. A skipped entry (<see cref="SkipEntry"/>) is replaced by a no-op or a <see cref="LeftOutPayload"/>.
+/// One or more entries. A skipped entry (<see cref="SkipEntry"/>) is replaced by a no-op or a <see cref="SkippedPayload"/>.
 /// </param>
 /// <param name="Requests">For each entry, the request that waits for its result on this server, or null.</param>
 [Experimental("RAFT100")]
 public sealed record Apply(IReadOnlyList<LogEntry> Entries, IReadOnlyList<RequestId?> Requests) : RaftEffect;
 
-/// <summary>An entry of an earlier <see cref="Apply"/> is left out. Pass this to <see cref="Applier{TAnswer}.LeaveOut"/>.</summary>
+/// <summary>Skip an entry of an earlier <see cref="Apply"/>. Pass this to <see cref="Applier{TAnswer}.Skip"/>.</summary>
 /// <param name="Index">The entry.</param>
 /// <param name="Error">The error for its client, or null if an operator has skipped it.</param>
 [Experimental("RAFT100")]
-public sealed record LeaveOutEntry(LogIndex Index, string? Error) : RaftEffect
+public sealed record ApplySkip(LogIndex Index, string? Error) : RaftEffect
 {
     /// <summary>Whether a former leader could not be asked about the entry. See <see cref="SkipEntry.IsPresumed"/>.</summary>
     public bool IsPresumed { get; init; }
@@ -53,26 +53,26 @@ public sealed record RebuildState(long Number, SnapshotMetadata Snapshot, IReadO
 [Experimental("RAFT100")]
 public sealed record SendReport(StateReport Report) : RaftEffect;
 
-/// <summary>Report that a command has thrown on this server, and that the servers have left it out.</summary>
+/// <summary>Report that a command has thrown on this server, and that the servers have skipped it.</summary>
 [Experimental("RAFT100")]
-public sealed record CommandLeftOut(EntryFailure Failure) : RaftEffect;
+public sealed record CommandSkipped(EntryFailure Failure) : RaftEffect;
 
 /// <summary>Report that the state machine has halted, and call <see cref="Applier{TAnswer}.Halt"/>. Repeated if the facts change.</summary>
 /// <param name="Failure">The exception.</param>
 /// <param name="Servers">The servers that have failed at the same entry.</param>
 /// <param name="Members">The number of members.</param>
-/// <param name="Reason">Why the entry is not left out.</param>
+/// <param name="Reason">Why the entry is not skipped.</param>
 /// <param name="AppliedBy">The members whose state has the entry. If there are any, it cannot be skipped.</param>
 [Experimental("RAFT100")]
 public sealed record StateMachineHalted(
     EntryFailure Failure, IReadOnlyList<ServerId> Servers, int Members, HaltReason Reason, IReadOnlyList<ServerId> AppliedBy) : RaftEffect;
 
-/// <summary>Why the servers do not leave out an entry by themselves.</summary>
+/// <summary>Why the servers do not skip an entry by themselves.</summary>
 [Experimental("RAFT100")]
 public enum HaltReason
 {
     /// <summary>The kind of failure or a member's settings rule that out.</summary>
-    CannotLeaveOut,
+    CannotSkip,
 
     /// <summary>A server has applied the entry, now or in an earlier run.</summary>
     WasApplied,

@@ -57,7 +57,7 @@ public readonly record struct Proposal(RequestId Request, EntryPayload Payload, 
 [Experimental("RAFT100")]
 public sealed record Decide(TimeSpan Now, RequestId Request, EntryPayload Decision) : RaftInput(Now);
 
-/// <summary>The state machine has thrown at the entry after the last applied one, and waits for a <see cref="LeaveOutEntry"/>.</summary>
+/// <summary>The state machine has thrown at the entry after the last applied one, and waits for an <see cref="ApplySkip"/>.</summary>
 [Experimental("RAFT100")]
 public sealed record ApplyThrew(TimeSpan Now, EntryFailure Failure) : RaftInput(Now);
 
@@ -65,7 +65,7 @@ public sealed record ApplyThrew(TimeSpan Now, EntryFailure Failure) : RaftInput(
 /// <param name="Now">Monotonic time.</param>
 /// <param name="Number">Identifies the request.</param>
 /// <param name="UpTo">The last entry to apply again.</param>
-/// <param name="Undone">An entry that has changed the state although it is left out, or null.</param>
+/// <param name="Undone">An entry that has changed the state although it is skipped, or null.</param>
 [Experimental("RAFT100")]
 public sealed record RebuildWanted(TimeSpan Now, long Number, LogIndex UpTo, LogIndex? Undone) : RaftInput(Now);
 

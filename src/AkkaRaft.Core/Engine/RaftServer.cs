@@ -203,7 +203,7 @@ public sealed class RaftServer
     /// <summary>The entry at which the state machine has thrown and is waiting, or 0.</summary>
     public LogIndex FailedAt => _state.Failures.FailedAt;
 
-    /// <summary>Whether the state machine has thrown, and expects the servers to leave the entry out.</summary>
+    /// <summary>Whether the state machine has thrown, and expects the servers to skip the entry.</summary>
     public bool AwaitsDecision => _state.Failures.AwaitsDecision;
 
     /// <summary>Why the state machine has halted, or null. It is set once the other members have had time to report.</summary>
@@ -231,7 +231,7 @@ public sealed class RaftServer
     /// <summary>The entry at an index, or null when the log does not hold it.</summary>
     public LogEntry? EntryAt(LogIndex index) => _state.Log.HasEntry(index) ? _state.Log[index] : null;
 
-    /// <summary>Returns the committed decision to leave out an entry of the log, or null.</summary>
+    /// <summary>Returns the committed decision to skip an entry of the log, or null.</summary>
     public SkipEntry? DecisionAbout(LogIndex index) =>
         _state.Skips.About(index) is { } decision && decision.At <= CommitIndex ? decision.Entry : null;
 

@@ -16,7 +16,7 @@ internal sealed class ServerFitness(ServerState state)
     private TimeSpan _applyStrainEnds;
     private TimeSpan _journalStrainEnds;
 
-    public bool HasFailed => state.Failures.HasHalted;
+    public bool HasHalted => state.Failures.HasHalted;
 
     public bool HasDiverged { get; set; }
 
@@ -37,7 +37,7 @@ internal sealed class ServerFitness(ServerState state)
         When(state.Writes.HasStalled, Unfitness.JournalStalled)
         | When(state.Writes.DiskIsFull, Unfitness.DiskFull)
         | When(state.Commits.Backlog.Delay >= state.Options.MaxApplyDelay, Unfitness.ApplyLagging)
-        | When(HasFailed, Unfitness.StateMachineFailed)
+        | When(HasHalted, Unfitness.StateMachineHalted)
         | When(HasDiverged, Unfitness.Diverged)
         | When(IsRemoved, Unfitness.Removed)
         | When(state.History.OlderHistory is not null, Unfitness.SecondCluster);
@@ -78,7 +78,7 @@ internal sealed class ServerFitness(ServerState state)
 
             // An unfit leader still leads only because no other server would do better. A failed state machine fails each request itself,
             // with an error that names the entry.
-            if (reasons == Unfitness.None || state.Term.Role == RaftRole.Leader || HasFailed)
+            if (reasons == Unfitness.None || state.Term.Role == RaftRole.Leader || HasHalted)
             {
                 return true;
             }
@@ -117,7 +117,7 @@ internal sealed class ServerFitness(ServerState state)
     public bool IsWorseThan(Fitness follower)
     {
         // The followers reach a failing entry after the leader. Give them time to report that they have failed too.
-        if (HasFailed && state.Now - state.Failures.Since < state.Options.ElectionTimeoutMin)
+        if (HasHalted && state.Now - state.Failures.Since < state.Options.ElectionTimeoutMin)
         {
             return false;
         }
@@ -161,7 +161,7 @@ internal sealed class ServerFitness(ServerState state)
         Unfitness.SecondCluster => "its cluster was formed next to an older one, and has stopped",
         Unfitness.Removed => "it was removed",
         Unfitness.Diverged => "its state differs from the majority's",
-        Unfitness.StateMachineFailed => "its state machine has failed",
+        Unfitness.StateMachineHalted => "its state machine has halted",
         Unfitness.ApplyLagging => "its state machine is not keeping up",
         Unfitness.DiskFull => "its disk is full",
         _ => "its journal has stalled",

@@ -32,7 +32,7 @@ internal sealed class ServerState
         Alarm = new Alarm(this);
         Machine = new StateMachineView(this, stateMachine);
         Reports = new StateReports(this);
-        Failures = new PoisonedEntry(this);
+        Failures = new FailedEntry(this);
         Stop = new OrderlyStop(this);
         foreach (var entry in entries)
         {
@@ -76,7 +76,7 @@ internal sealed class ServerState
 
     public StateReports Reports { get; }
 
-    public PoisonedEntry Failures { get; }
+    public FailedEntry Failures { get; }
 
     public OrderlyStop Stop { get; }
 

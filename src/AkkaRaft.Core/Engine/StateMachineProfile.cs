@@ -20,7 +20,7 @@ public sealed record StateMachineProfile
     public bool ForgetsMark { get; init; }
 
     /// <summary>
-    /// Whether the servers may agree to leave out a command that throws. If not, every exception halts the state machine.
+    /// Whether the servers may agree to skip a command that throws. If not, every exception halts the state machine.
     /// </summary>
     public bool FailsCommands { get; init; }
 

@@ -30,11 +30,11 @@ internal sealed class StateMachineView(ServerState state, StateMachineProfile pr
     /// <summary>The first handler whose backlog has reached the limit, or null.</summary>
     public HandlerProgress? OverloadedHandler { get; private set; }
 
-    /// <summary>The last entry that this server has applied or left out, in this run or an earlier one.</summary>
+    /// <summary>The last entry that this server has applied or skipped, in this run or an earlier one.</summary>
     public LogIndex EverApplied => LogIndex.Max(profile.Mark.Applied, state.Commits.LastApplied);
 
-    /// <summary>The last entry that this server has left out, in this run or an earlier one.</summary>
-    public LogIndex LastLeftOut { get; private set; } = profile.Mark.LeftOut;
+    /// <summary>The last entry that this server has skipped, in this run or an earlier one.</summary>
+    public LogIndex LastSkipped { get; private set; } = profile.Mark.Skipped;
 
     public bool IsOtherCode(long code) => code != profile.Code && code != 0;
 
@@ -56,7 +56,7 @@ internal sealed class StateMachineView(ServerState state, StateMachineProfile pr
     {
         UpTo = applied.UpTo;
         Summary = applied.State;
-        LastLeftOut = LogIndex.Max(LastLeftOut, Summary.LastLeftOut);
+        LastSkipped = LogIndex.Max(LastSkipped, Summary.LastSkipped);
         _clock.Observe(Summary.Now, state.Now);
         OverloadedHandler = Summary.Handlers.Count == 0
             ? null

@@ -17,7 +17,7 @@ public sealed record LogEntry(LogIndex Index, Term Term, EntryPayload Payload)
 
     /// <summary>
     /// The last entry that the leader knew to be applied when it appended this one, or 0 if an earlier entry already says so. The servers
-    /// never leave out such an entry by themselves, even if those that have applied it are gone or have forgotten.
+    /// never skip such an entry by themselves, even if those that have applied it are gone or have forgotten.
     /// </summary>
     public LogIndex LeaderApplied { get; init; }
 
@@ -187,13 +187,13 @@ public enum HandlerAction
 }
 
 /// <summary>
-/// What the state machine receives instead of an entry that was left out (<see cref="SkipEntry"/>). It is never in a log. The command must
+/// What the state machine receives instead of an entry that was skipped (<see cref="SkipEntry"/>). It is never in a log. The command must
 /// not run, but its session must remember the error, and its timer must count as fired.
 /// </summary>
 /// <param name="Original">The entry's own payload.</param>
 /// <param name="Error">The type and message of the exception.</param>
 [Experimental("RAFT100")]
-public sealed record LeftOutPayload(EntryPayload Original, string Error) : EntryPayload
+public sealed record SkippedPayload(EntryPayload Original, string Error) : EntryPayload
 {
     private const string ByOperator = "an operator skipped the entry";
 
@@ -203,11 +203,11 @@ public sealed record LeftOutPayload(EntryPayload Original, string Error) : Entry
     /// <inheritdoc />
     public override int SizeBytes => Original.SizeBytes;
 
-    /// <summary>Returns what the state machine receives for an entry that is left out.</summary>
-    internal static EntryPayload InPlaceOf(EntryPayload original, LeaveOutEntry decision) =>
+    /// <summary>Returns what the state machine receives for an entry that is skipped.</summary>
+    internal static EntryPayload InPlaceOf(EntryPayload original, ApplySkip decision) =>
         decision.Error is null && original is not FireTimer
             ? NoOp.Instance
-            : new LeftOutPayload(original, decision.Error ?? ByOperator) { IsPresumed = decision.IsPresumed };
+            : new SkippedPayload(original, decision.Error ?? ByOperator) { IsPresumed = decision.IsPresumed };
 }
 
 /// <summary>
@@ -236,7 +236,7 @@ public sealed record SkipEntry(LogIndex Skipped) : EntryPayload
     public override int SizeBytes => sizeof(long) + (3 * ((Error?.Length ?? 0) + (Covers?.Length ?? 0)));
 }
 
-/// <summary>Records that a server has applied all commands in a range that the others have presumed to fail, and have left out.</summary>
+/// <summary>Records that a server has applied all commands in a range that the others have presumed to fail, and have skipped.</summary>
 /// <param name="First">The first entry of the range.</param>
 /// <param name="Last">The last one.</param>
 [Experimental("RAFT100")]

@@ -11,9 +11,9 @@ internal sealed class SkipDecisions
     private readonly Dictionary<LogIndex, SkipDecision> _bySkipped = [];
     private LogIndex _lastSkippedInSnapshot;
 
-    /// <summary>Why a server must stop if it has applied an entry that the others have left out, and cannot undo that.</summary>
+    /// <summary>Why a server must stop if it has applied an entry that the others have skipped, and cannot undo that.</summary>
     public static string IncludedInSnapshot(LogIndex skipped) =>
-        $"The cluster has left out entry {skipped}, but the snapshot of this server includes its effect. If a majority of the members is"
+        $"The cluster has skipped entry {skipped}, but the snapshot of this server includes its effect. If a majority of the members is"
         + " healthy, run their code on this server, and move its data directory aside. If not, keep all data directories";
 
     public void Add(LogIndex at, SkipEntry skip)

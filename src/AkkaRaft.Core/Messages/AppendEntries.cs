@@ -31,6 +31,6 @@ public sealed record AppendEntries(
     /// <summary>The fingerprint of the leader's code, or 0 if it is unknown.</summary>
     public long LeaderCode { get; init; }
 
-    /// <summary>The last entry that the leader has applied or left out. A follower with other code goes no further.</summary>
+    /// <summary>The last entry that the leader has applied or skipped. A follower with other code goes no further.</summary>
     public LogIndex LeaderApplied { get; init; }
 }

@@ -11,7 +11,7 @@ namespace AkkaRaft.Core.Messages;
 /// <param name="From">The member that reports.</param>
 /// <param name="To">The recipient.</param>
 /// <param name="History">The sender's history. Indexes are comparable only within one history.</param>
-/// <param name="LastApplied">The last entry that it has applied or left out.</param>
+/// <param name="LastApplied">The last entry that it has applied or skipped.</param>
 /// <param name="FailedAt">The entry that it has failed to apply, or 0.</param>
 /// <param name="LatestRulesVersion">The latest version of the rules that its code supports.</param>
 /// <param name="WantsReply">Whether it asks for the recipient's report.</param>
@@ -31,19 +31,19 @@ public sealed record StateReport(
     /// <summary>The id of the sender's <see cref="AppliedMark"/>.</summary>
     public long MarkId { get; init; }
 
-    /// <summary>The last entry that the sender has applied or left out, in this run or an earlier one.</summary>
+    /// <summary>The last entry that the sender has applied or skipped, in this run or an earlier one.</summary>
     public LogIndex EverApplied { get; init; }
 
-    /// <summary>The last entry that the sender has left out, in this run or an earlier one.</summary>
-    public LogIndex LastLeftOut { get; init; }
+    /// <summary>The last entry that the sender has skipped, in this run or an earlier one.</summary>
+    public LogIndex LastSkipped { get; init; }
 
     /// <summary>
     /// The last entry that the sender has committed as a leader in this run. It may still answer the clients of such entries.
     /// </summary>
     public LogIndex AnswersUpTo { get; init; }
 
-    /// <summary>Whether the sender agrees to leave out <see cref="FailedAt"/>.</summary>
-    public bool MayLeaveOut { get; init; }
+    /// <summary>Whether the sender agrees to skip <see cref="FailedAt"/>.</summary>
+    public bool MaySkip { get; init; }
 
     /// <summary>Whether the sender no longer expects the servers to get past <see cref="FailedAt"/> by themselves.</summary>
     public bool HasHalted { get; init; }

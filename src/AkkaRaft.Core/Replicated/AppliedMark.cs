@@ -11,11 +11,11 @@ namespace AkkaRaft.Core.Replicated;
 /// A random number, or 0 for none. It changes whenever the stored mark may have missed something, as after a loss of power. The indexes
 /// are then only lower bounds for the time before.
 /// </param>
-/// <param name="Applied">The last entry that it has applied or left out.</param>
-/// <param name="LeftOut">The last entry that it has left out. It has applied all entries after this one, up to the other index.</param>
+/// <param name="Applied">The last entry that it has applied or skipped.</param>
+/// <param name="Skipped">The last entry that it has skipped. It has applied all entries after this one, up to the other index.</param>
 [Experimental("RAFT100")]
-public readonly record struct AppliedMark(long Id, LogIndex Applied, LogIndex LeftOut)
+public readonly record struct AppliedMark(long Id, LogIndex Applied, LogIndex Skipped)
 {
-    /// <summary>The commands that the server has applied and the others have left out, until the log records their loss; or null.</summary>
+    /// <summary>The commands that the server has applied and the others have skipped, until the log records their loss; or null.</summary>
     public CommandsLost? UnrecordedLoss { get; init; }
 }

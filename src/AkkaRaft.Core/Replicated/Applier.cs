@@ -10,7 +10,7 @@ namespace AkkaRaft.Core.Replicated;
 /// </summary>
 /// <remarks>
 /// If the exception may have changed the state, the applier meanwhile rebuilds the state from the last snapshot and the log, up to the
-/// entry before. It does the same if it has applied an entry that the servers then leave out. Requests keep waiting during a rebuild.
+/// entry before. It does the same if it has applied an entry that the servers then skip. Requests keep waiting during a rebuild.
 /// </remarks>
 /// <typeparam name="TAnswer">The type of a command's answer.</typeparam>
 /// <param name="state">The state.</param>
@@ -26,7 +26,7 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
     private readonly LinkedList<IApplierWork> _work = [];
 
     /// <summary>The decisions about entries in <see cref="_work"/>.</summary>
-    private readonly Dictionary<LogIndex, LeaveOutEntry> _decisions = [];
+    private readonly Dictionary<LogIndex, ApplySkip> _decisions = [];
 
     /// <summary>
     /// The failed entry at which the applier waits, or null while entries are applied. A rebuild can be under way in either case.
@@ -69,8 +69,8 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
         Continue();
     }
 
-    /// <summary>Carries out a <see cref="LeaveOutEntry"/> effect.</summary>
-    public void LeaveOut(LeaveOutEntry decision)
+    /// <summary>Carries out an <see cref="ApplySkip"/> effect.</summary>
+    public void Skip(ApplySkip decision)
     {
         if (decision.Index <= state.RestoredAt)
         {
@@ -105,7 +105,7 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
         Continue();
     }
 
-    /// <summary>Carries out a <see cref="StateMachineHalted"/> effect. It fails all requests until the entry is left out.</summary>
+    /// <summary>Carries out a <see cref="StateMachineHalted"/> effect. It fails all requests until the entry is skipped.</summary>
     /// <param name="index">The entry that has failed.</param>
     /// <param name="why">The text for clients.</param>
     /// <returns>False if the applier is no longer waiting at that entry.</returns>
@@ -217,7 +217,7 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
     private StateSummary StoreMark()
     {
         var summary = state.Summary;
-        if (_keeper.Update(state.LastApplied, summary.LastLeftOut, summary.Presumed))
+        if (_keeper.Update(state.LastApplied, summary.LastSkipped, summary.Presumed))
         {
             shell.Store(_keeper.Mark);
         }
@@ -262,7 +262,7 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
             _blocked = null;
         }
 
-        return entry with { Payload = LeftOutPayload.InPlaceOf(entry.Payload, decision) };
+        return entry with { Payload = SkippedPayload.InPlaceOf(entry.Payload, decision) };
     }
 
     /// <summary>

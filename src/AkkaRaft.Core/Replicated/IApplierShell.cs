@@ -13,7 +13,7 @@ public interface IApplierShell<TAnswer>
     /// <summary>An entry is about to be applied. <paramref name="request"/> waits for it on this server, or is null.</summary>
     void BeforeEntry(EntryBatch batch, LogEntry entry, object? request);
 
-    /// <summary>An entry was applied or left out. Its answer and its events must not leave before <see cref="AfterBatch"/>.</summary>
+    /// <summary>An entry was applied or skipped. Its answer and its events must not leave before <see cref="AfterBatch"/>.</summary>
     void AfterEntry(LogEntry entry, object? request, Outcome<TAnswer> outcome);
 
     /// <summary>Store the mark, so that it survives the end of the process. No sync is needed.</summary>

@@ -40,7 +40,7 @@ public interface IStateMachineCode<TAnswer>
     /// <summary>Returns the answer to a command that has succeeded.</summary>
     TAnswer AnswerOf(LogIndex index, object command, object? result);
 
-    /// <summary>Returns the answer to a command that was left out. It must be the same on all servers.</summary>
+    /// <summary>Returns the answer to a command that was skipped. It must be the same on all servers.</summary>
     TAnswer FailureOf(string error);
 
     /// <summary>Describes an exception. If this throws, the server stops.</summary>
@@ -58,7 +58,7 @@ public interface IStateMachineCode<TAnswer>
 [Experimental("RAFT100")]
 public sealed record EntryFailure(LogIndex Index, Exception Cause, string Error, string Description)
 {
-    /// <summary>Whether it came from a command's <c>Apply</c>. Only then can the servers agree to leave the entry out.</summary>
+    /// <summary>Whether it came from a command's <c>Apply</c>. Only then can the servers agree to skip the entry.</summary>
     public bool IsOfCommand { get; init; }
 
     /// <summary>The type of the exception. One skip can cover the failures of one kind.</summary>

@@ -2,19 +2,19 @@ using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Core.Replicated;
 
-/// <summary>Updates a server's <see cref="AppliedMark"/>, and finds commands that it has applied but the others have left out.</summary>
+/// <summary>Updates a server's <see cref="AppliedMark"/>, and finds commands that it has applied but the others have skipped.</summary>
 internal sealed class MarkKeeper(AppliedMark atStart)
 {
     public AppliedMark Mark { get; private set; } = atStart;
 
     /// <summary>Advances the mark, and looks for an unrecorded loss. Returns whether the mark has changed.</summary>
-    public bool Update(LogIndex applied, LogIndex leftOut, IReadOnlyList<PresumedFailure> presumed)
+    public bool Update(LogIndex applied, LogIndex skipped, IReadOnlyList<PresumedFailure> presumed)
     {
         var before = Mark;
 
         // A replay that has not reached the last decision yet does not have the lost commands. That must not clear the loss.
-        var mayHaveChanged = leftOut > before.LeftOut || (leftOut == before.LeftOut && before.UnrecordedLoss is not null);
-        Mark = new AppliedMark(before.Id, LogIndex.Max(before.Applied, applied), LogIndex.Max(before.LeftOut, leftOut))
+        var mayHaveChanged = skipped > before.Skipped || (skipped == before.Skipped && before.UnrecordedLoss is not null);
+        Mark = new AppliedMark(before.Id, LogIndex.Max(before.Applied, applied), LogIndex.Max(before.Skipped, skipped))
         {
             UnrecordedLoss = mayHaveChanged ? UnrecordedLossIn(presumed) : before.UnrecordedLoss,
         };
@@ -28,5 +28,5 @@ internal sealed class MarkKeeper(AppliedMark atStart)
     }
 
     private bool HasApplied(LogIndex index) =>
-        (index > Mark.LeftOut && index <= Mark.Applied) || Mark.UnrecordedLoss?.Covers(index) == true;
+        (index > Mark.Skipped && index <= Mark.Applied) || Mark.UnrecordedLoss?.Covers(index) == true;
 }

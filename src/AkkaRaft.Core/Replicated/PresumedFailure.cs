@@ -5,7 +5,7 @@ using AkkaRaft.Core.Log;
 namespace AkkaRaft.Core.Replicated;
 
 /// <summary>
-/// A command that was left out although a former leader could not be asked about it. The replicated state keeps it, because that server
+/// A command that was skipped although a former leader could not be asked about it. The replicated state keeps it, because that server
 /// may come back long after the entry has left the log.
 /// </summary>
 /// <param name="Index">Its entry's index.</param>

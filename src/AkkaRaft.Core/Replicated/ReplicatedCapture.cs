@@ -20,8 +20,8 @@ public sealed record ReplicatedCapture<TAnswer>(
     /// <summary>The state machine's own clock.</summary>
     public TimeSpan StateMachineTime { get; init; }
 
-    /// <summary>The entries that were left out by a decision that comes after the last applied entry.</summary>
-    public IReadOnlyList<LogIndex> LeftOut { get; init; } = [];
+    /// <summary>The entries that were skipped by a decision that comes after the last applied entry.</summary>
+    public IReadOnlyList<LogIndex> Skipped { get; init; } = [];
 
     /// <summary>The highest entry whose decision has been applied, or 0.</summary>
     public LogIndex LastDecided { get; init; }

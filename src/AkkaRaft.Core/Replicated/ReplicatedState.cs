@@ -18,8 +18,8 @@ public sealed class ReplicatedState<TAnswer>
     private readonly IStateMachineCode<TAnswer> _code;
     private readonly long _eventRetentionBytes;
 
-    /// <summary>The entries that were left out, until the entry with that decision is applied too.</summary>
-    private readonly SortedSet<LogIndex> _leftOut = [];
+    /// <summary>The entries that were skipped, until the entry with that decision is applied too.</summary>
+    private readonly SortedSet<LogIndex> _skipped = [];
 
     private SessionTable<TAnswer> _sessions = new();
     private TimeSpan _stateMachineTime;
@@ -77,7 +77,7 @@ public sealed class ReplicatedState<TAnswer>
         RulesVersion = RulesVersion,
         LastCommand = _lastCommand,
         LastCompared = _lastCompared,
-        LastLeftOut = LogIndex.Max(_lastDecided, _leftOut.Max),
+        LastSkipped = LogIndex.Max(_lastDecided, _skipped.Max),
         Presumed = _presumed,
         NeedsTime = _code.NeedsTime,
         Sessions = _sessions.Count,
@@ -97,14 +97,14 @@ public sealed class ReplicatedState<TAnswer>
     /// The timer that a <see cref="FireTimer"/> entry fires, or null. None fires between a failed timer and the decision about it. The
     /// leader logged those entries before it knew of the failure, and each of them could cost a rebuild while later commands wait.
     /// </summary>
-    private ReplicatedTimer? TimerToFire => _leftOut.Contains(_lastFailedTimer) ? null : Context.DueTimer;
+    private ReplicatedTimer? TimerToFire => _skipped.Contains(_lastFailedTimer) ? null : Context.DueTimer;
 
     /// <summary>Returns an immutable copy.</summary>
     public ReplicatedCapture<TAnswer> Capture() => new(LastApplied, _lastTerm, Configuration, _sessions.Capture())
     {
         RulesVersion = RulesVersion,
         StateMachineTime = _stateMachineTime,
-        LeftOut = [.. _leftOut],
+        Skipped = [.. _skipped],
         LastDecided = _lastDecided,
         LastFailedTimer = _lastFailedTimer,
         Leader = _leader,
@@ -119,8 +119,8 @@ public sealed class ReplicatedState<TAnswer>
         UseRules(capture.RulesVersion);
         _sessions = new SessionTable<TAnswer>(capture.Sessions);
         _stateMachineTime = capture.StateMachineTime;
-        _leftOut.Clear();
-        _leftOut.UnionWith(capture.LeftOut);
+        _skipped.Clear();
+        _skipped.UnionWith(capture.Skipped);
         _lastDecided = capture.LastDecided;
         _lastFailedTimer = capture.LastFailedTimer;
         _leader = capture.Leader;
@@ -155,7 +155,7 @@ public sealed class ReplicatedState<TAnswer>
         _command = null;
         _isInApply = false;
         Context.AdvanceTo(entry.Time);
-        if (entry.Payload is FireTimer or LeftOutPayload { Original: FireTimer })
+        if (entry.Payload is FireTimer or SkippedPayload { Original: FireTimer })
         {
             OnTimerEntry?.Invoke(entry.Index, TimerToFire);
         }
@@ -191,8 +191,8 @@ public sealed class ReplicatedState<TAnswer>
             case FireTimer when TimerToFire is { } timer:
                 Run(entry.Index, timer.Command, request: null, timer);
                 break;
-            case LeftOutPayload failed:
-                return LeaveOut(entry, failed);
+            case SkippedPayload failed:
+                return Skip(entry, failed);
             case SkipEntry decision:
                 OnDecision(decision);
                 break;
@@ -238,9 +238,9 @@ public sealed class ReplicatedState<TAnswer>
     }
 
     /// <summary>Passes over a command that failed. Its session keeps the error, so that a retry gets it too instead of running.</summary>
-    private Outcome<TAnswer> LeaveOut(LogEntry entry, LeftOutPayload failed)
+    private Outcome<TAnswer> Skip(LogEntry entry, SkippedPayload failed)
     {
-        _leftOut.Add(entry.Index);
+        _skipped.Add(entry.Index);
         if (failed.Original is FireTimer && TimerToFire is { } timer)
         {
             _lastFailedTimer = entry.Index;
@@ -274,11 +274,11 @@ public sealed class ReplicatedState<TAnswer>
     /// </remarks>
     private void OnDecision(SkipEntry decision)
     {
-        var wasLeftOut = _leftOut.Remove(decision.Skipped);
+        var wasSkipped = _skipped.Remove(decision.Skipped);
 
         // Entries fail in the order of the log, so their first decisions come in that order too.
         var isRepeated = decision.Skipped <= _lastDecided;
-        if (!wasLeftOut && !isRepeated && decision.Error is not null)
+        if (!wasSkipped && !isRepeated && decision.Error is not null)
         {
             throw new InvariantViolationException(SkipDecisions.IncludedInSnapshot(decision.Skipped) + ".");
         }
@@ -323,8 +323,8 @@ public sealed class ReplicatedState<TAnswer>
         if (former != 0 && History > 0 && History != former)
         {
             // A backup can end between an entry and its decision. If that decision comes after all, it counts as a repeat.
-            _lastDecided = LogIndex.Max(_lastDecided, _leftOut.Max);
-            _leftOut.Clear();
+            _lastDecided = LogIndex.Max(_lastDecided, _skipped.Max);
+            _skipped.Clear();
             Context.Begin();
             _code.BeginHistory(index, History);
             Commit(index);
@@ -353,7 +353,7 @@ public sealed class ReplicatedState<TAnswer>
     private void Commit(LogIndex index) => Context.Commit(index, History, OnPublished);
 }
 
-/// <summary>What came of an entry that was applied or left out.</summary>
+/// <summary>What came of an entry that was applied or skipped.</summary>
 /// <typeparam name="TAnswer">The type of a command's answer.</typeparam>
 /// <param name="Answer">A command's answer. Null for other entries, and if the session has refused the command.</param>
 [Experimental("RAFT100")]

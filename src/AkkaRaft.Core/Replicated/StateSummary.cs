@@ -24,10 +24,10 @@ public sealed record StateSummary
     /// <summary>The index of the last <see cref="Log.CompareStates"/> entry since the state was restored, or 0.</summary>
     public LogIndex LastCompared { get; init; }
 
-    /// <summary>The last entry that was left out, or 0.</summary>
-    public LogIndex LastLeftOut { get; init; }
+    /// <summary>The last entry that was skipped, or 0.</summary>
+    public LogIndex LastSkipped { get; init; }
 
-    /// <summary>The latest commands that were left out without the word of a former leader, oldest first.</summary>
+    /// <summary>The latest commands that were skipped without the word of a former leader, oldest first.</summary>
     public IReadOnlyList<PresumedFailure> Presumed { get; init; } = [];
 
     /// <summary>
@@ -56,7 +56,7 @@ public sealed record StateSummary
     /// <summary>The number of timers that are due at <see cref="Now"/>, up to the number that a leader fires at once.</summary>
     public int DueTimers { get; init; }
 
-    /// <summary>The last entry whose timer was left out, or 0.</summary>
+    /// <summary>The last entry whose timer was skipped, or 0.</summary>
     public LogIndex LastFailedTimer { get; init; }
 
     /// <summary>The position of the last event, or 0.</summary>

@@ -34,7 +34,7 @@ internal static class EtcdErrors
             TooManyRequests,
         ProposalRejectedException
         {
-            Reason: RejectionReason.StateMachineFailed or RejectionReason.Unreadable
+            Reason: RejectionReason.StateMachineHalted or RejectionReason.Unreadable
             or RejectionReason.InvalidCommand
         }
             or ResultUnavailableException or QueryFailedException { IsFinal: true } => Of(StatusCode.Internal, failure.Message),

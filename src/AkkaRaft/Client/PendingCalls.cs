@@ -288,7 +288,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
             case Rejection { Reason: RejectionReason.CommandFailed } failed:
                 call.Fail(new CommandFailedException($"{failed.Detail}", FactsOf(call)));
                 break;
-            case UnknownOutcome { Reason: IndeterminateReason.StateMachineFailed } halted when !call.IsOpening:
+            case UnknownOutcome { Reason: IndeterminateReason.StateMachineHalted } halted when !call.IsOpening:
                 Fail(call, $"{halted.Detail}", halted.Reason);
                 break;
             case UnknownOutcome unknown when !call.IsRepeatable:

@@ -7,7 +7,7 @@ internal sealed record Refusal(RejectionReason Reason, string Text, string? Deta
 {
     public bool IsFinal => Reason
         is RejectionReason.TooLarge or RejectionReason.Unreadable or RejectionReason.InvalidChange or RejectionReason.InvalidCommand
-            or RejectionReason.StateMachineFailed or RejectionReason.TransferFailed or RejectionReason.CommandFailed
+            or RejectionReason.StateMachineHalted or RejectionReason.TransferFailed or RejectionReason.CommandFailed
             or RejectionReason.EventBacklog;
 
     public bool MeansNotLeader => Reason
@@ -35,7 +35,7 @@ internal sealed record Refusal(RejectionReason Reason, string Text, string? Deta
             RejectionReason.InvalidChange => "it is not allowed",
             RejectionReason.MemberUnresponsive => "the new member does not respond",
             RejectionReason.InvalidCommand => "the state machine cannot apply it",
-            RejectionReason.StateMachineFailed => "the state machine cannot apply an earlier command",
+            RejectionReason.StateMachineHalted => "the state machine cannot apply an earlier command",
             RejectionReason.TransferFailed => $"{server} could not transfer leadership",
             RejectionReason.DiskFull =>
                 $"the disk of {server} is full, so it serves only reads. Free some space, or lower akka-raft.min-free-disk",

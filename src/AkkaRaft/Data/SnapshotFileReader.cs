@@ -62,7 +62,7 @@ internal sealed class SnapshotFileReader : ForwardStream
             StateMachine = header.StateMachine,
             IsRestored = header.IsRestored,
             StateMachineTime = ProtoReader.Time(header.StateMachineTime),
-            LeftOut = header.LeftOut.Count == 0 ? [] : header.LeftOut.Select(ProtoReader.Index).ToArray(),
+            Skipped = header.Skipped.Count == 0 ? [] : header.Skipped.Select(ProtoReader.Index).ToArray(),
             LastDecided = ProtoReader.Index(header.LastDecided),
             LastFailedTimer = ProtoReader.Index(header.LastFailedTimer),
             Leader = new NoOp { LeaderCode = ProtoReader.Number(header.LeaderCode), LeaderMark = ProtoReader.Number(header.LeaderMark) },

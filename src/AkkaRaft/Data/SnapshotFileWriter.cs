@@ -33,7 +33,7 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
             IsRestored = header.IsRestored,
             StateMachineTime = header.StateMachineTime.Ticks,
             Now = header.Context.Now.Ticks,
-            LeftOut = { header.LeftOut.Select(index => index.Value) },
+            Skipped = { header.Skipped.Select(index => index.Value) },
             LastDecided = header.LastDecided.Value,
             LastFailedTimer = header.LastFailedTimer.Value,
             LeaderCode = header.Leader.LeaderCode,

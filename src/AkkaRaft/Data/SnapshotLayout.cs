@@ -20,13 +20,13 @@ internal sealed record SnapshotHeader(
     /// <summary>The clock of an <see cref="ITimedStateMachine"/>.</summary>
     public TimeSpan StateMachineTime { get; init; }
 
-    /// <summary>The entries that were left out, if the entry that decides so comes after the snapshot.</summary>
-    public IReadOnlyList<LogIndex> LeftOut { get; init; } = [];
+    /// <summary>The entries that were skipped, if the entry that decides so comes after the snapshot.</summary>
+    public IReadOnlyList<LogIndex> Skipped { get; init; } = [];
 
     /// <summary>The highest entry whose decision the snapshot includes.</summary>
     public LogIndex LastDecided { get; init; }
 
-    /// <summary>The last entry whose timer was left out, or 0.</summary>
+    /// <summary>The last entry whose timer was skipped, or 0.</summary>
     public LogIndex LastFailedTimer { get; init; }
 
     /// <summary>The no-op of the leader of the last included term.</summary>

@@ -42,7 +42,7 @@ internal static class RaftMetrics
         "raft.proposals.indeterminate", "{proposal}", "Proposals whose outcome is unknown to the server.");
 
     public static readonly Counter<long> CommandsFailed = Meter.CreateCounter<long>(
-        "raft.commands.failed", "{command}", "Commands that threw an exception on this server and were left out.");
+        "raft.commands.failed", "{command}", "Commands that threw an exception on this server and were skipped.");
 
     public static readonly Counter<long> HandlerFailures = Meter.CreateCounter<long>(
         "raft.event_handler.failures", "{attempt}", "Attempts of an event handler that threw an exception.");

@@ -131,7 +131,7 @@ internal sealed class RaftServerLogger(BoundedLog log, RaftSettings settings, Lo
         (cause is ApplyFailedException failed ? At(failed.Index) : _log).Error(
             cause ?? new InvalidOperationException(why), "{Server} term {Term}: stops: {Why}", _server, term.Value, why);
 
-    public void StateMachineFailed(Term term, StateMachineFailure failure, Exception cause) =>
+    public void StateMachineHalted(Term term, StateMachineFailure failure, Exception cause) =>
         At(failure.Index).Error(cause, "{Server} term {Term}: {Failure}", _server, term.Value, failure.ToString());
 
     /// <summary>
@@ -140,7 +140,7 @@ internal sealed class RaftServerLogger(BoundedLog log, RaftSettings settings, Lo
     /// </summary>
     public void CommandFailed(Term term, EntryFailure failure) => At(failure.Index).About(settings.ServerId.Value).Error(
         failure.Cause,
-        "{Server} term {Term}: the command at entry {Entry} failed and was left out: {Error}",
+        "{Server} term {Term}: the command at entry {Entry} failed and was skipped: {Error}",
         _server,
         term.Value,
         failure.Index.Value,

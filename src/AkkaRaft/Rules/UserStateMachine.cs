@@ -75,7 +75,7 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>
             RulesVersion = capture.RulesVersion,
             StateMachine = _stateMachines.Name,
             StateMachineTime = capture.StateMachineTime,
-            LeftOut = capture.LeftOut,
+            Skipped = capture.Skipped,
             LastDecided = capture.LastDecided,
             LastFailedTimer = capture.LastFailedTimer,
             Leader = capture.Leader,
@@ -101,7 +101,7 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>
         {
             RulesVersion = header.RulesVersion,
             StateMachineTime = header.StateMachineTime,
-            LeftOut = header.LeftOut,
+            Skipped = header.Skipped,
             LastDecided = header.LastDecided,
             LastFailedTimer = header.LastFailedTimer,
             Leader = header.Leader,

@@ -464,14 +464,14 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             case Apply apply:
                 _stateMachine.Apply(apply.Entries, _requests.Pending.Commit(apply));
                 break;
-            case LeaveOutEntry or RestoreSnapshot or RebuildState:
+            case ApplySkip or RestoreSnapshot or RebuildState:
                 _stateMachine.Queue.Tell(effect);
                 break;
             case SendReport send:
                 _reports.Send(send.Report);
                 break;
-            case CommandLeftOut leftOut:
-                _stateMachine.OnLeftOut(leftOut.Failure);
+            case CommandSkipped skipped:
+                _stateMachine.OnSkipped(skipped.Failure);
                 break;
             case StateMachineHalted halt:
                 _stateMachine.OnHalted(halt);

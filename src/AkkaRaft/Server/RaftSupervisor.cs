@@ -481,7 +481,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         // A new process replays the journal, or repairs it. It would meet wrong settings, older code or damage at startup again.
         if (cause is InvariantViolationException or FileGoneException || (cause is DataDamagedException && _startOutcome is ServerStarted))
         {
-            _down = _down with { Problems = [new ServerProblem(ProblemKind.Halted, $"{_settings.ServerId} is down: {_down.Down}")] };
+            _down = _down with { Problems = [new ServerProblem(ProblemKind.ServerDown, $"{_settings.ServerId} is down: {_down.Down}")] };
         }
 
         _repairing.Cancel();

@@ -65,7 +65,7 @@ internal sealed class MarkSlot(Func<MarkFile>? file = null, int slot = 0)
     public void Store(AppliedMark mark)
     {
         var loss = mark.UnrecordedLoss;
-        _file?.Write(slot, [Format, _owner, _id, mark.Applied.Value, mark.LeftOut.Value, loss?.First.Value ?? 0, loss?.Last.Value ?? 0]);
+        _file?.Write(slot, [Format, _owner, _id, mark.Applied.Value, mark.Skipped.Value, loss?.First.Value ?? 0, loss?.Last.Value ?? 0]);
         Current = mark;
     }
 }

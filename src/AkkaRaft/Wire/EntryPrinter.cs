@@ -32,7 +32,7 @@ internal sealed class EntryPrinter(PayloadCodec codec)
             FireTimer => Own(TimerKind, []),
             HandlerChange(var name, var action, var position) =>
                 Own("event-handler", new() { ["name"] = name, ["action"] = $"{action}", ["position"] = position }),
-            SkipEntry { Error: { } error } skip => Own("fail", new() { ["entry"] = skip.Skipped.Value, ["error"] = error }),
+            SkipEntry { Error: { } error } skip => Own("skip", new() { ["entry"] = skip.Skipped.Value, ["error"] = error }),
             SkipEntry { Covers: { } kind } skip => Own("skip", new() { ["entry"] = skip.Skipped.Value, ["covers"] = kind }),
             CommandsLost lost =>
                 Own("lost", new() { ["first"] = lost.First.Value, ["last"] = lost.Last.Value, ["accepted"] = lost.IsAccepted }),

@@ -24,7 +24,7 @@ public class FailedCommandTests
     [InlineData(Ours)]
     [InlineData(Other)]
     [InlineData(0)]
-    public void It_is_left_out_once_each_leader_since_the_entry_has_said_that_it_has_not_applied_it(long formerCode)
+    public void It_is_skipped_once_each_leader_since_the_entry_has_said_that_it_has_not_applied_it(long formerCode)
     {
         var scene = FailedLeader(formerCode, formerCode);
 
@@ -90,7 +90,7 @@ public class FailedCommandTests
     [Theory]
     [InlineData(false, true)]
     [InlineData(true, false)]
-    public void A_server_without_a_place_for_its_mark_presumes_nothing_about_entries_from_before_its_start(bool forgets, bool isLeftOut)
+    public void A_server_without_a_place_for_its_mark_presumes_nothing_about_entries_from_before_its_start(bool forgets, bool isSkipped)
     {
         var profile = Profile with { ForgetsMark = forgets };
         var scene = new Scene(Disk(Members(3), term: 2, log: [1, 1]), Settings with { PreVote = false }, stateMachine: profile);
@@ -100,8 +100,8 @@ public class FailedCommandTests
 
         List<RaftEffect> effects = [.. Report(scene, S2, Ours), .. Report(scene, S3, Ours), .. Wait(scene, seconds: 11, last: 3)];
 
-        Assert.Equal(isLeftOut, Decisions(effects).Any());
-        Assert.Equal(isLeftOut ? null : HaltReason.LeaderUnheard, scene.Server.Halt?.Reason);
+        Assert.Equal(isSkipped, Decisions(effects).Any());
+        Assert.Equal(isSkipped ? null : HaltReason.LeaderUnheard, scene.Server.Halt?.Reason);
     }
 
     [Fact]
@@ -115,7 +115,7 @@ public class FailedCommandTests
     [Theory]
     [InlineData(2, 0)]
     [InlineData(0, 2)]
-    public void An_entry_that_the_log_or_a_mark_shows_as_applied_is_never_left_out(long inLog, long inMark)
+    public void An_entry_that_the_log_or_a_mark_shows_as_applied_is_never_skipped(long inLog, long inMark)
     {
         var scene = FailedLeader(leaderApplied: inLog);
         Report(scene, S2, Ours);
@@ -196,11 +196,11 @@ public class FailedCommandTests
         scene.Receive(scene.Append(S2, 0, 0, log) with { LeaderCommit = I(3), LeaderCode = Ours });
         LogEntry[] next = [new(I(4), T(2), NoOp.Instance), new(I(5), T(2), Decision)];
         var append = new AppendEntries(S3, S1, T(2), I(3), T(1), next, I(4), 1) { LeaderCode = Other, LeaderApplied = I(1) };
-        Assert.Empty(scene.Receive(append).OfType<LeaveOutEntry>());
+        Assert.Empty(scene.Receive(append).OfType<ApplySkip>());
 
         var effects = scene.Receive(append with { LeaderCommit = I(5), LeaderApplied = I(2) });
 
-        Assert.Equal([new LeaveOutEntry(I(2), Decision.Error)], effects.OfType<LeaveOutEntry>());
+        Assert.Equal([new ApplySkip(I(2), Decision.Error)], effects.OfType<ApplySkip>());
         Assert.Equal(I(3), scene.Server.CommitIndex);
     }
 
@@ -297,11 +297,11 @@ public class FailedCommandTests
     [InlineData(0, 4, true)]
     [InlineData(2, 4, false)]
     [InlineData(0, 5, false)]
-    public void The_fault_is_local_if_a_majority_has_applied_the_entry_and_cannot_have_left_it_out(long leftOut, long commit, bool isLocal)
+    public void The_fault_is_local_if_a_majority_has_applied_the_entry_and_cannot_have_left_it_out(long skipped, long commit, bool isLocal)
     {
         var scene = FailedLeader();
         scene.Receive(new AppendEntries(S2, S1, T(4), I(4), T(3), [], I(4), HeartbeatSequence: 1));
-        var report = PastTheEntry(S2) with { LastLeftOut = I(leftOut), CommitIndex = I(commit) };
+        var report = PastTheEntry(S2) with { LastSkipped = I(skipped), CommitIndex = I(commit) };
         Send(scene, report);
 
         var effects = Send(scene, report with { From = S3 });
@@ -420,7 +420,7 @@ public class FailedCommandTests
     private static StateReport PastTheEntry(ServerId member) => Held(member) with { Code = Ours, LastApplied = I(4), EverApplied = I(4) };
 
     private static StateReport Failed(ServerId member, long code) =>
-        Held(member) with { FailedAt = I(2), MayLeaveOut = true, Code = code, CommitIndex = I(4) };
+        Held(member) with { FailedAt = I(2), MaySkip = true, Code = code, CommitIndex = I(4) };
 
     private static IReadOnlyList<RaftEffect> Send(Scene scene, StateReport report) => scene.Step(new ReportReceived(scene.Now, report));
 

@@ -38,7 +38,7 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
     {
         Commit(Put("a"), Put("bad"), Put("b"));
         Read();
-        Action[] steps = [() => _applier.LeaveOut(new LeaveOutEntry(I(2), "it threw")), () => Rebuild(_log[0])];
+        Action[] steps = [() => _applier.Skip(new ApplySkip(I(2), "it threw")), () => Rebuild(_log[0])];
 
         steps[decisionComesFirst ? 0 : 1]();
         Assert.Equal(["1: a"], _told);
@@ -53,9 +53,9 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
     {
         Commit(Put("a"), Put("b"), Put("c"));
 
-        _applier.LeaveOut(new LeaveOutEntry(I(2), "it threw"));
+        _applier.Skip(new ApplySkip(I(2), "it threw"));
         Read();
-        Rebuild(_log[0], _log[1] with { Payload = new LeftOutPayload(Put("b"), "it threw") }, _log[2]);
+        Rebuild(_log[0], _log[1] with { Payload = new SkippedPayload(Put("b"), "it threw") }, _log[2]);
 
         Assert.Equal(new RebuildWanted(default, 1, UpTo: I(3), Undone: I(2)), _reports.OfType<RebuildWanted>().Single());
         Assert.Equal("read a c", _told[^1]);
@@ -70,7 +70,7 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
 
         _applier.Halt(I(2), "halted");
         Commit(Put("b"));
-        _applier.LeaveOut(new LeaveOutEntry(I(2), Error: null));
+        _applier.Skip(new ApplySkip(I(2), Error: null));
         Rebuild(_log[0]);
         Read();
 
@@ -94,7 +94,7 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
     [Fact]
     public void A_repeated_decision_changes_nothing_even_after_a_snapshot()
     {
-        Commit(Put("a"), new LeftOutPayload(Put("bad"), "it threw"), Decision, Decision);
+        Commit(Put("a"), new SkippedPayload(Put("bad"), "it threw"), Decision, Decision);
         _applier.Restore(_state.Capture());
 
         Commit(Decision, Put("b"));
@@ -128,12 +128,12 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
     public void A_new_history_neither_waits_for_a_decision_that_its_backup_may_lack_nor_refuses_it()
     {
         _state.Configuration = Members(3) with { History = 1 };
-        Commit(Put("a"), new LeftOutPayload(Put("bad"), "it threw"));
-        Assert.Equal([I(2)], _state.Capture().LeftOut);
+        Commit(Put("a"), new SkippedPayload(Put("bad"), "it threw"));
+        Assert.Equal([I(2)], _state.Capture().Skipped);
 
         Commit(new ConfigurationChange(Members(3) with { History = 2 }));
 
-        Assert.Empty(_state.Capture().LeftOut);
+        Assert.Empty(_state.Capture().Skipped);
         Commit(Decision);
         Assert.Equal(I(4), _state.LastApplied);
     }
@@ -157,12 +157,12 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
     [InlineData(2, 0, 2)]
     [InlineData(1, 0, 0)]
     [InlineData(2, 2, 0)]
-    public void A_presumed_failure_is_a_loss_if_an_earlier_run_has_applied_it(long applied, long leftOut, long loss)
+    public void A_presumed_failure_is_a_loss_if_an_earlier_run_has_applied_it(long applied, long skipped, long loss)
     {
-        _stored = new AppliedMark(5, I(applied), I(leftOut));
+        _stored = new AppliedMark(5, I(applied), I(skipped));
         _applier = new Applier<string>(_state, this, _stored);
 
-        Commit(Put("a"), new LeftOutPayload(Put("bad"), "it threw") { IsPresumed = true }, Decision);
+        Commit(Put("a"), new SkippedPayload(Put("bad"), "it threw") { IsPresumed = true }, Decision);
 
         Assert.Equal(I(loss), _reports.OfType<Applied>().Last().State.UnrecordedLoss?.Last ?? I(0));
     }
@@ -172,7 +172,7 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
     {
         _applier = new Applier<string>(_state, this, new AppliedMark(5, I(2), I(0)));
 
-        Commit(Put("a"), new LeftOutPayload(Put("bad"), "it threw") { IsPresumed = true }, Decision);
+        Commit(Put("a"), new SkippedPayload(Put("bad"), "it threw") { IsPresumed = true }, Decision);
         Assert.Equal(new AppliedMark(5, I(3), I(2)) { UnrecordedLoss = new CommandsLost(I(2), I(2)) }, _stored);
 
         Commit(new CommandsLost(I(2), I(2)));
@@ -183,7 +183,7 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
     [Fact]
     public void After_a_restart_a_server_reports_its_loss_again_but_not_a_later_command_that_really_failed()
     {
-        var presumed = new LeftOutPayload(Put("bad"), "it threw") { IsPresumed = true };
+        var presumed = new SkippedPayload(Put("bad"), "it threw") { IsPresumed = true };
         EntryPayload[] payloads = [Put("a"), presumed, Decision, presumed];
         _applier = new Applier<string>(_state, this, new AppliedMark(5, I(2), I(0)));
         Commit(payloads);
@@ -202,7 +202,7 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
     [Fact]
     public void The_state_keeps_only_the_latest_presumed_failures_and_all_that_are_lost()
     {
-        var presumed = new LeftOutPayload(Put("bad"), "it threw") { IsPresumed = true };
+        var presumed = new SkippedPayload(Put("bad"), "it threw") { IsPresumed = true };
         Commit(presumed, new CommandsLost(I(1), I(1)));
 
         Commit([.. Enumerable.Repeat(presumed, 300)]);

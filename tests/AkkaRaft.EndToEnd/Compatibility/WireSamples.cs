@@ -69,9 +69,9 @@ public sealed class WireSamples : IDisposable
         Code = 21,
         MarkId = 22,
         EverApplied = Index,
-        LastLeftOut = new LogIndex(3),
+        LastSkipped = new LogIndex(3),
         AnswersUpTo = new LogIndex(4),
-        MayLeaveOut = true,
+        MaySkip = true,
     };
 
     private static readonly LogEntry[] Decisions =

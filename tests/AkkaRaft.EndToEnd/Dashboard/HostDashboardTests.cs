@@ -141,7 +141,7 @@ public sealed class HostDashboardTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task The_page_shows_timers_handlers_and_a_command_that_was_left_out()
+    public async Task The_page_shows_timers_handlers_and_a_command_that_was_skipped()
     {
         var alarms = _hosts[0].Services.GetRequiredKeyedService<RaftClient>("alarms");
         await alarms.ProposeAsync(new Arm(First: 0, Count: 3, Delay: TimeSpan.Zero, Step: TimeSpan.FromHours(1)));
@@ -152,7 +152,7 @@ public sealed class HostDashboardTests : IAsyncLifetime, IDisposable
         string[] parts =
         [
             "Pending timers: 2. Last event: 1.", "<td>refuser</td><td>0</td><td>1</td><td>at event 1</td>",
-            "<td>left out</td><td>break</td>", "<td>fail</td>", " (timer)</td>",
+            "<td>skipped</td><td>break</td>", "<td>skip</td>", " (timer)</td>",
         ];
         foreach (var part in parts)
         {

@@ -69,7 +69,7 @@ public sealed class HostAdviceTests : IDisposable
         await using var shops = new Shops(ShopKind.Default) { Hocon = "akka-raft.max-apply-delay = 60s" };
         await shops.StartAsync(ThreeNodes.All);
         await LoseCommandAsync(shops);
-        var problem = await shops.ProblemAsync("were left out");
+        var problem = await shops.ProblemAsync("were skipped");
 
         Assert.Contains("command explode", await Advice.FollowAsync(problem, "log"));
         await Advice.FollowAsync(problem, "skip");

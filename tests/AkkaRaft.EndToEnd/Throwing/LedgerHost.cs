@@ -7,8 +7,8 @@ namespace AkkaRaft.EndToEnd.Throwing;
 /// <summary>One host, as the run sees it through its restarts. It keeps the host's log in a file, and watches it for halts.</summary>
 internal sealed class LedgerHost(int node, int firstPort, Variant variant, string folder, Action<string> onViolation) : IDisposable
 {
-    /// <summary>What a server logs when it begins to wait at an entry.</summary>
-    private const string StateMachineFailed = "the state machine failed";
+    /// <summary>What a server logs when it halts at an entry, or stops because only it fails there.</summary>
+    private static readonly string[] Halts = ["the state machine has halted", "the state machine failed"];
 
     private static readonly string[] Alarms =
     [
@@ -127,7 +127,7 @@ internal sealed class LedgerHost(int node, int firstPort, Variant variant, strin
             Waits.Enqueue(wait);
         }
 
-        var waits = line.StartsWith(HostLines.Waits, StringComparison.Ordinal) || line.Contains(StateMachineFailed);
+        var waits = line.StartsWith(HostLines.Waits, StringComparison.Ordinal) || Array.Exists(Halts, line.Contains);
         if (Array.Exists(Alarms, line.Contains) || (waits && !MayWait))
         {
             onViolation($"{Name} logged: {line}");

@@ -43,7 +43,7 @@ internal sealed class StatusWatcher(int group, RaftClient client, string self)
         }
 
         var problem = status.Problems.FirstOrDefault(problem =>
-            problem.Kind is ProblemKind.Halted or ProblemKind.StatesDisagree or ProblemKind.StateNotRestorable);
+            problem.Kind is ProblemKind.ServerDown or ProblemKind.StatesDisagree or ProblemKind.StateNotRestorable);
         if ((status.Divergence?.ToString() ?? problem?.Description) is { } halt)
         {
             Console.WriteLine($"{HostLines.Violation}the status of group {group} says: {halt}");

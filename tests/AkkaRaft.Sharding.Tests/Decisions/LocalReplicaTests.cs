@@ -47,7 +47,7 @@ public sealed class LocalReplicaTests
     }
 
     [Theory]
-    [InlineData(ProblemKind.ApplyLagging, ProblemKind.StateMachineFailed)]
+    [InlineData(ProblemKind.ApplyLagging, ProblemKind.StateMachineHalted)]
     [InlineData(ProblemKind.SnapshotsNotDeleted, ProblemKind.EventBacklogFull)]
     [InlineData(ProblemKind.EventBacklogFull, ProblemKind.DiskFull)]
     public void The_gravest_problem_is_shown(ProblemKind mild, ProblemKind grave)

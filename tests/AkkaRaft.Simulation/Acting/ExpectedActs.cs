@@ -38,13 +38,13 @@ internal sealed class ExpectedActs
         for (var index = 1; index <= ledger.LastIndex; index++)
         {
             var entry = ledger.EntryAt(index);
-            var isLeftOut = ledger.Skips.ContainsKey(index);
-            lineage = isLeftOut ? LineageWithout(lineage, index) : lineage;
+            var isSkipped = ledger.Skips.ContainsKey(index);
+            lineage = isSkipped ? LineageWithout(lineage, index) : lineage;
             _now = entry.Time > _now ? entry.Time : _now;
             var wasRegistered = _handled is not null;
             if (!isRefused(entry))
             {
-                Apply(entry, isLeftOut);
+                Apply(entry, isSkipped);
             }
 
             if (!wasRegistered || index <= ledger.RestoredUpTo)
@@ -69,12 +69,12 @@ internal sealed class ExpectedActs
 
     public static ulong TallyWith(ulong tally, long index, long attempt) => LineageWithout(LineageWithout(tally, index), attempt);
 
-    private void Apply(LogEntry entry, bool isLeftOut)
+    private void Apply(LogEntry entry, bool isSkipped)
     {
         switch (entry.Payload)
         {
             case FireTimer when _undecidedTimer is null:
-                Fire(entry, isLeftOut);
+                Fire(entry, isSkipped);
                 break;
             case SkipEntry decision when decision.Skipped == _undecidedTimer:
                 _undecidedTimer = null;
@@ -86,7 +86,7 @@ internal sealed class ExpectedActs
                 _handled = advance.Position;
                 break;
             case Command or SessionCommand when _world.AttemptOf(entry.Payload) is { Act: { } act } attempt:
-                if (_applied.Add(attempt) && !isLeftOut)
+                if (_applied.Add(attempt) && !isSkipped)
                 {
                     Run(act, attempt, entry);
                 }
@@ -95,7 +95,7 @@ internal sealed class ExpectedActs
         }
     }
 
-    private void Fire(LogEntry entry, bool isLeftOut)
+    private void Fire(LogEntry entry, bool isSkipped)
     {
         if (_timers.MinBy(timer => timer.Due) is not { } first || first.Due > _now)
         {
@@ -104,8 +104,8 @@ internal sealed class ExpectedActs
 
         var act = first.StartedBy.Act!;
         _timers.Remove(first);
-        _undecidedTimer = isLeftOut ? entry.Index : null;
-        if (act.Timer == TimerUse.Periodic && isLeftOut)
+        _undecidedTimer = isSkipped ? entry.Index : null;
+        if (act.Timer == TimerUse.Periodic && isSkipped)
         {
             var failures = first.Failures + 1;
             var ticks = Math.Min(act.Period.Ticks * Math.Pow(2, failures), 5 * TimeSpan.TicksPerMinute);
@@ -119,8 +119,8 @@ internal sealed class ExpectedActs
         }
 
         _world.Statistics.TimersFired++;
-        _world.Statistics.TimersLeftOut += isLeftOut ? 1 : 0;
-        if (!isLeftOut)
+        _world.Statistics.TimersSkipped += isSkipped ? 1 : 0;
+        if (!isSkipped)
         {
             Run(act.Then!, first.StartedBy, entry);
         }

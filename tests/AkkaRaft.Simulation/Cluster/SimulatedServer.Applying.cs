@@ -177,8 +177,8 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
             case Apply apply:
                 _applier.Apply(new EntryBatch(apply.Entries, [.. apply.Requests.Select(TakeRequest)], Term.Zero, LocalTime));
                 break;
-            case LeaveOutEntry decision:
-                _applier.LeaveOut(decision);
+            case ApplySkip decision:
+                _applier.Skip(decision);
                 break;
             case StateMachineHalted halt:
                 _applier.Halt(halt.Failure.Index, halt.Failure.Description);
@@ -229,7 +229,7 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
 
     private void NoteSession(LogEntry entry, Outcome<StoredAnswer> outcome)
     {
-        if (((entry.Payload as LeftOutPayload)?.Original ?? entry.Payload) is not SessionCommand command)
+        if (((entry.Payload as SkippedPayload)?.Original ?? entry.Payload) is not SessionCommand command)
         {
             return;
         }

@@ -201,7 +201,7 @@ internal sealed partial class SimulatedServer
             case Send send:
                 Send(send.Message);
                 break;
-            case Apply or LeaveOutEntry or Serve or TakeSnapshot or RestoreSnapshot or RebuildState:
+            case Apply or ApplySkip or Serve or TakeSnapshot or RestoreSnapshot or RebuildState:
                 HandToStateMachine(effect);
                 break;
             case StateMachineHalted halt:
@@ -241,7 +241,7 @@ internal sealed partial class SimulatedServer
             case Joined joined:
                 StateMachine.State.Configuration = joined.Configuration;
                 break;
-            case RoleChanged or CommandLeftOut or FormationChanged or OtherHistoryFound:
+            case RoleChanged or CommandSkipped or FormationChanged or OtherHistoryFound:
                 break;
             default:
                 throw new InvariantBrokenException("CoreAssertion", $"{Id}: the shell does not know {effect}");

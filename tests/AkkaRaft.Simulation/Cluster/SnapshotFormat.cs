@@ -15,7 +15,7 @@ internal static class SnapshotFormat
         WriteAll(writer, capture.Sessions.Sessions, session => WriteSession(writer, session));
         writer.Write7BitEncodedInt(capture.RulesVersion);
         writer.Write7BitEncodedInt64(capture.StateMachineTime.Ticks);
-        WriteAll(writer, capture.LeftOut, index => writer.Write(index.Value));
+        WriteAll(writer, capture.Skipped, index => writer.Write(index.Value));
         writer.Write7BitEncodedInt64(capture.LastDecided.Value);
         writer.Write7BitEncodedInt64(capture.LastFailedTimer.Value);
         writer.Write7BitEncodedInt64(capture.Leader.LeaderCode);
@@ -35,7 +35,7 @@ internal static class SnapshotFormat
         {
             RulesVersion = reader.Read7BitEncodedInt(),
             StateMachineTime = new TimeSpan(reader.Read7BitEncodedInt64()),
-            LeftOut = ReadAll(reader, () => new LogIndex(reader.ReadInt64())),
+            Skipped = ReadAll(reader, () => new LogIndex(reader.ReadInt64())),
             LastDecided = new LogIndex(reader.Read7BitEncodedInt64()),
             LastFailedTimer = new LogIndex(reader.Read7BitEncodedInt64()),
             Leader = new NoOp { LeaderCode = reader.Read7BitEncodedInt64(), LeaderMark = reader.Read7BitEncodedInt64() },

@@ -39,7 +39,7 @@ internal sealed class StateMachine : IStateMachineCode<StoredAnswer>
     /// <summary>A hash of the acts that have run.</summary>
     public ulong Tally { get; private set; }
 
-    /// <summary>A hash of the entries that were left out. Two tallies can be compared only if it is the same.</summary>
+    /// <summary>A hash of the entries that were skipped. Two tallies can be compared only if it is the same.</summary>
     public ulong Lineage { get; private set; }
 
     /// <summary>The risky entries that have run since the state was last shown to anybody.</summary>
@@ -131,7 +131,7 @@ internal sealed class StateMachine : IStateMachineCode<StoredAnswer>
         var succeeded = outcome is { Verdict: not null, Answer.Output.Succeeded: true } ? 1UL : 0UL;
         var told = succeeded + (2UL * (ulong)(outcome.Verdict is { } verdict ? (int)verdict + 1 : 0));
         Hash = Mix(Mix(Mix(Mix(Hash, (ulong)entry.Index.Value), (ulong)entry.Term.Value), told), (ulong)State.SessionCount);
-        if (entry.Payload is LeftOutPayload)
+        if (entry.Payload is SkippedPayload)
         {
             Lineage = ExpectedActs.LineageWithout(Lineage, entry.Index.Value);
         }

@@ -24,7 +24,7 @@ internal sealed class FitnessTrial(World world, IReadOnlyList<SimulatedServer> h
             RequireStableLeader(leader);
         }
 
-        // A command that throws is left out only once a majority has failed at it, and a state machine that hangs does not count.
+        // A command that throws is skipped only once a majority has failed at it, and a state machine that hangs does not count.
         var working = healed.Where(server => server != leader && server.CanJoin).Select(server => server.Id).ToList();
         if (world.Acting is null || Majorities.Has(leader.Log.Configuration, working.Contains))
         {

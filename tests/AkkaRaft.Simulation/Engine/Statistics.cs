@@ -27,7 +27,7 @@ internal sealed class Statistics
     public long Activations;
     public long TimersFired;
     public long TimersCanceled;
-    public long TimersLeftOut;
+    public long TimersSkipped;
     public long PeriodsMissed;
     public long ClockJumps;
     public long StampedAheadOfClock;
@@ -36,7 +36,7 @@ internal sealed class Statistics
     public long EventsHandled;
     public long EventsHandledAgain;
     public long BacklogRejections;
-    public long LeftOut;
+    public long Skipped;
     public long RepeatedDecisions;
     public long BatchesRetried;
     public long OrderlyStops;
@@ -82,7 +82,7 @@ internal sealed class Statistics
         Activations += other.Activations;
         TimersFired += other.TimersFired;
         TimersCanceled += other.TimersCanceled;
-        TimersLeftOut += other.TimersLeftOut;
+        TimersSkipped += other.TimersSkipped;
         PeriodsMissed += other.PeriodsMissed;
         ClockJumps += other.ClockJumps;
         StampedAheadOfClock += other.StampedAheadOfClock;
@@ -91,7 +91,7 @@ internal sealed class Statistics
         EventsHandled += other.EventsHandled;
         EventsHandledAgain += other.EventsHandledAgain;
         BacklogRejections += other.BacklogRejections;
-        LeftOut += other.LeftOut;
+        Skipped += other.Skipped;
         RepeatedDecisions += other.RepeatedDecisions;
         BatchesRetried += other.BatchesRetried;
         OrderlyStops += other.OrderlyStops;
@@ -118,10 +118,10 @@ internal sealed class Statistics
         + $"{LeadersElected} leaders, {Transfers} transfers; {Sessions} sessions, {Retries} retries; "
         + $"{Wipes} disks lost, {Restorations} clusters restored, {SecondClusters} formed by mistake, {ClientMoves} moves of clients; "
         + $"{Skips} skips, {Activations} activations; "
-        + $"{TimersFired} timers fired, {TimersCanceled} canceled or replaced, {TimersLeftOut} failed, {PeriodsMissed} missed a period; "
+        + $"{TimersFired} timers fired, {TimersCanceled} canceled or replaced, {TimersSkipped} failed, {PeriodsMissed} missed a period; "
         + $"{ClockJumps} jumps of clocks, {StampedAheadOfClock} commands under a clock that was behind; "
         + $"{EventsReceived} events received, {EventsNotKept} positions not kept, {EventsHandled} handled, {EventsHandledAgain} again, "
-        + $"{BacklogRejections} commands rejected for the backlog; {LeftOut} entries left out, {RepeatedDecisions} decisions repeated, "
+        + $"{BacklogRejections} commands rejected for the backlog; {Skipped} entries skipped, {RepeatedDecisions} decisions repeated, "
         + $"{BatchesRetried} batches retried, {OrderlyStops} orderly stops, {Rebuilds} rebuilds, {LocalFaults} local faults, "
         + $"{FailuresSeen} failures reported, {MayHaveSucceeded} kept as they may have succeeded, {Undone} undone, "
         + $"{Presumed} presumed to fail, {Lost} of them lost, {LossesRecorded} losses recorded, {Rollouts} orderly deployments, "

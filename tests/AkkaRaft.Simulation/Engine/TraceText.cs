@@ -61,7 +61,7 @@ internal static class TraceText
         RoleChanged changed => $"{changed.Role} in t{changed.Term}, leader {changed.Leader?.Value ?? "unknown"}",
         RebuildState rebuild => $"rebuild from {rebuild.Snapshot} with {Of(rebuild.Entries)}",
         SendReport send => $"to {send.Report.To} report {Of(send.Report)}",
-        CommandLeftOut left => $"entry {left.Failure.Index} is left out",
+        CommandSkipped left => $"entry {left.Failure.Index} is skipped",
         StateMachineHalted halt => $"halt at {halt.Failure.Index} with {string.Join(" ", halt.Servers)}",
         FaultIsLocal fault => $"stop: {string.Join(" ", fault.AppliedBy)} applied {fault.Failure.Index}",
         _ => effect.ToString(),

@@ -163,7 +163,7 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
         if (_described != (server.Unfitness, _lacksRules))
         {
             _described = (server.Unfitness, _lacksRules);
-            var reasons = server.Unfitness | (_lacksRules ? Unfitness.StateMachineFailed : Unfitness.None);
+            var reasons = server.Unfitness | (_lacksRules ? Unfitness.StateMachineHalted : Unfitness.None);
             var kinds = Enum.GetValues<Unfitness>().Where(reason => (reasons & reason) != 0).Select(reason => $"{reason}");
             _problems = [.. kinds.Select(kind => new ServerProblem(Enum.Parse<ProblemKind>(kind), kind))];
         }

@@ -29,11 +29,11 @@ internal sealed class ActsFollowTheLog : Invariant
         var isSame = facts == own.Facts && digest == own.Digest;
         Require(isSame, server, $"after entry {entry.Index} it has {own.Facts}; {other.Id} had {facts}");
 
-        // A server may apply a command before it learns that it is left out, but it must have undone that by the time of the decision.
+        // A server may apply a command before it learns that it is skipped, but it must have undone that by the time of the decision.
         if (entry.Payload is SkipEntry { Skipped.Value: var skipped } && Ledger.Skips[skipped] == entry.Index)
         {
             var isUndone = !machine.Unshown.Exists(each => each.Index.Value == skipped);
-            Require(isUndone, server, $"it applies the decision {entry.Index}, and has not left out entry {skipped}");
+            Require(isUndone, server, $"it applies the decision {entry.Index}, and has not skipped entry {skipped}");
         }
     }
 

@@ -6,7 +6,7 @@ using AkkaRaft.Core.Replicated;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// No event or snapshot shows a command that is left out, whichever of the two happens first. The guide names one limit: a server that is
+/// No event or snapshot shows a command that is skipped, whichever of the two happens first. The guide names one limit: a server that is
 /// away during the decision may have applied the command, with other settings or under a leader that then crashed. One instance watches
 /// all histories, because a restored one has the entries of the former.
 /// </summary>
@@ -17,8 +17,8 @@ internal sealed class FailureIsNotShown(CodeChanges code)
 
     private readonly Dictionary<LogEntry, HashSet<Showing>> _shown = [];
 
-    /// <summary>The entries that were left out, and their decisions. A restored history may have an entry without its decision.</summary>
-    private readonly Dictionary<LogEntry, List<LogEntry>> _leftOut = [];
+    /// <summary>The entries that were skipped, and their decisions. A restored history may have an entry without its decision.</summary>
+    private readonly Dictionary<LogEntry, List<LogEntry>> _skipped = [];
     private readonly Dictionary<LogEntry, Origin> _decisions = [];
 
     /// <summary>A server hands out events.</summary>
@@ -41,7 +41,7 @@ internal sealed class FailureIsNotShown(CodeChanges code)
             var showing = new Showing(server, server.MarkId, bug, where);
             _shown.TryAdd(entry, []);
             _shown[entry].Add(showing);
-            if (_leftOut.GetValueOrDefault(entry)?.Find(IsInItsHistory) is { } decision)
+            if (_skipped.GetValueOrDefault(entry)?.Find(IsInItsHistory) is { } decision)
             {
                 EndRun(entry, decision, [showing]);
             }
@@ -56,10 +56,10 @@ internal sealed class FailureIsNotShown(CodeChanges code)
     public void OnDecided(SimulatedServer leader, LogEntry decision, long now) => _decisions[decision] = new Origin(leader, now);
 
     /// <summary>The first decision about an entry is committed.</summary>
-    public void OnLeftOut(LogEntry entry, LogEntry decision)
+    public void OnSkipped(LogEntry entry, LogEntry decision)
     {
-        _leftOut.TryAdd(entry, []);
-        _leftOut[entry].Add(decision);
+        _skipped.TryAdd(entry, []);
+        _skipped[entry].Add(decision);
         if (_shown.TryGetValue(entry, out var showings))
         {
             EndRun(entry, decision, showings);
@@ -71,10 +71,10 @@ internal sealed class FailureIsNotShown(CodeChanges code)
         if (showings.FirstOrDefault(showing => !IsExcused(showing, entry, decision)) is { } wrong)
         {
             throw new InvariantBrokenException(
-                nameof(FailureIsNotShown), $"entry {entry.Index} is left out, although {wrong.Server.Id} shows it in {wrong.Where}");
+                nameof(FailureIsNotShown), $"entry {entry.Index} is skipped, although {wrong.Server.Id} shows it in {wrong.Where}");
         }
 
-        throw new KnownLimitException($"entry {entry.Index} is left out, although a server that was away shows it");
+        throw new KnownLimitException($"entry {entry.Index} is skipped, although a server that was away shows it");
     }
 
     private bool IsExcused(Showing showing, LogEntry entry, LogEntry decision)

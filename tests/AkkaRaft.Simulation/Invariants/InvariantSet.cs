@@ -25,7 +25,7 @@ internal sealed class InvariantSet
         OlderDisks = new OnlyOlderDisksAreRefused { World = world, History = history };
         Acts = new ActsFollowTheLog { World = world, History = history };
         Events = new EventsArriveInOrder { World = world, History = history };
-        Successes = new SuccessIsNotLeftOut { World = world, History = history };
+        Successes = new SuccessIsNotSkipped { World = world, History = history };
         Answers = new AnswersWhatWasAsked { World = world, History = history };
         Halts = new NothingHalts { World = world, History = history };
         _all =
@@ -84,7 +84,7 @@ internal sealed class InvariantSet
 
     public EventsArriveInOrder Events { get; }
 
-    public SuccessIsNotLeftOut Successes { get; }
+    public SuccessIsNotSkipped Successes { get; }
 
     public AnswersWhatWasAsked Answers { get; }
 

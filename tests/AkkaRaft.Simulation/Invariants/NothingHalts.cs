@@ -29,7 +29,7 @@ internal sealed class NothingHalts : Invariant
 
     public void OnHalted(SimulatedServer server, StateMachineHalted halt)
     {
-        World.Statistics.MayHaveSucceeded += halt.Reason == HaltReason.CannotLeaveOut ? 0 : 1;
+        World.Statistics.MayHaveSucceeded += halt.Reason == HaltReason.CannotSkip ? 0 : 1;
         Require(MayHalt(server, halt), server, $"it halts at entry {halt.Failure.Index} ({halt.Reason})");
     }
 

@@ -13,8 +13,8 @@ internal sealed class StateMachineSafety : Invariant
     public override void BeforeApply(SimulatedServer server, LogEntry entry)
     {
         var index = entry.Index.Value;
-        var isLeftOut = entry.Payload is NoOp or LeftOutPayload && Ledger.Skips.ContainsKey(index);
-        RequireSame(server, isLeftOut ? entry with { Payload = Ledger.EntryAt(index).Payload } : entry, "applies");
+        var isSkipped = entry.Payload is NoOp or SkippedPayload && Ledger.Skips.ContainsKey(index);
+        RequireSame(server, isSkipped ? entry with { Payload = Ledger.EntryAt(index).Payload } : entry, "applies");
     }
 
     public override void AfterApply(SimulatedServer server, LogEntry entry)

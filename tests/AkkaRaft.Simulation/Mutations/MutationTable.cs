@@ -83,7 +83,7 @@ internal static class MutationTable
         RaftFault.KeepChangedState => [new("Replicated/ReplicatedState.cs", "isOfCommand && _code.ApplyIsAtomic", "isOfCommand")],
         RaftFault.StopAtRepeatedDecision => [new("Replicated/ReplicatedState.cs", "decision.Skipped <= _lastDecided", "false")],
         RaftFault.IgnoreFormerLeaders => [new("Decisions/FailedCommandRule.cs", "unheard.Count == 0", "true")],
-        RaftFault.LeaveOutOnMajority =>
+        RaftFault.SkipOnMajority =>
         [
             new("Decisions/FailedCommandRule.cs", "unheard.Count == 0", "true"),
             new("Decisions/FailedCommandRule.cs", "WasApplied() || ", ""),

@@ -126,22 +126,22 @@ internal enum RaftFault
     /// <summary>A snapshot leaves out the timers.</summary>
     SnapshotWithoutTimers,
 
-    /// <summary>A command that is left out keeps its timers and events.</summary>
+    /// <summary>A command that is skipped keeps its timers and events.</summary>
     FailedCommandActs,
 
     /// <summary>A mutable state keeps what a command has changed before it threw.</summary>
     KeepChangedState,
 
-    /// <summary>A leader leaves out each command at which a majority has failed.</summary>
-    LeaveOutOnMajority,
+    /// <summary>A leader skips each command at which a majority has failed.</summary>
+    SkipOnMajority,
 
-    /// <summary>A leader leaves out a command without the word of the former leaders.</summary>
+    /// <summary>A leader skips a command without the word of the former leaders.</summary>
     IgnoreFormerLeaders,
 
     /// <summary>A snapshot leaves out the code of the leader, so that nobody can vouch for the rest of its term.</summary>
     SnapshotWithoutLeaderCode,
 
-    /// <summary>A server takes a second decision about an entry as proof that it has not left the entry out.</summary>
+    /// <summary>A server takes a second decision about an entry as proof that it has not skipped the entry.</summary>
     StopAtRepeatedDecision,
 
     /// <summary>A server does not store how far it has applied, and denies its successes after a restart.</summary>
@@ -153,6 +153,6 @@ internal enum RaftFault
     /// <summary>The state does not keep a command that was presumed to fail, so its loss goes unnoticed.</summary>
     ForgetPresumedFailures,
 
-    /// <summary>A leader leaves out a command that an earlier leader has recorded as applied.</summary>
+    /// <summary>A leader skips a command that an earlier leader has recorded as applied.</summary>
     IgnoreLeadersProgress,
 }

@@ -44,7 +44,7 @@ internal static class FailedCommandScenarios
             server.Stop("it dies", restartAfter: server.IsLeader ? -1 : Duration.Millisecond);
         }
 
-        stage.Await(() => stage.World.Ledger.Skips.Count == 1, 2 * Bound, "the next leader leaves the command out");
+        stage.Await(() => stage.World.Ledger.Skips.Count == 1, 2 * Bound, "the next leader skips the command");
         RequireNoTrace(stage);
         stage.End();
     }
@@ -95,7 +95,7 @@ internal static class FailedCommandScenarios
 
         FailOnFollowers(stage, leader);
 
-        stage.Await(() => stage.World.Ledger.Skips.Count == 1, Bound, "a follower takes over, and leaves the command out");
+        stage.Await(() => stage.World.Ledger.Skips.Count == 1, Bound, "a follower takes over, and skips the command");
         RequireNoTrace(stage);
         stage.End();
     }

@@ -66,9 +66,9 @@ public class SeedTests
 
         long[] counts =
         [
-            total.TimersFired, total.TimersCanceled, total.TimersLeftOut, total.PeriodsMissed, total.StampedAheadOfClock,
+            total.TimersFired, total.TimersCanceled, total.TimersSkipped, total.PeriodsMissed, total.StampedAheadOfClock,
             total.EventsReceived, total.EventsNotKept, total.EventsHandled, total.EventsHandledAgain, total.BacklogRejections,
-            total.LeftOut, total.FailuresSeen, total.MayHaveSucceeded, total.SnapshotsReceived, total.Transfers, total.Wipes,
+            total.Skipped, total.FailuresSeen, total.MayHaveSucceeded, total.SnapshotsReceived, total.Transfers, total.Wipes,
             total.Rebuilds, total.BatchesRetried, total.OrderlyStops, total.RepeatedDecisions, total.Rollouts,
         ];
         Assert.True(counts.All(count => count > 0), $"A path was not reached: {total}");

@@ -79,11 +79,12 @@ public sealed class HostedServerTests : IDisposable
         var fault = node.ServerLines.First(IsFault);
         Assert.Equal(("of-the-code", "only"), (fault["Cluster"], fault["Server"]));
         Assert.True(fault["Term"] is long and > 0, $"The term is {fault["Term"]}.");
-        Assert.StartsWith($"only term {fault["Term"]}: the state machine failed on 1 of 1 servers at entry ", fault["Text"]!.ToString());
+        Assert.StartsWith(
+            $"only term {fault["Term"]}: the state machine has halted: it failed on 1 of 1 servers at entry ", fault["Text"]!.ToString());
         _ = refused.ContinueWith(task => task.Exception, TaskScheduler.Default);
 
         static bool IsFault(IReadOnlyDictionary<string, object?> line) =>
-            $"{line["Text"]}".Contains("the state machine failed", StringComparison.Ordinal);
+            $"{line["Text"]}".Contains("the state machine has halted", StringComparison.Ordinal);
     }
 
     [Fact]

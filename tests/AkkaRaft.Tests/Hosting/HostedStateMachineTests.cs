@@ -33,7 +33,7 @@ public sealed class HostedStateMachineTests : IDisposable
     }
 
     [Fact]
-    public async Task A_poisoned_entry_shows_in_readiness_metric_and_log_until_it_is_skipped()
+    public async Task A_failed_entry_shows_in_readiness_metric_and_log_until_it_is_skipped()
     {
         await using var node = await StartAsync(
             0, 1, () => new Ledger(), akka => akka.AddHocon("akka-raft.on-exception = halt", HoconAddMode.Prepend));

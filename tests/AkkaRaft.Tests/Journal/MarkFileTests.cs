@@ -28,7 +28,7 @@ public sealed class MarkFileTests : IDisposable
 
         var found = Run(boot, isOrderly: true);
 
-        Assert.Equal((new LogIndex(7), new LogIndex(2)), (found.Applied, found.LeftOut));
+        Assert.Equal((new LogIndex(7), new LogIndex(2)), (found.Applied, found.Skipped));
         Assert.Equal(keepsId, found.Id == stored.Id);
     }
 
@@ -160,7 +160,7 @@ public sealed class MarkFileTests : IDisposable
         var mark = slot.Open(incarnation, "stream", NewId);
         if (applied is { } index)
         {
-            slot.Store(mark with { Applied = new LogIndex(index), LeftOut = new LogIndex(2) });
+            slot.Store(mark with { Applied = new LogIndex(index), Skipped = new LogIndex(2) });
         }
 
         var whileRunning = ReadShared();

@@ -29,9 +29,9 @@ public sealed class StoredFormatTests : IDisposable
     [Fact]
     public void Each_kind_of_entry_comes_back_from_a_journal_record()
     {
-        // A LeftOutPayload is never in a log. A new kind of entry fails this test until it has a generator.
+        // A SkippedPayload is never in a log. A new kind of entry fails this test until it has a generator.
         var untried = typeof(EntryPayload).Assembly.GetTypes().Where(type => type.BaseType == typeof(EntryPayload)).ToHashSet();
-        untried.Remove(typeof(LeftOutPayload));
+        untried.Remove(typeof(SkippedPayload));
 
         ForAll(StoredValues.Appends, count: 400, assert: record =>
         {
@@ -161,14 +161,14 @@ public sealed class StoredFormatTests : IDisposable
     private static void AssertEqual(SnapshotHeader written, SnapshotHeader read)
     {
         var events = written.Context.Events;
-        Assert.True(written.LeftOut.SequenceEqual(read.LeftOut));
+        Assert.True(written.Skipped.SequenceEqual(read.Skipped));
         Assert.Equal(written.Presumed, read.Presumed);
         Assert.Equal(written.Context.Timers, read.Context.Timers);
         Assert.Equal(events.Events, read.Context.Events.Events);
         Assert.Equal(events.Handlers, read.Context.Events.Handlers);
         Assert.Equal(events, read.Context.Events with { Events = events.Events, Handlers = events.Handlers });
         Assert.Equal(written.Context, read.Context with { Timers = written.Context.Timers, Events = events });
-        Assert.Equal(written, read with { LeftOut = written.LeftOut, Presumed = written.Presumed, Context = written.Context });
+        Assert.Equal(written, read with { Skipped = written.Skipped, Presumed = written.Presumed, Context = written.Context });
     }
 
     private static void AssertEqual(SessionsCapture<Answer> written, SessionsCapture<Answer> read)

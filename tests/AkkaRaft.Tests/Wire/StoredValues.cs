@@ -184,7 +184,7 @@ internal static class StoredValues
         from time in Times
         from decided in Indexes
         from code in Counts
-        from leftOut in Gen.Frequency((20, Indexes.UpTo(3)), (1, Indexes.Select(one => Enumerable.Repeat(one, 20_000).ToArray())))
+        from skipped in Gen.Frequency((20, Indexes.UpTo(3)), (1, Indexes.Select(one => Enumerable.Repeat(one, 20_000).ToArray())))
         from context in Contexts
         from presumed in Commands.UpTo(2)
         select new SnapshotHeader(cluster, index, term, members)
@@ -193,7 +193,7 @@ internal static class StoredValues
             StateMachine = name,
             IsRestored = isRestored,
             StateMachineTime = time,
-            LeftOut = leftOut,
+            Skipped = skipped,
             LastDecided = decided,
             LastFailedTimer = index,
             Leader = new NoOp { LeaderCode = code, LeaderMark = code / 2 },

@@ -84,7 +84,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         Receive<EntryBatch>(OnApply);
         Receive<ServeQueries>(serve => _applier.Read(new StateReader(() => Serve(serve), why => Refuse(serve, why))));
         Receive<CaptureState>(OnCapture);
-        Receive<LeaveOutEntry>(OnDecision);
+        Receive<ApplySkip>(OnDecision);
         Receive<StateMachineFailure>(OnHalted);
         Receive<RestoreSnapshot>(OnRestore);
         Receive<RebuildState>(OnRebuild);
@@ -129,9 +129,9 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _replies.Flush();
     }
 
-    private void OnDecision(LeaveOutEntry decision)
+    private void OnDecision(ApplySkip decision)
     {
-        _applier.LeaveOut(decision);
+        _applier.Skip(decision);
         _replies.Flush();
     }
 
@@ -208,7 +208,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     void IApplierShell<Answer>.Abandon(LogEntry entry, object request, string? haltedBecause)
     {
         // Without a halt, this happens only to a former leader. Its client can ask the new one for the result.
-        var reason = haltedBecause is null ? IndeterminateReason.LeadershipLost : IndeterminateReason.StateMachineFailed;
+        var reason = haltedBecause is null ? IndeterminateReason.LeadershipLost : IndeterminateReason.StateMachineHalted;
         Answer answer = entry.Payload is ConfigurationChange or SkipEntry or CommandsLost
             ? new ResultAnswer(0, entry.Index, null)
             : new FailureAnswer(0, new UnknownOutcome(_replies.Term, null, reason) { Detail = haltedBecause }, null, []);
@@ -243,7 +243,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     {
         if (_applier.Halt(failure.Index, failure.ToString()))
         {
-            _queries.EndAll("the state machine has failed");
+            _queries.EndAll("the state machine has halted");
             _replies.Flush();
         }
     }
@@ -271,7 +271,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _replies.Term = serve.Term;
         foreach (var query in serve.Queries)
         {
-            _replies.Add(query, Rejected(RejectionReason.StateMachineFailed, why));
+            _replies.Add(query, Rejected(RejectionReason.StateMachineHalted, why));
         }
 
         _replies.Flush();

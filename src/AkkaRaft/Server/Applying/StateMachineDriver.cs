@@ -138,7 +138,7 @@ internal sealed class StateMachineDriver
         PublishGauges();
     }
 
-    public void OnLeftOut(EntryFailure failure)
+    public void OnSkipped(EntryFailure failure)
     {
         _server.Diagnostics.CommandFailed();
         _server.Logger.CommandFailed(_server.CurrentTerm, failure);
@@ -147,7 +147,7 @@ internal sealed class StateMachineDriver
     public void OnHalted(StateMachineHalted halt)
     {
         var failure = StateMachineFailure.Of(halt, _server.Commands);
-        _server.Logger.StateMachineFailed(_server.CurrentTerm, failure, halt.Failure.Cause);
+        _server.Logger.StateMachineHalted(_server.CurrentTerm, failure, halt.Failure.Cause);
         Queue.Tell(failure);
         PublishGauges();
     }

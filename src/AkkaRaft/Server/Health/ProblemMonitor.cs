@@ -25,7 +25,7 @@ internal sealed class ProblemMonitor(
     /// <summary>The problems that the detecting code logs itself, with the exception or the evidence. All others are logged here.</summary>
     private static readonly ProblemKind[] LoggedElsewhere =
     [
-        ProblemKind.DiskFull, ProblemKind.StateMachineFailed, ProblemKind.Diverged, ProblemKind.StatesDisagree, ProblemKind.ComparisonFails,
+        ProblemKind.DiskFull, ProblemKind.StateMachineHalted, ProblemKind.Diverged, ProblemKind.StatesDisagree, ProblemKind.ComparisonFails,
         ProblemKind.StateNotRestorable, ProblemKind.SnapshotsFail, ProblemKind.SnapshotsNotDeleted, ProblemKind.OtherHistory,
         ProblemKind.MemberLost, ProblemKind.JournalFails,
     ];
@@ -96,9 +96,9 @@ internal sealed class ProblemMonitor(
             yield return DescribeLag();
         }
 
-        if (reasons.HasFlag(Unfitness.StateMachineFailed))
+        if (reasons.HasFlag(Unfitness.StateMachineHalted))
         {
-            yield return new(ProblemKind.StateMachineFailed, server.Failure?.ToString() ?? $"the state machine of {Id} has failed");
+            yield return new(ProblemKind.StateMachineHalted, server.Failure?.ToString() ?? $"the state machine of {Id} has halted");
         }
 
         if (reasons.HasFlag(Unfitness.Diverged))
@@ -138,7 +138,7 @@ internal sealed class ProblemMonitor(
         {
             return new(
                 ProblemKind.ApplyLagging,
-                $"the command at entry {next} has thrown on {Id}, and later ones wait until it is left out. That needs a leader, a"
+                $"the command at entry {next} has thrown on {Id}, and later ones wait until it is skipped. That needs a leader, a"
                 + " majority that has reached the entry, and the word of its former leaders. A mutable state must also be rebuilt");
         }
 
@@ -162,7 +162,7 @@ internal sealed class ProblemMonitor(
             var more = losses.Count > MaxLossesListed ? " and later" : "";
             yield return new(
                 ProblemKind.CommandLost,
-                $"commands that clients may have seen succeed were left out while the server that had applied them was away ({losses.Count}"
+                $"commands that clients may have seen succeed were skipped while the server that had applied them was away ({losses.Count}"
                 + $" in all, at {string.Join(", ", losses.Take(MaxLossesListed))}{more}). Read them with {read}."
                 + $" Send them again if you need them, and then end this report with {accept}");
         }

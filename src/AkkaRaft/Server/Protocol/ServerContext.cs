@@ -105,7 +105,7 @@ internal sealed class ServerContext(IActorContext context, ServerId id, ITimerSc
 
     public void RefuseDamaged(string why, Exception? cause = null) => Refuse(new DataDamagedException(why, cause));
 
-    /// <summary>Stops the server for good, by throwing.</summary>
+    /// <summary>Stops the server by throwing. Only an operator or a repair of its data starts it again.</summary>
     public void Refuse(Exception refusal)
     {
         _supervisor.Tell(new ServerRefused(refusal));
@@ -113,7 +113,7 @@ internal sealed class ServerContext(IActorContext context, ServerId id, ITimerSc
     }
 }
 
-/// <summary>The server stays stopped until an operator acts: its settings or its data are wrong, or an invariant is violated.</summary>
+/// <summary>A restart would not help the server: its settings or its data are wrong, or an invariant is violated.</summary>
 internal sealed record ServerRefused(Exception Cause);
 
 /// <summary>The server failed and can be restarted.</summary>

@@ -238,7 +238,7 @@ internal sealed class ClientRequestHandler(
     {
         if (server.Failure is { } failure)
         {
-            return new Denial(RejectionReason.StateMachineFailed, failure.ToString());
+            return new Denial(RejectionReason.StateMachineHalted, failure.ToString());
         }
 
         var command = (request.Entry as SessionCommand)?.Command ?? request.Entry as Command;

@@ -111,7 +111,7 @@ public abstract class AgendaKit(string config = "")
         }
     }
 
-    protected async Task AssertLeftOut(long events, IReadOnlyList<ServerId> servers)
+    protected async Task AssertSkipped(long events, IReadOnlyList<ServerId> servers)
     {
         Assert.False(await Await(Client.ProposeAsync(new Forget("stumble"))));
         await AwaitMembers();

@@ -47,7 +47,7 @@ public sealed class DeploymentTests : AgendaKit
     {
         var leader = await SucceedOnTheLeaderAlone();
         var index = Status(leader).LastApplied;
-        var others = await LeaveOutWithout(leader);
+        var others = await SkipWithout(leader);
         await (isLogTrimmed ? CompactLogs(others) : Task.CompletedTask);
 
         await Restart(leader);
@@ -67,7 +67,7 @@ public sealed class DeploymentTests : AgendaKit
     public async Task All_lost_commands_of_a_burst_are_reported_at_once()
     {
         var leader = await SucceedOnTheLeaderAlone(commands: 300);
-        await LeaveOutWithout(leader);
+        await SkipWithout(leader);
 
         await Restart(leader);
         await Await(() => Members.All(server => LossOn(server) is not null), "the report of the loss");
@@ -80,7 +80,7 @@ public sealed class DeploymentTests : AgendaKit
     {
         var leader = await SucceedOnTheLeaderAlone();
         await Await(Client.TakeSnapshotAsync(AddressOf(leader)));
-        var others = await LeaveOutWithout(leader);
+        var others = await SkipWithout(leader);
 
         await Restart(leader);
 
@@ -95,11 +95,11 @@ public sealed class DeploymentTests : AgendaKit
         var leader = await AwaitLeader();
         await Crash(leader);
         await Advance(TimeSpan.FromSeconds(8));
-        await AssertLeftOut(events: 1, [.. Members.Except([leader])]);
+        await AssertSkipped(events: 1, [.. Members.Except([leader])]);
 
         await Restart(leader);
 
-        await AssertLeftOut(events: 1, Members);
+        await AssertSkipped(events: 1, Members);
         Assert.All(Members, server => Assert.Null(LossOn(server)));
     }
 
@@ -150,10 +150,10 @@ public sealed class DeploymentTests : AgendaKit
         }
 
         await Advance(TimeSpan.FromSeconds(4));
-        await AssertLeftOut(events: 2, Members);
+        await AssertSkipped(events: 2, Members);
         Assert.Equal(2, Members.Select(server => Status(server).Build).Distinct().Count());
         await Upgrade(order[^1], next);
-        await AssertLeftOut(events: 2, Members);
+        await AssertSkipped(events: 2, Members);
         var last = Client.ProposeAsync(new Stumble());
         await Await(() => last.IsCompleted, "the answer");
         Assert.Equal(fixes, last.Exception is null);
@@ -219,7 +219,7 @@ public sealed class DeploymentTests : AgendaKit
         await Await(removal);
         await Await(() => calls.TrueForAll(call => call.IsCompleted), "all answers");
         Assert.All(calls, call => Assert.IsType<CommandFailedException>(call.Exception?.InnerException));
-        await AssertLeftOut(events: 1, others);
+        await AssertSkipped(events: 1, others);
     }
 
     [Fact]
@@ -242,7 +242,7 @@ public sealed class DeploymentTests : AgendaKit
     }
 
     [Fact]
-    public async Task A_new_build_on_all_servers_at_once_leaves_out_the_commands_that_were_under_way()
+    public async Task A_new_build_on_all_servers_at_once_skips_the_commands_that_were_under_way()
     {
         await Announce("before");
         var leader = await AwaitLeader();
@@ -260,7 +260,7 @@ public sealed class DeploymentTests : AgendaKit
             Assert.Null(Status(server).StateMachineFailure);
         }
 
-        await AssertLeftOut(events: 1, Members);
+        await AssertSkipped(events: 1, Members);
     }
 
     [Fact]
@@ -282,7 +282,7 @@ public sealed class DeploymentTests : AgendaKit
         var admin = CreateClient([.. others.Select(AddressOf)]);
         await Await(admin.RemoveMemberAsync(leader));
         await Await(admin.SkipEntryAsync(failure.Index));
-        await AssertLeftOut(events: 1, others);
+        await AssertSkipped(events: 1, others);
     }
 
     [Fact]
@@ -299,7 +299,7 @@ public sealed class DeploymentTests : AgendaKit
         await AwaitHalt(Members);
 
         await Await(Client.SkipEntriesAsync(Status(Members[0]).StateMachineFailure!.Index));
-        await AssertLeftOut(events: 5, Members);
+        await AssertSkipped(events: 5, Members);
         await Deploy(isFixed: true);
         Assert.True(await Await(Client.ProposeAsync(new Stumble())));
         await Deploy(isFixed: false);
@@ -320,7 +320,7 @@ public sealed class DeploymentTests : AgendaKit
         await Announce("after");
         await RestartAll();
         await Advance(TimeSpan.FromSeconds(1));
-        await AssertLeftOut(events: 2, Members);
+        await AssertSkipped(events: 2, Members);
     }
 
     [Fact]
@@ -332,7 +332,7 @@ public sealed class DeploymentTests : AgendaKit
         // It fires after 1, 3, 7, 15 and 31 seconds.
         await Advance(TimeSpan.FromSeconds(8));
         var log = await ReadLog(leader, new LogIndex(1), Status(leader).CommitIndex);
-        Assert.Equal(3, log.Count(entry => entry.Kind == "fail"));
+        Assert.Equal(3, log.Count(entry => entry.Kind == "skip"));
         await CompactLogs();
         await RestartAll();
         await Advance(TimeSpan.FromSeconds(7));
@@ -374,14 +374,14 @@ public sealed class DeploymentTests : AgendaKit
     }
 
     /// <summary>Returns the other members.</summary>
-    private async Task<List<ServerId>> LeaveOutWithout(ServerId leader)
+    private async Task<List<ServerId>> SkipWithout(ServerId leader)
     {
         var others = Members.Except([leader]).ToList();
         _mayStumble = false;
         await Crash(leader);
         Network.Heal();
         await Advance(TimeSpan.FromSeconds(2));
-        await AssertLeftOut(events: 0, others);
+        await AssertSkipped(events: 0, others);
         return others;
     }
 

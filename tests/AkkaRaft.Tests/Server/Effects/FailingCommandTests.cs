@@ -20,9 +20,9 @@ public sealed class FailingCommandTests : AgendaKit
         var failure = await Stumble();
 
         Assert.Equal(("System.OverflowException", "Too much: 7."), (failure.ExceptionType, failure.ExceptionMessage));
-        await AssertLeftOut(events: 1, Members);
+        await AssertSkipped(events: 1, Members);
         await RestartAll();
-        await AssertLeftOut(events: 1, Members);
+        await AssertSkipped(events: 1, Members);
     }
 
     [Fact]
@@ -36,7 +36,7 @@ public sealed class FailingCommandTests : AgendaKit
 
         Assert.Equal(10, all.Count(call => call.Exception?.InnerException is CommandFailedException));
         Assert.Equal(20, all.Count(call => call.IsCompletedSuccessfully));
-        await AssertLeftOut(events: 21, Members);
+        await AssertSkipped(events: 21, Members);
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class FailingCommandTests : AgendaKit
         await Stumble();
         await Upgrade(absent, () => new Agenda(isFixed: true));
 
-        await AssertLeftOut(events: 1, Members);
+        await AssertSkipped(events: 1, Members);
     }
 
     [Fact]
@@ -73,13 +73,13 @@ public sealed class FailingCommandTests : AgendaKit
         await Advance(Minute + TimeSpan.FromSeconds(5));
 
         Assert.Null(Status(leader).StateMachineFailure);
-        Assert.Contains(Status(leader).Problems, problem => problem.Description.Contains("wait until it is left out"));
+        Assert.Contains(Status(leader).Problems, problem => problem.Description.Contains("wait until it is skipped"));
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task It_is_left_out_although_all_servers_and_its_client_have_died(bool hasSnapshots)
+    public async Task It_is_skipped_although_all_servers_and_its_client_have_died(bool hasSnapshots)
     {
         await Announce("before");
         await (hasSnapshots ? CompactLogs() : Task.CompletedTask);
@@ -87,7 +87,7 @@ public sealed class FailingCommandTests : AgendaKit
 
         await RestartAll();
 
-        await AssertLeftOut(events: 1, Members);
+        await AssertSkipped(events: 1, Members);
     }
 
     [Fact]
@@ -111,7 +111,7 @@ public sealed class FailingCommandTests : AgendaKit
         }
 
         Assert.True(await Await(Client.ProposeAsync(new Forget("bad"))));
-        await AssertLeftOut(events: 0, Members);
+        await AssertSkipped(events: 0, Members);
     }
 
     [Fact]
@@ -132,8 +132,8 @@ public sealed class FailingCommandTests : AgendaKit
         await Assert.ThrowsAsync<CommandFailedException>(() => Await(proposal));
         await Assert.ThrowsAsync<AdministrationRejectedException>(() => Await(transfer));
         await Restart(absent);
-        await AssertLeftOut(events: 1, Members);
-        Assert.Single(await ReadLog(leader, new LogIndex(1), Status(leader).CommitIndex), entry => entry.Kind == "fail");
+        await AssertSkipped(events: 1, Members);
+        Assert.Single(await ReadLog(leader, new LogIndex(1), Status(leader).CommitIndex), entry => entry.Kind == "skip");
     }
 
     [Fact]
@@ -159,7 +159,7 @@ public sealed class FailingCommandTests : AgendaKit
         Network.Heal(held);
         await Stop(leader);
 
-        await AssertLeftOut(events: 1, [.. Members.Except([leader])]);
+        await AssertSkipped(events: 1, [.. Members.Except([leader])]);
     }
 
     [Fact]
@@ -175,11 +175,11 @@ public sealed class FailingCommandTests : AgendaKit
         await Crash(leader);
 
         await Assert.ThrowsAsync<CommandFailedException>(() => Await(proposal));
-        await AssertLeftOut(events: 1, [.. Members.Except([leader])]);
+        await AssertSkipped(events: 1, [.. Members.Except([leader])]);
     }
 
     [Fact]
-    public async Task A_command_that_succeeded_on_a_former_leader_is_not_left_out()
+    public async Task A_command_that_succeeded_on_a_former_leader_is_not_skipped()
     {
         var first = Members[0];
         await Upgrade(first, () => new Agenda(isFixed: true));

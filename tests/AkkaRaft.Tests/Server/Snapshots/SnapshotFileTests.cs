@@ -97,11 +97,11 @@ public sealed class SnapshotFileTests
     [Fact]
     public void The_entries_that_wait_for_their_decision_come_back()
     {
-        var header = new SnapshotHeader("kv", new LogIndex(9), new Term(1), ClusterConfiguration.Empty) { LeftOut = [new LogIndex(7)] };
+        var header = new SnapshotHeader("kv", new LogIndex(9), new Term(1), ClusterConfiguration.Empty) { Skipped = [new LogIndex(7)] };
         using var file = new MemoryStream();
         SnapshotFileWriter.Write(file, header, NoSessions(), _ => { });
 
-        Assert.Equal(header.LeftOut, new SnapshotFileReader(new MemoryStream(file.ToArray())).Header.LeftOut);
+        Assert.Equal(header.Skipped, new SnapshotFileReader(new MemoryStream(file.ToArray())).Header.Skipped);
     }
 
     private static SessionsCapture<Answer> NoSessions() => new(TimeSpan.Zero, []);

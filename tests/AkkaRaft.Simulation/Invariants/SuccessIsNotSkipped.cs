@@ -5,17 +5,17 @@ using AkkaRaft.Core.Log;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// The servers never leave out a command whose client has seen it succeed, whichever of the two happens first. The guide names one limit:
+/// The servers never skip a command whose client has seen it succeed, whichever of the two happens first. The guide names one limit:
 /// the command is not deterministic, and the server that answered is away, is stuck or has forgotten. If that server still knows, it must
 /// report the loss. The limit covers only a leader's last commands: a success is safe once that leader's next entry is committed.
 /// </summary>
-internal sealed class SuccessIsNotLeftOut : Invariant
+internal sealed class SuccessIsNotSkipped : Invariant
 {
     private readonly HashSet<Attempt> _seen = [];
     private readonly Dictionary<Attempt, Success> _answered = [];
 
     /// <summary>The first decision about each command.</summary>
-    private readonly Dictionary<Attempt, LogEntry> _leftOut = [];
+    private readonly Dictionary<Attempt, LogEntry> _skipped = [];
 
     /// <summary>The decisions that a leader has appended although the server that had answered was there.</summary>
     private readonly HashSet<LogEntry> _careless = [];
@@ -45,7 +45,7 @@ internal sealed class SuccessIsNotLeftOut : Invariant
 
     public override void AfterApply(SimulatedServer server, LogEntry entry)
     {
-        if (World.Acting is not null && entry.Payload is not LeftOutPayload)
+        if (World.Acting is not null && entry.Payload is not SkippedPayload)
         {
             World.Acting.Applied.Add(Ledger.EntryAt(entry.Index.Value));
         }
@@ -84,7 +84,7 @@ internal sealed class SuccessIsNotLeftOut : Invariant
         {
             World.Statistics.LossesRecorded++;
             _recorded.Add(lost);
-            var covered = _leftOut.Values.Select(each => ((SkipEntry)each.Payload).Skipped).Where(lost.Covers);
+            var covered = _skipped.Values.Select(each => ((SkipEntry)each.Payload).Skipped).Where(lost.Covers);
             var isTrue = covered.Any(index => World.Acting!.Applied.Contains(Ledger.EntryAt(index.Value)));
             Require(isTrue, server, $"it commits {lost}, but no server has applied one of those commands");
         }
@@ -100,16 +100,16 @@ internal sealed class SuccessIsNotLeftOut : Invariant
             return;
         }
 
-        World.Statistics.LeftOut++;
+        World.Statistics.Skipped++;
         World.Statistics.Presumed += decision.IsPresumed ? 1 : 0;
         var failed = Ledger.EntryAt(decision.Skipped.Value);
         if (World.AttemptOf(failed.Payload) is { } attempt)
         {
-            _leftOut.TryAdd(attempt, entry);
+            _skipped.TryAdd(attempt, entry);
             Check(attempt);
         }
 
-        World.Acting!.Shown.OnLeftOut(failed, entry);
+        World.Acting!.Shown.OnSkipped(failed, entry);
     }
 
     private void NoteNextEntry(RaftServer leader, LogEntry next)
@@ -141,20 +141,20 @@ internal sealed class SuccessIsNotLeftOut : Invariant
 
     private void Check(Attempt attempt)
     {
-        if (!_seen.Contains(attempt) || !_leftOut.TryGetValue(attempt, out var decision))
+        if (!_seen.Contains(attempt) || !_skipped.TryGetValue(attempt, out var decision))
         {
             return;
         }
 
         if (attempt.Act!.Bug != Bug.InSomeRuns || _careless.Contains(decision))
         {
-            throw new InvariantBrokenException(nameof(SuccessIsNotLeftOut), $"{attempt} has succeeded, and is left out");
+            throw new InvariantBrokenException(nameof(SuccessIsNotSkipped), $"{attempt} has succeeded, and is skipped");
         }
 
         if (IsRecordedBefore(decision, attempt))
         {
-            var facts = $"{attempt} is left out, although its leader has appended entry {_nextEntries[attempt].Index} after its success";
-            throw new InvariantBrokenException(nameof(SuccessIsNotLeftOut), facts);
+            var facts = $"{attempt} is skipped, although its leader has appended entry {_nextEntries[attempt].Index} after its success";
+            throw new InvariantBrokenException(nameof(SuccessIsNotSkipped), facts);
         }
 
         World.Statistics.Lost++;

@@ -6,11 +6,11 @@ using AkkaRaft.Tests.Server.Applying;
 namespace AkkaRaft.Tests.Server.Health;
 
 /// <summary>A committed entry makes Apply throw, and the state machine halts.</summary>
-public sealed class PoisonedEntryTests : LedgerKit
+public sealed class HaltTests : LedgerKit
 {
     private static readonly Divide Poison = new("a", 0);
 
-    public PoisonedEntryTests()
+    public HaltTests()
         : base("akka-raft.on-exception = halt") => AllowExceptions<DivideByZeroException>();
 
     [Fact]
@@ -23,7 +23,8 @@ public sealed class PoisonedEntryTests : LedgerKit
 
         Assert.Equal((RaftRole.Leader, term), (Status(leader).Role, Status(leader).Term));
         Assert.All(Members, server => Assert.StartsWith(
-            $"the state machine failed on 3 of 3 servers at entry {index}: DivideByZeroException: Attempted to divide by zero (applying Divide).",
+            $"the state machine has halted: it failed on 3 of 3 servers at entry {index}: DivideByZeroException:"
+            + " Attempted to divide by zero (applying Divide).",
             $"{Status(server).StateMachineFailure}"));
     }
 
@@ -78,7 +79,7 @@ public sealed class PoisonedEntryTests : LedgerKit
     }
 
     [Fact]
-    public async Task Commands_after_the_skipped_entry_apply_and_a_second_poisoned_entry_needs_its_own_skip()
+    public async Task Commands_after_the_skipped_entry_apply_and_a_second_failed_entry_needs_its_own_skip()
     {
         await Deposit(5);
         var leader = await AwaitLeader();

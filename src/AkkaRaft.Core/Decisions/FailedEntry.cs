@@ -6,13 +6,13 @@ using AkkaRaft.Core.Replicated;
 namespace AkkaRaft.Core.Decisions;
 
 /// <summary>
-/// Tracks the entry at which this server's state machine has thrown, in any role. One of three things follows. The leader leaves the entry
-/// out (<see cref="FailedCommands"/>). Or a majority has applied it, including a member with this server's code, so the fault is local and
+/// Tracks the entry at which this server's state machine has thrown, in any role. One of three things follows. The leader skips the entry
+/// (<see cref="FailedCommands"/>). Or a majority has applied it, including a member with this server's code, so the fault is local and
 /// this server stops. Or the state machine halts: the server keeps voting and replicating until fixed code is deployed or an operator skips
 /// the entry.
 /// </summary>
 /// <remarks>Time alone never halts it. While members are down or slow, it waits for them, as it would for a commit.</remarks>
-internal sealed class PoisonedEntry(ServerState state)
+internal sealed class FailedEntry(ServerState state)
 {
     /// <summary>How often the members are asked while a decision should come soon. Reports can be lost.</summary>
     private static readonly TimeSpan UndecidedInterval = TimeSpan.FromMilliseconds(100);
@@ -30,13 +30,13 @@ internal sealed class PoisonedEntry(ServerState state)
     /// <summary>When the state machine failed.</summary>
     public TimeSpan Since { get; private set; }
 
-    /// <summary>Whether this server agrees to leave the entry out.</summary>
-    public bool MayLeaveOut => Current is { IsOfCommand: true } && state.Machine.Profile.FailsCommands;
+    /// <summary>Whether this server agrees to skip the entry.</summary>
+    public bool MaySkip => Current is { IsOfCommand: true } && state.Machine.Profile.FailsCommands;
 
     /// <summary>The failure as clients see it. It is set once the other members have had time to report.</summary>
     public StateMachineHalted? Halt { get; private set; }
 
-    public bool HasHalted => Current is not null && (!MayLeaveOut || Halt is not null);
+    public bool HasHalted => Current is not null && (!MaySkip || Halt is not null);
 
     /// <summary>Whether another member has applied the entry, so that no decision will come.</summary>
     public bool IsAppliedElsewhere { get; private set; }
@@ -79,7 +79,7 @@ internal sealed class PoisonedEntry(ServerState state)
 
         if (state.Skips.About(failure.Index) is { Entry.Error: not null })
         {
-            state.Emit(new CommandLeftOut(failure));
+            state.Emit(new CommandSkipped(failure));
         }
 
         Clear();
@@ -159,7 +159,7 @@ internal sealed class PoisonedEntry(ServerState state)
 
     private bool MustHalt(FailureVerdict verdict, bool haveAllFailed)
     {
-        if (!MayLeaveOut)
+        if (!MaySkip)
         {
             // The wait only serves to say how many members have failed.
             return haveAllFailed || state.Now - Since >= StateReports.Interval;
@@ -178,8 +178,8 @@ internal sealed class PoisonedEntry(ServerState state)
     private HaltReason ReasonOf(FailureVerdict verdict) => verdict switch
     {
         FailureVerdict.Applied => HaltReason.WasApplied,
-        FailureVerdict.LeaderUnheard when MayLeaveOut => HaltReason.LeaderUnheard,
-        _ => HaltReason.CannotLeaveOut,
+        FailureVerdict.LeaderUnheard when MaySkip => HaltReason.LeaderUnheard,
+        _ => HaltReason.CannotSkip,
     };
 
     private void Announce(StateMachineHalted halt)

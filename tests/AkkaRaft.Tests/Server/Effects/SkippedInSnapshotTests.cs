@@ -3,8 +3,8 @@ using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Tests.Server.Effects;
 
-/// <summary>A follower with the same build but another setting applies a command that the cluster then leaves out.</summary>
-public sealed class LeftOutInSnapshotTests : AgendaKit
+/// <summary>A follower with the same build but another setting applies a command that the cluster then skips.</summary>
+public sealed class SkippedInSnapshotTests : AgendaKit
 {
     /// <summary>The states differ on purpose.</summary>
     protected override bool ComparesStates => false;
