@@ -80,7 +80,7 @@ internal sealed class RegionBackupCommand(ActorSelection region, TimeSpan timeou
             {
                 T expected => expected,
                 Raft.QueryFailed failed => throw new NodeException(failed.Message, ExitCodes.Failure),
-                _ => throw new NodeException("The node is too old to serve backups. Use RaftRegion.BackupAllAsync.", ExitCodes.Failure),
+                _ => throw new NodeException($"The node has sent {answer} instead of a part of the backup.", ExitCodes.Failure),
             };
         }
         catch (AskTimeoutException silent)
