@@ -24,7 +24,7 @@ public sealed record ServerProblem(ProblemKind Kind, string Description)
     internal int Gravity => MakesUnfit ? 2 + (int)Kind : IsGrave ? 1 : 0;
 }
 
-/// <summary>The kinds of <see cref="ServerProblem"/>. Those up to <see cref="Halted"/> make a server unfit.</summary>
+/// <summary>The kinds of <see cref="ServerProblem"/>. Those up to <see cref="ServerDown"/> make a server unfit.</summary>
 public enum ProblemKind
 {
     /// <summary>The journal has confirmed no write for several seconds.</summary>

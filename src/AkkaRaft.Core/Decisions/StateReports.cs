@@ -50,7 +50,7 @@ internal sealed class StateReports(ServerState state)
             LastSkipped = machine.LastSkipped,
             AnswersUpTo = state.Commits.AnswersUpTo,
             MaySkip = state.Failures.MaySkip,
-            HasHalted = state.Fitness.HasFailed,
+            HasHalted = state.Fitness.HasHalted,
             UnrecordedLoss = machine.Summary.UnrecordedLoss,
         };
     }

@@ -4,7 +4,6 @@ using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.EndToEnd.Hosts;
 using AkkaRaft.EndToEnd.Safeguards;
 using AkkaRaft.Node.Errors;
-using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Regions;
 
