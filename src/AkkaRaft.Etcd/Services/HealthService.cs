@@ -43,7 +43,7 @@ internal static class HealthService
     public static async Task<string?> WhyNotLiveAsync(LocalMember member)
     {
         var status = await member.StatusAsync();
-        return status.Problems.FirstOrDefault(problem => problem.Kind is ProblemKind.ServerDown or ProblemKind.StateMachineHangs)?.Description;
+        return status.Problems.FirstOrDefault(problem => problem.RestartHelps)?.Description;
     }
 
     /// <summary>Returns why the member cannot serve a linearizable read, or null.</summary>
