@@ -124,6 +124,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
                     LastToken = call.Token;
                 }
 
+                // An entry that an operator has skipped opens no session. The client then asks for another one.
                 if (call == _opening && result.OpenedSession is { } opened)
                 {
                     _session = new ClientSession(opened);

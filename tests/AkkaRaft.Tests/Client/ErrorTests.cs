@@ -110,7 +110,7 @@ public sealed class ErrorTests() : RaftTestKit(servers: 1)
         var sessions = 0;
         using var client = ClientOf((request, _) => request switch
         {
-            ProposeRequest { Entry: OpenSession } => ScriptedServer.Accept(++sessions),
+            ProposeRequest { Entry: OpenSession } => ScriptedServer.Open(++sessions),
             ProposeRequest { Entry: SessionCommand { SessionId.Value: 1 } } => ScriptedServer.Refuse(RejectionReason.SessionExpired),
             _ => ScriptedServer.Accept(10),
         });
@@ -174,7 +174,7 @@ public sealed class ErrorTests() : RaftTestKit(servers: 1)
     }
 
     private static Answer? Opens(object request) =>
-        request is ProposeRequest { Entry: OpenSession } ? ScriptedServer.Accept(3) : null;
+        request is ProposeRequest { Entry: OpenSession } ? ScriptedServer.Open(3) : null;
 
     private static void AssertTells(RaftRequestException failure, params string[] words)
     {

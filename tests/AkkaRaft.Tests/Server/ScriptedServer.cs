@@ -67,6 +67,8 @@ internal sealed class ScriptedServer : ReceiveActor
 
     public static Answer Accept(long index) => new ResultAnswer(0, new LogIndex(index), null);
 
+    public static Answer Open(long session) => new ResultAnswer(0, new LogIndex(session), null, new SessionId(session));
+
     private void Say(Answer? answer, long id)
     {
         if (answer is not null)
