@@ -16,7 +16,7 @@ public partial class GuideCodeTests
         """
         using System.Collections.Concurrent; using System.Collections.Immutable;
         using System.Text.Json; using System.Text.Json.Serialization;
-        using Akka.Actor; using Akka.Configuration; using Akka.Hosting; using Akka.Remote.Hosting;
+        using Akka.Actor; using Akka.Cluster.Hosting; using Akka.Configuration; using Akka.Hosting; using Akka.Remote.Hosting;
         using AkkaRaft; using AkkaRaft.Core; using AkkaRaft.Hosting; using AkkaRaft.KeyValue; using AkkaRaft.TestKit;
         using Microsoft.Extensions.DependencyInjection; using Microsoft.Extensions.Hosting; using Microsoft.Extensions.Logging;
         using Akka.Cluster.Sharding; using AkkaRaft.Coordination; using AkkaRaft.Sharding; using MessagePack; using Xunit;
