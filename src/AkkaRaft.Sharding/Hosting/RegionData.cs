@@ -65,12 +65,12 @@ internal static class RegionData
         return map;
     }
 
-    /// <summary>Reads the node's id from its journal, or returns the default if it has none yet.</summary>
-    public static async Task<NodeId> ReadIdAsync(ActorSystem system, string plugin)
+    /// <summary>Reads the record that names the node and its region, or returns null if the journal has none yet.</summary>
+    public static async Task<JournalOwner?> ReadOwnerAsync(ActorSystem system, string plugin)
     {
         var journal = new JournalAccess(system, IdentityStream, plugin);
         await using var closing = journal.ConfigureAwait(false);
-        return await OwnerInAsync(journal).ConfigureAwait(false) is { } owner ? NodeId.In(owner.ServerId.Value) : default;
+        return await OwnerInAsync(journal).ConfigureAwait(false);
     }
 
     /// <summary>Completes the setup with the node's id and with what it has stored. The journal must be open.</summary>

@@ -90,7 +90,14 @@ internal sealed class RegionInspection(string path, string region)
     {
         var streams = await RegionData.StreamsOfAsync(Akka.Persistence.Persistence.Instance.Apply(system).JournalFor(Plugin))
             .ConfigureAwait(false);
-        var self = await RegionData.ReadIdAsync(system, Plugin).ConfigureAwait(false);
+        var owner = await RegionData.ReadOwnerAsync(system, Plugin).ConfigureAwait(false);
+        if (owner is not null && owner.ClusterId != region)
+        {
+            _faults.Add($"The journal belongs to the region '{owner.ClusterId}', not to '{region}'.");
+            return;
+        }
+
+        var self = owner is null ? default : NodeId.In(owner.ServerId.Value);
         Node = self == default ? null : $"{self}";
         var map = RegionData.LoadMap(path, streams);
         if (map is null)
