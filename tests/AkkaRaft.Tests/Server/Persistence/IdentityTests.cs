@@ -8,7 +8,8 @@ namespace AkkaRaft.Tests.Server.Persistence;
 /// <summary>A client belongs to one cluster, and compares terms within one history of it.</summary>
 public sealed class IdentityTests() : RaftTestKit(servers: 1)
 {
-    private static readonly Func<object, int, Answer?> Accepts = (_, _) => ScriptedServer.Accept(10);
+    private static readonly Func<object, int, Answer?> Accepts = (request, _) =>
+        request is ProposeRequest { Entry: OpenSession } ? ScriptedServer.Open(3) : ScriptedServer.Accept(10);
 
     [Fact]
     public async Task A_client_of_a_named_cluster_uses_no_server_of_another_whatever_its_term()
