@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
@@ -21,12 +22,16 @@ namespace AkkaRaft.Sharding;
 /// </summary>
 /// <remarks>
 /// The host starts even while its node waits for its journal or for a repair. Meanwhile commands are rejected and queries fail, with the
-/// reason. <see cref="WhenReadyAsync"/> waits, and other calls that need the node throw <see cref="InvalidOperationException"/>.
+/// reason. The status has that reason too, and subscriptions and <see cref="WhenReadyAsync"/> wait. <see cref="ClientOf"/>, backups and
+/// changes of the nodes throw <see cref="InvalidOperationException"/>.
 /// </remarks>
 public sealed class RaftRegion
 {
     // Limits the memory of one call to about 20 MB, if all ids are as long as they can be.
     private const int MaxPageIds = 10_000;
+
+    // The host's other regions may be running, and their handlers reach this region only through this node.
+    private const string WaitAdvice = "If this holds up an event handler, stop this host instead of skipping the event";
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
@@ -50,6 +55,8 @@ public sealed class RaftRegion
     internal bool HasStarted => _hosted.HasStarted;
 
     internal string WhyNotStarted => _hosted.WhyNotStarted;
+
+    internal RegionStatus StatusWhileStarting => new(Name, Node: "", [], []) { WhyWaiting = WhyNotStarted };
 
     internal ActorSystem ActorSystem => _hosted.Running.System;
 
@@ -126,7 +133,7 @@ public sealed class RaftRegion
     public Task<T> QueryAsync<T>(
         string entityId, IReturns<T> query, Consistency consistency, CancellationToken cancellationToken = default) => HasStarted
         ? ClientFor(entityId, query).QueryAsync<T>(new EntityMessage(entityId, query), consistency, contactPoint: null, cancellationToken)
-        : Task.FromException<T>(new QueryFailedException(WhyNotStarted, RequestFacts.None, RejectionReason.ShuttingDown));
+        : Task.FromException<T>(QueryFailureWhileStarting());
 
     /// <summary>Streams the events of one entity, each once and in order. Positions count all events of its group.</summary>
     /// <typeparam name="TEvent">An event type, or the base type of several.</typeparam>
@@ -135,8 +142,11 @@ public sealed class RaftRegion
     /// <param name="cancellationToken">Ends the subscription.</param>
     /// <exception cref="EventsNotKeptException">The group no longer keeps the events after the position.</exception>
     public IAsyncEnumerable<Published<TEvent>> SubscribeAsync<TEvent>(
-        string entityId, long? after = null, CancellationToken cancellationToken = default) =>
-        ClientOf(GroupOf(entityId)).SubscribeToEntityAsync<TEvent>(entityId, after, cancellationToken);
+        string entityId, long? after = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(after ?? 0, nameof(after));
+        return SubscribeOnceStartedAsync<TEvent>(GroupOf(entityId), entityId, after, cancellationToken);
+    }
 
     /// <summary>
     /// Returns a page of the ids of all entities, in ordinal order. Each group answers with a linearizable read of its own. So the pages
@@ -197,8 +207,9 @@ public sealed class RaftRegion
     }
 
     /// <summary>Returns the placement, the leaders and the problems of all groups. It asks each node once, and wakes no group.</summary>
-    public async Task<RegionStatus> StatusAsync(CancellationToken cancellationToken = default) =>
-        (await SurveyAsync(new Proto.ReportRequest(), cancellationToken).ConfigureAwait(false)).Status;
+    public async Task<RegionStatus> StatusAsync(CancellationToken cancellationToken = default) => HasStarted
+        ? (await SurveyAsync(new Proto.ReportRequest(), cancellationToken).ConfigureAwait(false)).Status
+        : StatusWhileStarting;
 
     /// <summary>
     /// Moves all replicas off a node, whether it is running or gone for good. The task ends when that decision is committed. Keep a running
@@ -328,10 +339,37 @@ public sealed class RaftRegion
         }
     }
 
-    private async Task<Proto.IdPage> FindIdsAsync(int group, Proto.IdQuery query, CancellationToken cancellationToken) =>
-        (await ClientOf(group).QueryAsync<IdPage>(new IdQuery(query), cancellationToken).ConfigureAwait(false)).Page;
+    private async Task<Proto.IdPage> FindIdsAsync(int group, Proto.IdQuery query, CancellationToken cancellationToken)
+    {
+        if (!HasStarted)
+        {
+            throw QueryFailureWhileStarting();
+        }
 
-    private ProposalRejectedException RejectionWhileStarting() => new(RejectionReason.ShuttingDown, WhyNotStarted, RequestFacts.None);
+        return (await ClientOf(group).QueryAsync<IdPage>(new IdQuery(query), cancellationToken).ConfigureAwait(false)).Page;
+    }
+
+    /// <summary>Waits until the node has started, and then streams the events.</summary>
+    /// <remarks>An exception would end a subscriber's background service, and with it the host, before a repair could finish.</remarks>
+    private async IAsyncEnumerable<Published<TEvent>> SubscribeOnceStartedAsync<TEvent>(
+        int group, string entityId, long? after, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        while (!HasStarted)
+        {
+            await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
+        }
+
+        await foreach (var each in ClientOf(group).SubscribeToEntityAsync<TEvent>(entityId, after, cancellationToken).ConfigureAwait(false))
+        {
+            yield return each;
+        }
+    }
+
+    private ProposalRejectedException RejectionWhileStarting() =>
+        new(RejectionReason.ShuttingDown, $"{WhyNotStarted}. {WaitAdvice}", RequestFacts.None);
+
+    private QueryFailedException QueryFailureWhileStarting() =>
+        new($"{WhyNotStarted}. {WaitAdvice}", RequestFacts.None, RejectionReason.ShuttingDown);
 
     private RaftClient ClientFor(string entityId, object message)
     {

@@ -83,7 +83,6 @@ public static class RaftEvents
     internal static IAsyncEnumerable<Published<TEvent>> SubscribeToEntityAsync<TEvent>(
         this RaftClient client, string entity, long? after, CancellationToken cancellationToken)
     {
-        ArgumentOutOfRangeException.ThrowIfNegative(after ?? 0, nameof(after));
         var poller = new EventPoller(client, contactPoint: null, entity);
         return ReadAsync(poller, new EventReader<TEvent>(client.Codec), after, cancellationToken);
     }

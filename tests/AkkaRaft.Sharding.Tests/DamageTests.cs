@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using AkkaRaft.Data;
 using AkkaRaft.Hosting;
+using AkkaRaft.Storage;
 using AkkaRaft.Testing;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -33,6 +34,26 @@ public sealed class DamageTests
         await cluster.KillAsync(1);
         Assert.All(await cluster.DepositEverywhereAsync(3), balance => Assert.Equal(2m, balance));
         Assert.Single(Directory.GetFiles(cluster.DirectoryOf(3), "placement.damaged-*"));
+    }
+
+    [Fact]
+    [Trait("Lane", "ci")]
+    public async Task A_subscription_that_begins_during_a_repair_waits_for_it()
+    {
+        await using var cluster = new RegionCluster(groups: 1);
+        await cluster.StartAsync(1, 2, 3);
+        await cluster[1].ProposeAsync("ann", new Deposit(5m));
+        await cluster.StopAsync(3);
+        Damage(cluster.DirectoryOf(3), "placement");
+        cluster.Hocon = $"""akka.cluster.seed-nodes = ["akka.tcp://app@127.0.0.1:{cluster.Hosts.PortOf(1)}"]""";
+        cluster.Joins = false;
+        await cluster.LaunchAsync(3);
+        Assert.False(cluster[3].HasStarted);
+        using var patience = new CancellationTokenSource(2 * Eventually.Patience);
+
+        var first = await cluster[3].SubscribeAsync<Deposited>("ann", after: 0, patience.Token).FirstAsync(patience.Token);
+
+        Assert.Equal(new Deposited(5m), first.Event);
     }
 
     [Theory]
@@ -187,6 +208,12 @@ public sealed class DamageTests
         Assert.Empty(healthy.Faults);
         Assert.Equal([RegionGroup.Placement, 0, 1], healthy.Replicas.Keys);
         Assert.Equal(3, healthy.Replicas[1].Members.Count);
+
+        var identityFile = Path.Combine(directory, DirectoryIdentity.FileName);
+        var identity = File.ReadAllText(identityFile);
+        File.WriteAllText(identityFile, identity.Replace("wallets", "orders"));
+        Assert.Contains("The journal belongs to the region 'wallets', not to 'orders'", await FaultsAsync());
+        File.WriteAllText(identityFile, identity);
 
         Damage(Directory.GetDirectories(Path.Combine(directory, "groups"), "1.*").Single(), $"*{SnapshotFolder.Ending}");
         Assert.StartsWith("wallets-1: ", await FaultsAsync());

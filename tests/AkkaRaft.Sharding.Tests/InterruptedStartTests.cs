@@ -6,6 +6,7 @@ using Akka.Hosting;
 using Akka.Persistence;
 using AkkaRaft.Core;
 using AkkaRaft.Hosting;
+using AkkaRaft.Messages;
 using AkkaRaft.Storage;
 using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
@@ -83,11 +84,14 @@ public sealed class InterruptedStartTests
 
         var command = await Assert.ThrowsAsync<ProposalRejectedException>(() => cluster[1].ProposeAsync("ann", new Deposit(1m)));
         var query = await Assert.ThrowsAsync<QueryFailedException>(() => cluster[1].QueryAsync("ann", new Balance()));
-        var status = await Assert.ThrowsAsync<InvalidOperationException>(() => cluster[1].StatusAsync());
+        var count = await Assert.ThrowsAsync<QueryFailedException>(() => cluster[1].CountAsync());
+        var status = await cluster[1].StatusAsync();
+        var dashboard = await actor.Ask<RegionAnswer>(new RegionRequest(), Eventually.Patience);
         var bare = await actor.Ask<Raft.Rejected>(request.Command, Eventually.Patience);
         var wrapped = await actor.Ask<Raft.Rejected>(request, Eventually.Patience);
 
-        Assert.All([command.Message, query.Message, status.Message, bare.Message, wrapped.Message], text => Assert.Contains(why, text));
+        Assert.All([command.Message, query.Message, count.Message, bare.Message, wrapped.Message], text => Assert.Contains(why, text));
+        Assert.All([status, dashboard.Status], each => Assert.Contains(why, each.WhyWaiting));
         Assert.Equal(7, wrapped.CorrelationId);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cluster[1].WhenReadyAsync(new CancellationToken(canceled: true)));
     }

@@ -58,7 +58,8 @@ internal sealed class HostedRegion(
     public IActorRef Actor => _actor
         ?? throw new InvalidOperationException($"The region '{name}' has no actor yet. It starts with the host's actor system.");
 
-    public RunningRegion Running => _running ?? throw new InvalidOperationException($"Call WhenReadyAsync first: {WhyNotStarted}.");
+    public RunningRegion Running => _running
+        ?? throw new InvalidOperationException($"Use another node, or wait until this one is ready: {WhyNotStarted}.");
 
     public Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver resolver)
     {

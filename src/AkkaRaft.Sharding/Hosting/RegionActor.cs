@@ -65,6 +65,9 @@ internal sealed class RegionActor : ReceiveActor
         Receive<StartNode>(OnStartNode);
         Receive<Raft.Request>(request => RejectWhileStarting(request.CorrelationId));
         Receive<AskMessage>(request => RejectWhileStarting(request.CorrelationId));
+
+        // The host's own dashboard has no other node to ask.
+        Receive<RegionRequest>(_ => Sender.Path.Address.HasLocalScope, _ => Sender.Tell(new RegionAnswer(_region.StatusWhileStarting)));
         ReceiveAny(message =>
         {
             // Operators and other nodes get no answer, as from a node that is down. So they ask the next one.

@@ -355,6 +355,6 @@ internal sealed class DataDirectory : IDisposable
 /// <summary>A file or folder that may hold a journal, and what the user does to select that journal.</summary>
 internal sealed record OtherJournal(string Path, string HowToSelect)
 {
-    /// <summary>The folder <c>log</c> may also be the user's, so only the segments of a raft-log count.</summary>
+    /// <summary>Whether the folder has a segment of a raft-log, or the file is not empty.</summary>
     public bool HasData => Directory.Exists(Path) ? Directory.EnumerateFiles(Path, "*.segment").Any() : JournalCopy.SizeOf(Path) > 0;
 }

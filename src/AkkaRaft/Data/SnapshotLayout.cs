@@ -14,7 +14,8 @@ internal sealed record SnapshotHeader(
     /// <summary>The state machine's name (see <see cref="IStateMachine.StateMachineName"/>).</summary>
     public string StateMachine { get; init; } = "";
 
-    /// <summary>Whether a restore wrote this file. A cluster's own snapshots are not checked by name, so that a class can be renamed.</summary>
+    /// <summary>Whether a restore wrote this file.</summary>
+    /// <remarks>A cluster's own snapshots are not checked by name, so that a class can be renamed.</remarks>
     public bool IsRestored { get; init; }
 
     /// <summary>The clock of an <see cref="ITimedStateMachine"/>.</summary>

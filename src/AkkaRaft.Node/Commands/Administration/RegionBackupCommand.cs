@@ -38,9 +38,10 @@ internal sealed class RegionBackupCommand(ActorSelection region, TimeSpan timeou
         {
             throw new NodeException($"{path} cannot be written: {failure.Message}", ExitCodes.Failure, failure);
         }
-        catch (SerializationException newer)
+        catch (SerializationException otherFormat)
         {
-            throw new NodeException($"{path} was written, but cannot be checked: {newer.Message}.", ExitCodes.Failure, newer);
+            var why = otherFormat.Message.TrimEnd('.');
+            throw new NodeException($"{path} was written, but cannot be checked: {why}.", ExitCodes.Failure, otherFormat);
         }
     }
 

@@ -130,7 +130,13 @@ internal static class RegionChoice
         await over.CancelAsync();
         throw ListsWithoutRegion() switch
         {
-            [] => new NodeException($"No region named '{region}' answers.", ExitCodes.Failure) { Unresponsive = contacts },
+            [] => new NodeException(
+                $"No region named '{region}' answers. A node also stays silent while it waits for its journal or for a repair, which its"
+                + " readiness check shows.",
+                ExitCodes.Failure)
+            {
+                Unresponsive = contacts,
+            },
             var lists when lists.SelectMany(list => list.Regions).Distinct().ToList() is [_, ..] others =>
                 WrongUse($"The host has no region named '{region}'. It runs: {string.Join(", ", others)}."),
             _ => NoRegions(),
