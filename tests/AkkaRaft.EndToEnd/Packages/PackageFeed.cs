@@ -60,7 +60,7 @@ public sealed class PackageFeed : IAsyncLifetime, IDisposable
         Array.ForEach(Samples, WriteProject);
         var projects = Samples.Select(sample => new XElement("Project", new XAttribute("Path", $"{sample}/{sample}.csproj")));
         new XElement("Solution", projects).Save(Path.Combine(User.Home, "samples.slnx"));
-        BuildOutput += await User.RunAsync(User.Home, "dotnet build samples.slnx -v quiet");
+        BuildOutput += '\n' + await User.RunAsync(User.Home, "dotnet build samples.slnx -v quiet");
     }
 
     /// <inheritdoc />
