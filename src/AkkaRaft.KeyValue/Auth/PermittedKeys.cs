@@ -31,7 +31,7 @@ internal sealed class PermittedKeys
     public bool Covers(KeyRange range) => TryFindLimit(range.Key, out var limit) && (limit is null || !range.Contains(limit.Span));
 
     /// <summary>
-    /// Whether all keys are permitted. It skips from range to range, so that a lease with many keys costs no more than one with few.
+    /// Whether all keys are permitted. It skips from range to range, so that a lease with many keys is as cheap as one with few.
     /// </summary>
     public bool Covers(SortedSet<ByteString> keys)
     {

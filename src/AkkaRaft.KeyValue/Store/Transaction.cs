@@ -231,7 +231,7 @@ internal sealed class Transaction
     }
 
     /// <summary>
-    /// Counts the keys of a range. It stops at the limit, so that refusing a huge range costs no more than accepting the largest one.
+    /// Counts the keys of a range. It stops at the limit, so that a huge range costs at most as much as the largest valid one.
     /// </summary>
     private int CountUpTo(KeyRange range, long limit) => _keys.In(range).Take((int)Math.Clamp(limit, 0, int.MaxValue)).Count();
 

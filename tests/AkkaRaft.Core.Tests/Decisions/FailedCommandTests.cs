@@ -297,7 +297,7 @@ public class FailedCommandTests
     [InlineData(0, 4, true)]
     [InlineData(2, 4, false)]
     [InlineData(0, 5, false)]
-    public void The_fault_is_local_if_a_majority_has_applied_the_entry_and_cannot_have_left_it_out(long skipped, long commit, bool isLocal)
+    public void The_fault_is_local_if_a_majority_has_applied_the_entry_and_cannot_have_skipped_it(long skipped, long commit, bool isLocal)
     {
         var scene = FailedLeader();
         scene.Receive(new AppendEntries(S2, S1, T(4), I(4), T(3), [], I(4), HeartbeatSequence: 1));

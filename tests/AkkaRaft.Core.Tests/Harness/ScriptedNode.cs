@@ -49,7 +49,7 @@ internal sealed class ScriptedNode
 
     public Queue<Persist> Unwritten { get; } = new();
 
-    /// <summary>All that the state machine has applied, or that whoever made its snapshot had.</summary>
+    /// <summary>All that the state machine has applied, including what came with its snapshot.</summary>
     public List<LogEntry> Applied { get; } = [];
 
     public ClusterConfiguration AppliedConfiguration =>
