@@ -5,6 +5,7 @@ using Akka.Configuration;
 using Akka.DependencyInjection;
 using Akka.Hosting;
 using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
 using AkkaRaft.Security;
 using AkkaRaft.Server.Health;
 using AkkaRaft.Settings;
@@ -239,7 +240,8 @@ internal sealed class HostedServers : Setup
         new HostFailures(system).WatchBackgroundServices();
         if (_servers.Count > 0 && !HasDefault)
         {
-            system.ActorOf(Props.Create(() => new NoDefaultServer(Listed)), NamedSettings.DefaultActorName);
+            var standIn = system.ActorOf(Props.Create(() => new NoDefaultServer(Listed)), NamedSettings.DefaultActorName);
+            ClientRights.Of(system).Open(standIn);
         }
 
         return Task.CompletedTask;

@@ -5,7 +5,6 @@ using Akka.Event;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
-using AkkaRaft.Hosting.Tls;
 using AkkaRaft.Remoting;
 using AkkaRaft.Security;
 using AkkaRaft.Server;

@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Security;
 
 namespace AkkaRaft.Hosting;
 
@@ -58,7 +59,8 @@ internal sealed partial class RemotingLines(IEnumerable<string> seeds)
         }
 
         var isAwaited = uptime < StartPeriod && _servers.TryGetValue(node, out var wasConnected) && !wasConnected;
-        return node.Contains($"://{OperatorCommands.CommandSystem}@") || (isAwaited && NotListening().IsMatch(text));
+        var isClient = node.Contains($"://{OperatorCommands.CommandSystem}@") || node.Contains($"@{ClientAddress.Host}:");
+        return isClient || (isAwaited && NotListening().IsMatch(text));
     }
 
     /// <summary>

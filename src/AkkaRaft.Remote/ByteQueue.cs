@@ -14,10 +14,20 @@ internal sealed class ByteQueue
     public int Count => _end - _start;
 
     /// <summary>The queued bytes, valid until the queue changes.</summary>
-    public Span<byte> Bytes => _array.AsSpan(_start, Count);
+    public Memory<byte> Bytes => _array.AsMemory(_start, Count);
 
     /// <summary>Adds room for <paramref name="count"/> bytes, and returns it for the caller to fill.</summary>
     public Span<byte> Append(int count)
+    {
+        var room = Reserve(count);
+        Commit(count);
+        return room.Span;
+    }
+
+    /// <summary>
+    /// Returns room for <paramref name="count"/> bytes after the queued ones. <see cref="Commit"/> adds those that are used.
+    /// </summary>
+    public Memory<byte> Reserve(int count)
     {
         if (_array.Length - _end < count)
         {
@@ -26,9 +36,10 @@ internal sealed class ByteQueue
             MoveTo(needed <= _array.Length ? _array : ArrayPool<byte>.Shared.Rent(needed));
         }
 
-        _end += count;
-        return _array.AsSpan(_end - count, count);
+        return _array.AsMemory(_end, count);
     }
+
+    public void Commit(int count) => _end += count;
 
     public void Discard(int count)
     {

@@ -36,8 +36,7 @@ internal sealed class Epoll
         if (!OperatingSystem.IsLinux())
         {
             throw new PlatformNotSupportedException(
-                "The event loop requires Linux. Leave akka.remote.default-remote-dispatcher and akka.remote.dot-netty.tcp.transport-class"
-                + " at their defaults.");
+                "The event loop requires Linux. Leave akka.remote.default-remote-dispatcher at its default.");
         }
 
         _epoll = Checked(Create(CloseOnExec), "epoll_create1");
@@ -59,12 +58,17 @@ internal sealed class Epoll
 
     public EpollEvents EventsAt(int place) => MemoryMarshal.Read<EpollEvents>(_events.AsSpan(place * EventSize));
 
-    public void Watch(nint descriptor, int number) => Control(AddOperation, (int)descriptor, number, EpollEvents.Readable);
-
-    public void Change(nint descriptor, int number, bool awaitsRoom) => Control(
-        ChangeOperation, (int)descriptor, number, awaitsRoom ? EpollEvents.Readable | EpollEvents.Writable : EpollEvents.Readable);
-
-    public void Forget(nint descriptor) => Control(RemoveOperation, (int)descriptor, WakeNumber, default);
+    /// <summary>Changes the events that are reported for a descriptor. Without any, it is removed, or its errors would still be.</summary>
+    public void Watch(nint descriptor, int number, EpollEvents before, EpollEvents after)
+    {
+        var operation = (before, after) switch
+        {
+            (0, _) => AddOperation,
+            (_, 0) => RemoveOperation,
+            _ => ChangeOperation,
+        };
+        Control(operation, (int)descriptor, number, after);
+    }
 
     public void Wake()
     {

@@ -9,16 +9,13 @@ internal sealed class EventLoop : ExecutorService
     /// <summary>The maximum number of work items between two polls, so that queued work cannot starve the connections.</summary>
     private const int MaxRuns = 64;
 
-    // Large enough for a frame of Akka's default maximum size, so that most frames need no reassembly.
-    private const int ReadBufferBytes = 128 * 1024;
-
     // Twice the work items that a request and its reply need on their way through Akka.Remote and a server.
     private const int RunsPerFrame = 16;
 
     private readonly ConcurrentQueue<IRunnable> _work = new();
     private readonly Epoll _epoll = new();
-    private readonly Dictionary<int, TcpConnection> _connections = [];
-    private readonly List<TcpConnection> _unflushed = [];
+    private readonly ConcurrentDictionary<int, LoopStream> _streams = new();
+    private readonly Queue<Action> _beforePoll = [];
     private readonly Thread _thread;
     private int _lastNumber;
     private long _runs;
@@ -36,9 +33,6 @@ internal sealed class EventLoop : ExecutorService
     public bool IsShutDown => _isShutDown;
 
     public bool IsCurrent => Thread.CurrentThread == _thread;
-
-    /// <summary>The receive buffer that all connections share. Use it only on the loop's thread.</summary>
-    public byte[] ReadBuffer { get; } = GC.AllocateUninitializedArray<byte>(ReadBufferBytes);
 
     public override void Execute(IRunnable run)
     {
@@ -66,26 +60,22 @@ internal sealed class EventLoop : ExecutorService
         Wake();
     }
 
-    public void Add(TcpConnection connection)
+    /// <summary>Returns the number under which a stream gets its events.</summary>
+    public int Add(LoopStream stream)
     {
-        _lastNumber++;
-        connection.Number = _lastNumber;
-        _epoll.Watch(connection.Descriptor, connection.Number);
-        _connections.Add(connection.Number, connection);
+        // Numbers are not reused, because the loop may still hold an event of a closed stream.
+        var number = Interlocked.Increment(ref _lastNumber);
+        _streams[number] = stream;
+        return number;
     }
 
-    public void Remove(TcpConnection connection)
-    {
-        if (_connections.Remove(connection.Number))
-        {
-            _epoll.Forget(connection.Descriptor);
-        }
-    }
+    public void Remove(int number) => _streams.TryRemove(number, out _);
 
-    public void WaitForRoom(TcpConnection connection, bool waits) => _epoll.Change(connection.Descriptor, connection.Number, waits);
+    public void Watch(nint descriptor, int number, EpollEvents before, EpollEvents after) =>
+        _epoll.Watch(descriptor, number, before, after);
 
-    /// <summary>Flushes the connection after the current batch of work. Call it only on the loop's thread.</summary>
-    public void FlushLater(TcpConnection connection) => _unflushed.Add(connection);
+    /// <summary>Runs an action after the current batch of work. Call it only on the loop's thread.</summary>
+    public void RunBeforePoll(Action action) => _beforePoll.Enqueue(action);
 
     /// <summary>The count of work items by which frames that arrive now should be handled. Call it only on the loop's thread.</summary>
     public long RunsAfter(int frames) => _runs + ((long)frames * RunsPerFrame);
@@ -113,21 +103,18 @@ internal sealed class EventLoop : ExecutorService
                 _runs++;
             }
 
-            foreach (var connection in _unflushed)
+            while (_beforePoll.TryDequeue(out var action))
             {
-                connection.Flush();
+                action();
             }
 
-            _unflushed.Clear();
             Poll();
         }
 
         _hasEnded = true;
-
-        // Closing a connection removes it, so iterate over a copy.
-        foreach (var connection in _connections.Values.ToList())
+        foreach (var stream in _streams.Values)
         {
-            connection.Close();
+            stream.Dispose();
         }
     }
 
@@ -145,9 +132,9 @@ internal sealed class EventLoop : ExecutorService
         Volatile.Write(ref _isAsleep, 0);
         for (var place = 0; place < count; place++)
         {
-            if (_connections.TryGetValue(_epoll.NumberAt(place), out var connection))
+            if (_streams.TryGetValue(_epoll.NumberAt(place), out var stream))
             {
-                connection.OnReady(_epoll.EventsAt(place));
+                stream.OnReady(_epoll.EventsAt(place));
             }
         }
     }

@@ -13,14 +13,11 @@ internal sealed class EventLoopDispatcher : MessageDispatcherConfigurator
 
     public override MessageDispatcher Dispatcher() => _dispatcher;
 
-    public static EventLoop LoopOf(Akka.Actor.ActorSystem system)
+    /// <summary>Returns the loop that runs the actors of Akka.Remote, or null if they have another dispatcher.</summary>
+    public static EventLoop? LoopOf(Akka.Actor.ActorSystem system)
     {
         var id = system.Settings.Config.GetString("akka.remote.use-dispatcher");
-        return system.Dispatchers.Lookup(id) is LoopDispatcher dispatcher
-            ? dispatcher.Loop
-            : throw new ConfigurationException(
-                $"{nameof(EventLoopTransport)} needs an event loop: "
-                + $"set {id}.type = \"{typeof(EventLoopDispatcher).FullName}, AkkaRaft.Remote\".");
+        return string.IsNullOrEmpty(id) ? null : (system.Dispatchers.Lookup(id) as LoopDispatcher)?.Loop;
     }
 
     private sealed class LoopDispatcher(EventLoopDispatcher configurator, LoopProvider loops) : Dispatcher(

@@ -9,14 +9,13 @@ public static class EventLoopRemoting
         "AkkaRaft.Remote.reference.conf", typeof(EventLoopRemoting).Assembly);
 
     /// <summary>
-    /// Adds the event loop's settings as a fallback. Call it before adding <c>Raft.DefaultConfig</c>. With TLS, or on systems other than
-    /// Linux, it returns the configuration unchanged and Akka uses its default transport. The two transports interoperate.
+    /// Adds the event loop's settings as a fallback. Call it before adding <c>Raft.DefaultConfig</c>. On systems other than Linux, it
+    /// returns the configuration unchanged. Nodes with and without the event loop interoperate.
     /// </summary>
+    /// <remarks>For TLS on the event loop, call <c>WithRaftTls</c>. Akka's own certificate settings are refused at the start.</remarks>
     public static Config WithEventLoop(this Config config)
     {
         ArgumentNullException.ThrowIfNull(config);
-        return OperatingSystem.IsLinux() && !config.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl")
-            ? config.WithFallback(Settings)
-            : config;
+        return OperatingSystem.IsLinux() ? config.WithFallback(Settings) : config;
     }
 }

@@ -1,75 +1,127 @@
 using System.Buffers.Binary;
 using System.ComponentModel;
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using Akka.Actor;
-using Akka.Dispatch;
 using Akka.Event;
 using Akka.Remote.Transport;
 using Google.Protobuf;
 
 namespace AkkaRaft.Remote;
 
-/// <summary>Buffers frames and sends them in batches. OnReady, Flush and Close run on the loop's thread while the loop is alive.</summary>
+/// <summary>Carries Akka's frames over a socket, with or without TLS, and sends them in batches. Thread-safe.</summary>
+#pragma warning disable CA1001 // Close disposes of the fields. Akka.Remote knows no other way to end a connection than Disassociate.
 internal sealed class TcpConnection : AssociationHandle
+#pragma warning restore CA1001
 {
-    private enum SendState
-    {
-        Idle,
-        FlushDue,
-        AwaitsRoom,
-    }
+    /// <summary>The first byte of a TLS handshake.</summary>
+    public const byte TlsHandshakeType = 0x16;
 
     /// <summary>The size of the little-endian length prefix that starts each frame.</summary>
     private const int LengthBytes = sizeof(int);
 
+    private const int ReadBytes = 64 * 1024;
+
     /// <summary>The send buffer's limit in bytes. A larger frame is accepted only if the buffer is empty.</summary>
     private const int MaxUnsent = 16 * 1024 * 1024;
 
+    /// <summary>See <see cref="PausesForReplies"/>.</summary>
+    private const int MaxUnsentReplies = 1024 * 1024;
+
     /// <summary>The first two bytes of a TLS handshake, read as the low bytes of a frame length.</summary>
-    private const uint TlsHandshake = 0x0316;
+    private const uint TlsHandshake = 0x0300 | TlsHandshakeType;
+
+    /// <summary>How long the last frames may take. It is the default of <c>akka.remote.flush-wait-on-shutdown</c>.</summary>
+    private static readonly TimeSpan Linger = TimeSpan.FromSeconds(2);
+
+    /// <summary>How long Akka may take to register its listener. It never does if its own handshake timer has already fired.</summary>
+    private static readonly TimeSpan ListenerPatience = TimeSpan.FromMinutes(1);
 
     private readonly Socket _socket;
-    private readonly EventLoop _loop;
+    private readonly LoopStream? _onLoop;
     private readonly ILoggingAdapter _log;
-    private readonly Action<TcpConnection> _onClosed;
     private readonly int _maxFrameBytes;
-    private readonly ByteQueue _incomplete = new();
-    private readonly ByteQueue _unsent = new();
-    private readonly Lock _sending = new();
-    private SendState _state;
-    private bool _isClosed;
-    private long _readAfterRuns;
-    private IHandleEventListener? _listener;
+    private readonly Timer _deadline;
+    private readonly Action _flush;
+    private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Lock _gate = new();
+    private Stream _stream;
 
-    public TcpConnection(
-        Socket socket, EventLoop loop, int maxFrameBytes, Address local, Address remote, ILoggingAdapter log,
-        Action<TcpConnection> onClosed)
+    /// <summary>The frames that wait for the next write.</summary>
+    private ByteQueue _unsent = new();
+
+    /// <summary>The frames of the current write. They belong to <see cref="FlushAsync"/>.</summary>
+    private ByteQueue _sending = new();
+
+    private TaskCompletionSource? _flushed;
+    private bool _isFlushing;
+    private bool _hasWritten;
+    private bool _hasReceived;
+    private volatile bool _isClosing;
+
+    /// <param name="socket">A connected socket, which the connection owns from now on.</param>
+    /// <param name="loop">The event loop, or null to use .NET's asynchronous sockets.</param>
+    /// <param name="maxFrameBytes">The largest frame that is accepted.</param>
+    /// <param name="local">The transport's address.</param>
+    /// <param name="remote">The address that was dialed, or the caller's IP address and port.</param>
+    /// <param name="log">Gets the reason why the connection ends.</param>
+    public TcpConnection(Socket socket, EventLoop? loop, int maxFrameBytes, Address local, Address remote, ILoggingAdapter log)
         : base(local, remote)
     {
         _socket = socket;
-        _loop = loop;
+        _onLoop = loop is null ? null : new LoopStream(socket, loop);
+        _stream = (Stream?)_onLoop ?? new NetworkStream(socket, ownsSocket: true);
         _maxFrameBytes = maxFrameBytes;
         _log = log;
-        _onClosed = onClosed;
-
-        // Read only once Akka has registered its listener, so that no frame is lost.
-        ReadHandlerSource.Task.ContinueWith(
-            listener => OnLoop(() => Start(listener.Result)),
-            CancellationToken.None,
-            TaskContinuationOptions.OnlyOnRanToCompletion | TaskContinuationOptions.ExecuteSynchronously,
-            TaskScheduler.Default);
+        _deadline = new Timer(_ => Close());
+        _flush = () => _ = FlushAsync();
     }
 
-    /// <summary>The connection's id in the event loop, or 0 until the loop watches it.</summary>
-    public int Number { get; set; }
+    public Task WhenClosed => _closed.Task;
 
-    public nint Descriptor => _socket.Handle;
+    /// <summary>Whether the peer has ended the connection before it has sent a frame.</summary>
+    public bool WasTurnedAway { get; private set; }
+
+    /// <summary>
+    /// Whether to read nothing while the peer does not take its replies, which Akka would queue without a limit. Set it only for a client:
+    /// two members that both paused would wait for each other.
+    /// </summary>
+    public bool PausesForReplies { get; set; }
+
+    /// <summary>
+    /// Waits for the first byte, and leaves it in the socket. Returns null if the peer closes the connection without one.
+    /// </summary>
+    public async Task<byte?> PeekAsync()
+    {
+        var first = new byte[1];
+        _ = await _stream.ReadAsync(Memory<byte>.Empty).ConfigureAwait(false);
+        return _socket.Receive(first, SocketFlags.Peek, out _) > 0 ? first[0] : null;
+    }
+
+    /// <summary>Puts TLS over the socket. The caller must complete the handshake before it calls <see cref="Open"/>.</summary>
+    public SslStream Encrypt()
+    {
+        using var scope = _gate.EnterScope();
+        var tls = new SslStream(_stream);
+        _stream = tls;
+        return tls;
+    }
+
+    /// <summary>Begins to read as soon as Akka has registered its listener. Reading earlier would lose the first frame.</summary>
+    public void Open()
+    {
+        _onLoop?.ContinuesOnLoop = true;
+        CloseAfter(ListenerPatience);
+        _ = ReadAsync();
+    }
 
     public override bool Write(ByteString payload)
     {
-        lock (_sending)
+        lock (_gate)
         {
-            if (_isClosed || (_unsent.Count > 0 && _unsent.Count + payload.Length > MaxUnsent))
+            var unsent = _unsent.Count + _sending.Count;
+            if (_isClosing || (unsent > 0 && unsent + payload.Length > MaxUnsent))
             {
                 return false;
             }
@@ -77,210 +129,246 @@ internal sealed class TcpConnection : AssociationHandle
             var frame = _unsent.Append(LengthBytes + payload.Length);
             BinaryPrimitives.WriteInt32LittleEndian(frame, payload.Length);
             payload.Span.CopyTo(frame[LengthBytes..]);
-            if (_state != SendState.Idle)
+            _hasWritten = true;
+            if (_isFlushing)
             {
                 return true;
             }
 
-            _state = SendState.FlushDue;
+            _isFlushing = true;
         }
 
-        if (_loop.IsCurrent)
+        // The flush runs later, so that the frames which Akka writes until then share one system call.
+        if (_onLoop is null)
         {
-            _loop.FlushLater(this);
+            ThreadPool.UnsafeQueueUserWorkItem(static flush => flush(), _flush, preferLocal: false);
         }
-        else
+        else if (!_onLoop.TryPost(_flush))
         {
-            OnLoop(Flush);
+            Close();
         }
 
         return true;
     }
 
+    /// <summary>
+    /// Sends the remaining frames, and lets the peer close the connection. Closing it here would reset it if bytes were still arriving, and
+    /// the peer could lose the last frames.
+    /// </summary>
 #pragma warning disable CS0672, CS0618 // Akka calls the overload with a reason, which delegates to this one.
-    public override void Disassociate() => OnLoop(() =>
+    public override void Disassociate()
 #pragma warning restore CS0672, CS0618
     {
-        Flush();
-        Close();
-    });
-
-    public void OnReady(EpollEvents events)
-    {
-        if ((events & EpollEvents.Writable) != 0)
+        lock (_gate)
         {
-            Flush();
-        }
-
-        // One read can bring more work than the loop does between two polls. A flood would pile up in mailboxes, and delay the heartbeats
-        // that pass through them. So it stays in the socket, where it slows down its sender. Each poll reports the unread bytes again.
-        if ((events & ~EpollEvents.Writable) != 0 && !_isClosed && _loop.HasCaughtUp(_readAfterRuns))
-        {
-            Read();
-        }
-    }
-
-    public void Flush()
-    {
-        lock (_sending)
-        {
-            if (_isClosed)
+            if (_isClosing)
             {
                 return;
             }
 
-            while (_unsent.Count > 0)
+            if (_hasWritten)
             {
-                var sent = _socket.Send(_unsent.Bytes, SocketFlags.None, out _);
-                if (sent <= 0)
-                {
-                    // The socket's buffer is full or the connection is broken. Read() detects a broken connection.
-                    break;
-                }
-
-                _unsent.Discard(sent);
-            }
-
-            var wasWaiting = _state == SendState.AwaitsRoom;
-            _state = _unsent.Count > 0 ? SendState.AwaitsRoom : SendState.Idle;
-            if (Number != 0 && (wasWaiting || _state == SendState.AwaitsRoom))
-            {
-                _loop.WaitForRoom(this, _state == SendState.AwaitsRoom);
+                _deadline.Change(Linger, Timeout.InfiniteTimeSpan);
+                _isClosing = true;
+                EndSendingIfDone();
+                return;
             }
         }
+
+        Close();
     }
 
+    /// <summary>Ends the connection at once. Akka's listener is told.</summary>
     public void Close()
     {
-        lock (_sending)
+        lock (_gate)
         {
-            if (_isClosed)
+            if (!_closed.TrySetResult())
             {
                 return;
             }
 
-            _isClosed = true;
+            _isClosing = true;
             _unsent.Discard(_unsent.Count);
+            _flushed?.TrySetResult();
+            _deadline.Dispose();
         }
 
-        if (Number != 0)
-        {
-            _loop.Remove(this);
-        }
-
-        _socket.Dispose();
-        _incomplete.Discard(_incomplete.Count);
-        _onClosed(this);
+        _stream.Dispose();
     }
 
-    private void OnLoop(Action action)
+    /// <summary>
+    /// Whether an exception says that the connection is broken or closed. Epoll reports a lack of memory as a Win32 error.
+    /// </summary>
+    internal static bool IsEnd(Exception cause) =>
+        cause is IOException or ObjectDisposedException or Win32Exception or AuthenticationException;
+
+    private void CloseAfter(TimeSpan time)
     {
-        var isQueued = _loop.TryExecute(new ActionRunnable(action));
-        if (!isQueued && Number == 0)
+        using var scope = _gate.EnterScope();
+        if (!_isClosing)
         {
-            // The loop is stopping. It closes only the connections that it watches, so close this one here.
-            Close();
+            _deadline.Change(time, Timeout.InfiniteTimeSpan);
         }
     }
 
-    private void Start(IHandleEventListener listener)
+    private async Task FlushAsync()
     {
-        if (_isClosed)
-        {
-            listener.Notify(new Disassociated(DisassociateInfo.Unknown));
-            return;
-        }
-
-        _listener = listener;
         try
         {
-            _loop.Add(this);
+            while (TakeUnsent())
+            {
+                await _stream.WriteAsync(_sending.Bytes).ConfigureAwait(false);
+                _sending.Discard(_sending.Count);
+            }
         }
-        catch (Win32Exception cause)
+        catch (Exception cause) when (IsEnd(cause))
         {
-            _log.Error(cause, "Closing the connection with {0}, because it cannot be added to epoll: {1}", RemoteAddress, cause.Message);
-            End(DisassociateInfo.Unknown);
+            // The reader gets the same error and reports it, but only after the frames in which the peer may say why it has left.
+            CloseAfter(Linger);
+        }
+    }
+
+    /// <summary>Moves the waiting frames to <see cref="_sending"/>. If there are none, the flush ends.</summary>
+    private bool TakeUnsent()
+    {
+        using var scope = _gate.EnterScope();
+        if (_unsent.Count == 0)
+        {
+            _isFlushing = false;
+            _flushed?.TrySetResult();
+            EndSendingIfDone();
+            return false;
+        }
+
+        var empty = _sending;
+        _sending = _unsent;
+        _unsent = empty;
+        return true;
+    }
+
+    private void EndSendingIfDone()
+    {
+        if (!_isClosing || _isFlushing || WhenClosed.IsCompleted)
+        {
             return;
         }
 
-        Flush();
-    }
-
-    private void Read()
-    {
-        var buffer = _loop.ReadBuffer;
-        var count = _socket.Receive(buffer, SocketFlags.None, out var error);
-        switch (error)
+        try
         {
-            case SocketError.WouldBlock:
-                break;
-            case SocketError.Success when count > 0:
-                OnBytes(buffer.AsSpan(0, count));
-                break;
-            case SocketError.Success:
-                End(DisassociateInfo.Unknown);
-                break;
-            default:
-                _log.Info("The connection with {0} has ended: {1}", RemoteAddress, error);
-                End(DisassociateInfo.Shutdown);
-                break;
+            _socket.Shutdown(SocketShutdown.Send);
+        }
+        catch (Exception cause) when (IsEnd(cause))
+        {
+            // The peer has gone already, which the reader sees too.
+            _log.Debug("The connection with {0} was already broken at its end: {1}", RemoteAddress, cause.Message);
         }
     }
 
-    private void OnBytes(ReadOnlySpan<byte> bytes)
+    private async Task ReadAsync()
     {
-        if (_incomplete.Count > 0)
+        // Yield, or the first reads would run inside the actor that registers the listener.
+        var listener = await ReadHandlerSource.Task.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        CloseAfter(Timeout.InfiniteTimeSpan);
+        var why = DisassociateInfo.Unknown;
+        try
         {
-            bytes.CopyTo(_incomplete.Append(bytes.Length));
-            var left = DeliverFrames(_incomplete.Bytes).Length;
-            _incomplete.Discard(_incomplete.Count - left);
-            return;
+            await ReadFramesAsync(listener).ConfigureAwait(false);
+        }
+        catch (Exception cause) when (IsEnd(cause))
+        {
+            if (!_isClosing)
+            {
+                _log.Info("The connection with {0} has ended: {1}", RemoteAddress, cause.GetBaseException().Message);
+                why = DisassociateInfo.Shutdown;
+            }
+        }
+        catch (Exception cause)
+        {
+            _log.Error(cause, "Closing the connection with {0}, because a frame could not be handled.", RemoteAddress);
         }
 
-        var rest = DeliverFrames(bytes);
-        if (!rest.IsEmpty)
-        {
-            rest.CopyTo(_incomplete.Append(rest.Length));
-        }
+        WasTurnedAway = !_isClosing && !_hasReceived;
+        Close();
+        listener.Notify(new Disassociated(why));
     }
 
-    /// <summary>Delivers all complete frames to the listener, and returns the remaining bytes.</summary>
-    private ReadOnlySpan<byte> DeliverFrames(ReadOnlySpan<byte> bytes)
+    private async Task ReadFramesAsync(IHandleEventListener listener)
     {
-        uint length;
-        var frames = 0;
-        while (BinaryPrimitives.TryReadUInt32LittleEndian(bytes, out length)
-            && length <= _maxFrameBytes && length <= bytes.Length - LengthBytes)
+        var received = new ByteQueue();
+        do
         {
-            _listener!.Notify(new InboundPayload(ByteString.CopyFrom(bytes.Slice(LengthBytes, (int)length))));
-            bytes = bytes[(LengthBytes + (int)length)..];
-            frames++;
+            await WhenRepliesAreTaken().ConfigureAwait(false);
+
+            // Wait without a buffer, because most connections are idle.
+            _ = await _stream.ReadAsync(Memory<byte>.Empty).ConfigureAwait(false);
+            var count = await _stream.ReadAsync(received.Reserve(ReadBytes)).ConfigureAwait(false);
+            if (count == 0)
+            {
+                return;
+            }
+
+            received.Commit(count);
+        }
+        while (DeliverFrames(received, listener));
+    }
+
+    private Task WhenRepliesAreTaken()
+    {
+        if (!PausesForReplies)
+        {
+            return Task.CompletedTask;
         }
 
-        _readAfterRuns = _loop.RunsAfter(frames);
-        if (length <= _maxFrameBytes)
+        using var scope = _gate.EnterScope();
+        if (_isClosing || !_isFlushing || _unsent.Count + _sending.Count <= MaxUnsentReplies)
         {
-            return bytes;
+            return Task.CompletedTask;
         }
 
-        if ((length & 0xFFFF) == TlsHandshake)
+        _flushed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        return _flushed.Task;
+    }
+
+    /// <summary>Delivers all complete frames to the listener. Returns false if the next frame is too long.</summary>
+    private bool DeliverFrames(ByteQueue received, IHandleEventListener listener)
+    {
+        while (BinaryPrimitives.TryReadUInt32LittleEndian(received.Bytes.Span, out var length))
+        {
+            if (length > _maxFrameBytes)
+            {
+                LogTooLong(length);
+                return false;
+            }
+
+            if (length > received.Count - LengthBytes)
+            {
+                break;
+            }
+
+            _hasReceived = true;
+            if (!_isClosing)
+            {
+                listener.Notify(new InboundPayload(ByteString.CopyFrom(received.Bytes.Span.Slice(LengthBytes, (int)length))));
+                _onLoop?.OnFrame();
+            }
+
+            received.Discard(LengthBytes + (int)length);
+        }
+
+        return true;
+    }
+
+    private void LogTooLong(uint length)
+    {
+        if ((length & 0xFFFF) == TlsHandshake && _stream is not SslStream)
         {
             _log.Info("{0} uses TLS, but akka.remote.dot-netty.tcp.enable-ssl is off. Closing the connection.", RemoteAddress);
-        }
-        else
-        {
-            _log.Error(
-                "{0} sent a frame of {1} bytes, more than akka.remote.dot-netty.tcp.maximum-frame-size. The connection is closed.",
-                RemoteAddress, length);
+            return;
         }
 
-        End(DisassociateInfo.Unknown);
-        return [];
-    }
-
-    private void End(DisassociateInfo why)
-    {
-        Close();
-        _listener!.Notify(new Disassociated(why));
+        _log.Error(
+            "{0} sent a frame of {1} bytes, more than akka.remote.dot-netty.tcp.maximum-frame-size. The connection is closed.",
+            RemoteAddress, length);
     }
 }

@@ -224,7 +224,9 @@ public sealed class Raft
         Akka.Persistence.Persistence.Instance.Apply(system);
         var stateMachines = new StateMachineFactory(stateMachine, new PayloadCodec(system, settings.AllowJsonPayloads));
         stateMachines.Attached?.CheckSettings(system.Settings.Config);
-        return system.ActorOf(RaftSupervisor.PropsOf(host, stateMachines), name);
+        var supervisor = system.ActorOf(RaftSupervisor.PropsOf(host, stateMachines), name);
+        ClientRights.Of(system).Open(supervisor);
+        return supervisor;
     }
 
     internal static RaftSettings SettingsOf(ActorSystem system, string? name = null)

@@ -130,4 +130,7 @@ public enum ProblemKind
 
     /// <summary>A listener that other machines can reach asks for neither a certificate nor a login.</summary>
     Exposed,
+
+    /// <summary>A file for TLS has changed, but cannot be used. What the node loaded before stays in use.</summary>
+    CertificateNotLoaded,
 }

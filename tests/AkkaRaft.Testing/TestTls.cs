@@ -2,9 +2,12 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace AkkaRaft.Testing;
 
-/// <summary>The certificates of a TLS cluster: a trusted CA, a certificate for each node, and one for clients.</summary>
+/// <summary>The certificates of a TLS cluster: a CA, a certificate for each node, and one for an operator, named "client".</summary>
 public sealed class TestTls : IDisposable
 {
+    /// <summary>The owner of the first certificate from <see cref="ClientAuthority"/>.</summary>
+    public const string App = "app";
+
     private const string Client = "client";
     private readonly TemporaryFolder _folder = new();
 
@@ -22,6 +25,9 @@ public sealed class TestTls : IDisposable
 
     public TestAuthority Authority { get; }
 
+    /// <summary>The CA of clients, or null until <see cref="WithClientRole"/> is called.</summary>
+    public TestAuthority? ClientAuthority { get; private set; }
+
     /// <summary>The folder with <c>ca.pem</c>, and <c>NAME.pem</c> and <c>NAME.key</c> for each node and the client.</summary>
     public string Folder => _folder.Path;
 
@@ -32,10 +38,25 @@ public sealed class TestTls : IDisposable
           ca = {{HoconText.Quote($"{Folder}/ca.pem")}}
           certificate = {{HoconText.Quote($"{Folder}/")}}${akka-raft.server-id}".pem"
           key = {{HoconText.Quote($"{Folder}/")}}${akka-raft.server-id}".key"
+          client-ca = {{HoconText.Quote(ClientAuthority is null ? "" : FileOf("client-ca.pem"))}}
+          crl = {{HoconText.Quote(ClientAuthority is null ? "" : FileOf("crl.pem"))}}
           validate-host-name = on
         }
         akka.remote.dot-netty.tcp.enable-ssl = on
         """;
+
+    /// <summary>Adds <c>client-ca.pem</c>, a certificate from that CA for <see cref="App"/>, and <c>crl.pem</c> with empty lists.</summary>
+    public TestTls WithClientRole()
+    {
+        ClientAuthority = new TestAuthority("the CA of clients");
+        ClientAuthority.Issue(Folder, App);
+        _folder.File("client-ca.pem", ClientAuthority.Pem);
+        WriteCrl();
+        return this;
+    }
+
+    /// <summary>Writes what both CAs have revoked to <c>crl.pem</c>.</summary>
+    public void WriteCrl() => File.WriteAllText(FileOf("crl.pem"), $"{Authority.Crl}\n{ClientAuthority!.Crl}\n");
 
     /// <summary>The command-line options for connecting with a certificate.</summary>
     /// <param name="name">The name of the certificate's owner.</param>
@@ -51,5 +72,9 @@ public sealed class TestTls : IDisposable
         return X509CertificateLoader.LoadPkcs12(read.Export(X509ContentType.Pkcs12), password: null);
     }
 
-    public void Dispose() => _folder.Dispose();
+    public void Dispose()
+    {
+        ClientAuthority?.Dispose();
+        _folder.Dispose();
+    }
 }

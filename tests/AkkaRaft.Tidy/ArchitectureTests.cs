@@ -92,7 +92,8 @@ public sealed class ArchitectureTests
     [Theory]
     [InlineData("AkkaRaft.Core")]
     [InlineData("AkkaRaft", "AkkaRaft.Core")]
-    [InlineData("AkkaRaft.Hosting", "AkkaRaft", "AkkaRaft.Core")]
+    [InlineData("AkkaRaft.Remote", "AkkaRaft", "AkkaRaft.Core")]
+    [InlineData("AkkaRaft.Hosting", "AkkaRaft", "AkkaRaft.Core", "AkkaRaft.Remote")]
     [InlineData("AkkaRaft.TestKit", "AkkaRaft", "AkkaRaft.Core")]
     public void The_library_does_not_know_the_store(string package, params string[] allowed)
     {

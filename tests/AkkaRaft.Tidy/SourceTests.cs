@@ -27,7 +27,7 @@ public class SourceTests
     public void No_statement_assigns_a_tuple_to_a_tuple() =>
         Findings.AssertNone(Repository.Sources("src").SelectMany(path => SourceRules.TupleAssignments(path, Repository.Read(path))));
 
-    /// <summary>The transport does not depend on AkkaRaft, and sees no state or command.</summary>
+    /// <summary>The transport sees no state or command, and <c>ConnectionLog</c> also limits its lines at the level Info.</summary>
     [Fact]
     public void All_code_logs_through_BoundedLog() => Findings.AssertNone(
         Repository.Sources("src")

@@ -1,12 +1,12 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Parsing;
-using AkkaRaft.Hosting.Tls;
 using AkkaRaft.Node.Commands.Administration;
 using AkkaRaft.Node.Commands.Import;
 using AkkaRaft.Node.Commands.Keys;
 using AkkaRaft.Node.Commands.Monitoring;
 using AkkaRaft.Node.Errors;
+using AkkaRaft.Remote.Tls;
 
 namespace AkkaRaft.Node.Commands;
 

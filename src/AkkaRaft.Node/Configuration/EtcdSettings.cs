@@ -1,17 +1,14 @@
 using System.Net;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using Akka.Configuration;
 using AkkaRaft.Etcd;
-using AkkaRaft.Hosting.Tls;
 using AkkaRaft.KeyValue.Store;
+using AkkaRaft.Remote.Tls;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Configuration;
 
-/// <summary>The etcd endpoint's settings. <c>Chain</c> starts with the server's certificate, and is empty without TLS.</summary>
-internal sealed record EtcdSettings(
-    IPEndPoint Endpoint, EtcdOptions Options, X509Certificate2Collection Chain, X509Certificate2Collection ClientCas)
+/// <summary>The etcd endpoint's settings. <c>Tls</c> is null without TLS.</summary>
+internal sealed record EtcdSettings(IPEndPoint Endpoint, EtcdOptions Options, TlsIdentity? Tls)
 {
     public const string Key = "etcd";
     public const string Section = "akkaraft." + Key;
@@ -21,7 +18,7 @@ internal sealed record EtcdSettings(
 
     private static readonly Config Defaults = """
         akkaraft.etcd {
-          port = 0, hostname = "127.0.0.1", advertise-url = "", cert-file = "", key-file = "", trusted-ca-file = ""
+          port = 0, hostname = "127.0.0.1", advertise-url = "", cert-file = "", key-file = "", trusted-ca-file = "", client-crl-file = ""
           max-request-size = 1536KiB, max-txn-ops = 128, max-streams = 10000, max-watches = 100000, progress-interval = 10m
           max-connections = 10000, max-pending-connections = 64, allow-anyone = off, allow-anonymous-status = off
         }
@@ -65,46 +62,37 @@ internal sealed record EtcdSettings(
         };
         const int maxOperations = Transaction.MaxOperations;
         reader.Require(options.MaxTxnOperations <= maxOperations, $"{Section}.max-txn-ops", $"at most {maxOperations} is expected");
-        var chain = Certificates(reader, $"{Section}.cert-file");
-        var clientCas = Certificates(reader, $"{Section}.trusted-ca-file");
-        var keyFile = reader.Text($"{Section}.key-file");
-        if (chain.Count > 0 || clientCas.Count > 0 || keyFile.Length > 0)
-        {
-            reader.Require(chain.Count > 0, $"{Section}.cert-file", "TLS needs the server's certificate");
-            var whyInvalid = CertificateCheck.WhyNotToday(chain[0]);
-            reader.Require(whyInvalid is null, $"{Section}.cert-file", $"the certificate {whyInvalid}. Use one that is valid today");
-            ReadPem(reader, $"{Section}.key-file", () =>
-            {
-                // Convert to PKCS #12, because Windows cannot use a PEM-loaded key for TLS.
-                using var pem = X509Certificate2.CreateFromPemFile(reader.Text($"{Section}.cert-file"), keyFile);
-                chain[0] = X509CertificateLoader.LoadPkcs12(pem.Export(X509ContentType.Pkcs12), null);
-            });
-        }
-
-        return new EtcdSettings(new IPEndPoint(address!, port), options, chain, clientCas);
+        return new EtcdSettings(new IPEndPoint(address!, port), options, TlsOf(reader));
     }
 
-    private static X509Certificate2Collection Certificates(SettingsReader reader, string key)
+    private static TlsIdentity? TlsOf(SettingsReader reader)
     {
-        var certificates = new X509Certificate2Collection();
-        if (reader.Text(key) is { Length: > 0 } path)
+        var files = new TlsFiles(Ca: null, FileAt("cert-file"), FileAt("key-file"), ValidateHostName: false)
         {
-            ReadPem(reader, key, () => certificates.ImportFromPemFile(path));
-            reader.Require(certificates.Count > 0, key, "a PEM file with a certificate is expected");
+            ClientCa = FileAt("trusted-ca-file"),
+            Crl = FileAt("client-crl-file"),
+        };
+        if (!files.All.Any())
+        {
+            return null;
         }
 
-        return certificates;
-    }
-
-    private static void ReadPem(SettingsReader reader, string key, Action read)
-    {
+        reader.Require(files.Certificate is not null, $"{Section}.cert-file", "TLS needs the server's certificate");
+        reader.Require(files.Key is not null, $"{Section}.key-file", "TLS needs the key of the server's certificate");
+        reader.Require(
+            files.Crl is null || files.ClientCa is not null, $"{Section}.trusted-ca-file", "client-crl-file needs the clients' CA");
         try
         {
-            read();
+            var identity = TlsIdentity.Load(files);
+            identity.Label = "the certificate of the etcd port";
+            return identity;
         }
-        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
+        catch (TlsFileException failure)
         {
-            throw reader.Wrong(key, $"a readable PEM file is expected ({cause.Message.TrimEnd('.')})", cause);
+            throw reader.Wrong(failure.File.Name, failure.Reason, failure);
         }
+
+        TlsFile? FileAt(string key) =>
+            reader.Text($"{Section}.{key}") is { Length: > 0 } path ? new TlsFile($"{Section}.{key}", path) : null;
     }
 }

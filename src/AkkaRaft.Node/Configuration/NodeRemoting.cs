@@ -19,7 +19,7 @@ internal static class NodeRemoting
             return file;
         }
 
-        // With TLS, or on other systems than Linux, there is no loop and the configuration comes back unchanged.
+        // On other systems than Linux, there is no loop and the configuration comes back unchanged.
         var withLoop = file.WithEventLoop();
         return ReferenceEquals(withLoop, file) ? file : withLoop.WithFallback(StateMachineOnLoop);
     }

@@ -1,5 +1,6 @@
 using Akka.Configuration;
-using AkkaRaft.Hosting.Tls;
+using AkkaRaft.Remote.Tls;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Configuration;
 
@@ -10,25 +11,38 @@ internal static class NodeTls
     private const string HostNameKey = Section + ".validate-host-name";
     private const string MutualKey = "akka.remote.dot-netty.tcp.ssl.require-mutual-authentication";
 
-    /// <summary>Returns the configured PEM files, or null if the node uses plaintext or Akka.Remote's own certificate settings.</summary>
+    /// <summary>Returns the configured PEM files, or null if the node uses plaintext.</summary>
     public static TlsFiles? FilesIn(Config config)
     {
-        NodeSection.Check(config, Section, "ca", "certificate", "key", "validate-host-name");
-        if (config.GetValue(Section) is null)
+        NodeSection.Check(config, Section, "ca", "client-ca", "crl", "certificate", "key", "validate-host-name");
+        var hasSection = config.GetValue(Section) is not null;
+        if (RemotePort.HasTls(config) != hasSection)
+        {
+            throw hasSection
+                ? new RaftConfigurationException(RemotePort.TlsKey, "off", $"it must be on when {Section} is set")
+                : new RaftConfigurationException(RemotePort.TlsKey, "on", $"{Section} must then name the files, as in hocon/tls.conf");
+        }
+
+        if (!hasSection)
         {
             return null;
         }
 
-        if (!config.GetBoolean(TlsTransport.EnableKey))
+        var validateHostName = SwitchReader.Of(config, HostNameKey, byDefault: false);
+        var files = new TlsFiles(Required("ca"), Required("certificate"), Required("key"), validateHostName)
         {
-            throw new RaftConfigurationException(TlsTransport.EnableKey, "off", $"it must be on when {Section} is set");
-        }
+            ClientCa = Optional("client-ca"),
+            Crl = Optional("crl"),
+        };
+        return IsMutual(config) || files is { ClientCa: null, Crl: null }
+            ? files
+            : throw new RaftConfigurationException(MutualKey, "off", $"it must be on when {(files.ClientCa ?? files.Crl)!.Name} is set");
 
-        return new TlsFiles(FileAt("ca"), FileAt("certificate"), FileAt("key"), SwitchReader.Of(config, HostNameKey, byDefault: false));
+        TlsFile? Optional(string key) =>
+            config.GetString($"{Section}.{key}") is { Length: > 0 } path ? new TlsFile($"{Section}.{key}", path) : null;
 
-        TlsFile FileAt(string key) => config.GetString($"{Section}.{key}") is { Length: > 0 } path
-            ? new TlsFile($"{Section}.{key}", path)
-            : throw new RaftConfigurationException($"{Section}.{key}", "missing", "the path of a PEM file is expected");
+        TlsFile Required(string key) =>
+            Optional(key) ?? throw new RaftConfigurationException($"{Section}.{key}", "missing", "the path of a PEM file is expected");
     }
 
     public static bool IsMutual(Config config) => SwitchReader.Of(config, MutualKey, byDefault: true);
@@ -37,16 +51,7 @@ internal static class NodeTls
     public static TlsIdentity Load(TlsFiles files, string? host)
     {
         var identity = TlsIdentity.Load(files);
-        try
-        {
-            identity.RequireAccepted(host ?? "");
-            identity.RequireAccepted(host: null);
-            return identity;
-        }
-        catch (TlsFileException)
-        {
-            identity.Dispose();
-            throw;
-        }
+        identity.RequireMember(host ?? "");
+        return identity;
     }
 }

@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
 using Akka.Actor;
-using AkkaRaft.Node.Connection.Proto;
 using AkkaRaft.Settings;
+using AkkaRaft.Wire.AkkaProto;
 using Google.Protobuf;
 
 namespace AkkaRaft.Node.Connection;
@@ -13,8 +13,6 @@ namespace AkkaRaft.Node.Connection;
 /// </summary>
 internal static class AdvertisedAddress
 {
-    private const int Associate = 1;
-
     // An address and a uid take far less. A larger length means that something else listens on the port.
     private const int MaxGreetingBytes = 1024;
 
@@ -63,7 +61,8 @@ internal static class AdvertisedAddress
         // A node would take this connection for that of another system with the same address, so the name is unique.
         var uid = (uint)Random.Shared.Next(1, int.MaxValue);
         var origin = new Origin { Protocol = "akka.tcp", System = $"{ContactPoint.SystemName}-probe-{uid}", Host = "127.0.0.1", Port = 1 };
-        var frame = new Frame { Control = new Control { Command = Associate, Greeting = new Greeting { Origin = origin, Uid = uid } } };
+        var greeting = new Greeting { Origin = origin, Uid = uid };
+        var frame = new Frame { Control = new Control { Kind = ControlKind.Associate, Greeting = greeting } };
         var length = new byte[sizeof(int)];
         BinaryPrimitives.WriteInt32LittleEndian(length, frame.CalculateSize());
         return [.. length, .. frame.ToByteArray()];

@@ -1,15 +1,15 @@
 using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Hosting.Tls;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.Remote;
+using AkkaRaft.Remote.Tls;
 
 namespace AkkaRaft.Node.Connection;
 
 /// <summary>A client of a cluster, with an actor system of its own.</summary>
-internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identity, KeyValueClient keyValue) : IAsyncDisposable
+internal sealed class ClusterConnection(ActorSystem system, KeyValueClient keyValue) : IAsyncDisposable
 {
     public RaftClient Client => keyValue.RaftClient;
 
@@ -21,9 +21,7 @@ internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identit
 
     private bool OwnsSystem { get; init; } = true;
 
-    /// <summary>
-    /// Starts a client, which takes ownership of the TLS identity. It opens no client session if <paramref name="isForOneCommand"/> is set.
-    /// </summary>
+    /// <summary>Starts a client. It opens no client session if <paramref name="isForOneCommand"/> is set.</summary>
     public static ClusterConnection Start(
         IReadOnlyList<string> contacts, TimeSpan timeout, TlsIdentity? identity = null, string clusterId = "", bool isForOneCommand = false,
         Credentials? user = null)
@@ -44,14 +42,14 @@ internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identit
               remote {
                 untrusted-mode = on
                 retry-gate-closed-for = 200 ms
-                # Akka's handshake occasionally gets no answer over TLS. Try again sooner than after the default of 15 s.
+                # Give up on a silent node before the command times out, so that the error can say why. Akka's default is 15 s.
                 handshake-timeout = 3 s
                 dot-netty.tcp.connection-timeout = 3 s
                 dot-netty.tcp { hostname = "127.0.0.1", port = 0, enable-ssl = {{(identity is null ? "off" : "on")}} }
               }
             }
             """).WithEventLoop().WithKeyValue();
-        var system = TlsSetup.Start(OperatorCommands.CommandSystem, config, identity, mutual: identity is { IsPlaceholder: false });
+        var system = TlsSetup.Start(OperatorCommands.CommandSystem, config, identity, mutual: true);
         var settings = RaftClientSettings.From(system.Settings.Config) with
         {
             ClusterId = clusterId,
@@ -62,7 +60,7 @@ internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identit
         try
         {
             var client = KeyValueClient.Create(system, settings, contacts);
-            return new ClusterConnection(system, identity, user is null ? client : client.WithUser(user.Name, user.Password.Reveal()))
+            return new ClusterConnection(system, user is null ? client : client.WithUser(user.Name, user.Password.Reveal()))
             {
                 Settings = settings,
             };
@@ -70,14 +68,13 @@ internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identit
         catch
         {
             _ = system.Terminate();
-            identity?.Dispose();
             throw;
         }
     }
 
     /// <summary>Returns a client of other servers that shares this one's actor system. Dispose of it before this one.</summary>
     public ClusterConnection To(IReadOnlyList<string> contacts) =>
-        new(system, identity: null, KeyValueClient.Create(system, Settings, contacts)) { Settings = Settings, OwnsSystem = false };
+        new(system, KeyValueClient.Create(system, Settings, contacts)) { Settings = Settings, OwnsSystem = false };
 
     public async ValueTask DisposeAsync()
     {
@@ -86,7 +83,5 @@ internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identit
         {
             await system.Terminate();
         }
-
-        identity?.Dispose();
     }
 }

@@ -2,16 +2,16 @@ using Akka.Actor;
 using Akka.Actor.Internal;
 using Akka.Actor.Setup;
 using Akka.Configuration;
-using AkkaRaft.Hosting.Tls;
+using AkkaRaft.Remote.Tls;
 
 namespace AkkaRaft.Node.Connection;
 
-/// <summary>Starts an actor system, with TLS if its configuration turns that on.</summary>
+/// <summary>Starts an actor system, with TLS if it gets an identity.</summary>
 internal static class TlsSetup
 {
     public static ActorSystem Start(string name, Config config, TlsIdentity? identity, bool mutual, params IEnumerable<Setup> more)
     {
-        var whole = config.GetBoolean(TlsTransport.EnableKey) ? config.WithFallback(TlsTransport.Settings) : config;
+        var whole = identity is null ? config : config.WithFallback(TlsTransportSetup.Settings);
         var setups = ActorSystemSetup.Create([BootstrapSetup.Create().WithConfig(whole), RemotingLog.Filter(), .. more]);
         if (identity is not null)
         {

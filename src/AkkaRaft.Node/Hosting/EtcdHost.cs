@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using System.Security.Cryptography.X509Certificates;
 using Akka.Actor;
 using AkkaRaft.Etcd;
 using AkkaRaft.Etcd.Transport;
@@ -8,7 +7,6 @@ using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Security;
 using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -21,11 +19,12 @@ internal static class EtcdHost
     public const string Serves = "serves etcd clients on ";
 
     public static Listener Describe(EtcdSettings settings) =>
-        EtcdListeners.Describe(settings.Endpoint, HttpsOf(settings), settings.Options);
+        EtcdListeners.Describe(settings.Endpoint, TlsOf(settings)?.Options, settings.Options);
 
     public static async Task RunAsync(EtcdSettings settings, ActorSystem system, string node, CancellationToken stop)
     {
         var keys = new ListenKeys($"{EtcdSettings.Section}.port", $"{EtcdSettings.Section}.hostname and port");
+        var tls = TlsOf(settings);
         await using var http = await HttpHost.StartAsync(settings.Endpoint, keys, application => application.MapEtcd(), builder =>
         {
             builder.Services.AddSingleton(system).AddEtcd(settings.Options);
@@ -34,12 +33,15 @@ internal static class EtcdHost
             builder.Logging.AddSimpleConsole()
                 .AddFilter((category, level) => level >= LogLevel.Warning && category is "AkkaRaft.Etcd.EtcdServer");
             builder.WebHost.UseKestrelHttpsConfiguration()
-                .ConfigureKestrel(kestrel => kestrel.ListenEtcd(settings.Endpoint, HttpsOf(settings)))
+                .ConfigureKestrel(kestrel => kestrel.ListenEtcd(settings.Endpoint, tls?.Options))
                 .UseSockets(sockets => sockets.CreateBoundListenSocket = _ => Bind(settings, node));
         });
         Console.WriteLine($"{node} {Serves}{http.Url}.");
+        await (tls?.WatchAsync(system, stop) ?? Task.CompletedTask);
         await Task.Delay(Timeout.Infinite, stop);
     }
+
+    private static EtcdTls? TlsOf(EtcdSettings settings) => settings.Tls is { } identity ? new EtcdTls(identity) : null;
 
     /// <summary>Binds the configured port. If it is taken, picks a free port, unless <c>advertise-url</c> is set.</summary>
     private static Socket Bind(EtcdSettings settings, string node)
@@ -55,23 +57,4 @@ internal static class EtcdHost
             return SocketTransportOptions.CreateDefaultBoundListenSocket(new IPEndPoint(settings.Endpoint.Address, 0));
         }
     }
-
-    private static HttpsConnectionAdapterOptions? HttpsOf(EtcdSettings settings) => settings.Chain.Count == 0 ? null : new()
-    {
-        ServerCertificate = settings.Chain[0],
-        ServerCertificateChain = settings.Chain,
-        ClientCertificateMode = settings.ClientCas.Count > 0
-            ? ClientCertificateMode.RequireCertificate
-            : ClientCertificateMode.NoCertificate,
-        OnAuthenticate = (_, tls) =>
-        {
-            tls.CertificateChainPolicy = new X509ChainPolicy
-            {
-                TrustMode = X509ChainTrustMode.CustomRootTrust,
-                RevocationMode = X509RevocationMode.NoCheck,
-                DisableCertificateDownloads = true,
-            };
-            tls.CertificateChainPolicy.CustomTrustStore.AddRange(settings.ClientCas);
-        },
-    };
 }

@@ -3,14 +3,13 @@ using System.Runtime;
 using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.Data;
-using AkkaRaft.Diagnostics;
-using AkkaRaft.Hosting.Tls;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Observer;
 using AkkaRaft.Node.Terminal;
+using AkkaRaft.Remote.Tls;
 using AkkaRaft.Security;
 using AkkaRaft.Server;
 using AkkaRaft.Server.Host;
@@ -50,7 +49,7 @@ internal sealed class NodeHost(NodeConfiguration file, NodeSettings node, TlsIde
             Console.WriteLine(origins);
         }
 
-        using var identity = LoadIdentity(file, node.Config, node.Server);
+        var identity = LoadIdentity(file, node.Config, node.Server);
 
         // The health checks must answer while the node waits for its database. A restart would not help.
         await using var services = await NodeServices.StartAsync(node.Config, node.Server);
@@ -87,7 +86,7 @@ internal sealed class NodeHost(NodeConfiguration file, NodeSettings node, TlsIde
             Data = repair.Data,
             Repair = repair,
             Hooks = _observer?.Hooks ?? ServerHooks.None,
-            Certificates = [.. CertificatesOf(_etcd)],
+            Certificates = _etcd?.Tls is { } etcdTls ? [etcdTls] : [],
         };
         Exposure.Of(System).Add(_etcd is null ? services.Listeners : [EtcdHost.Describe(_etcd), .. services.Listeners]);
         try
@@ -127,13 +126,6 @@ internal sealed class NodeHost(NodeConfiguration file, NodeSettings node, TlsIde
 
         await System.WhenTerminated;
     }
-
-    /// <summary>The certificates of the etcd port. The library finds those of remoting itself.</summary>
-    private static IEnumerable<CertificateInUse> CertificatesOf(EtcdSettings? etcd) =>
-    [
-        .. etcd?.Chain.Select(each => CertificateInUse.Of($"the certificate {each.Subject} for etcd clients", each)) ?? [],
-        .. etcd?.ClientCas.Select(each => CertificateInUse.Of($"the CA certificate {each.Subject} for etcd clients", each)) ?? [],
-    ];
 
     private static async Task ServeEtcdAsync(
         EtcdSettings etcd, ActorSystem system, IActorRef raft, RaftSettings settings, CancellationToken stop)

@@ -10,6 +10,7 @@ using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Hosting;
 using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
 using AkkaRaft.Rules;
 using AkkaRaft.Server.Events;
 using AkkaRaft.Sharding.Entities;
@@ -78,6 +79,7 @@ internal sealed class HostedRegion(
         var props = Props.Create(() => new RegionActor(region, extractor, queryType, setup)).WithMailbox(GuardedMailbox.Id);
         _actor = system.ActorOf(props, RegionRequest.ActorNameOf(name));
         registry.TryRegister(type, _actor);
+        ClientRights.Of(system).Open(_actor);
 
         var repair = new RegionRepair(system, setup);
         var notice = OpeningNotice.Start(system, setup);

@@ -7,6 +7,7 @@ using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Hosting;
 using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
 using AkkaRaft.Security;
 using AkkaRaft.Server.Backups;
 using AkkaRaft.Settings;
@@ -32,6 +33,7 @@ internal sealed class RegionActor : ReceiveActor
     private readonly EntityRequests _requests;
     private readonly EntityShares[] _shares;
     private readonly BoundedLog _log = BoundedLog.For(Context);
+    private readonly ClientRights _clientRights = ClientRights.Of(Context.System);
 
     /// <summary>For each sender and entity with a request under way, the requests after it.</summary>
     private readonly Dictionary<Lane, Queue<EntityRequest>> _lanes = [];
@@ -82,7 +84,6 @@ internal sealed class RegionActor : ReceiveActor
     {
         Receive<RequestEnded>(OnEnded);
         Receive<BackupEnded>(ended => _node.Tell(ended));
-        Receive<RegionRequest>(GroupLookup.IsAsked, request => GroupLookup.AnswerAsync(_region, request).PipeTo(Sender));
         Receive<RegionRequest>(OnRegionRequest);
         Receive<ListStateMachines>(_ => Sender.Tell(HostedServers.Of(Context.System).Listed));
         Receive<BackupQuery>(OnBackupQuery);
@@ -90,7 +91,7 @@ internal sealed class RegionActor : ReceiveActor
         // Answering a reply would start an endless exchange.
         Receive<Raft.Reply>(Unhandled);
         Receive<Raft.Request>(request => OnMessage(request, request.ClusterId, request.CorrelationId));
-        Receive<AskMessage>(request => OnMessage(request, request.ClusterId, request.CorrelationId));
+        Receive<AskMessage>(OnAsk);
         ReceiveAny(message => OnMessage(message, clusterId: "", correlationId: null));
     }
 
@@ -108,13 +109,21 @@ internal sealed class RegionActor : ReceiveActor
 
     private void OnRegionRequest(RegionRequest request)
     {
-        if (request.NodeToRemove.Length > 0)
+        if (_clientRights.WhyDenied(request, Sender) is { } why)
         {
-            LogAct("the removal of a node", request.NodeToRemove);
+            Sender.Tell(new RegionAnswer(new RegionStatus(_region.Name, "", [], []), why));
+            return;
         }
-        else if (request.LostNodes.Count > 0)
+
+        if (GroupLookup.IsAsked(request))
         {
-            LogAct("a recovery", $"without {string.Join(", ", request.LostNodes)}");
+            GroupLookup.AnswerAsync(_region, request).PipeTo(Sender);
+            return;
+        }
+
+        if (request.NodeToRemove.Length > 0 || request.LostNodes.Count > 0)
+        {
+            LogAct(request);
         }
 
         AnswerAsync(request).PipeTo(Sender);
@@ -122,16 +131,37 @@ internal sealed class RegionActor : ReceiveActor
 
     private void OnBackupQuery(BackupQuery query)
     {
-        if (query is TakeBackup backup)
+        if (_clientRights.WhyDenied(query, Sender) is { } why)
         {
-            LogAct("a backup", backup.Label);
+            Sender.Tell(new Raft.QueryFailed(RejectionReason.InvalidCommand, $"The backup was refused: {why}.", RequestFacts.None));
+            return;
+        }
+
+        if (query is TakeBackup)
+        {
+            LogAct(query);
         }
 
         _downloads.Forward(query);
     }
 
-    private void LogAct(string act, string details) =>
-        AccessLog.OfRemoting(Context.System).AdmittedPoll(AccessLog.CallerOf(Sender), act, $"for {_region.Name} {details}");
+    private void OnAsk(AskMessage request)
+    {
+        if (_clientRights.WhyDenied(request, Sender) is { } why)
+        {
+            Reject(RejectionReason.InvalidCommand, $"{why}.", request.CorrelationId);
+            return;
+        }
+
+        OnMessage(request, request.ClusterId, request.CorrelationId);
+    }
+
+    private void LogAct(object request)
+    {
+        var log = AccessLog.OfRemoting(Context.System);
+        var (act, details) = AdministrativeAct.Of(request);
+        log.AdmittedPoll(log.CallerOf(Sender), act, $"for {_region.Name} {details}");
+    }
 
     /// <summary>Starts the scheduler of backups, if they have a directory.</summary>
     /// <remarks>One file holds all regions of the host, so only the first of them keeps the schedule.</remarks>

@@ -82,7 +82,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         _client = new RegionClient(setup, _peers, _outbox, _core.Replicas, WhyWaiting);
         _placement = new PlacementClient(ClientOf(RegionGroup.Placement));
         _admission = new NodeAdmission(setup, _peers);
-        _condition = new NodeCondition(setup, _core, _peers, [.. CertificateInUse.OfRemoting(system)], Exposure.Of(system), _log);
+        _condition = new NodeCondition(setup, _core, _peers, CertificateInUse.OfRemoting(system), Exposure.Of(system), _log);
         _metrics = new RegionMetrics(_core.Replicas, _peers, series);
 
         // From the other nodes, and from this node's callers.

@@ -13,7 +13,8 @@ namespace AkkaRaft.Sharding.Node;
 
 /// <summary>Describes a node for the health checks, and keeps the problems that belong to the node and not to one of its groups.</summary>
 internal sealed class NodeCondition(
-    NodeSetup setup, NodeCore core, PeerNodes peers, IReadOnlyList<CertificateInUse> certificates, Exposure exposure, ILoggingAdapter log)
+    NodeSetup setup, NodeCore core, PeerNodes peers, IReadOnlyList<ICertificateSource> certificates, Exposure exposure,
+    ILoggingAdapter log)
 {
     /// <summary>For how many election timeouts after its start a replica without a leader keeps the node from being ready.</summary>
     private const int ElectionsToWait = 20;
@@ -63,7 +64,8 @@ internal sealed class NodeCondition(
             }
         }
 
-        Problems.Update(ProblemKind.CertificateExpires, CertificateInUse.ProblemOf(certificates, setup.Self.Name, now)?.Description);
+        Problems.Update(ProblemKind.CertificateExpires, CertificateInUse.WhatExpires(certificates, setup.Self.Name, now));
+        Problems.Update(ProblemKind.CertificateNotLoaded, CertificateInUse.WhatIsNotLoaded(certificates, setup.Self.Name));
         Problems.Update(ProblemKind.Downed, peers.Cluster.IsDowned ? DownedNode.Description : null);
         Problems.Update(ProblemKind.Exposed, exposure.Problem?.Description);
         _log.Update([.. Problems.All]);

@@ -69,7 +69,7 @@ internal sealed class Replica(LocalReplica local, ReplicaServices node) : IServe
     public bool HasGaugesPerServer => false;
 
     /// <summary>A replica lists no certificates. The node warns about them, or each group would repeat the warning.</summary>
-    public IReadOnlyList<CertificateInUse> Certificates => [];
+    public IReadOnlyList<ICertificateSource> Certificates => [];
 
     public bool GathersProposals => true;
 

@@ -18,8 +18,8 @@ internal sealed record CertificateInUse(string Role, DateTimeOffset NotBefore, D
 
     public static CertificateInUse Of(string role, X509Certificate2 certificate) => new(role, certificate.NotBefore, certificate.NotAfter);
 
-    /// <summary>Returns Akka.Remote's certificate, unless TLS is off or the certificate is in the machine's store.</summary>
-    public static IEnumerable<CertificateInUse> OfRemoting(ActorSystem system)
+    /// <summary>Returns Akka.Remote's certificates, unless TLS is off or they are in the machine's store.</summary>
+    public static IReadOnlyList<ICertificateSource> OfRemoting(ActorSystem system)
     {
         var config = system.Settings.Config;
         if (!config.GetBoolean(TlsKey))
@@ -29,12 +29,12 @@ internal sealed record CertificateInUse(string Role, DateTimeOffset NotBefore, D
 
         if (system.Settings.Setup.Get<RemotingCertificates>() is { HasValue: true } known)
         {
-            return known.Value.All;
+            return [known.Value.Source];
         }
 
         if (system.Settings.Setup.Get<DotNettySslSetup>() is { HasValue: true } setup)
         {
-            return [Of(OwnRole, setup.Value.Certificate)];
+            return [new AkkasCertificate(setup.Value.Certificate)];
         }
 
         if (config.GetString($"{Section}.path") is not { Length: > 0 } path)
@@ -45,7 +45,7 @@ internal sealed record CertificateInUse(string Role, DateTimeOffset NotBefore, D
         try
         {
             using var certificate = X509CertificateLoader.LoadPkcs12FromFile(path, config.GetString($"{Section}.password"));
-            return [Of(OwnRole, certificate)];
+            return [new AkkasCertificate(certificate)];
         }
         catch (CryptographicException failure)
         {
@@ -54,11 +54,19 @@ internal sealed record CertificateInUse(string Role, DateTimeOffset NotBefore, D
         }
     }
 
-    /// <summary>Returns a problem if one of the certificates of a server or a region's node expires soon; otherwise null.</summary>
-    public static ServerProblem? ProblemOf(IEnumerable<CertificateInUse> certificates, ServerId owner, DateTimeOffset now)
+    /// <summary>Describes the certificates of a server or a region's node that expire soon. Returns null if there are none.</summary>
+    public static string? WhatExpires(IReadOnlyList<ICertificateSource> sources, ServerId owner, DateTimeOffset now)
     {
-        var expiring = string.Join(", and ", certificates.Select(certificate => certificate.Warning(now)).OfType<string>());
-        return expiring.Length > 0 ? new(ProblemKind.CertificateExpires, $"on {owner}, {expiring}. Replace it, and restart {owner}") : null;
+        var warnings = sources.SelectMany(source => source.InUse).Select(certificate => certificate.Warning(now)).OfType<string>().ToList();
+        var restart = sources.Any(source => source is AkkasCertificate) ? $", and restart {owner}" : "";
+        return warnings.Count == 0 ? null : $"on {owner}, {string.Join(", and ", warnings.Distinct())}. Replace it{restart}";
+    }
+
+    /// <summary>Describes the files that have changed, but cannot be used. Returns null if there are none.</summary>
+    public static string? WhatIsNotLoaded(IReadOnlyList<ICertificateSource> sources, ServerId owner)
+    {
+        var failures = string.Join(' ', sources.Select(source => source.Failure).OfType<string>());
+        return failures.Length == 0 ? null : $"{owner} still uses its earlier TLS files. {failures.TrimEnd('.')}";
     }
 
     /// <summary>
@@ -75,5 +83,13 @@ internal sealed record CertificateInUse(string Role, DateTimeOffset NotBefore, D
 
         var date = NotAfter.UtcDateTime.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
         return $"{Role} {(left > TimeSpan.Zero ? "expires" : "expired")} on {date}";
+    }
+
+    /// <summary>The certificate of Akka's own TLS transport, as it was at the start.</summary>
+    private sealed class AkkasCertificate(X509Certificate2 certificate) : ICertificateSource
+    {
+        public IReadOnlyList<CertificateInUse> InUse { get; } = [Of(OwnRole, certificate)];
+
+        public string? Failure => null;
     }
 }

@@ -2,8 +2,11 @@ using Akka.Actor.Setup;
 
 namespace AkkaRaft.Diagnostics;
 
-/// <summary>Tells the servers of an actor system which certificates its TLS uses, so that they can warn before one expires.</summary>
-internal sealed class RemotingCertificates(IReadOnlyList<CertificateInUse> all) : Setup
+/// <summary>Tells the servers of an actor system that AkkaRaft's transport does its TLS, and with which certificates.</summary>
+internal sealed class RemotingCertificates(ICertificateSource source, bool hasClientRole) : Setup
 {
-    public IReadOnlyList<CertificateInUse> All => all;
+    public ICertificateSource Source => source;
+
+    /// <summary>Whether there is a CA for clients. Without one, each trusted certificate is a member's.</summary>
+    public bool HasClientRole => hasClientRole;
 }

@@ -31,7 +31,9 @@ internal sealed class ServerDiagnostics : IDisposable
     public WriteTraces Traces { get; }
 
     /// <summary>When the first of the certificates expires; null without TLS.</summary>
-    public DateTimeOffset? CertificateExpiry { get; init; }
+    public IReadOnlyList<ICertificateSource> Certificates { get; init; } = [];
+
+    public DateTimeOffset? CertificateExpiry => Certificates.SelectMany(source => source.InUse).Min(each => (DateTimeOffset?)each.NotAfter);
 
     public StateMachineGauges StateMachine { get; set; } = new(Sessions: 0, RulesVersion: 1, FailedAt: LogIndex.Zero, DivergedAt: null);
 

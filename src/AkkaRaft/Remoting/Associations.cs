@@ -4,6 +4,7 @@ using Akka.Event;
 using Akka.Remote;
 using Akka.Remote.Transport;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Security;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.Remoting;
@@ -176,7 +177,8 @@ internal sealed class Associations : IExtension
         values[node] = value;
     }
 
-    private bool MayBeRenewed(Address node) => _provider is not null && node.HasGlobalScope && !_provider.HasAddress(node);
+    private bool MayBeRenewed(Address node) =>
+        _provider is not null && node.HasGlobalScope && !_provider.HasAddress(node) && !ClientAddress.IsClients(node);
 
     private Connection? ConnectionTo(Address node)
     {
@@ -227,6 +229,9 @@ internal sealed class Associations : IExtension
     {
         switch (message)
         {
+            case AssociationEvent ofClient when ClientAddress.IsClients(ofClient.RemoteAddress):
+                // Such an address has only one connection, so there is nothing to repair. Clients must not crowd members out.
+                break;
             case AssociatedEvent made:
                 if (IsEstablished(made.RemoteAddress))
                 {
@@ -302,7 +307,7 @@ internal sealed class Associations : IExtension
             Context.System.EventStream.Subscribe(Self, typeof(QuarantinedEvent));
 
             // The events of the links that exist already have been missed.
-            foreach (var node in associations._endpoints.Nodes)
+            foreach (var node in associations._endpoints.Nodes.Where(each => !ClientAddress.IsClients(each)))
             {
                 associations.Suspect(node);
             }

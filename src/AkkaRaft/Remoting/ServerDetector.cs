@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote;
+using AkkaRaft.Security;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.Remoting;
@@ -43,7 +44,7 @@ internal sealed class ServerDetector : ReceiveActor, IWithTimers
     /// </summary>
     private void Ask(Address node)
     {
-        if (_associations.LiftsBans)
+        if (_associations.LiftsBans && !ClientAddress.IsClients(node))
         {
             Context.ActorSelection($"{node}{NamedSettings.PathOf(name: null)}").Tell(new Identify($"{node}"));
         }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Akka.Actor;
@@ -28,6 +29,9 @@ internal sealed class AccessLog
     private readonly BoundedLog _log;
     private readonly Dictionary<string, TimeSpan> _lastPolls = [];
 
+    /// <summary>For the <see cref="ClientAddress"/> of each open connection: its IP address and its certificate, in words.</summary>
+    private readonly ConcurrentDictionary<Address, string> _clients = new();
+
     public AccessLog(ActorSystem system, string listener)
     {
         _system = system;
@@ -48,19 +52,28 @@ internal sealed class AccessLog
 
     public static AccessLog OfRemoting(ActorSystem system) => BySystem.GetValue(system, _ => new AccessLog(system, AkkaPort));
 
-    /// <summary>
-    /// Describes the sender of a message by the address that the message names. Akka.Remote does not tell the receiver which connection a
-    /// message came from.
-    /// </summary>
-    public static string CallerOf(IActorRef sender, string? user = null) =>
-        CallerOf(sender is RemoteActorRef ? $"{sender.Path.Address}" : "this process", user);
-
     public static string CallerOf(string address, string? user = null) =>
         user is null ? $"a caller at {address}" : $"the user '{user}' at {address}";
 
+    /// <summary>
+    /// Describes the sender of a message: a client by its connection, and a member by the address that the message names.
+    /// </summary>
+    public string CallerOf(IActorRef sender, string? user = null)
+    {
+        var address = sender.Path.Address;
+        return CallerOf(sender is RemoteActorRef ? _clients.GetValueOrDefault(address) ?? $"{address}" : "this process", user);
+    }
+
+    public void Introduce(Address client, string caller) => _clients[client] = caller;
+
+    public void Forget(Address client) => _clients.TryRemove(client, out _);
+
+    /// <summary>Counts a refusal that the caller logs itself.</summary>
+    public void Count(RefusalKind kind) => RaftMetrics.Refusals.Add(1, Listener, ReasonOf(kind));
+
     public void Refused(RefusalKind kind, string caller, string request, string why)
     {
-        RaftMetrics.Refusals.Add(1, Listener, ReasonOf(kind));
+        Count(kind);
         _log.About($"{_listener} {kind}").Warning(
             "The {Listener} port refused {Request} from {Caller}: {Why}", _listener, OneLine(request), OneLine(caller), OneLine(why));
     }

@@ -36,6 +36,8 @@ internal sealed class Exposure(ActorSystem system)
 
     private Address Address => ((ExtendedActorSystem)system).Provider.DefaultAddress;
 
+    private bool HasClientRole => system.Settings.Setup.Get<RemotingCertificates>() is { HasValue: true, Value.HasClientRole: true };
+
     public static Exposure Of(ActorSystem system) => BySystem.GetValue(system, _ => new Exposure(system));
 
     /// <summary>Adds the ports that are not Akka's. Those that come after the first server's start are not in its log entry.</summary>
@@ -96,7 +98,7 @@ internal sealed class Exposure(ActorSystem system)
         var reader = SettingsReader.WithDefaults(system.Settings.Config);
         var bound = reader.Config.GetString(RemotePort.HostKey) is { Length: > 0 } host ? host : "0.0.0.0";
         var port = reader.Config.GetInt($"{AkkaChecks.Tcp}.port") is > 0 and var configured ? configured : Address.Port;
-        var listener = new Listener("Akka.Remote", $"{bound}:{port}", Listener.Certified);
+        var listener = new Listener("Akka.Remote", $"{bound}:{port}", HasClientRole ? Listener.ByRole : Listener.AllMembers);
         if ((RemotePort.WhyOpen(reader.Config) ?? WhySetupIsOpen()) is not { } opening)
         {
             return listener;
@@ -127,7 +129,9 @@ internal sealed class Exposure(ActorSystem system)
     private void WarnIfUnguarded(string reason)
     {
         using var scope = _gate.EnterScope();
-        if (_hasWarned || !Address.HasGlobalScope || RemoteGuards.MissingIn(system) is not { Count: > 0 } missing)
+
+        // The transport keeps clients from all that the guards prevent, and members are trusted.
+        if (_hasWarned || HasClientRole || !Address.HasGlobalScope || RemoteGuards.MissingIn(system) is not { Count: > 0 } missing)
         {
             return;
         }

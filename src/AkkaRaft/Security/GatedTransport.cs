@@ -1,6 +1,7 @@
 using System.Net;
 using Akka.Actor;
 using Akka.Remote.Transport;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Settings;
 using Google.Protobuf;
 
@@ -8,10 +9,12 @@ namespace AkkaRaft.Security;
 
 /// <summary>
 /// Puts a <see cref="ConnectionGate"/> in front of any transport of Akka.Remote. Unlike Akka's own adapters, it changes no address. A
-/// connection is admitted with its first frame: Akka closes it unless that is a handshake, and with TLS it has shown its certificate.
+/// connection is admitted with its first frame: Akka closes it unless that is a handshake.
 /// </summary>
 internal sealed class GatedTransport : Transport
 {
+    public const string TotalAdvice = $". Raise {RemotePort.TotalKey}, and the process's limit on open files";
+
     /// <summary>The divisor for this port's share of the free file descriptors. The etcd port may take half of them.</summary>
     private const int DescriptorParts = 4;
 
@@ -20,18 +23,23 @@ internal sealed class GatedTransport : Transport
 
     private GatedTransport(Transport transport, ActorSystem system)
     {
-        var reader = SettingsReader.WithDefaults(system.Settings.Config);
-        var limits = new ConnectionLimits(reader.Number(RemotePort.TotalKey), reader.Number(RemotePort.PendingKey))
-        {
-            TotalAdvice = $". Raise {RemotePort.TotalKey}, and the process's limit on open files",
-            PendingAdvice = $". Raise {RemotePort.PendingKey} if many clients share it",
-        };
-        _gate = new ConnectionGate(limits.WithinDescriptors(DescriptorParts), () => AccessLog.OfRemoting(system), TimeProvider.System);
+        _gate = new ConnectionGate(LimitsOf(system), () => AccessLog.OfRemoting(system), TimeProvider.System);
         _transport = transport;
         System = system;
         Config = transport.Config;
         SchemeIdentifier = transport.SchemeIdentifier;
         MaximumPayloadBytes = transport.MaximumPayloadBytes;
+    }
+
+    public static ConnectionLimits LimitsOf(ActorSystem system)
+    {
+        var reader = SettingsReader.WithDefaults(system.Settings.Config);
+        var limits = new ConnectionLimits(reader.Number(RemotePort.TotalKey), reader.Number(RemotePort.PendingKey))
+        {
+            TotalAdvice = TotalAdvice,
+            PendingAdvice = $". Raise {RemotePort.PendingKey} if many clients share it",
+        };
+        return limits.WithinDescriptors(DescriptorParts);
     }
 
     public override async Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
@@ -63,7 +71,9 @@ internal sealed class GatedTransport : Transport
     /// <summary>Wraps a transport in the gate. Akka.Remote creates this class by its name in <c>akka.remote.adapters</c>.</summary>
     internal sealed class Provider : ITransportAdapterProvider
     {
-        public Transport Create(Transport wrappedTransport, ExtendedActorSystem system) => new GatedTransport(wrappedTransport, system);
+        // With TLS, our transport has the gate itself, because it must also cover the handshakes.
+        public Transport Create(Transport wrappedTransport, ExtendedActorSystem system) =>
+            system.Settings.Setup.Get<RemotingCertificates>().HasValue ? wrappedTransport : new GatedTransport(wrappedTransport, system);
     }
 
     private sealed class Acceptor(ConnectionGate gate, IAssociationEventListener akka) : IAssociationEventListener

@@ -9,6 +9,8 @@ internal sealed record Listener(string Name, string Address, string Audience)
     public const string ThisMachine = "anyone on this machine";
     public const string Anyone = "anyone who can reach it";
     public const string Certified = "callers with a trusted certificate";
+    public const string AllMembers = $"{Certified}, each as a member, because no CA for clients is set";
+    public const string ByRole = $"{Certified}, as members or as clients";
 
     /// <summary>How to close the listener, if it gives data to strangers on other machines; otherwise null.</summary>
     public string? Remedy { get; init; }

@@ -14,6 +14,12 @@ internal enum RefusalKind
     /// <summary>The user lacks the permission.</summary>
     Denied,
 
+    /// <summary>The TLS handshake has failed, or the connection's certificate is no longer trusted.</summary>
+    Certificate,
+
+    /// <summary>The caller has a client's certificate, and the request needs a member's.</summary>
+    Role,
+
     /// <summary>The listener does not serve such a caller at all.</summary>
     Closed,
 

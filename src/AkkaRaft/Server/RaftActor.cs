@@ -63,10 +63,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             Scheduler = host.Hooks.SchedulerOf(Context.System),
             Logger = new RaftServerLogger(BoundedLog.For(Context), settings, host.RoutineLogLevel),
             Commands = host.CommandsAt(((ExtendedActorSystem)Context.System).Provider.DefaultAddress, Context.Parent.Path),
-            Diagnostics = new ServerDiagnostics(host.Metrics, _options.MaxWriteStall)
-            {
-                CertificateExpiry = host.Certificates.Min(certificate => (DateTimeOffset?)certificate.NotAfter),
-            },
+            Diagnostics = new ServerDiagnostics(host.Metrics, _options.MaxWriteStall) { Certificates = host.Certificates },
         };
         _protocolTimers = new ProtocolTimers(_server, _options);
         _journal = new ServerJournal(settings, _server, stateMachines.StateFormat, host.Data)

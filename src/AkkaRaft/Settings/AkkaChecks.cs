@@ -210,10 +210,7 @@ internal static class AkkaChecks
             $"{Tcp}.byte-order",
             "little-endian or big-endian is expected");
         var transport = ClassNames.Check<Transport>(reader, $"{Tcp}.transport-class")!;
-
-        // AkkaRaft's transport for TLS wraps DotNetty's.
-        var isDotNetty = transport.Namespace == typeof(DotNettySslSetup).Namespace || reader.Switch($"{Tcp}.enable-ssl");
-        if (hasRemoting && isDotNetty)
+        if (hasRemoting && transport.Namespace == typeof(DotNettySslSetup).Namespace)
         {
             reader.Size(SettingsChecks.FrameKey, min: SmallestFrameBytes, max: int.MaxValue);
         }

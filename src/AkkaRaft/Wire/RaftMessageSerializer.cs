@@ -15,7 +15,12 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
 
     internal const string ReadEventsManifest = "e";
 
+    internal const string ListManifest = "l";
+
     private const string EntriesManifest = "je";
+
+    /// <summary>The manifests of the messages that begin a request. Reading one of them runs no other serializer.</summary>
+    internal static readonly IReadOnlySet<string> RequestManifests = new HashSet<string> { "c", "s", "u", "um", "g", "bt", ListManifest };
 
     private static readonly Format[] InternalFormats =
     [
@@ -25,7 +30,7 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
         Plain<ServerRequest, Proto.ClientRequest>("s", ProtoWriter.Write, ProtoReader.Read),
         Plain<StatusAnswer, Proto.StatusAnswer>("sa", ProtoWriter.Write, ProtoReader.Read),
         Plain<ReportMessage, Proto.StateReport>("r", ProtoWriter.Write, ProtoReader.Read),
-        Plain<ListStateMachines, Proto.ListStateMachines>("l", _ => new(), _ => new ListStateMachines()),
+        Plain<ListStateMachines, Proto.ListStateMachines>(ListManifest, _ => new(), _ => new ListStateMachines()),
         Plain<StateMachineList, Proto.StateMachineList>("la", ProtoWriter.Write, ProtoReader.Read),
         Plain<RegionRequest, Proto.RegionRequest>("g", RegionFormat.Write, RegionFormat.Read),
         Plain<RegionAnswer, Proto.RegionAnswer>("ga", RegionFormat.Write, RegionFormat.Read),

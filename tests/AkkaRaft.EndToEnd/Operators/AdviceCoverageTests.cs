@@ -13,7 +13,7 @@ public sealed class AdviceCoverageTests
     [
         "AdministrationCommands: akkaraft status", "CommandLine: akkaraft status", "HandlerCommand: akkaraft handler",
         "HostedData: akkaraft recover", "NodeObserver: akkaraft cluster", "NodeRemoting: akkaraft speak", "NodeSettings: akkaraft reads",
-        "DirectoryIdentity: akkaraft inspect", "TlsIdentity: akkaraft client",
+        "DirectoryIdentity: akkaraft inspect",
     ];
 
     [Fact]

@@ -37,8 +37,8 @@ public sealed class NodeSettingsTests
     [Theory]
     [InlineData("akkaraft.event-loop=on", true)]
     [InlineData("akkaraft.event-loop=off", false)]
-    [InlineData("akka.remote.dot-netty.tcp.enable-ssl=on", false)]
-    public void A_node_on_Linux_has_an_event_loop_unless_it_is_told_not_to_or_has_TLS(string setting, bool onLinux)
+    [InlineData("akka.remote.dot-netty.tcp.enable-ssl=on", true)]
+    public void A_node_on_Linux_has_an_event_loop_unless_it_is_told_not_to(string setting, bool onLinux)
     {
         var expected = onLinux && OperatingSystem.IsLinux();
         var config = NodeRemoting.AddTo(File(setting).Config);

@@ -1,6 +1,6 @@
-using AkkaRaft.Hosting.Tls;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Remote.Tls;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.Node.Tests.Connection;
@@ -58,11 +58,12 @@ public sealed class TlsFilesTests : IDisposable
 
         _authority.Issue(_tls.Folder, "node1", host: "elsewhere.example");
         Assert.Contains("for another host name", Assert.Throws<TlsFileException>(() => NodeTls.Load(files, "127.0.0.1")).Message);
-        NodeTls.Load(files with { ValidateHostName = false }, "127.0.0.1").Dispose();
+        NodeTls.Load(files with { ValidateHostName = false }, "127.0.0.1");
     }
 
     [Theory]
     [InlineData("akka.remote.dot-netty.tcp.enable-ssl = off", "akka.remote.dot-netty.tcp.enable-ssl is off")]
+    [InlineData("akkaraft.tls.crl = a, akka.remote.dot-netty.tcp.ssl.require-mutual-authentication = off", "when akkaraft.tls.crl is")]
     [InlineData("akkaraft.tls.keys = a", "akkaraft.tls.keys is not a setting")]
     [InlineData("akkaraft.tls.key = \"\"", "akkaraft.tls.key is missing")]
     [InlineData("akkaraft.tls.validate-host-name = maybe", "akkaraft.tls.validate-host-name is 'maybe'")]
@@ -70,6 +71,14 @@ public sealed class TlsFilesTests : IDisposable
     {
         var file = NodeConfiguration.Load(Write($"{_tls.Overrides}\n{setting}").ConfigFile);
         Assert.Contains(refusal, Assert.ThrowsAny<Exception>(() => NodeSettings.Load(file)).Message);
+    }
+
+    [Fact]
+    public void Akkas_own_certificate_settings_are_refused()
+    {
+        var file = NodeConfiguration.Load(Write("akka.remote.dot-netty.tcp { enable-ssl = on, ssl.certificate.path = a.pfx }").ConfigFile);
+
+        Assert.Contains("akkaraft.tls must then name the files", Assert.ThrowsAny<Exception>(() => NodeSettings.Load(file)).Message);
     }
 
     [Fact]

@@ -100,7 +100,7 @@ public sealed class EventLoopTests : IDisposable
         await stream.WriteAsync(flood).AsTask().WaitAsync(Patience);
 
         // A read may also complete the frame that the previous one has begun.
-        Assert.InRange(await busy.LongestBacklog.WaitAsync(Patience), 1, (_loop.ReadBuffer.Length / frameBytes) + 1);
+        Assert.InRange(await busy.LongestBacklog.WaitAsync(Patience), 1, (LoopStream.BytesPerPoll / frameBytes) + 1);
     }
 
     [Fact]
@@ -149,6 +149,36 @@ public sealed class EventLoopTests : IDisposable
     }
 
     [Fact]
+    public async Task A_client_that_takes_no_replies_is_not_read_until_it_does()
+    {
+        var (near, far) = await PairAsync();
+        var received = new Received();
+        var connection = Connected(near, received, maxFrameBytes: 1 << 20);
+        connection.PausesForReplies = true;
+        var left = 0L;
+        while (connection.Write(ByteString.CopyFrom(new byte[1 << 20])))
+        {
+            left += sizeof(int) + (1 << 20);
+        }
+
+        // A read that has begun takes the first request. The loop polls after each of the others.
+        for (var round = 0; round < 20; round++)
+        {
+            await far.SendAsync(new byte[sizeof(int)]);
+            await DoneAsync();
+            await DoneAsync();
+        }
+
+        Assert.True(near.Available > 0);
+        for (var buffer = new byte[1 << 20]; left > 0;)
+        {
+            left -= await far.ReceiveAsync(buffer).WaitAsync(Patience);
+        }
+
+        await received.FramesAsync(20);
+    }
+
+    [Fact]
     public async Task The_end_of_the_other_side_is_told_and_nothing_can_be_written_then()
     {
         var (near, far) = await PairAsync();
@@ -187,7 +217,7 @@ public sealed class EventLoopTests : IDisposable
             Array.ForEach(added, expected.Enqueue);
 
             var count = random.Next(step % 100 == 0 ? queue.Count + 1 : Math.Min(queue.Count, 3000) + 1);
-            Assert.True(queue.Bytes[..count].SequenceEqual(expected.Take(count).ToArray()));
+            Assert.True(queue.Bytes.Span[..count].SequenceEqual(expected.Take(count).ToArray()));
             queue.Discard(count);
             for (var taken = 0; taken < count; taken++)
             {
@@ -212,7 +242,8 @@ public sealed class EventLoopTests : IDisposable
     private TcpConnection Connected(Socket socket, IHandleEventListener listener, int maxFrameBytes = MaxFrameBytes)
     {
         var address = new Address("tcp", "spec", "127.0.0.1", 1);
-        var connection = new TcpConnection(socket, _loop, maxFrameBytes, address, address, NoLogger.Instance, _ => { });
+        var connection = new TcpConnection(socket, _loop, maxFrameBytes, address, address, NoLogger.Instance);
+        connection.Open();
         connection.ReadHandlerSource.SetResult(listener);
         return connection;
     }

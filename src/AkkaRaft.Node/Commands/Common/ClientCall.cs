@@ -2,11 +2,11 @@ using System.CommandLine;
 using System.Text.Json;
 using Akka.Actor;
 using AkkaRaft.Core;
-using AkkaRaft.Hosting.Tls;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Errors;
+using AkkaRaft.Remote.Tls;
 using AkkaRaft.Settings;
 using Spectre.Console;
 
@@ -48,7 +48,7 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
 
     public TimeSpan Timeout => TimeoutOr(seconds: 10);
 
-    /// <summary>How long a silent node gets. With TLS, a handshake can be slow, or time out and be repeated.</summary>
+    /// <summary>How long a silent node gets. The first TLS handshake of a process can take seconds on a busy machine.</summary>
     public TimeSpan ConnectPatience => UsesTls ? TimeSpan.FromSeconds(Math.Min(8, Timeout.TotalSeconds)) : StatusReport.Patience;
 
     public bool Json => parsed.GetValue<bool>(JsonOption);
@@ -186,10 +186,10 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
         var tls = _identity switch
         {
             null => $"it may require TLS (pass {TlsCa}, {TlsCertificate} and {TlsKey})",
-            { IsPlaceholder: true } =>
-                $"it may require a client certificate (pass {TlsCertificate} and {TlsKey}), or not use TLS (leave out {TlsCa})",
-            _ => $"it may refuse this client's certificate ({_identity.Certificate.Subject}, signed by {_identity.Certificate.Issuer}),"
+            { Current.Own.TargetCertificate: var own } =>
+                $"it may refuse this client's certificate ({own.Subject}, signed by {own.Issuer}),"
                 + $" or not use TLS (leave out {TlsCa}, {TlsCertificate} and {TlsKey})",
+            _ => $"it may require a client certificate (pass {TlsCertificate} and {TlsKey}), or not use TLS (leave out {TlsCa})",
         };
         return _identity?.LastRefusal
             ?? $"If {node} is running, its actor system may not be named '{SystemName}' (use {ContactOption} NAME@{node}), or {tls}."

@@ -172,9 +172,14 @@ internal sealed class ProblemMonitor(
             yield return problem;
         }
 
-        if (CertificateInUse.ProblemOf(host.Certificates, Id, system.Scheduler.Now) is { } expiry)
+        if (CertificateInUse.WhatExpires(host.Certificates, Id, system.Scheduler.Now) is { } expiry)
         {
-            yield return expiry;
+            yield return new(ProblemKind.CertificateExpires, expiry);
+        }
+
+        if (CertificateInUse.WhatIsNotLoaded(host.Certificates, Id) is { } notLoaded)
+        {
+            yield return new(ProblemKind.CertificateNotLoaded, notLoaded);
         }
 
         // A region's node reports this once for all its replicas.

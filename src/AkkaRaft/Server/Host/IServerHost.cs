@@ -81,7 +81,7 @@ internal interface IServerHost
     bool HasGaugesPerServer { get; }
 
     /// <summary>The certificates to warn about before they expire.</summary>
-    IReadOnlyList<CertificateInUse> Certificates { get; }
+    IReadOnlyList<ICertificateSource> Certificates { get; }
 
     /// <summary>Whether the server should report that Akka.Cluster has downed its node.</summary>
     bool IsDowned(ActorSystem system);

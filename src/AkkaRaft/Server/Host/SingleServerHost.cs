@@ -32,7 +32,7 @@ internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
 
     public StateMachineList StateMachines { get; init; } = new([]);
 
-    public IReadOnlyList<CertificateInUse> Certificates { get; init; } = [];
+    public IReadOnlyList<ICertificateSource> Certificates { get; init; } = [];
 
     public Action? WhenRefused { get; init; }
 

@@ -2,6 +2,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
 using AkkaRaft.Rules;
 using AkkaRaft.Security;
 using AkkaRaft.Server.Protocol;
@@ -13,7 +14,8 @@ namespace AkkaRaft.Server.Requests;
 /// from a state that may lack the current permissions.
 /// </summary>
 internal sealed class AccessControl(
-    ServerContext server, StateMachineFactory stateMachines, PendingRequests pending, RequestGate gate, Exposure exposure)
+    ServerContext server, StateMachineFactory stateMachines, PendingRequests pending, RequestGate gate, Exposure exposure,
+    ClientRights clientRights)
 {
     /// <summary>Whether the state has been current once since the start. Until then, it may lack users and permissions.</summary>
     private bool _hasCaughtUp;
@@ -31,6 +33,12 @@ internal sealed class AccessControl(
     /// <summary>Returns why a request is denied, or null. Each kind of request must be listed here.</summary>
     public Denial? WhyDenied(ClientRequest request)
     {
+        if (clientRights.WhyDenied(request, request.Client) is { } why)
+        {
+            var isForStateMachine = request is QueryRequest or ProposeRequest { Entry: SessionCommand or Command };
+            return new Denial(isForStateMachine ? RejectionReason.InvalidCommand : RejectionReason.InvalidChange, why);
+        }
+
         switch (request)
         {
             case GetStatus or SaltRequest:

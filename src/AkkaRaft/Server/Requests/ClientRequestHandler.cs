@@ -7,6 +7,7 @@ using AkkaRaft.Core.Log;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
 using AkkaRaft.Rules;
 using AkkaRaft.Security;
 using AkkaRaft.Server.Events;
@@ -38,8 +39,9 @@ internal sealed class ClientRequestHandler(
 
     public MemberChanges Members => field ??= new(context, host, server, peers.Directory, Pending);
 
-    public AccessControl Access =>
-        field ??= new(server, stateMachines, Pending, new RequestGate(context.System, host, stateMachines), Exposure.Of(context.System));
+    public AccessControl Access => field ??= new(
+        server, stateMachines, Pending, new RequestGate(context.System, host, stateMachines), Exposure.Of(context.System),
+        ClientRights.Of(context.System));
 
     public EventHandlerTable EventHandlers { get; } = new(host.Settings, server);
 
@@ -60,15 +62,18 @@ internal sealed class ClientRequestHandler(
         _received += Math.Max(1, message.Requests.Count);
 
         // A forwarded message keeps the client as its sender, so the forwarding server's address cannot be checked.
-        if (message.Forwarding is not null && !peers.Filter.Accepts(message.Forwarding))
+        var hasClientRole = ClientAddress.IsClient(client);
+        if (message.Forwarding is not null && (hasClientRole || !peers.Filter.Accepts(message.Forwarding)))
         {
             return [];
         }
 
+        // Only this node can reach a caller with a client's certificate. So it is told who the leader is, as if it had been forwarded.
+        var isForwarded = message.Forwarding is not null || hasClientRole;
         List<RaftInput> inputs = [];
         foreach (var request in message.Requests)
         {
-            var received = request with { Client = client, IsForwarded = message.Forwarding is not null };
+            var received = request with { Client = client, IsForwarded = isForwarded };
             inputs.AddRange(Add(received, message));
         }
 

@@ -18,6 +18,7 @@ internal sealed class PendingAsks(
     private static readonly TimeSpan FactsTimeout = TimeSpan.FromMilliseconds(500);
 
     private readonly AskCodec _codec = new(payloads, settings.Protocol.MaxCommandBytes, settings.MaxAnswerBytes);
+    private readonly ClientRights _clientRights = ClientRights.Of(context.System);
     private readonly Dictionary<long, PendingAsk> _pending = [];
 
     /// <summary>The pending queries that wait for a change of the state. They cause no work until then.</summary>
@@ -43,7 +44,7 @@ internal sealed class PendingAsks(
         var ask = new PendingAsk(message.Request with { Id = _lastId, MaxAnswerBytes = frame }, context.Sender, Now)
         {
             Deadline = Now + settings.RequestTimeout,
-            Failure = message.Refusal ?? _codec.WhyRefused(message, settings.ClusterId),
+            Failure = message.Refusal ?? WhyDenied(message) ?? _codec.WhyRefused(message, settings.ClusterId),
             ResultKind = message.ResultKind,
             CorrelationId = message.CorrelationId,
         };
@@ -118,6 +119,10 @@ internal sealed class PendingAsks(
             Fail(ask, ask.Failure ?? Unanswered(ask, $"{(ask.Request is ServerRequest ? "it" : settings.ServerId)} has stopped"));
         }
     }
+
+    /// <summary>Checks the sender's rights. The server cannot do that, because it sees this actor as the sender.</summary>
+    private Rejection? WhyDenied(AskMessage message) =>
+        _clientRights.WhyDenied(message, context.Sender) is { } why ? AskCodec.Refuse(RejectionReason.InvalidCommand, why) : null;
 
     private string? WhyOverloaded()
     {

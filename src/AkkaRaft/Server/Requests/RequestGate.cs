@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Remote;
-using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
 using AkkaRaft.Rules;
 using AkkaRaft.Security;
@@ -25,8 +24,8 @@ internal sealed class RequestGate(ActorSystem system, IServerHost host, StateMac
         }
 
         var verdict = stateMachines.Attached?.JudgeToken(request.Token, needsRoot: true) ?? Verdict.Anonymous;
-        var caller = AccessLog.CallerOf(request.Client, verdict.User);
-        var (act, details) = Describe(request, backup);
+        var caller = _log.CallerOf(request.Client, verdict.User);
+        var (act, details) = AdministrativeAct.Of((object?)backup ?? request);
         if (verdict.Refusal is not null)
         {
             _log.Refused(verdict.Kind ?? RefusalKind.Denied, caller, act, verdict.Why);
@@ -74,7 +73,7 @@ internal sealed class RequestGate(ActorSystem system, IServerHost host, StateMac
             return;
         }
 
-        var caller = AccessLog.CallerOf(request.Client, verdict.User);
+        var caller = _log.CallerOf(request.Client, verdict.User);
         var name = (decoded as INamedRequest)?.Name ?? "a session";
         if (verdict.Kind is { } kind)
         {
@@ -85,20 +84,4 @@ internal sealed class RequestGate(ActorSystem system, IServerHost host, StateMac
             _log.Admitted(caller, name, verdict.Act!);
         }
     }
-
-    private static (string Act, string Details) Describe(ClientRequest request, TakeBackup? backup) => request switch
-    {
-        _ when backup is not null => ("a backup", backup.Label),
-        TransferRequest transfer => ("a transfer of leadership", $"to {transfer.Target?.Value ?? "any member"}"),
-        ChangeMembersRequest change => ("a change of members", string.Join(", ", change.Changes)),
-        TakeSnapshotRequest snapshot => ("a snapshot", $"at entry {snapshot.Covering}"),
-        FormClusterRequest form => ("a formation", $"without {string.Join(", ", form.Absent)}"),
-        ReadLogRequest => ("a read of the log", ""),
-        ProposeRequest { Entry: SkipEntry skip } => ("a skip", $"of entry {skip.Skipped}"),
-        ProposeRequest { Entry: ActivateRules rules } => ("an activation", $"of version {rules.Version}"),
-        ProposeRequest { Entry: HandlerChange { Action: HandlerAction.Skip } skip } =>
-            ("a skip", $"of event {skip.Position} for the handler '{skip.Handler}'"),
-        ProposeRequest { Entry: HandlerChange change } => ("a change of an event handler", $"({change.Action} '{change.Handler}')"),
-        _ => ("a comparison of states", ""),
-    };
 }

@@ -1,10 +1,11 @@
 using Akka.Actor;
 using Akka.Hosting;
 using Akka.Remote.Transport.DotNetty;
-using AkkaRaft.Dispatch;
+using AkkaRaft.Remote;
+using AkkaRaft.Remote.Tls;
 using AkkaRaft.Settings;
 
-namespace AkkaRaft.Hosting.Tls;
+namespace AkkaRaft.Hosting;
 
 /// <summary>Turns TLS on in a host, and refuses to start if it would not work.</summary>
 internal static class HostedTls
@@ -17,14 +18,15 @@ internal static class HostedTls
         }
 
         var setup = new TlsTransportSetup(Load(files), mutual: true);
-        return akka.AddDefaults(TlsTransport.Settings).AddSetup(setup).AddSetup(setup.Certificates).WithActors((system, _) =>
-        {
-            system.OnTermination(setup.Identity.Dispose);
-            Check(system, isServer: false);
-        });
+        return akka.AddDefaults(TlsTransportSetup.Settings)
+            .AddSetup(setup)
+            .AddSetup(setup.Certificates)
+            .WithActors((system, _) => Check(system, isServer: false));
     }
 
-    /// <summary>Checks that the application's settings leave TLS on, and that a server's certificate suits its address.</summary>
+    /// <summary>
+    /// Checks that the application's settings leave TLS on, and that a server has a member's certificate for its address.
+    /// </summary>
     /// <exception cref="RaftStartException">They do not.</exception>
     public static void Check(ActorSystem system, bool isServer)
     {
@@ -38,7 +40,7 @@ internal static class HostedTls
             CheckSettings(system);
             if (isServer && ((ExtendedActorSystem)system).Provider.DefaultAddress.Host is { } host)
             {
-                setup.Value.Identity.RequireAccepted(host);
+                setup.Value.Identity.RequireMember(host);
             }
         }
         catch (Exception cause) when (cause is RaftConfigurationException or TlsFileException)
@@ -49,16 +51,12 @@ internal static class HostedTls
 
     private static TlsIdentity Load(TlsFiles files)
     {
-        TlsIdentity? identity = null;
         try
         {
-            identity = TlsIdentity.Load(files);
-            identity.RequireAccepted(host: null);
-            return identity;
+            return TlsIdentity.Load(files);
         }
         catch (TlsFileException cause)
         {
-            identity?.Dispose();
             throw new RaftStartException(cause.Message, cause, isLogged: false);
         }
     }
@@ -67,9 +65,9 @@ internal static class HostedTls
     {
         const string remedy = "Remove the setting, or the call of WithRaftTls";
         var reader = new SettingsReader(system.Settings.Config);
-        reader.Require(reader.Switch(TlsTransport.EnableKey), TlsTransport.EnableKey, $"WithRaftTls needs it to be on. {remedy}");
-        var usesOwnTransport = reader.Text(TlsTransport.ClassKey) == TlsTransport.ClassName;
-        reader.Require(usesOwnTransport, TlsTransport.ClassKey, $"WithRaftTls needs its own transport. {remedy}");
+        reader.Require(reader.Switch(RemotePort.TlsKey), RemotePort.TlsKey, $"WithRaftTls needs it to be on. {remedy}");
+        var usesOwnTransport = reader.Text(TcpTransport.ClassKey) == TcpTransport.ClassName;
+        reader.Require(usesOwnTransport, TcpTransport.ClassKey, $"WithRaftTls needs its own transport. {remedy}");
         if (system.Settings.Setup.Get<DotNettySslSetup>().HasValue)
         {
             throw new RaftConfigurationException(nameof(DotNettySslSetup), "set", $"WithRaftTls brings its own certificate. {remedy}");

@@ -9,26 +9,40 @@ using AkkaRaft.Remote;
 
 namespace AkkaRaft.Tests.Remote;
 
-/// <summary>The event loop in the place of Akka's own transport: it carries what that carries, and the two understand each other.</summary>
+/// <summary>Our transport in the place of Akka's own: it carries what that carries, and the two understand each other.</summary>
 [Trait("Lane", "ci")]
-public sealed class EventLoopTransportTests : IAsyncLifetime
+public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
 {
-    private const int FrameBytes = 2 * 1024 * 1024;
+    private const int FrameBytes = TestSystems.FrameBytes;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    private readonly List<ActorSystem> _systems = [];
+    private readonly TestSystems _systems = new();
+
+    /// <summary>
+    /// The caller's transport, that of the node, and whether both use TLS. Akka's own TLS may lose the handshake as a node.
+    /// </summary>
+    public static TheoryData<Io, Io, bool> Pairs => new()
+    {
+        { Io.Loop, Io.Loop, false },
+        { Io.Loop, Io.Akka, false },
+        { Io.Akka, Io.Loop, false },
+        { Io.Loop, Io.Loop, true },
+        { Io.Sockets, Io.Sockets, true },
+        { Io.Akka, Io.Loop, true },
+        { Io.Akka, Io.Sockets, true },
+    };
 
     public Task InitializeAsync() => Task.CompletedTask;
 
-    public async Task DisposeAsync() => await Task.WhenAll(_systems.Select(system => system.Terminate()));
+    public Task DisposeAsync() => _systems.StopAsync();
+
+    public void Dispose() => _systems.Dispose();
 
     [Theory]
-    [InlineData(true, true)]
-    [InlineData(true, false)]
-    [InlineData(false, true)]
-    public async Task Messages_of_all_sizes_arrive_whole_and_in_order_and_are_answered(bool here, bool there)
+    [MemberData(nameof(Pairs))]
+    public async Task Messages_of_all_sizes_arrive_whole_and_in_order_and_are_answered(Io here, Io there, bool hasTls)
     {
-        var echo = EchoOf(Started("one", here), Started("two", there));
+        var echo = EchoOf(_systems.Start("one", here, hasTls ? "node1" : null), _systems.Start("two", there, hasTls ? "node2" : null));
 
         foreach (var length in new[] { 0, 1, 100, 4095, 70_000, 1_500_000 })
         {
@@ -42,12 +56,10 @@ public sealed class EventLoopTransportTests : IAsyncLifetime
 
     /// <summary>More than any buffer of the socket holds, so that it is sent in parts.</summary>
     [Theory]
-    [InlineData(true, true)]
-    [InlineData(true, false)]
-    [InlineData(false, true)]
-    public async Task More_than_a_socket_takes_at_once_arrives(bool here, bool there)
+    [MemberData(nameof(Pairs))]
+    public async Task More_than_a_socket_takes_at_once_arrives(Io here, Io there, bool hasTls)
     {
-        var echo = EchoOf(Started("one", here), Started("two", there));
+        var echo = EchoOf(_systems.Start("one", here, hasTls ? "node1" : null), _systems.Start("two", there, hasTls ? "node2" : null));
 
         var answers = await Task.WhenAll(
             Enumerable.Range(0, 60).Select(number => echo.Ask<string>(new string((char)('A' + number), 1_000_000), Patience)));
@@ -60,11 +72,11 @@ public sealed class EventLoopTransportTests : IAsyncLifetime
     public void Buffer_sizes_of_0_keep_the_defaults_of_the_platform()
     {
         const string sizes = "akka.remote.dot-netty.tcp { send-buffer-size = 0b, receive-buffer-size = 0b }";
-        var system = Started("one", onEventLoop: true, more: sizes);
+        var system = Started("one", more: sizes);
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         var defaults = (socket.SendBufferSize, socket.ReceiveBufferSize);
 
-        new EventLoopTransport(system, system.Settings.Config.GetConfig("akka.remote.dot-netty.tcp")).Configure(socket);
+        new TcpTransport(system, system.Settings.Config.GetConfig("akka.remote.dot-netty.tcp")).Configure(socket);
 
         Assert.Equal(defaults, (socket.SendBufferSize, socket.ReceiveBufferSize));
     }
@@ -72,8 +84,8 @@ public sealed class EventLoopTransportTests : IAsyncLifetime
     [Fact]
     public async Task The_end_of_a_system_is_noticed_and_its_successor_is_reached()
     {
-        var one = Started("one", true);
-        var two = Started("two", true);
+        var one = Started("one");
+        var two = Started("two");
         var address = AddressOf(two);
         var echo = EchoOf(one, two);
         Assert.Equal("here", await echo.Ask<string>("here", Patience));
@@ -83,7 +95,7 @@ public sealed class EventLoopTransportTests : IAsyncLifetime
         await two.Terminate();
         Assert.Equal(address, Assert.IsType<Akka.Remote.DisassociatedEvent>(ended.Receive(Patience)).RemoteAddress);
 
-        var successor = Started("two", true, port: address.Port!.Value);
+        var successor = Started("two", port: address.Port!.Value);
         successor.ActorOf(Props.Create(() => new Echo()), "echo");
         var path = one.ActorSelection($"{address}/user/echo");
         Assert.Equal("again", await RetryTimeoutsAsync(() => path.Ask<string>("again", TimeSpan.FromMilliseconds(300))));
@@ -92,8 +104,8 @@ public sealed class EventLoopTransportTests : IAsyncLifetime
     [Fact]
     public async Task A_frame_that_is_too_long_ends_its_connection_alone()
     {
-        var one = Started("one", true);
-        var two = Started("two", true);
+        var one = Started("one");
+        var two = Started("two");
         var echo = EchoOf(one, two);
         await echo.Ask<string>("before", Patience);
 
@@ -110,7 +122,7 @@ public sealed class EventLoopTransportTests : IAsyncLifetime
     [Fact]
     public async Task A_client_that_speaks_TLS_to_a_node_without_it_causes_one_clear_line_and_no_error()
     {
-        var system = Started("one", true, more: "akka.loglevel = INFO");
+        var system = Started("one", more: "akka.loglevel = INFO");
         using var log = Inbox.Create(system);
         system.EventStream.Subscribe(log.Receiver, typeof(LogEvent));
 
@@ -126,7 +138,7 @@ public sealed class EventLoopTransportTests : IAsyncLifetime
     [Fact]
     public async Task A_peer_that_reads_nothing_holds_nobody_up()
     {
-        var one = Started("one", true);
+        var one = Started("one");
         using var deaf = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         deaf.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         deaf.Listen();
@@ -136,7 +148,7 @@ public sealed class EventLoopTransportTests : IAsyncLifetime
             lost.Tell(new string('x', 1_000_000));
         }
 
-        var echo = EchoOf(one, Started("two", true));
+        var echo = EchoOf(one, Started("two"));
 
         Assert.Equal("hears", await echo.Ask<string>("hears", Patience));
     }
@@ -144,9 +156,9 @@ public sealed class EventLoopTransportTests : IAsyncLifetime
     [Fact]
     public async Task A_port_that_is_in_use_is_refused_as_Akka_refuses_it()
     {
-        var port = AddressOf(Started("one", true)).Port!.Value;
+        var port = AddressOf(Started("one")).Port!.Value;
 
-        var refusal = Assert.ThrowsAny<Exception>(() => Started("two", true, port));
+        var refusal = Assert.ThrowsAny<Exception>(() => Started("two", port));
 
         Assert.Contains(Causes(refusal), cause => cause is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse });
     }
@@ -154,7 +166,7 @@ public sealed class EventLoopTransportTests : IAsyncLifetime
     [Fact]
     public async Task A_host_that_nobody_listens_on_gives_an_error_and_no_wait()
     {
-        var one = Started("one", true);
+        var one = Started("one");
         using var free = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         free.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         var nobody = one.ActorSelection($"akka.tcp://two@127.0.0.1:{((IPEndPoint)free.LocalEndPoint!).Port}/user/echo");
@@ -172,47 +184,46 @@ public sealed class EventLoopTransportTests : IAsyncLifetime
     [Fact]
     public async Task A_public_host_name_is_what_others_know_it_by()
     {
-        var two = Started("two", true, more: "akka.remote.dot-netty.tcp { hostname = \"127.0.0.1\", public-hostname = localhost }");
+        var two = Started("two", more: "akka.remote.dot-netty.tcp { hostname = \"127.0.0.1\", public-hostname = localhost }");
         Assert.Equal("localhost", AddressOf(two).Host);
 
-        Assert.Equal("named", await EchoOf(Started("one", true), two).Ask<string>("named", Patience));
+        Assert.Equal("named", await EchoOf(Started("one"), two).Ask<string>("named", Patience));
     }
 
     [Fact]
-    public void Without_its_dispatcher_the_transport_says_what_is_missing()
+    public async Task Without_its_dispatcher_the_transport_uses_the_thread_pool()
     {
-        var refusal = Assert.ThrowsAny<Exception>(
-            () => Started("one", true, more: "akka.remote.default-remote-dispatcher { type = Dispatcher, executor = channel-executor }"));
+        var one = Started("one", more: "akka.remote.default-remote-dispatcher { type = Dispatcher, executor = fork-join-executor }");
 
-        Assert.Contains(Causes(refusal), cause => cause is ConfigurationException
-            && cause.Message.Contains("set akka.remote.default-remote-dispatcher.type = \"AkkaRaft.Remote.EventLoopDispatcher, AkkaRaft.Remote\""));
+        Assert.Null(EventLoopDispatcher.LoopOf(one));
+        Assert.Equal("hears", await EchoOf(Started("two"), one).Ask<string>("hears", Patience));
     }
 
     [Theory]
-    [InlineData("byte-order = big-endian", "byte-order = big-endian: the event loop supports only little-endian")]
-    [InlineData("enable-ssl = on", "enable-ssl = on: the event loop has no TLS")]
+    [InlineData("byte-order = big-endian", "byte-order = big-endian: AkkaRaft's transport supports only little-endian")]
+    [InlineData("enable-ssl = on", "enable-ssl = on: AkkaRaft's transport does not read Akka's certificate settings. Call WithRaftTls")]
     public void What_only_Akkas_own_transport_does_is_refused(string setting, string expected)
     {
-        var refusal = Assert.ThrowsAny<Exception>(() => Started("one", true, more: $"akka.remote.dot-netty.tcp {{ {setting} }}"));
+        var refusal = Assert.ThrowsAny<Exception>(() => Started("one", more: $"akka.remote.dot-netty.tcp {{ {setting} }}"));
 
         Assert.Contains(Causes(refusal), cause => cause is ConfigurationException && cause.Message.Contains(expected));
     }
 
     [Fact]
-    public void With_TLS_the_configuration_stays_as_it_is()
+    public void A_node_that_would_have_to_dial_its_clients_does_not_start()
     {
-        var config = ConfigurationFactory.ParseString("akka.remote.dot-netty.tcp.enable-ssl = on");
+        var refusal = Assert.ThrowsAny<Exception>(
+            () => _systems.Start("one", Io.Loop, "node1", "akka.remote.use-passive-connections = off"));
 
-        Assert.False(config.WithEventLoop().HasPath("akka.remote.dot-netty.tcp.transport-class"));
-        Assert.True(Config.Empty.WithEventLoop().HasPath("akka.remote.dot-netty.tcp.transport-class"));
+        Assert.Contains(Causes(refusal), cause => cause.Message.Contains("a client is answered on its own connection"));
     }
 
     [Fact]
     public async Task The_thread_ends_with_the_system()
     {
-        var one = Started("one", true);
-        var loop = EventLoopDispatcher.LoopOf(one);
-        await EchoOf(one, Started("two", true)).Ask<string>("hears", Patience);
+        var one = Started("one");
+        var loop = EventLoopDispatcher.LoopOf(one)!;
+        await EchoOf(one, Started("two")).Ask<string>("hears", Patience);
 
         await one.Terminate();
 
@@ -262,22 +273,8 @@ public sealed class EventLoopTransportTests : IAsyncLifetime
         return from.ActorSelection($"{AddressOf(system)}/user/echo");
     }
 
-    private ActorSystem Started(string name, bool onEventLoop, int port = 0, string more = "")
-    {
-        var config = ConfigurationFactory.ParseString(
-            $$"""
-            akka {
-              loglevel = ERROR, stdout-loglevel = OFF, log-dead-letters = off
-              actor.provider = remote
-              remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{port}}, tcp-reuse-addr = off, maximum-frame-size = {{FrameBytes}}b }
-              remote.retry-gate-closed-for = 100 ms
-            }
-            """);
-        var plain = ConfigurationFactory.ParseString(more).WithFallback(config);
-        var system = ActorSystem.Create(name, onEventLoop ? plain.WithFallback(Config.Empty.WithEventLoop()) : plain);
-        _systems.Add(system);
-        return system;
-    }
+    private ActorSystem Started(string name, int port = 0, string more = "") =>
+        _systems.Start(name, Io.Loop, certificate: null, $"akka.remote.dot-netty.tcp.port = {port}\n{more}");
 
     private sealed class Echo : ReceiveActor
     {

@@ -1,0 +1,210 @@
+using Akka.Actor;
+using Akka.Remote.Transport;
+using AkkaRaft.Remoting;
+using AkkaRaft.Security;
+using AkkaRaft.Wire.AkkaProto;
+using Google.Protobuf;
+using Envelope = AkkaRaft.Wire.AkkaProto.Envelope;
+
+namespace AkkaRaft.Remote;
+
+/// <summary>
+/// Stands between Akka.Remote and a connection with a client's certificate. Akka gets only the frames that <see cref="ClientRights"/>
+/// allows, and knows the client only by its <see cref="ClientAddress"/>.
+/// </summary>
+/// <remarks>
+/// Akka.Remote believes the address in a handshake, and drops an older connection with the same address. So the claimed address is used
+/// only to address the replies, on this connection.
+/// </remarks>
+internal sealed class ClientConnection : AssociationHandle, IHandleEventListener
+{
+    private const int SelectionSerializerId = 6;
+
+    /// <summary>The sequence number of a message that is not a system message.</summary>
+    private const ulong NotNumbered = ulong.MaxValue;
+
+    private static readonly Frame Heartbeat = new() { Control = new Control { Kind = ControlKind.Heartbeat } };
+    private static readonly Frame ShuttingDown = new() { Control = new Control { Kind = ControlKind.ShuttingDown } };
+
+    private readonly TcpConnection _connection;
+    private readonly Address _address;
+    private readonly ClientRights _rights;
+    private readonly AccessLog _log;
+    private readonly string _caller;
+
+    /// <summary>How the paths of the client's actors begin in this system.</summary>
+    private readonly string _ownRoot;
+
+    /// <summary>How they begin on the connection. Null until the client's handshake.</summary>
+    private volatile string? _claimedRoot;
+
+    /// <param name="connection">The connection, after its TLS handshake.</param>
+    /// <param name="address">The address by which Akka knows the client.</param>
+    /// <param name="caller">Describes the client for the log.</param>
+    /// <param name="system">The server's actor system.</param>
+    public ClientConnection(TcpConnection connection, Address address, string caller, ActorSystem system)
+        : base(connection.LocalAddress, connection.RemoteAddress)
+    {
+        _connection = connection;
+        _address = address;
+        _caller = caller;
+        _ownRoot = $"{address}/";
+        _rights = ClientRights.Of(system);
+        _log = AccessLog.OfRemoting(system);
+        connection.PausesForReplies = true;
+        ReadHandlerSource.Task.ContinueWith(
+            _ => connection.ReadHandlerSource.SetResult(this),
+            CancellationToken.None,
+            TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default);
+    }
+
+    private IHandleEventListener Akka => ReadHandlerSource.Task.Result;
+
+    public override bool Write(ByteString payload)
+    {
+        var frame = Frame.Parser.ParseFrom(payload);
+        var container = Container.Parser.ParseFrom(frame.Payload);
+        if (container.Envelope?.Recipient is not { } recipient)
+        {
+            return _connection.Write(payload);
+        }
+
+        recipient.Path = _claimedRoot + recipient.Path[_ownRoot.Length..];
+        return _connection.Write(FrameOf(container).ToByteString());
+    }
+
+#pragma warning disable CS0672, CS0618 // Akka calls the overload with a reason, which delegates to this one.
+    public override void Disassociate() => _connection.Disassociate();
+#pragma warning restore CS0672, CS0618
+
+    public void Notify(IHandleEvent ev)
+    {
+        if (ev is not InboundPayload inbound)
+        {
+            // The address is never used again. For any other reason than a shutdown, Akka would keep its actors for it.
+            Akka.Notify(new Disassociated(DisassociateInfo.Shutdown));
+            return;
+        }
+
+        try
+        {
+            var frame = Frame.Parser.ParseFrom(inbound.Payload);
+            var admitted = frame.Control is { } control ? Admit(control) : Admit(Container.Parser.ParseFrom(frame.Payload));
+            if (admitted is not null)
+            {
+                Akka.Notify(new InboundPayload(admitted.ToByteString()));
+            }
+        }
+        catch (InvalidProtocolBufferException cause)
+        {
+            Refuse("a malformed frame", cause.Message);
+            _connection.Close();
+        }
+    }
+
+    private static Frame FrameOf(Container container) => new() { Payload = container.ToByteString() };
+
+    private Frame Admit(Control control)
+    {
+        switch (control)
+        {
+            case { Kind: ControlKind.Associate, Greeting: { Origin: { } claimed } greeting } when _claimedRoot is null:
+                // A handshake names the transport's protocol. Akka puts "akka." before it in the paths of actors.
+                _claimedRoot = $"akka.{claimed.Protocol}://{claimed.System}@{claimed.Host}:{claimed.Port}/";
+                return GreetingOf(greeting.Uid);
+            case { Kind: ControlKind.Heartbeat }:
+                return Heartbeat;
+            default:
+                // This includes the news of a quarantine. Applications restart when they get that, and a client must not cause it.
+                return ShuttingDown;
+        }
+    }
+
+    private Frame GreetingOf(ulong uid)
+    {
+        var origin = new Origin
+        {
+            Protocol = LocalAddress.Protocol,
+            System = _address.System,
+            Host = _address.Host,
+            Port = (uint)_address.Port!,
+        };
+        return new Frame { Control = new Control { Kind = ControlKind.Associate, Greeting = new Greeting { Origin = origin, Uid = uid } } };
+    }
+
+    /// <summary>
+    /// Returns the frame for Akka, or null. It never has an acknowledgement, because servers send clients no system messages.
+    /// </summary>
+    private Frame? Admit(Container container)
+    {
+        if (container.Envelope is not { Recipient: { } recipient, Message: { } message } envelope)
+        {
+            return null;
+        }
+
+        if (envelope.Sequence != NotNumbered)
+        {
+            // Without an acknowledgement, the client would repeat the message until it gives up on this node.
+            Refuse("a system message, such as a watch,", ClientRights.Denied);
+            _connection.Write(FrameOf(new Container { Acknowledgement = new Acknowledgement { UpTo = envelope.Sequence } }).ToByteString());
+            return null;
+        }
+
+        if (SenderOf(envelope) is not { } sender)
+        {
+            Refuse("a message", $"its sender, {envelope.Sender.Path}, is not an actor of the client's own system");
+            return null;
+        }
+
+        var rebuilt = new Envelope { Recipient = recipient, Message = message, Sender = sender, Sequence = NotNumbered };
+        return IsAllowed(recipient.Path, message) ? FrameOf(new Container { Envelope = rebuilt }) : null;
+    }
+
+    /// <summary>Returns the sender under the client's address. Even a message without one gets that, because it shows the role.</summary>
+    private Reference? SenderOf(Envelope envelope)
+    {
+        if (envelope.Sender is not { Path: var claimed })
+        {
+            return new Reference { Path = $"{_ownRoot}deadLetters" };
+        }
+
+        if (_claimedRoot is not { } root || !claimed.StartsWith(root, StringComparison.Ordinal))
+        {
+            return null;
+        }
+
+        var path = _ownRoot + claimed[root.Length..];
+        return ActorPath.TryParse(path, out var parsed) && parsed.Address == _address ? new Reference { Path = path } : null;
+    }
+
+    private bool IsAllowed(string recipient, Serialized message)
+    {
+        if (!ActorPath.TryParse(recipient, out var anchor) || anchor.Address.WithProtocol(LocalAddress.Protocol) != LocalAddress)
+        {
+            Refuse($"a message for {recipient}", $"this node's address is akka.{LocalAddress}");
+            return false;
+        }
+
+        List<string> path = anchor is RootActorPath ? [] : [.. anchor.Elements];
+        var hasOnlyNames = true;
+        if (message.SerializerId == SelectionSerializerId)
+        {
+            var selection = Selection.Parser.ParseFrom(message.Data);
+            path.AddRange(selection.Steps.Select(step => step.Text));
+            hasOnlyNames = selection.Steps.All(step => step.Kind == StepKind.Name || ClientRights.IsAllowedPattern(step));
+            message = selection.Message ?? message;
+        }
+
+        var delivery = hasOnlyNames ? _rights.Judge(path, message) : ClientRights.Delivery.Refuse;
+        if (delivery == ClientRights.Delivery.Refuse)
+        {
+            var what = $"a message for /{string.Join('/', path)} (serializer {message.SerializerId}, manifest '{message.Manifest}')";
+            Refuse(what, ClientRights.Denied);
+        }
+
+        return delivery == ClientRights.Delivery.Deliver;
+    }
+
+    private void Refuse(string what, string why) => _log.Refused(RefusalKind.Role, AccessLog.CallerOf(_caller), what, why);
+}

@@ -1,0 +1,182 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using System.Runtime.Serialization;
+using Akka.Actor;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Messages;
+using AkkaRaft.Security;
+using AkkaRaft.Settings;
+using AkkaRaft.Wire;
+using Google.Protobuf;
+using AkkaProto = AkkaRaft.Wire.AkkaProto;
+
+namespace AkkaRaft.Remoting;
+
+/// <summary>
+/// The table of what a caller with a client's certificate may do: propose, query, subscribe and ask for the status. Everything that it does
+/// not list is refused. Thread-safe.
+/// <para>The transport asks <see cref="Judge"/> before Akka reads a message. That lets only requests through, and only to servers and
+/// regions. These then ask <see cref="WhyDenied"/> for each request, so that the client gets an answer.</para>
+/// </summary>
+internal sealed class ClientRights(AccessLog log)
+{
+    public const string Denied =
+        "a client's certificate can only propose, query, subscribe and ask for the status. Use a certificate from the members' CA";
+
+    private const string WrongSerializer =
+        "a client's commands and queries cannot use a serializer that lets the sender choose the type, such as Akka's JSON serializer."
+        + " Bind them to a serializer of their own";
+
+    // The ids and manifests of serializers of Akka.NET.
+    private const int HyperionSerializerId = -5;
+    private const int ShardingSerializerId = 13;
+    private const int MiscSerializerId = 16;
+    private const int PrimitiveSerializerId = 17;
+    private const string ShardingEnvelopeManifest = "a";
+    private const string IdentifyManifest = "ID";
+    private const string HeartbeatManifest = "RWHB";
+
+    private static readonly ConditionalWeakTable<ActorSystem, ClientRights> BySystem = [];
+
+    /// <summary>The names of the servers and regions under <c>/user</c>. The application's actors may have similar ones.</summary>
+    private readonly ConcurrentDictionary<string, bool> _actors = new();
+
+    /// <summary>What the transport does with a client's message.</summary>
+    public enum Delivery
+    {
+        Deliver,
+
+        /// <summary>The message is a request for a server that has not started, or that this host does not have.</summary>
+        Drop,
+
+        Refuse,
+    }
+
+    public static ClientRights Of(ActorSystem system) => BySystem.GetValue(system, _ => new ClientRights(AccessLog.OfRemoting(system)));
+
+    /// <summary>Whether a step of a selection is the only wildcard that a client may use. It finds a host's regions.</summary>
+    public static bool IsAllowedPattern(AkkaProto.Step step) =>
+        step.Kind == AkkaProto.StepKind.Pattern && step.Text == RegionRequest.ActorNameOf("*");
+
+    /// <summary>Lets clients reach a server or a region.</summary>
+    public void Open(IActorRef actor) => _actors[actor.Path.Name] = true;
+
+    /// <summary>Judges a message that has not been deserialized, by its kind and by the elements of its recipient's path.</summary>
+    /// <exception cref="InvalidProtocolBufferException">The message is malformed.</exception>
+    public Delivery Judge(IReadOnlyList<string> path, AkkaProto.Serialized message)
+    {
+        switch (path, message.SerializerId, message.Manifest)
+        {
+            // A client checks its link with these two.
+            case (["system", "remote-watcher"], MiscSerializerId, HeartbeatManifest):
+            case (["user"], _, _) when IsIdentify(message):
+                return Delivery.Deliver;
+            case (["user", var name], RaftMessageSerializer.Id, RaftMessageSerializer.ListManifest)
+                when name == RegionRequest.ActorNameOf("*"):
+                return Delivery.Deliver;
+            case (["user", var name, ..], _, _) when IsEntrance(path) && (IsRequest(message) || IsIdentify(message)):
+                if (_actors.ContainsKey(name))
+                {
+                    return Delivery.Deliver;
+                }
+
+                return name.StartsWith(NamedSettings.DefaultActorName, StringComparison.Ordinal) ? Delivery.Drop : Delivery.Refuse;
+            default:
+                return Delivery.Refuse;
+        }
+    }
+
+    /// <summary>
+    /// Returns why a client may not make a request, and logs that. Returns null if it may, or if the sender is no client.
+    /// </summary>
+    public string? WhyDenied(object request, IActorRef sender)
+    {
+        if (!ClientAddress.IsClient(sender) || Allows(request))
+        {
+            return null;
+        }
+
+        var (act, why) = ((request as AskMessage)?.Request ?? request) switch
+        {
+            QueryRequest { Query.SerializerId: RaftMessageSerializer.Id } => ("a backup", Denied),
+            var other when PayloadOf(other) is { SerializerId: not JournalRecord.RegionSerializerId } => ("a payload", WrongSerializer),
+            var other => (AdministrativeAct.Of(other).Name, Denied),
+        };
+        log.Refused(RefusalKind.Role, log.CallerOf(sender), act, why);
+        return why;
+    }
+
+    private static bool Allows(object request) => request switch
+    {
+        GetStatus or SaltRequest => true,
+        ProposeRequest { Entry: OpenSession or CloseSession } => true,
+        QueryRequest { Query: null } => true,
+        QueryRequest { Query: { SerializerId: RaftMessageSerializer.Id, Manifest: RaftMessageSerializer.ReadEventsManifest } } => true,
+        RegionRequest { NodeToRemove: "", LostNodes: [] } => true,
+
+        // The sender's own codec has refused this one. The server only sends that refusal back.
+        AskMessage { Refusal: not null } => true,
+        AskMessage ask => Allows(ask.Request),
+        _ => PayloadOf(request) is { } payload && IsForStateMachine(payload),
+    };
+
+    private static Command? PayloadOf(object request) => request switch
+    {
+        ProposeRequest { Entry: Command command } => command,
+        ProposeRequest { Entry: SessionCommand inSession } => inSession.Command,
+        QueryRequest query => query.Query,
+        _ => null,
+    };
+
+    /// <summary>Whether a path leads to a server, a region or one of its replicas. Their other actors trust their senders.</summary>
+    private static bool IsEntrance(IReadOnlyList<string> path) => path switch
+    {
+        [_, _] or [_, _, "server"] => true,
+
+        // The first character rules out "..", which leads to the parent.
+        [_, _, "node", [var first, ..]] => char.IsAsciiLetterOrDigit(first),
+        [_, _, "node", [var first, ..], "server"] => char.IsAsciiLetterOrDigit(first),
+        _ => false,
+    };
+
+    private static bool IsRequest(AkkaProto.Serialized message) => message.SerializerId switch
+    {
+        RaftMessageSerializer.Id => RaftMessageSerializer.RequestManifests.Contains(message.Manifest),
+        ShardingSerializerId => IsForStateMachine(new Command(message.SerializerId, message.Manifest, message.Data.Memory)),
+        _ => false,
+    };
+
+    /// <summary>Whether a message is an <see cref="Identify"/> whose id is absent, a string or a number.</summary>
+    private static bool IsIdentify(AkkaProto.Serialized message) =>
+        message is { SerializerId: MiscSerializerId, Manifest: IdentifyManifest }
+        && AkkaProto.IdentifyRequest.Parser.ParseFrom(message.Data).MessageId is null or { SerializerId: PrimitiveSerializerId };
+
+    /// <summary>Whether a payload can only be a user's command or query, also if it is wrapped for an entity.</summary>
+    private static bool IsForStateMachine(Command payload)
+    {
+        try
+        {
+            return IsUsersSerializer(payload switch
+            {
+                { SerializerId: EntityPayload.SerializerId } => EntityPayload.Unwrap(payload).Payload.SerializerId,
+                { SerializerId: ShardingSerializerId, Manifest: ShardingEnvelopeManifest } =>
+                    AkkaProto.EntityEnvelope.Parser.ParseFrom(payload.Data.Span).Message?.SerializerId ?? ShardingSerializerId,
+                _ => payload.SerializerId,
+            });
+        }
+        catch (Exception cause) when (cause is SerializationException or InvalidProtocolBufferException)
+        {
+            // A wrapper that cannot be read holds no command, and the caller reports the refusal.
+            return false;
+        }
+    }
+
+    /// <summary>
+    /// Whether a serializer reads neither Akka's messages, nor AkkaRaft's own, nor a type that the sender names. Our own include backups
+    /// and a region's placement.
+    /// </summary>
+    private static bool IsUsersSerializer(int id) =>
+        !PayloadCodec.IsForAkkasMessages(id)
+        && id is not (PayloadCodec.JsonSerializerId or HyperionSerializerId)
+        && id is not (RaftMessageSerializer.Id or JournalRecord.RegionSerializerId);
+}
