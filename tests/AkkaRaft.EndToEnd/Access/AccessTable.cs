@@ -23,6 +23,13 @@ public enum Caller
     Nobody,
 }
 
+/// <summary>The CA that a caller of the Akka port has its certificate from. A member may do all that a client may.</summary>
+public enum Role
+{
+    Client,
+    Member,
+}
+
 public enum ListenerKind
 {
     Akka,
@@ -36,41 +43,43 @@ public enum ListenerKind
 }
 
 /// <summary>
-/// Each kind of request on each listener of a closed cluster, with the weakest caller that gets in. A region has no users, so there a
-/// certificate is enough for whatever a user or root may do.
+/// Each kind of request on each listener of a closed cluster, with the weakest caller that gets in. On the Akka port, the caller also needs
+/// the row's role. A region has no users, so there the role is enough for whatever a user or root may do.
 /// </summary>
 internal static class AccessTable
 {
     private static readonly ServerId Unknown = new("unknown");
 
     /// <summary>Requests to a server. Those that get in change nothing that matters.</summary>
-    public static readonly IReadOnlyList<(ClientRequest Request, Caller Weakest)> Requests =
+    public static readonly IReadOnlyList<(ClientRequest Request, Caller Weakest, Role Role)> Requests =
     [
-        (new GetStatus(), Certified),
-        (new SaltRequest("root"), Certified),
-        (new QueryRequest(Query: null), Certified),
-        (new ProposeRequest(new OpenSession(TimeSpan.FromSeconds(10))), User),
-        (new ProposeRequest(new CloseSession(new SessionId(1))), User),
-        (new ProposeRequest(new SkipEntry(new LogIndex(1))), Root),
-        (new ProposeRequest(new ActivateRules(1)), Root),
-        (new ProposeRequest(new HandlerChange("unknown", HandlerAction.Remove)), Root),
-        (new ProposeRequest(new CompareStates()), Root),
-        (new TransferRequest(Unknown), Root),
-        (new ChangeMembersRequest([new RemoveMember(Unknown)]), Root),
-        (new TakeSnapshotRequest(LogIndex.Zero), Root),
-        (new FormClusterRequest([Unknown]), Root),
-        (new ReadLogRequest(new LogIndex(1), new LogIndex(1)), Root),
+        (new GetStatus(), Certified, Role.Client),
+        (new SaltRequest("root"), Certified, Role.Client),
+        (new QueryRequest(Query: null), Certified, Role.Client),
+        (new ProposeRequest(new OpenSession(TimeSpan.FromSeconds(10))), User, Role.Client),
+        (new ProposeRequest(new CloseSession(new SessionId(1))), User, Role.Client),
+        (new ProposeRequest(new SkipEntry(new LogIndex(1))), Root, Role.Member),
+        (new ProposeRequest(new ActivateRules(1)), Root, Role.Member),
+        (new ProposeRequest(new HandlerChange("unknown", HandlerAction.Remove)), Root, Role.Member),
+        (new ProposeRequest(new CompareStates()), Root, Role.Member),
+        (new TransferRequest(Unknown), Root, Role.Member),
+        (new ChangeMembersRequest([new RemoveMember(Unknown)]), Root, Role.Member),
+        (new TakeSnapshotRequest(LogIndex.Zero), Root, Role.Member),
+        (new FormClusterRequest([Unknown]), Root, Role.Member),
+        (new ReadLogRequest(new LogIndex(1), new LogIndex(1)), Root, Role.Member),
     ];
 
     /// <summary>The other things that reach the Akka port. <see cref="AkkaCaller"/> knows how to try each.</summary>
-    public static readonly IReadOnlyList<(string Action, Caller Weakest)> Actions =
+    public static readonly IReadOnlyList<(string Action, Caller Weakest, Role Role)> Actions =
     [
-        (AkkaCaller.Read, User),
-        (AkkaCaller.Write, User),
-        (AkkaCaller.Backup, Root),
-        (AkkaCaller.ListServers, Certified),
-        (AkkaCaller.SelectInnerActor, Nobody),
-        (AkkaCaller.SelectOwnActor, Nobody),
+        (AkkaCaller.Read, User, Role.Client),
+        (AkkaCaller.Write, User, Role.Client),
+        (AkkaCaller.Subscribe, Certified, Role.Client),
+        (AkkaCaller.AskForTransfer, Root, Role.Member),
+        (AkkaCaller.Backup, Root, Role.Member),
+        (AkkaCaller.ListServers, Certified, Role.Client),
+        (AkkaCaller.SelectInnerActor, Nobody, Role.Member),
+        (AkkaCaller.SelectOwnActor, Nobody, Role.Member),
     ];
 
     /// <summary>The RPCs of the etcd API, in the order in which they are tried. <c>NAME</c> stands for a key of the caller.</summary>

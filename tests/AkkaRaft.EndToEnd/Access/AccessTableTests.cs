@@ -51,7 +51,10 @@ public sealed class AccessTableTests
             using var web = new WebCaller(nodes, caller);
             await web.LoginAsync();
             secrets.AddRange(web.Token.Length > 0 ? [web.Token] : []);
-            await foreach (var (what, weakest, gotIn) in TryAkkaAsync(nodes, caller, web.Token).Concat(TryWebAsync(nodes, web)))
+            var attempts = TryAkkaAsync(nodes, caller, Role.Client, web.Token)
+                .Concat(TryAkkaAsync(nodes, caller, Role.Member, web.Token))
+                .Concat(TryWebAsync(nodes, web));
+            await foreach (var (what, weakest, gotIn) in attempts)
             {
                 var needed = (kind, weakest) is (NodeKind.Region, Caller.User or Caller.Root) ? Caller.Certified : weakest;
                 wrong.AddRange(gotIn == caller >= needed ? [] : [$"{caller} {(gotIn ? "got" : "did not get")} in with {what}"]);
@@ -112,7 +115,7 @@ public sealed class AccessTableTests
         }
     }
 
-    private static async IAsyncEnumerable<Attempt> TryAkkaAsync(ClosedNodes nodes, Caller caller, string token)
+    private static async IAsyncEnumerable<Attempt> TryAkkaAsync(ClosedNodes nodes, Caller caller, Role role, string token)
     {
         if (caller == Caller.Stranger)
         {
@@ -124,16 +127,16 @@ public sealed class AccessTableTests
             yield break;
         }
 
-        await using var akka = new AkkaCaller(nodes);
+        await using var akka = new AkkaCaller(nodes, role == Role.Client ? TestTls.App : "client");
         await akka.ConnectAsync(token);
-        foreach (var (action, weakest) in AccessTable.Actions)
+        foreach (var (action, weakest, needed) in AccessTable.Actions)
         {
-            yield return new Attempt(action, weakest, await akka.TryAsync(action));
+            yield return new Attempt($"{action} as a {role}", role < needed ? Caller.Nobody : weakest, await akka.TryAsync(action));
         }
 
-        foreach (var (request, weakest) in AccessTable.Requests)
+        foreach (var (request, weakest, needed) in AccessTable.Requests)
         {
-            yield return new Attempt($"{request}", weakest, await akka.TryAsync(request));
+            yield return new Attempt($"{request} as a {role}", role < needed ? Caller.Nobody : weakest, await akka.TryAsync(request));
         }
     }
 
@@ -157,6 +160,7 @@ public sealed class AccessTableTests
         var announced = Regex.Matches(entry, @" at 127\.0\.0\.1:(\d+): ").Select(match => int.Parse(match.Groups[1].Value));
         var known = nodes.Ports.Where(each => each.Key != ListenerKind.Own).Select(each => each.Value).Order().ToList();
         Assert.Equal(known, announced.Order());
+        Assert.Contains("as members or as clients", entry);
         Assert.DoesNotContain(nodes.Log, line => line.Contains("Call WithRaftGuards"));
         if (nodes.Kind == NodeKind.Program)
         {
@@ -176,7 +180,8 @@ public sealed class AccessTableTests
                 "etcd port refused KV/Put from a caller at 127.0.0.1 with the certificate CN=client: user name is empty",
                 "etcd port admitted Maintenance/Snapshot from the user 'root' at 127.0.0.1 with the certificate CN=client",
             ];
-        foreach (var pattern in expected)
+        const string ofClient = @"akka port refused a backup from a caller at 127\.0\.0\.1:\d+ with the certificate CN=app: a client's";
+        foreach (var pattern in expected.Append(ofClient))
         {
             await Eventually.IsTrueAsync($"a line like '{pattern}'", () => nodes.Log.Any(line => Regex.IsMatch(line, pattern)));
         }

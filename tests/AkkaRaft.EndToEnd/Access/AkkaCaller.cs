@@ -1,10 +1,12 @@
 using Akka.Actor;
+using AkkaRaft.Core;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.EndToEnd.Hosts;
 using AkkaRaft.EndToEnd.Safeguards;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Messages;
 using AkkaRaft.Node.Connection;
+using AkkaRaft.Remoting;
 using AkkaRaft.Rules;
 using AkkaRaft.Testing;
 
@@ -15,6 +17,8 @@ internal sealed class AkkaCaller : IAsyncDisposable
 {
     public const string Read = "a query";
     public const string Write = "a command";
+    public const string Subscribe = "a read of events";
+    public const string AskForTransfer = "a transfer of leadership inside the message of an ActorSelection";
     public const string Backup = "a backup";
     public const string ListServers = "the list of servers";
     public const string SelectInnerActor = "an inner actor";
@@ -26,15 +30,18 @@ internal sealed class AkkaCaller : IAsyncDisposable
     private string _contact;
     private KeyValueLogin? _login;
 
-    public AkkaCaller(ClosedNodes nodes)
+    public AkkaCaller(ClosedNodes nodes, string certificate = "client")
     {
         _nodes = nodes;
         _contact = $"{nodes.Address}/user/raft";
-        _first = ClusterConnection.Start([_contact], Eventually.Patience, nodes.Tls.Identity());
+        _first = ClusterConnection.Start([_contact], Eventually.Patience, nodes.Tls.Identity(certificate));
         _servers = _first;
     }
 
-    private RaftClient Client => _servers.Client;
+    public RaftClient Client => _servers.Client;
+
+    /// <summary>The path of the first node's server, or of its replica of the region's group.</summary>
+    public string Contact => _contact;
 
     private bool IsRegion => _nodes.Kind == NodeKind.Region;
 
@@ -64,11 +71,11 @@ internal sealed class AkkaCaller : IAsyncDisposable
             var outcome = await Client.CallAsync(request, CancellationToken.None, request is ServerRequest ? _contact : null);
 
             // A session's refusal is the store's own result.
-            return outcome.Status?.Refusal != IAttachedStateMachine.Denied && outcome.Result is null;
+            return !IsDenial(outcome.Status?.Refusal) && outcome.Result is null;
         }
         catch (AdministrationRejectedException rejected)
         {
-            return rejected.Detail != IAttachedStateMachine.Denied;
+            return !IsDenial(rejected.Detail);
         }
         catch (TaskCanceledException) when (request is ProposeRequest { Entry: Core.Log.OpenSession })
         {
@@ -87,7 +94,7 @@ internal sealed class AkkaCaller : IAsyncDisposable
         {
             return false;
         }
-        catch (QueryFailedException failure) when (failure.Message.Contains(IAttachedStateMachine.Denied))
+        catch (QueryFailedException failure) when (IsDenial(failure.Message))
         {
             return false;
         }
@@ -103,6 +110,9 @@ internal sealed class AkkaCaller : IAsyncDisposable
         await _first.DisposeAsync();
     }
 
+    private static bool IsDenial(string? text) =>
+        text is not null && (text.Contains(IAttachedStateMachine.Denied) || text.Contains(ClientRights.Denied));
+
     private async Task<bool> AttemptAsync(string action)
     {
         object query = IsRegion ? new EntityMessage(RegionNodes.Entity, new ListGuests()) : new GetKey("key") { Login = _login };
@@ -115,6 +125,13 @@ internal sealed class AkkaCaller : IAsyncDisposable
             case Write:
                 await Client.ProposeAsync(command);
                 return true;
+            case Subscribe:
+                await Client.QueryAsync<EventPage>(new ReadEvents(After: -1, MaxBytes: 1024));
+                return true;
+            case AskForTransfer:
+                var transfer = new AskMessage("", new TransferRequest(new ServerId("unknown")) { Token = Client.Token }, Refusal: null);
+                var reply = await Client.System.ActorSelection(_contact).Ask<Raft.Rejected>(transfer, Eventually.Patience);
+                return !IsDenial(reply.Message);
             case Backup:
                 await Client.BackupAsync(Stream.Null, _contact);
                 return true;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Akka.Actor;
+using Akka.Actor.Dsl;
 using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;
 using Akka.Hosting;
@@ -22,7 +23,9 @@ using Microsoft.Extensions.Logging;
 
 namespace AkkaRaft.EndToEnd.Access;
 
-/// <summary>The program, a host or a region, closed as the guide says: mutual TLS, the guards, and users where there can be any.</summary>
+/// <summary>
+/// The program, a host or a region, closed as the guide says: TLS with both roles, the guards, and users where there can be any.
+/// </summary>
 internal sealed class ClosedNodes : IAsyncDisposable
 {
     public const string Password = "correct horse";
@@ -38,12 +41,26 @@ internal sealed class ClosedNodes : IAsyncDisposable
     public ClosedNodes(NodeKind kind)
     {
         Kind = kind;
-        Tls = new TestTls(_authority);
+        Tls = new TestTls(_authority).WithClientRole();
     }
 
     public NodeKind Kind { get; }
 
     public TestTls Tls { get; }
+
+    /// <summary>The number of nodes. A region always has three.</summary>
+    public int Count { get => Kind == NodeKind.Region ? 3 : field; init; } = 1;
+
+    /// <summary>Whether hosts call <c>WithRaftGuards</c>. The program always has the guards.</summary>
+    public bool HasGuards { get; init; } = true;
+
+    public IReadOnlyList<int> AkkaPorts { get; private set; } = [];
+
+    /// <summary>What the application's own actor in a host, <c>/user/orders</c>, has received.</summary>
+    public ConcurrentQueue<object> Orders { get; } = new();
+
+    /// <summary>The actor system of the first host.</summary>
+    public ActorSystem System => _hosts[0].Services.GetRequiredService<ActorSystem>();
 
     /// <summary>The ports of the first node.</summary>
     public Dictionary<ListenerKind, int> Ports { get; } = [];
@@ -62,12 +79,12 @@ internal sealed class ClosedNodes : IAsyncDisposable
         }
         else
         {
-            await StartHostsAsync(Kind == NodeKind.Region ? 3 : 1);
+            await StartHostsAsync(Count);
         }
 
         if (Kind == NodeKind.Region)
         {
-            var region = RaftRegion.Get(_hosts[0].Services.GetRequiredService<ActorSystem>());
+            var region = RaftRegion.Get(System);
             await region.ProposeAsync(RegionNodes.Entity, new Invite("first"));
             return;
         }
@@ -94,22 +111,28 @@ internal sealed class ClosedNodes : IAsyncDisposable
         var etcd = $$"""
             akkaraft.etcd {
               cert-file = ${akkaraft.tls.certificate}, key-file = ${akkaraft.tls.key}, trusted-ca-file = ${akkaraft.tls.ca}
+              client-crl-file = ${akkaraft.tls.crl}
             }
             akka.loglevel = DEBUG
             akka.remote { log-received-messages = on, log-sent-messages = on }
             """;
         _program = TestCluster.Prepare(
-            new TestClusterOptions { Nodes = 1, Tls = Tls, WithEtcd = true, Output = (_, line) => Log.Enqueue(line) });
+            new TestClusterOptions { Nodes = Count, Tls = Tls, WithEtcd = true, Output = (_, line) => Log.Enqueue(line) });
         File.AppendAllText(_program.Nodes[0].ConfigFile, $"{etcd}\n");
-        Ports[ListenerKind.Akka] = new Uri(_program.Contacts[0]).Port;
+        AkkaPorts = [.. _program.Contacts.Select(contact => new Uri(contact).Port)];
+        Ports[ListenerKind.Akka] = AkkaPorts[0];
         Ports[ListenerKind.Etcd] = new Uri(_program.EtcdUrls[0]).Port;
         Ports[ListenerKind.Http] = _program.ServeHttp()[0];
-        _program.StartNode(0);
+        for (var node = 0; node < Count; node++)
+        {
+            _program.StartNode(node);
+        }
     }
 
     private async Task StartHostsAsync(int count)
     {
         var ports = Testing.Ports.Free((2 * count) + 1);
+        AkkaPorts = [.. ports.Take(count)];
         Ports[ListenerKind.Akka] = ports[0];
         Ports[ListenerKind.Own] = ports[count];
         if (Kind == NodeKind.Host)
@@ -117,7 +140,7 @@ internal sealed class ClosedNodes : IAsyncDisposable
             Ports[ListenerKind.Etcd] = ports[^1];
         }
 
-        _hosts.AddRange(Enumerable.Range(0, count).Select(node => CreateHost(node, [.. ports.Take(count)], ports[count + node])));
+        _hosts.AddRange(Enumerable.Range(0, count).Select(node => CreateHost(node, [.. AkkaPorts], ports[count + node])));
         await Task.WhenAll(_hosts.Select(host => Task.Run(() => host.StartAsync())));
     }
 
@@ -128,7 +151,7 @@ internal sealed class ClosedNodes : IAsyncDisposable
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.Listen(IPAddress.Loopback, ownPort);
-            if (Ports.TryGetValue(ListenerKind.Etcd, out var port))
+            if (node == 0 && Ports.TryGetValue(ListenerKind.Etcd, out var port))
             {
                 kestrel.ListenEtcd(new IPEndPoint(IPAddress.Loopback, port), RequireCertificates());
             }
@@ -137,12 +160,16 @@ internal sealed class ClosedNodes : IAsyncDisposable
         builder.Services.AddAkka("akkaraft", akka =>
         {
             // The guards come first, so they must also cover the servers that are added later.
-            akka.WithRaftLogging().WithRaftGuards().WithRaftTls(Tls.FileOf("ca.pem"), Tls.FileOf($"{name}.pem"), Tls.FileOf($"{name}.key"))
+            (HasGuards ? akka.WithRaftGuards() : akka)
+                .WithRaftLogging()
+                .WithRaftTls(
+                    Tls.FileOf("ca.pem"), Tls.FileOf($"{name}.pem"), Tls.FileOf($"{name}.key"),
+                    clientCaFile: Tls.FileOf("client-ca.pem"), crlFile: Tls.FileOf("crl.pem"))
                 .AddHocon(ForTests, HoconAddMode.Prepend)
-                .WithActors((system, _) => system.ActorOf(Props.Empty, "orders"));
+                .WithActors((system, _) => system.ActorOf(actor => actor.ReceiveAny((order, _) => Orders.Enqueue(order)), "orders"));
             AddServers(akka, node, akkaPorts, Path.Combine(_folder.Path, name));
         });
-        if (Kind == NodeKind.Host)
+        if (Kind == NodeKind.Host && node == 0)
         {
             builder.Services.AddEtcd();
         }
@@ -151,7 +178,7 @@ internal sealed class ClosedNodes : IAsyncDisposable
         app.MapGet("/hello", () => "hello");
         app.MapFallback("/v3/docs/{*page}", () => "the host's own");
         app.MapRaftDashboard();
-        if (Kind == NodeKind.Host)
+        if (Kind == NodeKind.Host && node == 0)
         {
             app.MapEtcd();
         }
@@ -165,8 +192,8 @@ internal sealed class ClosedNodes : IAsyncDisposable
         {
             akka.WithRaft<KeyValueStore>(raft =>
             {
-                raft.ServerId = "node1";
-                raft.AddMembers($"node1=127.0.0.1:{ports[0]}").UseSqlite(data);
+                raft.ServerId = $"node{node + 1}";
+                raft.AddMembers([.. ports.Select((port, each) => $"node{each + 1}=127.0.0.1:{port}")]).UseSqlite(data);
             });
             return;
         }
