@@ -1,6 +1,6 @@
 #!/usr/bin/env pwsh
 # Runs a three-node cluster on this machine. Builds the program first if it is missing or out of date.
-# --precompile builds it for faster starts. All other arguments are passed to `akkaraft cluster`; see `./run-cluster.ps1 --help`.
+# --precompile builds it for faster starts. All other arguments, such as --tls, are passed to `akkaraft cluster`; see --help.
 $ErrorActionPreference = 'Stop'
 $name = if ($IsWindows -or $env:OS -eq 'Windows_NT') { 'akkaraft.exe' } else { 'akkaraft' }
 $output = Join-Path $PSScriptRoot 'src/AkkaRaft.Node/bin/Release/net10.0'

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Runs a three-node cluster on this machine. Builds the program first if it is missing or out of date.
-# --precompile builds it for faster starts. All other arguments are passed to `akkaraft cluster`; see `./run-cluster.sh --help`.
+# --precompile builds it for faster starts. All other arguments, such as --tls, are passed to `akkaraft cluster`; see --help.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 cd "$here"

@@ -15,6 +15,7 @@ public partial class GuideCodeTests
     private const string Usings =
         """
         using System.Collections.Concurrent; using System.Collections.Immutable;
+        using System.Security.Cryptography.X509Certificates; using Akka.Remote.Transport.DotNetty;
         using System.Text.Json; using System.Text.Json.Serialization;
         using Akka.Actor; using Akka.Cluster.Hosting; using Akka.Configuration; using Akka.Hosting; using Akka.Remote.Hosting;
         using AkkaRaft; using AkkaRaft.Core; using AkkaRaft.Hosting; using AkkaRaft.KeyValue; using AkkaRaft.TestKit;

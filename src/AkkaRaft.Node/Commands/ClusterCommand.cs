@@ -37,40 +37,48 @@ internal static class ClusterCommand
             Description = "The journal type. A node that already has data must keep its type.",
             DefaultValueFactory = _ => JournalKinds.Names[0],
         }.AcceptOnlyFromAmong([.. JournalKinds.Names]);
+        var tls = new Option<bool>("--tls") { Description = "Use TLS, with throwaway certificates for members and clients." };
         var output = new Option<bool>("--output") { Description = "Show each node's output, prefixed with the node's name." };
         var dashboardPort = Parameters.NumberOption(
             "--dashboard-port", $"The dashboard's port (default: {ClusterDashboard.UsualPort}, or a free port).", 1, IPEndPoint.MaxPort);
         var noDashboard = new Option<bool>("--no-dashboard") { Description = "Do not start the dashboard." };
         var command = new Command("cluster", "Runs a cluster of processes on this machine until Ctrl-C.")
         {
-            nodes, port, etcdPort, data, journal, output, dashboardPort, noDashboard,
+            nodes, port, etcdPort, data, journal, tls, output, dashboardPort, noDashboard,
         };
         command.Excludes("a disabled dashboard has no port", dashboardPort, noDashboard);
-        command.SetAction((parsed, _) => RunAsync(
-            ClusterFiles.For(
+        command.SetAction((parsed, _) =>
+        {
+            var folder = parsed.GetValue(data) ?? "data";
+            var certificates = parsed.GetValue(tls) ? new LocalCertificates(folder) : null;
+            var members = ClusterFiles.For(
                 parsed.GetValue(nodes) ?? UsualNodes,
                 parsed.GetValue(port) ?? ClusterFiles.FirstPort,
-                parsed.GetValue(data) ?? "data",
+                folder,
                 JournalKinds.Parse(parsed.GetRequiredValue(journal)),
-                parsed.GetValue(etcdPort) ?? ClusterFiles.FirstEtcdPort),
-            parsed.GetValue(output),
-            !parsed.GetValue(noDashboard),
-            parsed.GetValue(dashboardPort)));
+                parsed.GetValue(etcdPort) ?? ClusterFiles.FirstEtcdPort,
+                certificates);
+            return RunAsync(members, certificates, parsed.GetValue(output), !parsed.GetValue(noDashboard), parsed.GetValue(dashboardPort));
+        });
         return command;
     }
 
-    private static async Task<int> RunAsync(IReadOnlyList<LocalNode> nodes, bool passOutput, bool hasDashboard, int? dashboardPort)
+    private static async Task<int> RunAsync(
+        IReadOnlyList<LocalNode> nodes, LocalCertificates? certificates, bool passOutput, bool hasDashboard, int? dashboardPort)
     {
         using var stop = new Interrupts();
         await using var dashboard = hasDashboard ? await ClusterDashboard.StartAsync(nodes, dashboardPort) : null;
+        certificates?.Create(nodes.Select(node => node.Name));
         using var cluster = LocalCluster.Start(dashboard?.Nodes ?? nodes, OnOutput);
         var address = dashboard is null ? "" : $"Dashboard: {dashboard.Address}\n";
-        var hint = $"{address}Ctrl-C stops the nodes.";
-        await using var session = ClusterConnection.Start([.. nodes.Select(node => node.Contact)], ClientPatience);
+        var hints = new LocalHints(nodes, certificates);
+        await using var session = ClusterConnection.Start(
+            [.. nodes.Select(node => node.Contact)], ClientPatience, certificates?.LoadOperator());
         try
         {
             dashboard?.Watch(cluster);
-            await ShowAsync(cluster, session.Client, hint, redraws: !passOutput && !Console.IsOutputRedirected, stop.Token);
+            Console.WriteLine($"{address}{hints.Roles}Ctrl-C stops the nodes.");
+            await ShowAsync(cluster, session.Client, hints, redraws: !passOutput && !Console.IsOutputRedirected, stop.Token);
         }
         finally
         {
@@ -100,9 +108,8 @@ internal static class ClusterCommand
     }
 
     /// <summary>Shows the same table as <c>akkaraft status</c>. Without a live display, prints a new table on each change.</summary>
-    private static Task ShowAsync(LocalCluster cluster, RaftClient client, string hint, bool redraws, CancellationToken stop)
+    private static Task ShowAsync(LocalCluster cluster, RaftClient client, LocalHints hints, bool redraws, CancellationToken stop)
     {
-        Console.WriteLine(hint);
         return redraws ? AnsiConsole.Live(new Text("Starting the nodes.")).StartAsync(live => WatchAsync(live)) : WatchAsync(null);
 
         async Task WatchAsync(LiveDisplayContext? live)
@@ -114,8 +121,7 @@ internal static class ClusterCommand
                 var reports = await Task.WhenAll(cluster.Processes.Select(async process =>
                     Report(process, await StatusReport.AskAsync(client, process.Node.Contact, withDigest: false, stop))));
                 var summary = ClusterSummary.Of(reports);
-                var endpoints = string.Join(',', reports.Select(report => report.Etcd?.Authority).OfType<string>());
-                var etcd = endpoints.Length > 0 ? $"Try: etcdctl --endpoints {endpoints} put colour blue\n" : "";
+                var etcd = hints.Etcd(reports.Select(report => report.Etcd).OfType<Uri>());
                 live?.UpdateTarget(new Rows(new Text(etcd + summary.ToText(rate.Next(reports))), StatusReport.ToTable(reports)));
                 var state = etcd + summary.ToText() + string.Concat(reports.Select(StateOf));
                 if (live is null && state != printed && !stop.IsCancellationRequested)

@@ -25,7 +25,8 @@ internal static class ClusterFiles
     public static string HoconFolder =>
         File.Exists(Path.Combine(OwnFolder, JournalKind.Sqlite.ConfigFile())) ? Path.GetFullPath(OwnFolder) : ShippedFolder;
 
-    public static IReadOnlyList<LocalNode> For(int nodes, int firstPort, string data, JournalKind journal, int etcdPort = 0)
+    public static IReadOnlyList<LocalNode> For(
+        int nodes, int firstPort, string data, JournalKind journal, int etcdPort = 0, LocalCertificates? certificates = null)
     {
         // Clusters on other ports get other ids, so that two on one machine never mistake each other's nodes for their own.
         var cluster = firstPort == FirstPort ? "local" : $"local-{firstPort}";
@@ -40,7 +41,8 @@ internal static class ClusterFiles
         }
 
         int[] ports = [.. Enumerable.Range(firstPort, nodes)];
-        return Write(Path.Combine(data, "hocon"), ports, data, cluster, journal: journal, etcdPort: etcdPort);
+        var overrides = certificates?.Settings ?? "";
+        return Write(Path.Combine(data, "hocon"), ports, data, cluster, overrides, tls: certificates is not null, journal, etcdPort);
     }
 
     public static IReadOnlyList<LocalNode> Write(

@@ -97,7 +97,7 @@ internal sealed class NodeProcess : IDisposable
     public void Dispose() => _process.Dispose();
 
     // The current process may be dotnet itself, or another program that references this assembly.
-    private static string[] ThisProgram() => Path.GetFileNameWithoutExtension(Environment.ProcessPath) switch
+    public static string[] ThisProgram() => Path.GetFileNameWithoutExtension(Environment.ProcessPath) switch
     {
         "akkaraft" or "AkkaRaft.Node" => [Environment.ProcessPath!],
         "dotnet" => [Environment.ProcessPath!, typeof(NodeProcess).Assembly.Location],

@@ -27,13 +27,13 @@ internal sealed class ClusterProcess(int nodes, params string[] options) : IAsyn
 
     public static string LoginOf(string user) => $"{user}:{user}:ä";
 
-    public async Task StartAsync(string until = " leads in term ")
+    public async Task StartAsync(string until = " leads in term ", params string[] more)
     {
         Lines.Clear();
         string[] arguments =
         [
             CommandLineRun.Program, "cluster", "--nodes", $"{nodes}", "--port", $"{Port}", "--etcd-port", $"{EtcdPort}",
-            "--dashboard-port", $"{Dashboard.Port}", "--data", ".", .. options,
+            "--dashboard-port", $"{Dashboard.Port}", "--data", ".", .. options, .. more,
         ];
         _process = new RunningProgram(Folder, ["dotnet", .. arguments], onOutput: line => Lines.Enqueue(line ?? ""));
         await LineAsync(until);

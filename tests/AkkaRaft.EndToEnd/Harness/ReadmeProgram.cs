@@ -20,14 +20,15 @@ internal static partial class ReadmeProgram
     /// <param name="folder">The folder to create the project in.</param>
     /// <param name="name">The project's name.</param>
     /// <param name="code">The complete source code.</param>
+    /// <param name="library">The project in <c>src</c> that it refers to.</param>
     /// <returns>The program's assembly.</returns>
-    public static async Task<string> BuildAsync(TemporaryFolder folder, string name, string code)
+    public static async Task<string> BuildAsync(TemporaryFolder folder, string name, string code, string library = "AkkaRaft")
     {
         var root = RepositoryRoot();
         var configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
         var project = Directory.CreateDirectory(Path.Combine(folder.Path, name)).FullName;
         var file = Path.Combine(project, $"{name}.csproj");
-        var text = BlockWith("xml", "<Project");
+        var text = BlockWith("xml", "<Project").Replace("AkkaRaft/AkkaRaft.csproj", $"{library}/{library}.csproj");
         Assert.Contains(Checkout, text);
         await File.WriteAllTextAsync(file, text.Replace(Checkout, root + "/", StringComparison.Ordinal));
         await File.WriteAllTextAsync(Path.Combine(project, "Program.cs"), code);
