@@ -1,4 +1,5 @@
 # Three akkaraft nodes on one machine. They need certificates in ./tls; see docs/guide/program/containers.md.
+# The mounts are folders, because a container does not see a mounted file being replaced.
 name: akkaraft
 
 x-node: &node
@@ -27,10 +28,8 @@ services:
     ports: ["127.0.0.1:2379:2379"]
     volumes:
       - data1:/var/lib/akkaraft
-      - ./tls/ca.crt:/etc/tls/ca.crt:ro
-      - ./tls/etcd-ca.crt:/etc/tls/etcd-ca.crt:ro
-      - ./tls/raft1.crt:/etc/tls/tls.crt:ro
-      - ./tls/raft1.key:/etc/tls/tls.key:ro
+      - ./tls/trust:/etc/trust:ro
+      - ./tls/raft1:/etc/tls:ro
   raft2:
     <<: *node
     command:
@@ -43,10 +42,8 @@ services:
     ports: ["127.0.0.1:2381:2379"]
     volumes:
       - data2:/var/lib/akkaraft
-      - ./tls/ca.crt:/etc/tls/ca.crt:ro
-      - ./tls/etcd-ca.crt:/etc/tls/etcd-ca.crt:ro
-      - ./tls/raft2.crt:/etc/tls/tls.crt:ro
-      - ./tls/raft2.key:/etc/tls/tls.key:ro
+      - ./tls/trust:/etc/trust:ro
+      - ./tls/raft2:/etc/tls:ro
   raft3:
     <<: *node
     command:
@@ -59,10 +56,8 @@ services:
     ports: ["127.0.0.1:2383:2379"]
     volumes:
       - data3:/var/lib/akkaraft
-      - ./tls/ca.crt:/etc/tls/ca.crt:ro
-      - ./tls/etcd-ca.crt:/etc/tls/etcd-ca.crt:ro
-      - ./tls/raft3.crt:/etc/tls/tls.crt:ro
-      - ./tls/raft3.key:/etc/tls/tls.key:ro
+      - ./tls/trust:/etc/trust:ro
+      - ./tls/raft3:/etc/tls:ro
 
 configs:
   node:
@@ -77,11 +72,11 @@ configs:
       akka.remote.dot-netty.tcp.port = 4051
       akkaraft {
         data-directory = "/var/lib/akkaraft/data"
-        tls { ca = "/etc/tls/ca.crt", certificate = "/etc/tls/tls.crt", key = "/etc/tls/tls.key" }
+        tls { ca = "/etc/trust/ca.crt", client-ca = "/etc/trust/client-ca.crt", crl = "/etc/trust/crl.pem" }
+        tls { certificate = "/etc/tls/tls.crt", key = "/etc/tls/tls.key" }
         http.port = 9101
         etcd { port = 2379, cert-file = "/etc/tls/tls.crt", key-file = "/etc/tls/tls.key" }
-        # The clients have their own CA, because any certificate from ca.crt can act as a member.
-        etcd.trusted-ca-file = "/etc/tls/etcd-ca.crt"
+        etcd { trusted-ca-file = "/etc/trust/client-ca.crt", client-crl-file = "/etc/trust/crl.pem" }
       }
       akka.remote.dot-netty.tcp.hostname = "0.0.0.0"
       akkaraft { http.hostname = "0.0.0.0", etcd.hostname = "0.0.0.0" }

@@ -1,4 +1,4 @@
-# Three akkaraft nodes. They need the image of deploy/Dockerfile and the secret akkaraft-tls; see docs/guide/program/containers.md.
+# Three akkaraft nodes. They need the image of deploy/Dockerfile and certificates; see docs/guide/program/containers.md.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -15,11 +15,11 @@ data:
     akka.remote.dot-netty.tcp.port = 4051
     akkaraft {
       data-directory = "/var/lib/akkaraft/data"
-      tls { ca = "/etc/tls/ca.crt", certificate = "/etc/tls/tls.crt", key = "/etc/tls/tls.key" }
+      tls { ca = "/etc/trust/ca.crt", client-ca = "/etc/trust/client-ca.crt", crl = "/etc/trust/crl.pem" }
+      tls { certificate = "/etc/tls/"${akka-raft.server-id}"/tls.crt", key = "/etc/tls/"${akka-raft.server-id}"/tls.key" }
       http.port = 9101
-      etcd { port = 2379, cert-file = "/etc/tls/tls.crt", key-file = "/etc/tls/tls.key" }
-      # The clients have their own CA, because any certificate from ca.crt can act as a member.
-      etcd.trusted-ca-file = "/etc/tls/etcd-ca.crt"
+      etcd { port = 2379, cert-file = "/etc/tls/"${akka-raft.server-id}"/tls.crt", key-file = "/etc/tls/"${akka-raft.server-id}"/tls.key" }
+      etcd { trusted-ca-file = "/etc/trust/client-ca.crt", client-crl-file = "/etc/trust/crl.pem" }
     }
 ---
 # Gives each pod the name POD.akkaraft.
@@ -59,6 +59,7 @@ spec:
       from:
         - podSelector: { matchLabels: { app.kubernetes.io/name: akkaraft } }
         - podSelector: { matchLabels: { akkaraft-operator: "true" } }
+        - podSelector: { matchLabels: { akkaraft-client: "true" } }
     - ports: [{ port: etcd }]
       from:
         - podSelector: { matchLabels: { akkaraft-client: "true" } }
@@ -140,14 +141,25 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/akkaraft }
-            # The secret has the keys of all pods. The container gets only its own.
-            - { name: tls, mountPath: /etc/tls/ca.crt, subPath: ca.crt, readOnly: true }
-            - { name: tls, mountPath: /etc/tls/etcd-ca.crt, subPath: etcd-ca.crt, readOnly: true }
-            - { name: tls, mountPath: /etc/tls/tls.crt, subPathExpr: $(POD_NAME).crt, readOnly: true }
-            - { name: tls, mountPath: /etc/tls/tls.key, subPathExpr: $(POD_NAME).key, readOnly: true }
+            # These mounts have no subPath, because Kubernetes would not update their files.
+            - { name: trust, mountPath: /etc/trust, readOnly: true }
+            - { name: tls, mountPath: /etc/tls, readOnly: true }
             - { name: config, mountPath: /etc/akkaraft, readOnly: true }
       volumes:
-        - { name: tls, secret: { secretName: akkaraft-tls } }
+        - { name: trust, configMap: { name: akkaraft-trust } }
+        # Each pod uses its own secret. A StatefulSet cannot choose a secret by the pod's name, so it mounts them all.
+        - name: tls
+          projected:
+            sources:
+              - secret:
+                  name: akkaraft-0-tls
+                  items: [{ key: tls.crt, path: akkaraft-0/tls.crt }, { key: tls.key, path: akkaraft-0/tls.key }]
+              - secret:
+                  name: akkaraft-1-tls
+                  items: [{ key: tls.crt, path: akkaraft-1/tls.crt }, { key: tls.key, path: akkaraft-1/tls.key }]
+              - secret:
+                  name: akkaraft-2-tls
+                  items: [{ key: tls.crt, path: akkaraft-2/tls.crt }, { key: tls.key, path: akkaraft-2/tls.key }]
         - { name: config, configMap: { name: akkaraft } }
   volumeClaimTemplates:
     - metadata:

@@ -1,4 +1,5 @@
 # Three hosts of samples/WebCounter on one machine. They need certificates in ./tls; see docs/guide/host/containers.md.
+# The mounts are folders, because a container does not see a mounted file being replaced.
 name: counter
 
 x-host: &host
@@ -18,6 +19,7 @@ x-settings: &settings
   Raft__BindAddress: 0.0.0.0
   Raft__Data: /var/lib/counter/data
   Raft__Tls: /etc/tls
+  Raft__Trust: /etc/trust
 
 services:
   counter1:
@@ -27,9 +29,8 @@ services:
     ports: ["127.0.0.1:8081:8080"]
     volumes:
       - data1:/var/lib/counter
-      - ./tls/ca.crt:/etc/tls/ca.crt:ro
-      - ./tls/counter1.crt:/etc/tls/tls.crt:ro
-      - ./tls/counter1.key:/etc/tls/tls.key:ro
+      - ./tls/trust:/etc/trust:ro
+      - ./tls/counter1:/etc/tls:ro
   counter2:
     <<: *host
     environment: { <<: *settings, Raft__ServerId: b, Raft__PublicName: counter2 }
@@ -37,9 +38,8 @@ services:
     ports: ["127.0.0.1:8082:8080"]
     volumes:
       - data2:/var/lib/counter
-      - ./tls/ca.crt:/etc/tls/ca.crt:ro
-      - ./tls/counter2.crt:/etc/tls/tls.crt:ro
-      - ./tls/counter2.key:/etc/tls/tls.key:ro
+      - ./tls/trust:/etc/trust:ro
+      - ./tls/counter2:/etc/tls:ro
   counter3:
     <<: *host
     environment: { <<: *settings, Raft__ServerId: c, Raft__PublicName: counter3 }
@@ -47,9 +47,8 @@ services:
     ports: ["127.0.0.1:8083:8080"]
     volumes:
       - data3:/var/lib/counter
-      - ./tls/ca.crt:/etc/tls/ca.crt:ro
-      - ./tls/counter3.crt:/etc/tls/tls.crt:ro
-      - ./tls/counter3.key:/etc/tls/tls.key:ro
+      - ./tls/trust:/etc/trust:ro
+      - ./tls/counter3:/etc/tls:ro
 
 volumes:
   data1:

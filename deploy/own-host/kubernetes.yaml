@@ -1,4 +1,4 @@
-# Three hosts of samples/WebCounter. They need its image and the secret counter-tls; see docs/guide/host/containers.md.
+# Three hosts of samples/WebCounter. They need its image and certificates; see docs/guide/host/containers.md.
 # Gives each pod the name POD.counter.
 apiVersion: v1
 kind: Service
@@ -36,6 +36,7 @@ spec:
       from:
         - podSelector: { matchLabels: { app.kubernetes.io/name: counter } }
         - podSelector: { matchLabels: { counter-operator: "true" } }
+        - podSelector: { matchLabels: { counter-client: "true" } }
     - ports: [{ port: http }]
       from:
         - podSelector: { matchLabels: { counter-client: "true" } }
@@ -96,7 +97,8 @@ spec:
             - { name: Raft__BindAddress, value: $(POD_IP) }
             - { name: Raft__PublicName, value: $(POD_NAME).counter }
             - { name: Raft__Data, value: /var/lib/counter/data }
-            - { name: Raft__Tls, value: /etc/tls }
+            - { name: Raft__Tls, value: /etc/tls/$(POD_NAME) }
+            - { name: Raft__Trust, value: /etc/trust }
           ports:
             - { name: raft, containerPort: 5001 }
             - { name: http, containerPort: 8080 }
@@ -112,12 +114,24 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/counter }
-            # The secret has the keys of all pods. The container gets only its own.
-            - { name: tls, mountPath: /etc/tls/ca.crt, subPath: ca.crt, readOnly: true }
-            - { name: tls, mountPath: /etc/tls/tls.crt, subPathExpr: $(POD_NAME).crt, readOnly: true }
-            - { name: tls, mountPath: /etc/tls/tls.key, subPathExpr: $(POD_NAME).key, readOnly: true }
+            # These mounts have no subPath, because Kubernetes would not update their files.
+            - { name: trust, mountPath: /etc/trust, readOnly: true }
+            - { name: tls, mountPath: /etc/tls, readOnly: true }
       volumes:
-        - { name: tls, secret: { secretName: counter-tls } }
+        - { name: trust, configMap: { name: counter-trust } }
+        # Each pod uses its own secret. A StatefulSet cannot choose a secret by the pod's name, so it mounts them all.
+        - name: tls
+          projected:
+            sources:
+              - secret:
+                  name: counter-0-tls
+                  items: [{ key: tls.crt, path: counter-0/tls.crt }, { key: tls.key, path: counter-0/tls.key }]
+              - secret:
+                  name: counter-1-tls
+                  items: [{ key: tls.crt, path: counter-1/tls.crt }, { key: tls.key, path: counter-1/tls.key }]
+              - secret:
+                  name: counter-2-tls
+                  items: [{ key: tls.crt, path: counter-2/tls.crt }, { key: tls.key, path: counter-2/tls.key }]
   volumeClaimTemplates:
     - metadata:
         name: data

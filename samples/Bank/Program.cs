@@ -20,10 +20,12 @@ host.Services.AddAkka("bank", akka => akka.WithRaftLogging().WithRaft(_ => new B
     // The command line can set any option. If all disks are lost, start one host with --raft:RestoreFrom FILE, and the others as usual.
     host.Configuration.Bind("raft", raft);
 
-    // With --tls DIRECTORY, the hosts use ca.pem, node1.pem, node1.key and so on from that directory.
+    // With --tls DIRECTORY, the hosts use ca.pem, node1.pem, node1.key and so on from that directory. With --client-ca FILE,
+    // a certificate from that CA can use the bank, but cannot join it or take a backup.
     if (host.Configuration["tls"] is { } tls)
     {
-        akka.WithRaftTls($"{tls}/ca.pem", $"{tls}/{raft.ServerId}.pem", $"{tls}/{raft.ServerId}.key");
+        var own = $"{tls}/{raft.ServerId}";
+        akka.WithRaftTls($"{tls}/ca.pem", $"{own}.pem", $"{own}.key", clientCaFile: host.Configuration["client-ca"]);
     }
 }).WithRaft("savings", _ => new Bank(), raft =>
 {

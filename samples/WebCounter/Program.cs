@@ -21,7 +21,11 @@ builder.Services.AddAkka("counter", akka =>
     akka.WithRemoting(hostname: settings["BindAddress"], publicHostname: settings["PublicName"]);
     if (settings["Tls"] is { } tls)
     {
-        akka.WithRaftTls($"{tls}/ca.crt", $"{tls}/tls.crt", $"{tls}/tls.key").WithRaftGuards();
+        // Tls is the folder with this host's certificate. Trust is the one with the CAs and their revocation lists, which all hosts share.
+        var trust = settings["Trust"] ?? tls;
+        akka.WithRaftTls(
+            $"{trust}/ca.crt", $"{tls}/tls.crt", $"{tls}/tls.key", clientCaFile: $"{trust}/client-ca.crt", crlFile: $"{trust}/crl.pem");
+        akka.WithRaftGuards();
     }
 });
 builder.Services.AddRaftClient().AddHealthChecks().AddRaft();

@@ -4,29 +4,81 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Access;
 
-/// <summary>Follows the steps of <c>docs/guide/program/secure.md</c> in a shell. Only the ports differ.</summary>
+/// <summary>Follows the steps of <c>program/secure.md</c> and <c>certificates.md</c> in a shell. Only the ports differ.</summary>
 [Trait("Lane", "nightly-etcd")]
-public sealed class SecurityGuideTests
+public sealed class SecurityGuideTests : IDisposable
 {
+    private readonly TemporaryFolder _folder = new();
+    private readonly Dictionary<string, int> _ports = "4051 4052 4053 2379 2381 2383".Split(' ').Zip(Ports.Free(6)).ToDictionary();
+
+    public SecurityGuideTests()
+    {
+        Directory.CreateDirectory(Path.Combine(_folder.Path, "hocon"));
+        foreach (var file in Directory.GetFiles(Path.Combine(Checkout.Root, "hocon")))
+        {
+            _folder.File($"hocon/{Path.GetFileName(file)}", WithPorts(File.ReadAllText(file)));
+        }
+
+        Directory.CreateSymbolicLink(Path.Combine(_folder.Path, "deploy"), Path.Combine(Checkout.Root, "deploy"));
+    }
+
+    public void Dispose() => _folder.Dispose();
+
     [Fact]
     public async Task The_steps_close_the_cluster_of_the_readme_and_keep_its_data()
     {
-        using var folder = new TemporaryFolder();
-        var ports = "4051 4052 4053 2379 2381 2383".Split(' ').Zip(Ports.Free(6)).ToDictionary();
-        string WithPorts(string text) => Regex.Replace(text, string.Join('|', ports.Keys), port => $"{ports[port.Value]}");
-        Directory.CreateDirectory(Path.Combine(folder.Path, "hocon"));
-        foreach (var file in Directory.GetFiles(Path.Combine(Checkout.Root, "hocon")))
-        {
-            folder.File($"hocon/{Path.GetFileName(file)}", WithPorts(File.ReadAllText(file)));
-        }
-
-        Directory.CreateSymbolicLink(Path.Combine(folder.Path, "deploy"), Path.Combine(Checkout.Root, "deploy"));
         var steps = ReadmeProgram.Read("docs/guide/program/secure.md");
-        folder.File("closed.conf", BlocksOf(steps, "hocon").Single());
+        _folder.File("closed.conf", BlocksOf(steps, "hocon").Single());
 
-        // A line with a comment must fail with the comment's words.
-        var blocks = string.Concat(BlocksOf(steps, "sh"));
-        var commands = Regex.Replace(blocks, @"^ *(\S.*?) +# (.*)$", "fails \"$2\" $1", RegexOptions.Multiline);
+        var output = await RunAsync($"""
+            for node in node1 node2 node3; do akkaraft node --config hocon/$node.conf > /dev/null & done
+            akkaraft set app/before kept --timeout 60
+            kill $(jobs -p); wait
+            {string.Concat(BlocksOf(steps, "sh"))}
+            etcdctl --user app:change-me-too get app/before
+            """);
+
+        Assert.Contains("app/colour\nblue\n", output);
+        Assert.EndsWith("app/before\nkept\n", output);
+        Assert.Equal(2, Regex.Count(output, "callers with a trusted certificate"));
+    }
+
+    [Fact]
+    public async Task Running_nodes_follow_a_renewal_a_revocation_and_a_new_CA()
+    {
+        var sections = ReadmeProgram.Read("docs/guide/certificates.md").Split("\n## Renew a certificate\n");
+
+        // The page tells its reader to wait for a line in each node's log after each change.
+        var changes = BlocksOf(sections[1], "sh").Select(block => block.Contains("certificate.sh") ? $"mark\n{block}await_load\n" : block);
+        var output = await RunAsync($$"""
+            loads() { grep -c "Loaded the changed TLS files" $1.log || true; }
+            mark() { for each in node1 node2 node3; do loads $each > $each.mark; done; }
+            await_load() { for each in node1 node2 node3; do until [ $(loads $each) -gt $(cat $each.mark) ]; do sleep 0.2; done; done; }
+            {{string.Concat(BlocksOf(sections[0], "sh"))}}
+            akkaraft node --config hocon/tls.conf --id node1 --port 4051 > node1.log &
+            akkaraft node --config hocon/tls.conf --id node2 --port 4052 > node2.log &
+            akkaraft node --config hocon/tls.conf --id node3 --port 4053 > node3.log &
+            export AKKARAFT_TLS_CA=tls/trust/ca.crt AKKARAFT_TLS_CERT=certificates/admin.crt AKKARAFT_TLS_KEY=certificates/admin.key
+            akkaraft set colour blue --timeout 60 --tls-cert certificates/app.crt --tls-key certificates/app.key
+            cp certificates/admin.crt old.crt; cp certificates/admin.key old.key
+            {{string.Concat(changes)}}
+            akkaraft status --tls-cert old.crt --tls-key old.key    # refuse this client's certificate
+            grep "presents a certificate that is revoked (CN=app" node1.log
+            akkaraft get colour --timeout 60
+            """);
+
+        Assert.EndsWith("\nblue\n", output);
+    }
+
+    private static IEnumerable<string> BlocksOf(string text, string language) =>
+        Regex.Matches(text, $"```{language}\n(.*?) *```", RegexOptions.Singleline).Select(block => block.Groups[1].Value);
+
+    private string WithPorts(string text) =>
+        Regex.Replace(text, $@"\b({string.Join('|', _ports.Keys)})\b", port => $"{_ports[port.Value]}");
+
+    /// <summary>Runs commands and returns their output. A line with a comment must fail with the comment's words.</summary>
+    private async Task<string> RunAsync(string commands)
+    {
         var script = $$"""
             set -ex
             trap 'kill $(jobs -p); wait' EXIT
@@ -36,21 +88,10 @@ public sealed class SecurityGuideTests
                 dotnet '{{CommandLineRun.Program}}' "$@" --contact 127.0.0.1:4051 127.0.0.1:4052 127.0.0.1:4053
             }
             fails() { words=$1; shift; if "$@" > printed 2>&1; then exit 1; fi; cat printed; grep -qF "$words" printed; }
-            for node in node1 node2 node3; do akkaraft node --config hocon/$node.conf > /dev/null & done
-            akkaraft set app/before kept --timeout 60
-            kill $(jobs -p); wait
-            {{commands}}
-            etcdctl --user app:change-me-too get app/before
+            {{Regex.Replace(commands, @"^ *(\S.*?) +# (.*)$", "fails \"$2\" $1", RegexOptions.Multiline)}}
             """;
-
-        var run = await CommandLineRun.RunInAsync(folder.Path, "bash", "-c", WithPorts(script));
-
+        var run = await CommandLineRun.RunInAsync(_folder.Path, "bash", "-c", WithPorts(script));
         Assert.True(run.ExitCode == 0, run.Output + run.Error);
-        Assert.Contains("app/colour\nblue\n", run.Output);
-        Assert.EndsWith("app/before\nkept\n", run.Output);
-        Assert.Equal(2, Regex.Count(run.Output, "callers with a trusted certificate"));
+        return run.Output;
     }
-
-    private static IEnumerable<string> BlocksOf(string text, string language) =>
-        Regex.Matches(text, $"```{language}\n(.*?) *```", RegexOptions.Singleline).Select(block => block.Groups[1].Value);
 }

@@ -35,22 +35,43 @@ internal sealed class DeployFolder : IDisposable
     public async Task CreateCertificatesAsync(string platform)
     {
         await RunScriptLinesAsync("deploy", [.. CommandsUnder("program", "Image and certificates"), .. CommandsUnder("program", platform)]);
-        await RunScriptLinesAsync("deploy/own-host", CommandsUnder("host", platform));
+        await RunScriptLinesAsync("deploy/own-host", [.. CommandsUnder("host", "Certificates"), .. CommandsUnder("host", platform)]);
 
         Task RunScriptLinesAsync(string folder, string[] lines) =>
             RunAsync(folder, string.Join('\n', lines.Where(line => line.Contains(Script))));
     }
 
-    /// <summary>Returns what <c>kubectl create secret --from-file=tls</c> would store.</summary>
-    public Dictionary<string, string> SecretIn(string folder) =>
-        new DirectoryInfo(PathOf($"{folder}/tls")).GetFiles().ToDictionary(file => file.Name, file => File.ReadAllText(file.FullName));
+    /// <summary>Returns the text of each file below a folder, by its relative path.</summary>
+    public static Dictionary<string, string> FilesBelow(string folder) => Directory.GetFiles(folder, "*", SearchOption.AllDirectories)
+        .ToDictionary(file => Path.GetRelativePath(folder, file), File.ReadAllText);
 
-    /// <summary>Returns the options with which <c>akkaraft</c> presents the certificate of one of the store's clients.</summary>
-    public string[] OptionsOf(string client) =>
+    /// <summary>Runs the guide's <c>kubectl create</c> commands with a stand-in, and returns each object's files by its name.</summary>
+    public async Task<Dictionary<string, Dictionary<string, string>>> CreateSecretsAsync(string folder, string reader)
+    {
+        const string kubectl = """
+            kubectl() {
+                case "$2 $3" in
+                    "secret tls")
+                        mkdir -p "objects/$4"
+                        cp "${5#--cert=}" "objects/$4/tls.crt"
+                        cp "${6#--key=}" "objects/$4/tls.key" ;;
+                    configmap*) mkdir -p "objects/$3" && cp "${4#--from-file=}"/* "objects/$3" ;;
+                    *) exit 2 ;;
+                esac
+            }
+            """;
+        var commands = CommandsUnder(reader, "Kubernetes").Where(line => line.Contains("kubectl create"));
+        await RunAsync(folder, string.Join('\n', commands.Prepend(kubectl)));
+        return new DirectoryInfo(PathOf($"{folder}/objects")).GetDirectories()
+            .ToDictionary(each => each.Name, each => FilesBelow(each.FullName));
+    }
+
+    /// <summary>Returns the options with which <c>akkaraft</c> presents the certificate of an operator or a client.</summary>
+    public string[] OptionsOf(string caller, string folder = "deploy") =>
     [
-        "--tls-ca", PathOf("deploy/tls/ca.crt"),
-        "--tls-cert", PathOf($"deploy/certificates/{client}.crt"),
-        "--tls-key", PathOf($"deploy/certificates/{client}.key"),
+        "--tls-ca", PathOf($"{folder}/tls/trust/ca.crt"),
+        "--tls-cert", PathOf($"{folder}/certificates/{caller}.crt"),
+        "--tls-key", PathOf($"{folder}/certificates/{caller}.key"),
     ];
 
     public Task<CommandLineRun> TryRunAsync(string folder, string commands) =>

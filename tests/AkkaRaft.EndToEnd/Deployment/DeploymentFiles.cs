@@ -9,8 +9,9 @@ internal static class DeploymentFiles
     /// <summary>Returns the pods that Kubernetes would create for a StatefulSet.</summary>
     /// <param name="set">The StatefulSet.</param>
     /// <param name="objects">The other objects of its file.</param>
-    /// <param name="secret">The files of the TLS secret.</param>
-    public static List<Container> PodsOf(JsonNode set, IReadOnlyList<JsonNode> objects, IReadOnlyDictionary<string, string> secret)
+    /// <param name="created">The files of the secrets and config maps that the operator creates, by the object's name.</param>
+    public static List<Container> PodsOf(
+        JsonNode set, IReadOnlyList<JsonNode> objects, IReadOnlyDictionary<string, Dictionary<string, string>> created)
     {
         var pod = set.At("spec.template.spec");
         var container = Assert.Single(pod.Items("containers"));
@@ -23,10 +24,18 @@ internal static class DeploymentFiles
                 return new Dictionary<string, string>();
             }
 
-            var map = pod.Items("volumes").Single(each => each.Text("name") == volume)["configMap"]?.Text("name");
-            return map is null
-                ? secret
-                : TextsOf(objects.Single(each => each.Text("kind") == "ConfigMap" && each.Text("metadata.name") == map)["data"]);
+            var source = pod.Items("volumes").Single(each => each.Text("name") == volume);
+            if (source["configMap"]?.Text("name") is { } map)
+            {
+                return created.GetValueOrDefault(map)
+                    ?? TextsOf(objects.Single(each => each.Text("kind") == "ConfigMap" && each.Text("metadata.name") == map)["data"]);
+            }
+
+            var projected =
+                from each in source.Items("projected.sources")
+                from item in each.Items("secret.items")
+                select KeyValuePair.Create(item.Text("path"), created[each.Text("secret.name")][item.Text("key")]);
+            return projected.ToDictionary();
         }
 
         Container PodNamed(string name)
@@ -43,17 +52,11 @@ internal static class DeploymentFiles
             Dictionary<string, string> files = [];
             foreach (var mount in container.Items("volumeMounts"))
             {
+                // Kubernetes never updates such a mount, so a renewed certificate would not arrive.
+                Assert.Null(mount["subPath"] ?? mount["subPathExpr"]);
                 var path = mount.Text("mountPath");
-                var volume = FilesOf(mount.Text("name"));
-                if ((mount["subPath"] ?? mount["subPathExpr"]) is { } subPath)
-                {
-                    folders.Add(FolderOf(path));
-                    files.Add(path, volume[mount["subPathExpr"] is null ? $"{subPath}" : Expand($"{subPath}")]);
-                    continue;
-                }
-
                 folders.Add(path);
-                foreach (var (file, text) in volume)
+                foreach (var (file, text) in FilesOf(mount.Text("name")))
                 {
                     files.Add($"{path}/{file}", text);
                 }
@@ -72,15 +75,18 @@ internal static class DeploymentFiles
         }
     }
 
-    /// <summary>Returns the container of a compose service. Its bind mounts must be single files.</summary>
+    /// <summary>Returns the container of a compose service. Its bind mounts must be folders.</summary>
     public static Container ServiceOf(JsonNode project, string name)
     {
         var service = project.At($"services.{name}");
         var configs = service.Items("configs")
             .ToDictionary(config => config.Text("target"), config => project.Text($"configs.{config.Text("source")}.content"));
-        var certificates = service.Items("volumes").Where(volume => volume.Text("type") == "bind")
-            .ToDictionary(volume => volume.Text("target"), volume => File.ReadAllText(volume.Text("source")));
-        var volumes = service.Items("volumes").Where(volume => volume.Text("type") == "volume").Select(volume => volume.Text("target"));
+        var certificates =
+            from volume in service.Items("volumes")
+            where volume.Text("type") == "bind"
+            from file in DeployFolder.FilesBelow(volume.Text("source"))
+            select KeyValuePair.Create($"{volume.Text("target")}/{file.Key}", file.Value);
+        var volumes = service.Items("volumes").Select(volume => volume.Text("target"));
         var ports = service.Items("expose").Concat(service.Items("ports").Select(port => port.At("target")));
         return new Container(
             name,
@@ -88,7 +94,7 @@ internal static class DeploymentFiles
             [.. service.Items("command").Select(argument => $"{argument}")],
             TextsOf(service["environment"]),
             [.. ports.Select(port => int.Parse($"{port}"))],
-            [.. volumes, .. certificates.Keys.Select(FolderOf), .. configs.Keys],
+            [.. volumes, .. configs.Keys],
             configs.Concat(certificates).ToDictionary());
     }
 
@@ -98,8 +104,6 @@ internal static class DeploymentFiles
     public static string Text(this JsonNode node, string path) => node.At(path).ToString();
 
     public static IEnumerable<JsonNode> Items(this JsonNode node, string path) => Find(node, path)?.AsArray().OfType<JsonNode>() ?? [];
-
-    private static string FolderOf(string file) => file[..file.LastIndexOf('/')];
 
     private static JsonNode? Find(JsonNode? node, string path) => path.Split('.').Aggregate(node, (parent, name) => parent?[name]);
 

@@ -14,6 +14,8 @@ namespace AkkaRaft.EndToEnd.Deployment;
 [Trait("Lane", "nightly-kubernetes")]
 public sealed class DeploymentTests : IDisposable
 {
+    private const string OwnHost = "deploy/own-host";
+
     /// <summary>The rules of the network policies, as the guide lists them.</summary>
     private static readonly Dictionary<string, string[]> Admitted = new()
     {
@@ -21,6 +23,7 @@ public sealed class DeploymentTests : IDisposable
         [
             "raft: podSelector app.kubernetes.io/name=akkaraft",
             "raft: podSelector akkaraft-operator=true",
+            "raft: podSelector akkaraft-client=true",
             "etcd: podSelector akkaraft-client=true",
             "http: namespaceSelector kubernetes.io/metadata.name=monitoring",
         ],
@@ -28,6 +31,7 @@ public sealed class DeploymentTests : IDisposable
         [
             "raft: podSelector app.kubernetes.io/name=counter",
             "raft: podSelector counter-operator=true",
+            "raft: podSelector counter-client=true",
             "http: podSelector counter-client=true",
         ],
     };
@@ -48,9 +52,12 @@ public sealed class DeploymentTests : IDisposable
             AssertFitTogether(set, objects, ports);
             AssertAdmitsOnlyItsCallers(set, objects.Single(each => each.Text("kind") == "NetworkPolicy"), ports);
 
-            var secret = _deploy.SecretIn(set.Text("metadata.name") == "akkaraft" ? "deploy" : "deploy/own-host");
-            var pods = DeploymentFiles.PodsOf(set, objects, secret);
-            Assert.Equal(pods.Select(KeyOf).Order(), secret.Values.Where(IsKey).Order());
+            var created = set.Text("metadata.name") == "akkaraft"
+                ? await _deploy.CreateSecretsAsync("deploy", "program")
+                : await _deploy.CreateSecretsAsync(OwnHost, "host");
+            var pods = DeploymentFiles.PodsOf(set, objects, created);
+            Assert.Equal(pods.Select(OwnKeyOf).Order(), created.Values.SelectMany(files => files.Values).Where(IsKey).Order());
+            Assert.Distinct(pods.Select(OwnKeyOf));
             using var running = new LocalContainers(pods);
             await AssertServesAsync(running, pods, async index =>
             {
@@ -60,11 +67,14 @@ public sealed class DeploymentTests : IDisposable
                     select HealthChecks.GetAsync(running.PortOf(index, ports[probe.Text("port")]), probe.Text("path")));
                 return answers.All(answer => answer?.Status == HttpStatusCode.OK);
             });
+            await AssertRolesAsync(running, pods);
             if (IsStore(pods))
             {
-                await AssertEachCaOpensOnlyItsPortAsync(running, "akkaraft-client");
+                await AssertOnlyClientsUseEtcdAsync(running, "akkaraft-client");
             }
         }
+
+        static string OwnKeyOf(Container pod) => pod.Files[$"/etc/tls/{pod.Host.Split('.')[0]}/tls.key"];
     }
 
     [TheoryWith(SystemPackage.DockerCompose, SystemPackage.Etcd)]
@@ -78,6 +88,7 @@ public sealed class DeploymentTests : IDisposable
         Assert.Empty(run.Error);
 
         var services = project.At("services").AsObject().Select(each => DeploymentFiles.ServiceOf(project, each.Key)).ToList();
+        Assert.Distinct(services.Select(service => Assert.Single(service.Files.Values, IsKey)));
         using var running = new LocalContainers(services);
         await AssertServesAsync(running, services, async index =>
         {
@@ -85,9 +96,10 @@ public sealed class DeploymentTests : IDisposable
             string[] command = [.. test.Skip(1).Select(part => running.Translate(index, $"{part}"))];
             return (await CommandLineRun.RunOtherAsync(command[0], command[1..])).ExitCode == 0;
         });
+        await AssertRolesAsync(running, services);
         if (IsStore(services))
         {
-            await AssertEachCaOpensOnlyItsPortAsync(running, "raft1");
+            await AssertOnlyClientsUseEtcdAsync(running, "raft1");
             var put = DeployFolder.CommandsUnder("program", "Docker Compose").Single(command => command.StartsWith("etcdctl"));
             await _deploy.RunAsync("deploy", $"{running.Translate(0, put)} --dial-timeout=30s --command-timeout=30s");
         }
@@ -97,28 +109,26 @@ public sealed class DeploymentTests : IDisposable
     public async Task A_certificate_is_renewed_by_the_same_CA_and_not_without_its_key()
     {
         await _deploy.CreateCertificatesAsync("Docker Compose");
-        var first = _deploy.SecretIn("deploy");
+        var first = NodeFiles();
 
         await _deploy.CreateCertificatesAsync("Docker Compose");
-        var renewed = _deploy.SecretIn("deploy");
-        File.Delete(_deploy.PathOf("deploy/certificates/ca.key"));
+        var renewed = NodeFiles();
+        await _deploy.RunAsync("deploy", "rm certificates/authorities/*.key");
         var withoutKey = await _deploy.TryRunAsync("deploy", "./certificate.sh node raft1 DNS:raft1");
 
-        Assert.Equal(first["ca.crt"], renewed["ca.crt"]);
-        Assert.NotEqual(first["raft1.key"], renewed["raft1.key"]);
+        Assert.Equal(first["trust/ca.crt"], renewed["trust/ca.crt"]);
+        Assert.NotEqual(first["raft1/tls.key"], renewed["raft1/tls.key"]);
         Assert.NotEqual(0, withoutKey.ExitCode);
-        Assert.Equal(renewed, _deploy.SecretIn("deploy"));
+        Assert.Equal(renewed, NodeFiles());
+
+        Dictionary<string, string> NodeFiles() => DeployFolder.FilesBelow(_deploy.PathOf("deploy/tls"));
     }
 
     [Fact]
     public async Task Git_ignores_the_keys_that_the_guide_creates()
     {
         await _deploy.CreateCertificatesAsync("Kubernetes");
-        var commands = Directory.GetFiles(Path.Combine(Checkout.Root, "docs/guide"), "*.md", SearchOption.AllDirectories)
-            .SelectMany(File.ReadLines)
-            .Select(line => line.TrimStart())
-            .Where(line => line.StartsWith("openssl req -x509") && !line.EndsWith('\\'));
-        await _deploy.RunAsync(".", string.Join('\n', commands));
+        await _deploy.RunAsync(".", "deploy/certificate.sh node node1 IP:127.0.0.1 && deploy/certificate.sh client app");
         _deploy.Copy(".gitignore");
 
         var untracked = await _deploy.RunAsync(".", "git init --quiet && git ls-files --others --exclude-standard");
@@ -129,8 +139,6 @@ public sealed class DeploymentTests : IDisposable
     private static bool IsStore(List<Container> containers) => containers[0].Image.StartsWith("akkaraft:");
 
     private static bool IsKey(string text) => text.Contains("PRIVATE KEY");
-
-    private static string KeyOf(Container container) => Assert.Single(container.Files.Values, IsKey);
 
     /// <summary>Creates each file's objects in a namespace that warns of pods that are not restricted.</summary>
     private static async Task<List<List<JsonNode>>> CreateAllAsync(params string[] files)
@@ -194,14 +202,25 @@ public sealed class DeploymentTests : IDisposable
             select $"{rule.Items("ports").Single().Text("port")}: {selector.Key} {label.Key}={label.Value}");
     }
 
-    /// <summary>The operator has already written through the Akka.Remote port.</summary>
-    private async Task AssertEachCaOpensOnlyItsPortAsync(LocalContainers running, string etcdHost)
+    /// <summary>A client's certificate gets the status. Only an operator's gets a backup.</summary>
+    private async Task AssertRolesAsync(LocalContainers running, List<Container> containers)
     {
-        var refused = await CommandLineRun.RunAsync(
-            ["get", "count", "--contact", $"127.0.0.1:{running.PortOf(0, 4051)}", "--timeout", "5", .. _deploy.OptionsOf("shop")]);
-        refused.AssertRefused(ExitCodes.Failure, "may refuse this client's certificate");
-        await running[0].PrintsAsync("presents a certificate from another CA (CN=shop");
+        var isStore = IsStore(containers);
+        var folder = isStore ? "deploy" : OwnHost;
+        var port = isStore ? 4051 : 5001;
+        var contacts = containers.Select((_, index) => $"{(isStore ? "akkaraft" : "counter")}@127.0.0.1:{running.PortOf(index, port)}");
+        var backup = _deploy.PathOf($"{folder}/backup");
 
+        (await RunAsAsync("shop", "status")).AssertSucceeded();
+        (await RunAsAsync("shop", "backup", backup)).AssertRefused(ExitCodes.Failure, "a client's certificate can only");
+        (await RunAsAsync("admin", "backup", backup)).AssertSucceeded();
+
+        Task<CommandLineRun> RunAsAsync(string caller, params string[] command) =>
+            CommandLineRun.RunAsync([.. command, "--timeout", "50", .. _deploy.OptionsOf(caller, folder), "--contact", .. contacts]);
+    }
+
+    private async Task AssertOnlyClientsUseEtcdAsync(LocalContainers running, string etcdHost)
+    {
         var etcdPort = running.PortOf(0, 2379);
         Assert.Equal("5", await ReadCountAsync(etcdHost, etcdPort, "shop"));
         await Assert.ThrowsAsync<HttpRequestException>(() => ReadCountAsync(etcdHost, etcdPort, "admin"));
@@ -210,7 +229,7 @@ public sealed class DeploymentTests : IDisposable
     /// <summary>Reads through the etcd port, and requires the node's certificate to be valid for the host.</summary>
     private async Task<string> ReadCountAsync(string host, int port, string client)
     {
-        using var authority = X509CertificateLoader.LoadCertificateFromFile(_deploy.PathOf("deploy/tls/ca.crt"));
+        using var authority = X509CertificateLoader.LoadCertificateFromFile(_deploy.PathOf("deploy/tls/trust/ca.crt"));
         using var certificate = X509Certificate2.CreateFromPemFile(
             _deploy.PathOf($"deploy/certificates/{client}.crt"), _deploy.PathOf($"deploy/certificates/{client}.key"));
         using var handler = new SocketsHttpHandler { UseProxy = false };
@@ -231,7 +250,6 @@ public sealed class DeploymentTests : IDisposable
     /// <summary>Writes, restarts a container with only its volumes, and reads there.</summary>
     private async Task AssertServesAsync(LocalContainers running, List<Container> containers, Func<int, Task<bool>> isHealthy)
     {
-        Assert.Distinct(containers.Select(KeyOf));
         await Task.WhenAll(
             containers.Select((each, index) => running[index].UntilAsync($"{each.Host} is healthy", () => isHealthy(index))));
         var isStore = IsStore(containers);

@@ -20,10 +20,15 @@ internal sealed class BankHosts : IDisposable
     {
         _tls = new TestTls(_authority);
         _authority.Issue(_tls.Folder, "node4");
+
+        // The clients have a client's certificate. The command line has an operator's.
+        using var clients = new TestAuthority("the bank's clients");
+        clients.Issue(_tls.Folder, "teller");
+        File.WriteAllText(_tls.FileOf("client-ca.pem"), clients.Pem);
         _client = new TestHost(akka => akka
             .AddHocon("akka.loglevel = off, akka-raft.client.timeout = 90s", HoconAddMode.Prepend)
             .WithRemoting("127.0.0.1", 0)
-            .WithRaftTls(_tls.FileOf("ca.pem"), _tls.FileOf("client.pem"), _tls.FileOf("client.key"))
+            .WithRaftTls(_tls.FileOf("ca.pem"), _tls.FileOf("teller.pem"), _tls.FileOf("teller.key"))
             .WithRaftClient(client => Array.ForEach([1, 2, 3], node => client.ContactPoints.Add(ContactOf(node))))
             .WithRaftClient("savings", _ => { }));
     }
@@ -49,7 +54,8 @@ internal sealed class BankHosts : IDisposable
     public void Start(int node, params string[] options)
     {
         string[] program = ["dotnet", ReadmeProgram.SampleAssembly("Bank")];
-        string[] common = [$"--node={node}", "--rules=1", $"--port={_firstPort}", $"--tls={_tls.Folder}"];
+        string[] tls = [$"--tls={_tls.Folder}", $"--client-ca={_tls.FileOf("client-ca.pem")}"];
+        string[] common = [$"--node={node}", "--rules=1", $"--port={_firstPort}", .. tls];
 
         // One state machine halts at an exception, so that there is something to skip.
         _running.Add(node, new RunningProgram(_folder.Path, [.. program, .. common, "--savings:OnException=Halt", .. options]));

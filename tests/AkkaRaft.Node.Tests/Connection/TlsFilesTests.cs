@@ -87,7 +87,7 @@ public sealed class TlsFilesTests : IDisposable
         var file = NodeConfiguration.Load(Path.Combine(ClusterFiles.HoconFolder, "tls.conf"), "akka-raft.server-id=node2");
         var (config, settings, _) = NodeSettings.Load(file);
         Assert.All(settings.Members, member => Assert.StartsWith("akka.ssl.tcp://akkaraft@127.0.0.1:405", member.Address));
-        Assert.Equal("certificates/node2.key", NodeTls.FilesIn(config)!.Key!.Path);
+        Assert.Equal("tls/node2/tls.key", NodeTls.FilesIn(config)!.Key!.Path);
         Assert.True(NodeTls.IsMutual(config));
     }
 
