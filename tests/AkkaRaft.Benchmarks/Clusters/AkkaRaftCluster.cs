@@ -1,3 +1,4 @@
+using AkkaRaft.Benchmarks.Load;
 using AkkaRaft.Core;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Testing;
@@ -18,11 +19,11 @@ internal sealed class AkkaRaftCluster : BenchmarkCluster
     {
         var free = (settings.Ports ?? Ports.Free(ClusterSettings.PortCount)).Chunk(ClusterSettings.Nodes).ToList();
         var ports = free[0];
-        Contacts = [.. ports.Select(port => ContactPoint.Parse($"127.0.0.1:{port}"))];
+        Contacts = [.. ports.Select(port => ContactPoint.Parse($"127.0.0.1:{port}", settings.Tls))];
         var httpPorts = system.IsScraped ? free[1] : [];
         _etcdPorts = system.ServesEtcd ? free[2] : [];
         var members = string.Concat(ports.Select((port, i) =>
-            $"    {{ id = node{i + 1}, address = \"{ContactPoint.AddressAt("127.0.0.1", port, tls: false)}\" }}\n"));
+            $"    {{ id = node{i + 1}, address = \"{ContactPoint.AddressAt("127.0.0.1", port, settings.Tls)}\" }}\n"));
         var common = Path.Combine(Path.GetDirectoryName(Path.GetFullPath(system.Program))!, "hocon", "cluster.conf");
         foreach (var (i, port) in ports.Index())
         {
@@ -40,6 +41,7 @@ internal sealed class AkkaRaftCluster : BenchmarkCluster
                   members = [
                 {{members}}  ]
                 }
+                {{TlsHocon($"node{i + 1}")}}
                 {{system.Hocon}}
                 {{settings.Hocon}}
 
@@ -48,7 +50,7 @@ internal sealed class AkkaRaftCluster : BenchmarkCluster
         }
 
         _scraper = system.IsScraped ? new Scraper(httpPorts) : null;
-        _session = new Lazy<ClusterConnection>(() => ClusterConnection.Start(Contacts, StatusPatience));
+        _session = new Lazy<ClusterConnection>(() => AkkaRaftStore.Connect(Contacts, StatusPatience, Certificates));
     }
 
     public override IReadOnlyList<string> Contacts { get; }
@@ -95,4 +97,10 @@ internal sealed class AkkaRaftCluster : BenchmarkCluster
 
     protected override (string Program, IReadOnlyList<string> Arguments) CommandOf(int node) =>
         (System.Program, ["node", "--config", _files[node], Node.Hosting.NodeHost.StopWithParent]);
+
+    /// <summary>Returns the settings of <c>hocon/tls.conf</c> for a node, or nothing without TLS.</summary>
+    private string TlsHocon(string node) => Certificates is not { } files ? "" : $$"""
+        akkaraft.tls { ca = "{{files.Ca}}", certificate = "{{files.CertificateOf(node)}}", key = "{{files.KeyOf(node)}}" }
+        akka.remote.dot-netty.tcp { enable-ssl = on, ssl.require-mutual-authentication = on }
+        """;
 }

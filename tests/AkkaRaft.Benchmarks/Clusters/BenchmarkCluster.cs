@@ -26,6 +26,7 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
         Settings = settings;
         var name = $"akkaraft-benchmark-{Guid.NewGuid():n}";
         Folder = Directory.CreateDirectory(Path.GetFullPath(Path.Combine(settings.Directory ?? Path.GetTempPath(), name))).FullName;
+        Certificates = settings.Tls ? Certificates.Issue(Path.Combine(Folder, "certificates")) : null;
     }
 
     /// <summary>What runs.</summary>
@@ -43,6 +44,9 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
 
     /// <summary>The folder with the nodes' data.</summary>
     public string Folder { get; }
+
+    /// <summary>The files for TLS; null without it.</summary>
+    public Certificates? Certificates { get; }
 
     /// <summary>Prepares a cluster and starts nothing yet.</summary>
     public static BenchmarkCluster Create(SystemUnderTest system, ClusterSettings settings) =>
@@ -187,7 +191,7 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
     }
 
     /// <summary>Opens a client of the cluster in this process.</summary>
-    public Task<IStoreClient> ConnectAsync() => Task.FromResult(StoreClient.Open(System.Kind, Contacts));
+    public Task<IStoreClient> ConnectAsync() => Task.FromResult(StoreClient.Open(System.Kind, Contacts, Certificates));
 
     /// <summary>Where a client that carries load connects to.</summary>
     public virtual Task<IReadOnlyList<string>> LoadContactsAsync(CancellationToken cancellation) => Task.FromResult(Contacts);

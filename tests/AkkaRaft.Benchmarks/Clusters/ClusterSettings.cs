@@ -25,6 +25,9 @@ internal sealed record ClusterSettings
     /// <summary>Whether clients of etcd connect to all of its nodes, and not to the leader alone.</summary>
     public bool AllEtcdEndpoints { get; init; }
 
+    /// <summary>Whether all connections use TLS, with a certificate on both sides.</summary>
+    public bool Tls { get; init; }
+
     /// <summary>HOCON that nodes of AkkaRaft get on top of that of their system.</summary>
     public string Hocon { get; init; } = "";
 }

@@ -17,12 +17,14 @@ internal sealed class EtcdCluster : BenchmarkCluster
     public EtcdCluster(SystemUnderTest system, ClusterSettings settings)
         : base(system, settings)
     {
-        _ports = settings.Ports ?? Ports.Free(2 * ClusterSettings.Nodes);
-        Contacts = [.. _ports.Take(ClusterSettings.Nodes).Select(port => $"http://127.0.0.1:{port}")];
-        _clients = [.. Contacts.Select(contact => EtcdStore.Open(contact))];
+        _ports = settings.Ports ?? Ports.Free(ClusterSettings.PortCount);
+        Contacts = [.. _ports.Take(ClusterSettings.Nodes).Select(port => $"{Scheme}://127.0.0.1:{port}")];
+        _clients = [.. Contacts.Select(contact => EtcdStore.Open([contact], Certificates))];
     }
 
     public override IReadOnlyList<string> Contacts { get; }
+
+    private string Scheme => Settings.Tls ? "https" : "http";
 
     public override async Task<IReadOnlyList<string>> LoadContactsAsync(CancellationToken cancellation) =>
         Settings.AllEtcdEndpoints ? Contacts : [Contacts[await LeaderAsync(cancellation)]];
@@ -37,7 +39,8 @@ internal sealed class EtcdCluster : BenchmarkCluster
     public override async Task<long?> CountedSyncsAsync(CancellationToken cancellation)
     {
         using var http = new HttpClient();
-        var pages = await Task.WhenAll(Contacts.Select(contact => http.GetStringAsync($"{contact}/metrics", cancellation)));
+        var urls = Enumerable.Range(0, ClusterSettings.Nodes).Select(HttpUrl);
+        var pages = await Task.WhenAll(urls.Select(url => http.GetStringAsync($"{url}/metrics", cancellation)));
         return pages.Sum(page => page.Split('\n').Where(line => line.StartsWith(WalSyncs, StringComparison.Ordinal))
             .Sum(line => (long)double.Parse(line[WalSyncs.Length..], CultureInfo.InvariantCulture)));
     }
@@ -63,8 +66,30 @@ internal sealed class EtcdCluster : BenchmarkCluster
             "--listen-peer-urls", PeerUrl(node), "--initial-advertise-peer-urls", PeerUrl(node),
             "--initial-cluster", string.Join(',', peers), "--initial-cluster-token", Path.GetFileName(Folder),
             "--logger=zap", "--log-level", "error",
+            .. TlsArguments(node),
         ]);
     }
 
-    private string PeerUrl(int node) => $"http://127.0.0.1:{_ports[ClusterSettings.Nodes + node]}";
+    private string[] TlsArguments(int node)
+    {
+        if (Certificates is not { } files)
+        {
+            return [];
+        }
+
+        var certificate = files.CertificateOf($"node{node + 1}");
+        var key = files.KeyOf($"node{node + 1}");
+        return
+        [
+            "--client-cert-auth", "--trusted-ca-file", files.Ca, "--cert-file", certificate, "--key-file", key,
+            "--peer-client-cert-auth", "--peer-trusted-ca-file", files.Ca, "--peer-cert-file", certificate, "--peer-key-file", key,
+
+            // etcd advises this for production. On a TLS port that also serves HTTP, it passes gRPC through Go's slower HTTP server.
+            "--listen-client-http-urls", HttpUrl(node),
+        ];
+    }
+
+    private string PeerUrl(int node) => $"{Scheme}://127.0.0.1:{_ports[ClusterSettings.Nodes + node]}";
+
+    private string HttpUrl(int node) => Settings.Tls ? $"http://127.0.0.1:{_ports[(2 * ClusterSettings.Nodes) + node]}" : Contacts[node];
 }

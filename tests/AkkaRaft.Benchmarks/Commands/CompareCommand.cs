@@ -33,14 +33,18 @@ internal static class CompareCommand
         var warmUp = Measures.Number("--warm-up", "How many seconds of load go ahead of each measured time.", 1.0, 0);
         var seconds = Measures.Number("--seconds", "How many seconds are measured.", 3.0, 0.1);
         var (keys, valueBytes) = (Measures.Keys(), Measures.ValueBytes());
+        var tls = new Option<bool>("--tls")
+        {
+            Description = "Use mutual TLS in all systems, between the nodes and for the client. It needs etcd 3.5.",
+        };
         var command = new Command(Name, "Throughput, latency and cost under closed-loop load, alternately.")
         {
-            workloads, clients, repeats, settle, warmUp, seconds, keys, valueBytes,
+            workloads, clients, repeats, settle, warmUp, seconds, keys, valueBytes, tls,
         };
         var options = new SystemOptions().AddTo(command);
         command.SetAction((parsed, cancellation) => RunAsync(
             options.Systems(parsed),
-            options.Settings(parsed),
+            options.Settings(parsed) with { Tls = parsed.GetValue(tls) },
             new ComparePlan(
                 parsed.GetRequiredValue(workloads), parsed.GetRequiredValue(clients), parsed.GetValue(repeats), parsed.GetValue(settle),
                 parsed.GetValue(warmUp), parsed.GetValue(seconds), parsed.GetValue(keys), parsed.GetValue(valueBytes)),

@@ -1,23 +1,35 @@
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+using AkkaRaft.Benchmarks.Clusters;
 using dotnet_etcd;
 using Etcdserverpb;
 using Google.Protobuf;
+using Grpc.Core;
 
 namespace AkkaRaft.Benchmarks.Load;
 
 /// <summary>The client of <c>dotnet-etcd</c>, with as many HTTP/2 connections as its requests need.</summary>
-internal sealed class EtcdStore(IReadOnlyList<string> contacts) : IStoreClient
+internal sealed class EtcdStore(IReadOnlyList<string> contacts, Certificates? certificates) : IStoreClient
 {
     private static readonly TimeSpan ReconnectAfter = TimeSpan.FromMilliseconds(50);
-    private readonly EtcdClient _client = Open(contacts);
+    private readonly EtcdClient _client = Open(contacts, certificates);
 
     /// <summary>Opens the package's client.</summary>
     /// <param name="contacts">The nodes' addresses.</param>
-    public static EtcdClient Open(params IReadOnlyList<string> contacts) => new(
+    /// <param name="certificates">The files for TLS; null without it.</param>
+    public static EtcdClient Open(IReadOnlyList<string> contacts, Certificates? certificates) => new(
         string.Join(',', contacts),
+        serverName: Certificates.Host,
         configureChannelOptions: options =>
         {
             // The package's own handler opens one connection, and a server takes a limited number of streams on one.
-            options.HttpHandler = new SocketsHttpHandler { EnableMultipleHttp2Connections = true };
+            var handler = new SocketsHttpHandler { EnableMultipleHttp2Connections = true };
+            options.HttpHandler = handler;
+            if (certificates is not null)
+            {
+                handler.SslOptions = SslOptionsOf(certificates);
+                options.Credentials = ChannelCredentials.SecureSsl;
+            }
 
             // A node that has been started again is to be seen at once, and not after gRPC's wait, which grows from a second to minutes.
             (options.InitialReconnectBackoff, options.MaxReconnectBackoff) = (ReconnectAfter, ReconnectAfter);
@@ -41,5 +53,13 @@ internal sealed class EtcdStore(IReadOnlyList<string> contacts) : IStoreClient
     {
         _client.Dispose();
         return ValueTask.CompletedTask;
+    }
+
+    private static SslClientAuthenticationOptions SslOptionsOf(Certificates files)
+    {
+        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        policy.CustomTrustStore.ImportFromPemFile(files.Ca);
+        var own = X509Certificate2.CreateFromPemFile(files.CertificateOf(Certificates.Client), files.KeyOf(Certificates.Client));
+        return new SslClientAuthenticationOptions { CertificateChainPolicy = policy, ClientCertificates = [own] };
     }
 }

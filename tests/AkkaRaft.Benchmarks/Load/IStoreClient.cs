@@ -30,10 +30,11 @@ internal static class StoreClient
     /// <summary>Opens a client of a system.</summary>
     /// <param name="kind">The kind of the system.</param>
     /// <param name="contacts">Where its nodes are reached.</param>
-    public static IStoreClient Open(SystemKind kind, IReadOnlyList<string> contacts) => kind switch
+    /// <param name="certificates">The files for TLS; null without it. The plain gRPC client has no TLS.</param>
+    public static IStoreClient Open(SystemKind kind, IReadOnlyList<string> contacts, Certificates? certificates) => kind switch
     {
-        SystemKind.Etcd => new EtcdStore(contacts),
+        SystemKind.Etcd => new EtcdStore(contacts, certificates),
         SystemKind.Grpc => new GrpcStore(contacts[0]),
-        _ => new AkkaRaftStore(contacts),
+        _ => new AkkaRaftStore(contacts, certificates),
     };
 }

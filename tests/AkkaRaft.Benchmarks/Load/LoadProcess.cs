@@ -24,7 +24,8 @@ internal sealed class LoadProcess : IDisposable
         var contacts = await cluster.LoadContactsAsync(cancellation);
         string[] client = ["--kind", $"{cluster.System.Client}", "--contact", .. contacts];
         string[] sizes = ["--keys", $"{keys}", "--value-bytes", $"{valueBytes}"];
-        var load = new LoadProcess(Worker.OfThisProgram([Command, .. client, .. sizes]));
+        string[] tls = cluster.Certificates is { } certificates ? ["--certificates", certificates.Folder] : [];
+        var load = new LoadProcess(Worker.OfThisProgram([Command, .. client, .. sizes, .. tls]));
         await load.ExpectAsync(LoadEvent.Ready, cancellation);
         return load;
     }
@@ -58,9 +59,10 @@ internal sealed class LoadProcess : IDisposable
     public void Dispose() => _worker.Dispose();
 
     /// <summary>What the process itself does: it takes orders from its standard input until that ends.</summary>
-    public static async Task<int> ServeAsync(SystemKind kind, IReadOnlyList<string> contacts, int keys, int valueBytes)
+    public static async Task<int> ServeAsync(
+        SystemKind kind, IReadOnlyList<string> contacts, Certificates? certificates, int keys, int valueBytes)
     {
-        await using var client = StoreClient.Open(kind, contacts);
+        await using var client = StoreClient.Open(kind, contacts, certificates);
         var space = new KeySpace(keys, valueBytes);
 
         // Console.In would block a pool thread, which the client needs.

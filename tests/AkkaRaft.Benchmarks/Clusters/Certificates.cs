@@ -1,0 +1,35 @@
+using AkkaRaft.Testing;
+
+namespace AkkaRaft.Benchmarks.Clusters;
+
+/// <summary>The PEM files of a cluster with TLS: one throwaway CA, and a certificate for each node and for the client.</summary>
+/// <param name="Folder">Where the files are.</param>
+internal sealed record Certificates(string Folder)
+{
+    /// <summary>The name of the client's certificate. A node's certificate has the node's name.</summary>
+    public const string Client = "client";
+
+    /// <summary>The address for which all certificates are valid.</summary>
+    public const string Host = "127.0.0.1";
+
+    public string Ca => CertificateOf("ca");
+
+    /// <summary>Creates the folder and its files.</summary>
+    public static Certificates Issue(string folder)
+    {
+        var files = new Certificates(Directory.CreateDirectory(folder).FullName);
+        using var authority = new TestAuthority("benchmark");
+        File.WriteAllText(files.Ca, authority.Pem);
+        authority.Issue(folder, Client, Host);
+        for (var node = 1; node <= ClusterSettings.Nodes; node++)
+        {
+            authority.Issue(folder, $"node{node}", Host);
+        }
+
+        return files;
+    }
+
+    public string CertificateOf(string name) => Path.Combine(Folder, $"{name}.pem");
+
+    public string KeyOf(string name) => Path.Combine(Folder, $"{name}.key");
+}
