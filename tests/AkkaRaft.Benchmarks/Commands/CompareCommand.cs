@@ -27,8 +27,8 @@ internal static class CompareCommand
         var repeats = Measures.Number("--repeats", "How often each system is measured.", 3, 1);
         var settle = Measures.Number(
             "--settle",
-            "For how many seconds a new cluster has mixed load before anything is measured; programs of .NET compile meanwhile.",
-            20.0,
+            "For how many seconds each cluster has load before anything is measured; programs of .NET compile meanwhile.",
+            30.0,
             0);
         var warmUp = Measures.Number("--warm-up", "How many seconds of load go ahead of each measured time.", 1.0, 0);
         var seconds = Measures.Number("--seconds", "How many seconds are measured.", 3.0, 0.1);
@@ -60,16 +60,21 @@ internal static class CompareCommand
         ReportFolder output,
         CancellationToken cancellation)
     {
-        var (machine, measured) = (MachineFacts.Of(systems), new CompareMeasure(settings, plan));
-        for (var repeat = 1; repeat <= plan.Repeats; repeat++)
+        var machine = MachineFacts.Of(systems);
+        await using var measured = new CompareMeasure(settings, plan);
+        foreach (var system in systems)
         {
-            foreach (var system in repeat % 2 == 1 ? systems : systems.Reverse())
-            {
-                await measured.MeasureAsync(system, repeat, cancellation);
-                output.Write(Name, CompareReport.Of(machine, systems, measured.Runs, measured.Syncs));
-            }
+            await measured.StartAsync(system, cancellation);
         }
 
+        await measured.SettleAsync(cancellation);
+        for (var repeat = 1; repeat <= plan.Repeats; repeat++)
+        {
+            await measured.MeasureAsync(repeat, cancellation);
+            output.Write(Name, CompareReport.Of(machine, systems, measured.Runs, measured.Syncs));
+        }
+
+        await measured.CountSyncsAsync(cancellation);
         var report = CompareReport.Of(machine, systems, measured.Runs, measured.Syncs);
         Tables.Print(report);
         if (report.Syncs.Count > 0)

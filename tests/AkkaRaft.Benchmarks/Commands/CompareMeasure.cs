@@ -10,13 +10,21 @@ internal sealed record ComparePlan(
     IReadOnlyList<Workload> Workloads, IReadOnlyList<int> Clients, int Repeats, double SettleSeconds, double WarmUpSeconds, double Seconds,
     int Keys, int ValueBytes);
 
-/// <summary>Measures one cluster after another for <c>compare</c>; only one runs at a time.</summary>
-internal sealed class CompareMeasure(ClusterSettings settings, ComparePlan plan)
+/// <summary>
+/// Measures the systems of <c>compare</c>. All clusters stay up and take turns under load. So each warms up only once, and the figures of a
+/// ratio are only seconds apart.
+/// </summary>
+internal sealed class CompareMeasure(ClusterSettings settings, ComparePlan plan) : IAsyncDisposable
 {
     private const int FillClients = 256;
-    private const int SettleClients = 64;
     private const int SyncClients = 64;
     private const int SyncOperations = 5_000;
+
+    /// <summary>The turns of the settling are short, so that one cluster compiles while the next has the load.</summary>
+    private const double SettleTurnSeconds = 1;
+
+    private readonly List<BenchmarkCluster> _clusters = [];
+    private readonly Dictionary<BenchmarkCluster, LoadProcess> _loads = [];
     private readonly List<CompareRun> _runs = [];
     private readonly List<SyncFigures> _syncs = [];
 
@@ -26,50 +34,90 @@ internal sealed class CompareMeasure(ClusterSettings settings, ComparePlan plan)
     /// <summary>The syncs that were counted so far.</summary>
     public IReadOnlyList<SyncFigures> Syncs => _syncs;
 
-    /// <summary>Measures a cluster from its start to its end.</summary>
-    public async Task MeasureAsync(SystemUnderTest system, int repeat, CancellationToken cancellation)
+    /// <summary>Starts a system's cluster and its load process, and sets all keys, so that gets find them.</summary>
+    public async Task StartAsync(SystemUnderTest system, CancellationToken cancellation)
     {
-        await using var cluster = await BenchmarkCluster.StartAsync(system, settings, cancellation);
-        using var load = await LoadProcess.StartAsync(cluster, plan.Keys, plan.ValueBytes, cancellation);
+        var cluster = await BenchmarkCluster.StartAsync(system, settings, cancellation);
+        _clusters.Add(cluster);
+        _loads[cluster] = await LoadProcess.StartAsync(cluster, plan.Keys, plan.ValueBytes, cancellation);
+        await RunAsync(cluster, new LoadOrder(Workload.Fill, FillClients, 0, 0), repeat: 0, cancellation);
+    }
 
-        // Gets run over keys that exist.
-        await RunAsync(Workload.Fill, FillClients);
-        await load.RunAsync(new LoadOrder(Workload.Mixed, SettleClients, 0, plan.SettleSeconds), () => { }, () => { }, cancellation);
-        foreach (var clients in plan.Clients)
+    /// <summary>Warms up all clusters with each load that will be measured. One client runs other code than many do.</summary>
+    public async Task SettleAsync(CancellationToken cancellation)
+    {
+        var orders = Orders(warmUpSeconds: 0, SettleTurnSeconds);
+        for (var turn = 0; turn * SettleTurnSeconds < plan.SettleSeconds; turn++)
         {
-            foreach (var workload in plan.Workloads)
+            foreach (var cluster in _clusters)
             {
-                _runs.Add(await RunAsync(workload, clients));
+                await _loads[cluster].RunAsync(orders[turn % orders.Count], () => { }, () => { }, cancellation);
             }
         }
+    }
 
-        if (repeat == 1)
+    /// <summary>Measures each load once on each cluster. Every other repeat takes the clusters in reverse order.</summary>
+    public async Task MeasureAsync(int repeat, CancellationToken cancellation)
+    {
+        foreach (var order in Orders(plan.WarmUpSeconds, plan.Seconds))
         {
-            await CountSyncsAsync(cluster, load, cancellation);
-        }
-
-        async Task<CompareRun> RunAsync(Workload workload, int clients)
-        {
-            var observation = new Observation(cluster, load.Id);
-            var order = new LoadOrder(workload, clients, plan.WarmUpSeconds, plan.Seconds);
-            var term = await cluster.TermAsync(cancellation);
-            var result = await load.RunAsync(order, observation.Begin, observation.End, cancellation);
-            var run = new CompareRun
+            foreach (var cluster in repeat % 2 == 1 ? _clusters : Enumerable.Reverse(_clusters))
             {
-                System = system.Label,
-                Repeat = repeat,
-                Workload = workload,
-                Clients = clients,
-                Result = result,
-                Usage = observation.Usage(),
-                Elections = (long)(await cluster.TermAsync(cancellation) - term),
-            };
-            Tell(run);
-            return run;
+                _runs.Add(await RunAsync(cluster, order, repeat, cancellation));
+            }
         }
     }
 
     /// <summary>Counts syncs in a pass of its own, as counting slows the nodes.</summary>
+    public async Task CountSyncsAsync(CancellationToken cancellation)
+    {
+        foreach (var cluster in _clusters)
+        {
+            await CountSyncsAsync(cluster, _loads[cluster], cancellation);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var load in _loads.Values)
+        {
+            load.Dispose();
+        }
+
+        foreach (var cluster in _clusters)
+        {
+            await cluster.DisposeAsync();
+        }
+    }
+
+    private List<LoadOrder> Orders(double warmUpSeconds, double seconds) =>
+    [
+        .. plan.Clients.SelectMany(clients => plan.Workloads.Select(workload => new LoadOrder(workload, clients, warmUpSeconds, seconds))),
+    ];
+
+    private async Task<CompareRun> RunAsync(BenchmarkCluster cluster, LoadOrder order, int repeat, CancellationToken cancellation)
+    {
+        var load = _loads[cluster];
+        int[] processes = [.. cluster.ProcessIds, load.Id];
+        var observation = new Observation(cluster, load.Id);
+        var term = await cluster.TermAsync(cancellation);
+        var jit = JitTime.Of(processes);
+        var result = await load.RunAsync(order, observation.Begin, observation.End, cancellation);
+        var run = new CompareRun
+        {
+            System = cluster.System.Label,
+            Repeat = repeat,
+            Workload = order.Workload,
+            Clients = order.Clients,
+            Result = result,
+            Usage = observation.Usage(),
+            JitShare = JitTime.Of(processes).SecondsSince(jit) / (order.WarmUpSeconds + result.Seconds) / Environment.ProcessorCount,
+            Elections = (long)(await cluster.TermAsync(cancellation) - term),
+        };
+        Tell(run);
+        return run;
+    }
+
     private async Task CountSyncsAsync(BenchmarkCluster cluster, LoadProcess load, CancellationToken cancellation)
     {
         var (trace, why) = await SyncTrace.StartAsync(cluster.ProcessIds);
@@ -97,6 +145,7 @@ internal sealed class CompareMeasure(ClusterSettings settings, ComparePlan plan)
             $"repeat {run.Repeat} {run.System,-10} {run.Workload,-5} {run.Clients,5} clients {Tables.Round(run.Result.Throughput),7} ops/s"
             + $"  p50 {Tables.Fine(run.Result.Latency.P50)}  p99 {Tables.Fine(run.Result.Latency.P99)} ms"
             + $"  others {Tables.Percent(run.Usage.OtherShare)}  stolen {Tables.Percent(run.Usage.StolenShare)}"
+            + $"  JIT {Tables.Percent(run.JitShare)}"
             + $"  {Tables.Note(run.Result.Errors, run.Usage.OtherShare, run.Usage.StolenShare, run.Elections)}");
         foreach (var error in run.Result.FirstErrors)
         {

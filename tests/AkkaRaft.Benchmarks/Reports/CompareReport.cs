@@ -25,6 +25,9 @@ internal sealed record CompareRun
     /// <summary>What it took from the machine.</summary>
     public required Usage Usage { get; init; }
 
+    /// <summary>The share of the machine's processors that the JIT had, in the nodes and in the load's process.</summary>
+    public required double JitShare { get; init; }
+
     /// <summary>
     /// By how much the term rose meanwhile: a leader was not heard in time, and nothing was answered until there was another.
     /// </summary>
