@@ -31,6 +31,7 @@ internal sealed class SqliteRaftJournal : SqlRaftJournal
     /// <remarks>With a connection factory instead of interceptors, linq2db would combine its mappings again for each write.</remarks>
     protected override DataOptions CreateOptions() => new DataOptions()
         .UseConnectionString(SqliteFile.Provider, _files.PooledConnectionString)
+        .UseDataProvider(CachingProvider.Instance)
         .UseBeforeConnectionOpened(_ => _files.RequireInPlace())
         .UseAfterConnectionOpened(JournalConnections.OnOpened)
         .UseInterceptor(new JournalConnections(_files));

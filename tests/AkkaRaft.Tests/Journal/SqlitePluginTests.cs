@@ -28,18 +28,20 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
 
     private readonly SqliteRaftJournal _sqlite;
     private readonly ConcurrentBag<Thread> _connectingThreads;
+    private readonly ConcurrentBag<string> _statements;
     private readonly IActorRef _journal;
 
     public SqlitePluginTests()
-        : this(SqliteRaftJournal.In(Directory.CreateTempSubdirectory("akkaraft-journal-").FullName), [])
+        : this(SqliteRaftJournal.In(Directory.CreateTempSubdirectory("akkaraft-journal-").FullName), [], [])
     {
     }
 
-    private SqlitePluginTests(SqliteRaftJournal sqlite, ConcurrentBag<Thread> connectingThreads)
-        : base(SetupOf(sqlite, connectingThreads))
+    private SqlitePluginTests(SqliteRaftJournal sqlite, ConcurrentBag<Thread> connectingThreads, ConcurrentBag<string> statements)
+        : base(SetupOf(sqlite, new ThreadRecorder(connectingThreads), new StatementRecorder(statements)))
     {
         _sqlite = sqlite;
         _connectingThreads = connectingThreads;
+        _statements = statements;
         Prepare();
         _journal = Persistence.Instance.Apply(Sys).JournalFor(RaftJournal.SqlPlugin);
     }
@@ -62,6 +64,16 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
 
         Assert.False(Assert.Single(_connectingThreads.Distinct()).IsThreadPoolThread);
         Assert.Equal(2L, Execute("SELECT count(*) FROM journal"));
+    }
+
+    [Fact]
+    public void The_text_of_a_single_insert_is_built_only_once()
+    {
+        Write(1, 2, 3);
+
+        var inserts = _statements.Where(text => text.StartsWith("INSERT", StringComparison.Ordinal)).ToList();
+        Assert.Equal(3, inserts.Count);
+        Assert.All(inserts, text => Assert.Same(inserts[0], text));
     }
 
     [Fact]
@@ -408,11 +420,11 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
         Directory.Delete(Path.GetDirectoryName(Database)!, recursive: true);
     }
 
-    private static ActorSystemSetup SetupOf(SqliteRaftJournal journal, ConcurrentBag<Thread> connectingThreads)
+    private static ActorSystemSetup SetupOf(SqliteRaftJournal journal, params IInterceptor[] recorders)
     {
         var connections = (MultiDataOptionsSetup)journal.SetupFor([]);
         connections.TryGetDataOptionsFor(journal.Plugin, out var options);
-        connections.AddDataOptions(journal.Plugin, options!.UseInterceptor(new ThreadRecorder(connectingThreads)));
+        connections.AddDataOptions(journal.Plugin, options!.UseInterceptors(recorders));
 
         // The first write of a process compiles the plugin. Next to other tests, that can exceed the breaker's usual timeout.
         var config = ConfigurationFactory
@@ -468,5 +480,14 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
         }
 
         public override void ConnectionOpening(ConnectionEventData eventData, DbConnection connection) => threads.Add(Thread.CurrentThread);
+    }
+
+    private sealed class StatementRecorder(ConcurrentBag<string> statements) : CommandInterceptor
+    {
+        public override DbCommand CommandInitialized(CommandEventData eventData, DbCommand command)
+        {
+            statements.Add(command.CommandText);
+            return command;
+        }
     }
 }
