@@ -100,7 +100,8 @@ internal sealed class AkkaRaftCluster : BenchmarkCluster
 
     /// <summary>Returns the settings of <c>hocon/tls.conf</c> for a node, or nothing without TLS.</summary>
     private string TlsHocon(string node) => Certificates is not { } files ? "" : $$"""
-        akkaraft.tls { ca = "{{files.Ca}}", certificate = "{{files.CertificateOf(node)}}", key = "{{files.KeyOf(node)}}" }
+        akkaraft.tls { ca = "{{files.Ca}}", client-ca = "{{files.ClientCa}}" }
+        akkaraft.tls { certificate = "{{files.CertificateOf(node)}}", key = "{{files.KeyOf(node)}}" }
         akka.remote.dot-netty.tcp { enable-ssl = on, ssl.require-mutual-authentication = on }
         """;
 }

@@ -2,7 +2,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.Benchmarks.Clusters;
 
-/// <summary>The PEM files of a cluster with TLS: one throwaway CA, and a certificate for each node and for the client.</summary>
+/// <summary>The PEM files of a cluster with TLS: a throwaway CA and a certificate for each node, and the same for the client.</summary>
 /// <param name="Folder">Where the files are.</param>
 internal sealed record Certificates(string Folder)
 {
@@ -14,13 +14,17 @@ internal sealed record Certificates(string Folder)
 
     public string Ca => CertificateOf("ca");
 
+    public string ClientCa => CertificateOf("client-ca");
+
     /// <summary>Creates the folder and its files.</summary>
     public static Certificates Issue(string folder)
     {
         var files = new Certificates(Directory.CreateDirectory(folder).FullName);
         using var authority = new TestAuthority("benchmark");
         File.WriteAllText(files.Ca, authority.Pem);
-        authority.Issue(folder, Client, Host);
+        using var ofClients = new TestAuthority("clients");
+        File.WriteAllText(files.ClientCa, ofClients.Pem);
+        ofClients.Issue(folder, Client, Host);
         for (var node = 1; node <= ClusterSettings.Nodes; node++)
         {
             authority.Issue(folder, $"node{node}", Host);

@@ -81,7 +81,7 @@ internal sealed class EtcdCluster : BenchmarkCluster
         var key = files.KeyOf($"node{node + 1}");
         return
         [
-            "--client-cert-auth", "--trusted-ca-file", files.Ca, "--cert-file", certificate, "--key-file", key,
+            "--client-cert-auth", "--trusted-ca-file", files.ClientCa, "--cert-file", certificate, "--key-file", key,
             "--peer-client-cert-auth", "--peer-trusted-ca-file", files.Ca, "--peer-cert-file", certificate, "--peer-key-file", key,
 
             // etcd advises this for production. On a TLS port that also serves HTTP, it passes gRPC through Go's slower HTTP server.

@@ -1,7 +1,7 @@
 using AkkaRaft.Benchmarks.Clusters;
-using AkkaRaft.Hosting.Tls;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Connection;
+using AkkaRaft.Remote.Tls;
 
 namespace AkkaRaft.Benchmarks.Load;
 
