@@ -94,13 +94,10 @@ public sealed class ClientRoleTests
         await AssertRefusedAsync(nodes, "a message for /system/cluster/core/daemon");
         Assert.Equal(3, Cluster.Get(nodes.System).State.Members.Count);
 
-        string[] asClient =
-        [
-            "--region", ClosedNodes.Region, "--contact", $"127.0.0.1:{nodes.AkkaPorts[0]}", "--timeout", "45",
-            .. nodes.Tls.Options(TestTls.App),
-        ];
-        (await CommandLineRun.RunAsync(["groups", .. asClient])).AssertSucceeded();
-        var backup = await CommandLineRun.RunAsync(["backup", Path.Combine(folder.Path, "backup"), .. asClient]);
+        string[] asClient = ["--contact", $"127.0.0.1:{nodes.AkkaPorts[0]}", "--timeout", "45", .. nodes.Tls.Options(TestTls.App)];
+        (await CommandLineRun.RunAsync(["groups", ClosedNodes.Region, .. asClient])).AssertSucceeded();
+        var file = Path.Combine(folder.Path, "backup");
+        var backup = await CommandLineRun.RunAsync(["backup", file, "--region", ClosedNodes.Region, .. asClient]);
         backup.AssertRefused(ExitCodes.Failure, ClientRights.Denied[2..]);
 
         var region = joining.System.ActorSelection($"{nodes.Address}/user/{RegionRequest.ActorNameOf(ClosedNodes.Region)}");

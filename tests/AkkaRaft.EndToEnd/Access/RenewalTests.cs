@@ -103,7 +103,7 @@ public sealed class RenewalTests
 
     private static async Task<string> StatusAsync(ClosedNodes nodes)
     {
-        string[] command = nodes.Kind == NodeKind.Region ? ["groups", "--region", ClosedNodes.Region] : ["status"];
+        string[] command = nodes.Kind == NodeKind.Region ? ["groups", ClosedNodes.Region] : ["status"];
         var run = await CommandLineRun.RunAsync([.. command, "--json", .. Options(nodes, TestTls.App, timeout: "45")]);
         Assert.True(run.Output.Length > 0, run.Error);
         return run.Output;
