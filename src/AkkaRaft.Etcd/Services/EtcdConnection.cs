@@ -17,6 +17,9 @@ internal sealed class EtcdConnection(IPAddress address, ConnectionGate.Ticket ti
     /// <summary>The subject of the client's certificate, or null.</summary>
     public string? Certificate { get; set; }
 
+    /// <summary>That certificate in DER, and then any intermediate ones that are known. Empty without a certificate.</summary>
+    public IReadOnlyList<byte[]> Chain { get; set; } = [];
+
     /// <summary>Returns a request's connection, or null for a request on one of the host's own ports.</summary>
     public static EtcdConnection? Of(HttpContext http) => http.Features.Get<EtcdConnection>();
 

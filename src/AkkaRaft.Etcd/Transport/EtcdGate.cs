@@ -1,10 +1,12 @@
 using System.Net;
 using Akka.Actor;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Etcd.Services;
 using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
 using AkkaRaft.Security;
 using Grpc.Core;
 using Microsoft.AspNetCore.Connections;
@@ -81,6 +83,13 @@ internal sealed class EtcdGate
         {
             var connection = context.Features.GetRequiredFeature<EtcdConnection>();
             connection.Certificate = certificate.Subject;
+
+            // Kestrel keeps no intermediate certificates. The program has recorded them during the handshake.
+            if (connection.Chain.Count == 0)
+            {
+                connection.Chain = [certificate.RawData];
+            }
+
             connection.Ticket.Admit();
         }
 
@@ -120,6 +129,12 @@ internal sealed class EtcdGate
             throw EtcdErrors.Of(StatusCode.Unavailable, why);
         }
 
+        if (method.IsForOperators && HasClientRole(connection, http))
+        {
+            Log.Refused(RefusalKind.Role, connection.CallerOf(user: null), method.Name, ClientRights.Denied);
+            throw EtcdErrors.Of(StatusCode.PermissionDenied, $"permission denied: {ClientRights.Denied}");
+        }
+
         var token = await TokenOfAsync(member, method, http, needsUser);
         var isOpen = method.Access == EtcdAccess.Anyone || (method.Access == EtcdAccess.Status && _options.AllowAnonymousStatus);
         var check = new CheckToken { NeedsRoot = method.Access == EtcdAccess.Root };
@@ -154,6 +169,11 @@ internal sealed class EtcdGate
 
         return call;
     }
+
+    /// <summary>Whether the caller's certificate is a client's on the Akka port. It must not get more on this one.</summary>
+    private static bool HasClientRole(EtcdConnection connection, HttpContext http) =>
+        http.RequestServices.GetRequiredService<ActorSystem>().Settings.Setup.Get<RemotingCertificates>() is { HasValue: true } tls
+        && tls.Value.IsClients(connection.Chain);
 
     private static async ValueTask<Secret> TokenOfAsync(LocalMember member, EtcdMethod method, HttpContext http, bool needsUser)
     {

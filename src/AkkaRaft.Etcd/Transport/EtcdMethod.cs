@@ -15,6 +15,9 @@ internal abstract record EtcdMethod(string Name, MethodSignature Signature, IRea
     public bool ReportsHealth { get; init; }
 
     public EtcdAccess Access { get; init; }
+
+    /// <summary>Whether the method administers the cluster and not the store, so that a client's certificate may not call it.</summary>
+    public bool IsForOperators => Access == EtcdAccess.Root && Name.Split('/')[0] is "Cluster" or "Maintenance";
 }
 
 /// <summary>What <see cref="EtcdGate"/> asks of a caller while authentication is on. The store may then ask for more.</summary>

@@ -3,9 +3,11 @@ using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Actor;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Etcd.Services;
 using AkkaRaft.Remote.Tls;
 using AkkaRaft.Security;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 
 namespace AkkaRaft.Node.Hosting;
@@ -58,6 +60,7 @@ internal sealed class EtcdTls(TlsIdentity identity)
         var connection = _handshaking.Value!;
         var presented = PresentedChain.Of(certificate, chain, host: null);
         _clients[connection] = presented;
+        connection.Features.GetRequiredFeature<EtcdConnection>().Chain = presented.Certificates;
         connection.ConnectionClosed.Register(() => _clients.TryRemove(connection, out _));
         return Accepts(connection, presented, isConnected: false);
     }

@@ -35,7 +35,7 @@ internal static class CertificateCheck
     {
         if (presented.Certificates.Count == 0)
         {
-            return new CertificateVerdict(Role: null, Subject: "", "presents no certificate");
+            return new CertificateVerdict(IssuedAs: null, Subject: "", "presents no certificate");
         }
 
         var sent = presented.Certificates.Select(X509CertificateLoader.LoadCertificate).ToList();
@@ -49,13 +49,13 @@ internal static class CertificateCheck
             if (anchor < 0)
             {
                 var foreign = $"presents a certificate from another CA ({subject}, signed by {OneLine(sent[0].Issuer)})";
-                return new CertificateVerdict(Role: null, subject, foreign);
+                return new CertificateVerdict(IssuedAs: null, subject, foreign);
             }
 
             var role = trusted.RoleUnder(elements[anchor].Certificate);
             var path = elements[..(anchor + 1)];
             var why = WhyInvalid(path, trusted, presented.Host, isConnected) ?? WhyNoNode(sent[0], role, presented.Host, validateHostName);
-            return new CertificateVerdict(why is null ? role : null, subject, why);
+            return new CertificateVerdict(role, subject, why);
         }
         finally
         {
@@ -151,7 +151,11 @@ internal static class CertificateCheck
 }
 
 /// <summary>The outcome of a <see cref="CertificateCheck"/>.</summary>
-/// <param name="Role">The peer's role, or null if it is refused.</param>
+/// <param name="IssuedAs">The role under the nearest trusted CA, or null if there is no such CA.</param>
 /// <param name="Subject">The subject of its certificate, safe for the log.</param>
 /// <param name="Refusal">Why it is refused, such as "presents no certificate"; otherwise null.</param>
-internal sealed record CertificateVerdict(CertificateRole? Role, string Subject, string? Refusal);
+internal sealed record CertificateVerdict(CertificateRole? IssuedAs, string Subject, string? Refusal)
+{
+    /// <summary>The peer's role, or null if it is refused.</summary>
+    public CertificateRole? Role => Refusal is null ? IssuedAs : null;
+}

@@ -21,5 +21,8 @@ internal sealed class TlsTransportSetup(TlsIdentity identity, bool mutual) : Set
     public bool IsMutual => mutual;
 
     /// <summary>The setup that goes with this one. It is for the servers, which do not know this package.</summary>
-    public RemotingCertificates Certificates => new(identity, hasClientRole: identity.Files.ClientCa is not null);
+    public RemotingCertificates Certificates => new(identity, identity.Files.ClientCa is null ? null : IsClients);
+
+    private bool IsClients(IReadOnlyList<byte[]> chain) =>
+        identity.Judge(new PresentedChain(chain, Host: null), identity.Current).IssuedAs == CertificateRole.Client;
 }

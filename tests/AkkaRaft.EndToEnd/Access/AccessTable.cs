@@ -139,6 +139,13 @@ internal static class AccessTable
         ("Auth/AuthDisable", Root, "{}"),
     ];
 
+    /// <summary>Those of the <see cref="Calls"/> that a certificate from the clients' CA cannot make, whatever its login.</summary>
+    public static readonly IReadOnlyList<string> CallsOfMembers =
+    [
+        "Cluster/MemberAdd", "Cluster/MemberRemove", "Cluster/MemberUpdate", "Cluster/MemberPromote",
+        "Maintenance/Defragment", "Maintenance/Hash", "Maintenance/HashKV", "Maintenance/Snapshot", "Maintenance/MoveLeader",
+    ];
+
     /// <summary>Plain HTTP. A path that begins with <c>/v3</c> is posted to.</summary>
     public static readonly IReadOnlyList<(ListenerKind Listener, string Path, Caller Weakest)> Pages =
     [

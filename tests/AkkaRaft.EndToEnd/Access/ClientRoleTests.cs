@@ -141,6 +141,25 @@ public sealed class ClientRoleTests
             ((ExtendedActorSystem)caller.Client.System).Provider.ResolveActorRef($"{nodes.Address}/user/orders");
     }
 
+    [Theory]
+    [InlineData(NodeKind.Program)]
+    [InlineData(NodeKind.Host)]
+    public async Task A_client_gets_no_more_on_the_etcd_port_even_as_root(NodeKind kind)
+    {
+        await using var nodes = new ClosedNodes(kind);
+        await nodes.StartAsync();
+        using var root = new WebCaller(nodes, Caller.Root, TestTls.App);
+        await root.LoginAsync();
+
+        List<string> refused = [];
+        foreach (var (method, _, body) in AccessTable.Calls)
+        {
+            refused.AddRange(await root.TryCallAsync(method, body) ? [] : [method]);
+        }
+
+        Assert.Equal(AccessTable.CallsOfMembers, refused);
+    }
+
     private static TestHost AsClient(ClosedNodes nodes, int port, Action<AkkaConfigurationBuilder> configure) => new(
         akka => configure(akka
             .WithRemoting("127.0.0.1", port)

@@ -108,9 +108,10 @@ internal sealed class ClosedNodes : IAsyncDisposable
 
     private void StartProgram()
     {
+        var bothCas = _folder.File("both-cas.pem", $"{Tls.Authority.Pem}\n{Tls.ClientAuthority!.Pem}");
         var etcd = $$"""
             akkaraft.etcd {
-              cert-file = ${akkaraft.tls.certificate}, key-file = ${akkaraft.tls.key}, trusted-ca-file = ${akkaraft.tls.ca}
+              cert-file = ${akkaraft.tls.certificate}, key-file = ${akkaraft.tls.key}, trusted-ca-file = {{HoconText.Quote(bothCas)}}
               client-crl-file = ${akkaraft.tls.crl}
             }
             akka.loglevel = DEBUG

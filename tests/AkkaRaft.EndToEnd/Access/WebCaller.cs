@@ -9,7 +9,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.Access;
 
 /// <summary>A caller of the listeners that speak HTTP. Each attempt returns whether it got in.</summary>
-internal sealed class WebCaller(ClosedNodes nodes, Caller caller) : IDisposable
+internal sealed class WebCaller(ClosedNodes nodes, Caller caller, string certificate = "client") : IDisposable
 {
     private static readonly string[] Refusals = ["user name is empty", "invalid auth token", "permission denied"];
 
@@ -18,7 +18,7 @@ internal sealed class WebCaller(ClosedNodes nodes, Caller caller) : IDisposable
         SslOptions =
         {
             CertificateChainPolicy = Trusting(nodes.Tls),
-            ClientCertificates = caller == Caller.Stranger ? null : [nodes.Tls.Certificate("client")],
+            ClientCertificates = caller == Caller.Stranger ? null : [nodes.Tls.Certificate(certificate)],
         },
     });
 
@@ -28,7 +28,7 @@ internal sealed class WebCaller(ClosedNodes nodes, Caller caller) : IDisposable
     {
         TrustMode = X509ChainTrustMode.CustomRootTrust,
         RevocationMode = X509RevocationMode.NoCheck,
-        CustomTrustStore = { X509Certificate2.CreateFromPem(tls.Authority.Pem) },
+        CustomTrustStore = { X509Certificate2.CreateFromPem(tls.Authority.Pem), X509Certificate2.CreateFromPem(tls.ClientAuthority!.Pem) },
     };
 
     public async Task LoginAsync()

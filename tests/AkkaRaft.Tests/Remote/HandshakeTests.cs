@@ -20,11 +20,12 @@ public sealed class HandshakeTests : IAsyncLifetime, IDisposable
     public void Dispose() => _systems.Dispose();
 
     /// <summary>
-    /// Akka's transport drops a first frame that arrives with the end of the TLS handshake, before its listener is there.
+    /// If the first frame arrives during the check of the certificate, Akka's own transport holds back its reply until a second one comes.
+    /// These callers send only one.
     /// </summary>
     [Theory]
     [MemberData(nameof(OurTransports))]
-    public async Task No_first_frame_is_lost(Io io)
+    public async Task Each_first_frame_is_answered(Io io)
     {
         var node = TestSystems.AddressOf(_systems.Start("node", io, "node1"));
 

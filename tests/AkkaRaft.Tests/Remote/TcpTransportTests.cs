@@ -19,7 +19,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
     private readonly TestSystems _systems = new();
 
     /// <summary>
-    /// The caller's transport, that of the node, and whether both use TLS. Akka's own TLS may lose the handshake as a node.
+    /// The caller's transport, that of the node, and whether both use TLS. As a node, Akka's own TLS can stall.
     /// </summary>
     public static TheoryData<Io, Io, bool> Pairs => new()
     {
