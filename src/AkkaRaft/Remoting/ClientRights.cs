@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
-using System.Runtime.Serialization;
 using Akka.Actor;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
@@ -18,21 +17,18 @@ namespace AkkaRaft.Remoting;
 /// <para>The transport asks <see cref="Judge"/> before Akka reads a message. That lets only requests through, and only to servers and
 /// regions. These then ask <see cref="WhyDenied"/> for each request, so that the client gets an answer.</para>
 /// </summary>
-internal sealed class ClientRights(AccessLog log)
+internal sealed class ClientRights(AccessLog log, ClientPayloads payloads)
 {
     public const string Denied =
         "a client's certificate can only propose, query, subscribe and ask for the status. Use a certificate from the members' CA";
 
     private const string WrongSerializer =
         "a client's commands and queries cannot use a serializer that lets the sender choose the type, such as Akka's JSON serializer."
-        + " Bind them to a serializer of their own";
+        + " Bind them to a serializer of their own, and use no generic type as a manifest";
 
     // The ids and manifests of serializers of Akka.NET.
-    private const int HyperionSerializerId = -5;
-    private const int ShardingSerializerId = 13;
     private const int MiscSerializerId = 16;
     private const int PrimitiveSerializerId = 17;
-    private const string ShardingEnvelopeManifest = "a";
     private const string IdentifyManifest = "ID";
     private const string HeartbeatManifest = "RWHB";
 
@@ -52,7 +48,8 @@ internal sealed class ClientRights(AccessLog log)
         Refuse,
     }
 
-    public static ClientRights Of(ActorSystem system) => BySystem.GetValue(system, _ => new ClientRights(AccessLog.OfRemoting(system)));
+    public static ClientRights Of(ActorSystem system) =>
+        BySystem.GetValue(system, _ => new ClientRights(AccessLog.OfRemoting(system), new ClientPayloads(system)));
 
     /// <summary>Whether a step of a selection is the only wildcard that a client may use. It finds a host's regions.</summary>
     public static bool IsAllowedPattern(AkkaProto.Step step) =>
@@ -106,7 +103,7 @@ internal sealed class ClientRights(AccessLog log)
         return why;
     }
 
-    private static bool Allows(object request) => request switch
+    private bool Allows(object request) => request switch
     {
         GetStatus or SaltRequest => true,
         ProposeRequest { Entry: OpenSession or CloseSession } => true,
@@ -117,7 +114,7 @@ internal sealed class ClientRights(AccessLog log)
         // The sender's own codec has refused this one. The server only sends that refusal back.
         AskMessage { Refusal: not null } => true,
         AskMessage ask => Allows(ask.Request),
-        _ => PayloadOf(request) is { } payload && IsForStateMachine(payload),
+        _ => PayloadOf(request) is { } payload && payloads.IsForStateMachine(payload),
     };
 
     private static Command? PayloadOf(object request) => request switch
@@ -139,10 +136,11 @@ internal sealed class ClientRights(AccessLog log)
         _ => false,
     };
 
-    private static bool IsRequest(AkkaProto.Serialized message) => message.SerializerId switch
+    private bool IsRequest(AkkaProto.Serialized message) => message.SerializerId switch
     {
         RaftMessageSerializer.Id => RaftMessageSerializer.RequestManifests.Contains(message.Manifest),
-        ShardingSerializerId => IsForStateMachine(new Command(message.SerializerId, message.Manifest, message.Data.Memory)),
+        ClientPayloads.ShardingSerializerId =>
+            payloads.IsForStateMachine(new Command(message.SerializerId, message.Manifest, message.Data.Memory)),
         _ => false,
     };
 
@@ -150,33 +148,4 @@ internal sealed class ClientRights(AccessLog log)
     private static bool IsIdentify(AkkaProto.Serialized message) =>
         message is { SerializerId: MiscSerializerId, Manifest: IdentifyManifest }
         && AkkaProto.IdentifyRequest.Parser.ParseFrom(message.Data).MessageId is null or { SerializerId: PrimitiveSerializerId };
-
-    /// <summary>Whether a payload can only be a user's command or query, also if it is wrapped for an entity.</summary>
-    private static bool IsForStateMachine(Command payload)
-    {
-        try
-        {
-            return IsUsersSerializer(payload switch
-            {
-                { SerializerId: EntityPayload.SerializerId } => EntityPayload.Unwrap(payload).Payload.SerializerId,
-                { SerializerId: ShardingSerializerId, Manifest: ShardingEnvelopeManifest } =>
-                    AkkaProto.EntityEnvelope.Parser.ParseFrom(payload.Data.Span).Message?.SerializerId ?? ShardingSerializerId,
-                _ => payload.SerializerId,
-            });
-        }
-        catch (Exception cause) when (cause is SerializationException or InvalidProtocolBufferException)
-        {
-            // A wrapper that cannot be read holds no command, and the caller reports the refusal.
-            return false;
-        }
-    }
-
-    /// <summary>
-    /// Whether a serializer reads neither Akka's messages, nor AkkaRaft's own, nor a type that the sender names. Our own include backups
-    /// and a region's placement.
-    /// </summary>
-    private static bool IsUsersSerializer(int id) =>
-        !PayloadCodec.IsForAkkasMessages(id)
-        && id is not (PayloadCodec.JsonSerializerId or HyperionSerializerId)
-        && id is not (RaftMessageSerializer.Id or JournalRecord.RegionSerializerId);
 }

@@ -1,0 +1,98 @@
+using System.Collections.Concurrent;
+using System.Runtime.Serialization;
+using Akka.Actor;
+using Akka.Util;
+using AkkaRaft.Core.Log;
+using Google.Protobuf;
+
+namespace AkkaRaft.Wire;
+
+/// <summary>
+/// Finds out, without deserializing it, whether a payload can only be a user's command or query. Akka would otherwise load and create the
+/// type that the sender names. Thread-safe.
+/// </summary>
+internal sealed class ClientPayloads(ActorSystem system)
+{
+    public const int ShardingSerializerId = 13;
+
+    private const string ShardingEnvelopeManifest = "a";
+    private const int HyperionSerializerId = -5;
+    private const int MaxManifestLength = 256;
+    private const int MaxRemembered = 1024;
+
+    private readonly ConcurrentDictionary<(int SerializerId, string Manifest), bool> _verdicts = new();
+
+    /// <summary>Judges a payload, or the one inside it if it is wrapped for an entity.</summary>
+    public bool IsForStateMachine(Command payload)
+    {
+        try
+        {
+            switch (payload)
+            {
+                case { SerializerId: EntityPayload.SerializerId }:
+                    var content = EntityPayload.Unwrap(payload).Payload;
+                    return IsUsers(content.SerializerId, content.Manifest);
+                case { SerializerId: ShardingSerializerId, Manifest: ShardingEnvelopeManifest }:
+                    return AkkaProto.EntityEnvelope.Parser.ParseFrom(payload.Data.Span).Message is { } message
+                        && IsUsers(message.SerializerId, message.Manifest);
+                default:
+                    return IsUsers(payload.SerializerId, payload.Manifest);
+            }
+        }
+        catch (Exception cause) when (cause is SerializationException or InvalidProtocolBufferException or IOException or ArgumentException)
+        {
+            // The wrapper or the type's name is malformed, or the type has no serializer. The caller reports the refusal.
+            return false;
+        }
+    }
+
+    private bool IsUsers(int serializerId, string manifest)
+    {
+        // Our own serializers read requests for backups, and a region's placement. The other two find types in the data itself.
+        var isForbidden = PayloadCodec.IsForAkkasMessages(serializerId)
+            || serializerId is RaftMessageSerializer.Id or JournalRecord.RegionSerializerId
+            || serializerId is PayloadCodec.JsonSerializerId or HyperionSerializerId;
+        if (isForbidden)
+        {
+            return false;
+        }
+
+        // A typed command's manifest is only looked up in the state machine's list.
+        return serializerId == PayloadCodec.TypedJsonId || (manifest.Length <= MaxManifestLength && IsHarmless(serializerId, manifest));
+    }
+
+    private bool IsHarmless(int serializerId, string manifest)
+    {
+        if (_verdicts.TryGetValue((serializerId, manifest), out var isHarmless))
+        {
+            return isHarmless;
+        }
+
+        if (_verdicts.Count >= MaxRemembered)
+        {
+            _verdicts.Clear();
+        }
+
+        isHarmless = NamesNoForeignType(serializerId, manifest);
+        _verdicts[(serializerId, manifest)] = isHarmless;
+        return isHarmless;
+    }
+
+    /// <summary>
+    /// Whether a manifest names no type, or one that this system writes with the same serializer. Akka takes a manifest for a type's name
+    /// unless the serializer has manifests of its own, and does not tell which serializers do.
+    /// </summary>
+    private bool NamesNoForeignType(int serializerId, string manifest)
+    {
+        // Other characters could describe arrays and generic types, which .NET builds at any cost.
+        if (!manifest.All(each => char.IsLetterOrDigit(each) || "._+, -:/".Contains(each)))
+        {
+            return false;
+        }
+
+        // Akka looks for a name without an assembly in its own.
+        var type = Type.GetType(manifest) ?? (manifest.Contains(',') ? null : Type.GetType($"{manifest}, Akka"));
+        return type is null
+            || (manifest == type.TypeQualifiedName() && system.Serialization.FindSerializerForType(type).Identifier == serializerId);
+    }
+}
