@@ -23,6 +23,11 @@ internal sealed class ClientConnection : AssociationHandle, IHandleEventListener
     /// <summary>The sequence number of a message that is not a system message.</summary>
     private const ulong NotNumbered = ulong.MaxValue;
 
+    /// <summary>
+    /// How long a client may leave the send buffer full. It is the default timeout of its requests, which has passed by then.
+    /// </summary>
+    private static readonly TimeSpan MaxBackedUp = TimeSpan.FromSeconds(5);
+
     private static readonly Frame Heartbeat = new() { Control = new Control { Kind = ControlKind.Heartbeat } };
     private static readonly Frame ShuttingDown = new() { Control = new Control { Kind = ControlKind.ShuttingDown } };
 
@@ -32,11 +37,16 @@ internal sealed class ClientConnection : AssociationHandle, IHandleEventListener
     private readonly AccessLog _log;
     private readonly string _caller;
 
+    /// <summary>A little less than the silence after which Akka would end the link itself, and keep its actors for days.</summary>
+    private readonly TimeSpan _maxSilence;
+
     /// <summary>How the paths of the client's actors begin in this system.</summary>
     private readonly string _ownRoot;
 
     /// <summary>How they begin on the connection. Null until the client's handshake.</summary>
     private volatile string? _claimedRoot;
+
+    private volatile bool _isBackedUp;
 
     /// <param name="connection">The connection, after its TLS handshake.</param>
     /// <param name="address">The address by which Akka knows the client.</param>
@@ -51,6 +61,8 @@ internal sealed class ClientConnection : AssociationHandle, IHandleEventListener
         _ownRoot = $"{address}/";
         _rights = ClientRights.Of(system);
         _log = AccessLog.OfRemoting(system);
+        var detector = system.Settings.Config.GetConfig("akka.remote.transport-failure-detector");
+        _maxSilence = detector.GetTimeSpan("acceptable-heartbeat-pause") + (detector.GetTimeSpan("heartbeat-interval") / 2);
         connection.PausesForReplies = true;
         ReadHandlerSource.Task.ContinueWith(
             _ => connection.ReadHandlerSource.SetResult(this),
@@ -71,7 +83,16 @@ internal sealed class ClientConnection : AssociationHandle, IHandleEventListener
         }
 
         recipient.Path = _claimedRoot + recipient.Path[_ownRoot.Length..];
-        return _connection.Write(FrameOf(container).ToByteString());
+        var isWritten = _connection.Write(FrameOf(container).ToByteString());
+
+        // Akka keeps each reply that does not fit, without a limit. Only the end of the connection frees them.
+        if (isWritten == _isBackedUp)
+        {
+            _isBackedUp = !isWritten;
+            _connection.CloseAfter(isWritten ? _maxSilence : MaxBackedUp);
+        }
+
+        return isWritten;
     }
 
 #pragma warning disable CS0672, CS0618 // Akka calls the overload with a reason, which delegates to this one.
@@ -93,7 +114,7 @@ internal sealed class ClientConnection : AssociationHandle, IHandleEventListener
             var admitted = frame.Control is { } control ? Admit(control) : Admit(Container.Parser.ParseFrom(frame.Payload));
             if (admitted is not null)
             {
-                Akka.Notify(new InboundPayload(admitted.ToByteString()));
+                Pass(admitted);
             }
         }
         catch (InvalidProtocolBufferException cause)
@@ -104,6 +125,16 @@ internal sealed class ClientConnection : AssociationHandle, IHandleEventListener
     }
 
     private static Frame FrameOf(Container container) => new() { Payload = container.ToByteString() };
+
+    private void Pass(Frame frame)
+    {
+        if (!_isBackedUp)
+        {
+            _connection.CloseAfter(_maxSilence);
+        }
+
+        Akka.Notify(new InboundPayload(frame.ToByteString()));
+    }
 
     private Frame Admit(Control control)
     {

@@ -178,6 +178,16 @@ internal sealed class TcpConnection : AssociationHandle
         Close();
     }
 
+    /// <summary>Sets the time after which the connection is closed, in place of an earlier one.</summary>
+    public void CloseAfter(TimeSpan time)
+    {
+        using var scope = _gate.EnterScope();
+        if (!_isClosing)
+        {
+            _deadline.Change(time, Timeout.InfiniteTimeSpan);
+        }
+    }
+
     /// <summary>Ends the connection at once. Akka's listener is told.</summary>
     public void Close()
     {
@@ -202,15 +212,6 @@ internal sealed class TcpConnection : AssociationHandle
     /// </summary>
     internal static bool IsEnd(Exception cause) =>
         cause is IOException or ObjectDisposedException or Win32Exception or AuthenticationException;
-
-    private void CloseAfter(TimeSpan time)
-    {
-        using var scope = _gate.EnterScope();
-        if (!_isClosing)
-        {
-            _deadline.Change(time, Timeout.InfiniteTimeSpan);
-        }
-    }
 
     private async Task FlushAsync()
     {

@@ -166,6 +166,37 @@ public sealed class ClientConnectionTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_client_that_falls_silent_leaves_no_actor_behind()
+    {
+        StartNode(more: "akka.remote.transport-failure-detector { heartbeat-interval = 4s, acceptable-heartbeat-pause = 100ms }");
+        var events = Subscribe(typeof(DisassociatedEvent));
+        using var client = await RawCaller.ConnectAsync(_systems.Tls, TestTls.App, Node);
+        Assert.True(await client.AssociateAsync(Claimed));
+
+        Assert.Null(await client.ReadAsync());
+
+        var endpoints = new Endpoints((ExtendedActorSystem)_node);
+        await Eventually.IsTrueAsync("the end of its actors", () => !events.IsEmpty && !endpoints.Nodes.Any());
+    }
+
+    [Fact]
+    public async Task A_client_that_takes_no_replies_is_closed()
+    {
+        using var client = await AssociatedAsync();
+        var events = Subscribe(typeof(DisassociatedEvent));
+        await client.SendAsync($"{Node}/user/raft", Serialize(new GetStatus()), Me);
+        await client.ReadContainerAsync();
+
+        for (var reply = 0; reply < 50; reply++)
+        {
+            _received.Single().Sender.Tell(new byte[1024 * 1024]);
+        }
+
+        // Akka's failure detector would take longer than this wait.
+        await Eventually.IsTrueAsync("the end of the association", () => !events.IsEmpty);
+    }
+
+    [Fact]
     public async Task A_malformed_frame_ends_the_connection()
     {
         using var client = await AssociatedAsync();
