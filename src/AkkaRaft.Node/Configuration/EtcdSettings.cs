@@ -81,6 +81,13 @@ internal sealed record EtcdSettings(IPEndPoint Endpoint, EtcdOptions Options, Tl
         reader.Require(files.Key is not null, $"{Section}.key-file", "TLS needs the key of the server's certificate");
         reader.Require(
             files.Crl is null || files.ClientCa is not null, $"{Section}.trusted-ca-file", "client-crl-file needs the clients' CA");
+
+        // A certificate that is revoked on the Akka port must not get in on this one.
+        if (files is { ClientCa: not null, Crl: null } && NodeTls.FilesIn(reader.Config)?.Crl is { } ofNode)
+        {
+            files = files with { Crl = ofNode, IsCrlShared = true };
+        }
+
         try
         {
             var identity = TlsIdentity.Load(files);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
 namespace AkkaRaft.Remote.Tls;
@@ -24,7 +25,9 @@ internal static class CertificateCheck
         DisableCertificateDownloads = true,
     };
 
-    /// <summary>Judges a peer. The nearest trusted CA above its certificate decides the role, so both CAs may have one root.</summary>
+    /// <summary>
+    /// Judges a peer. The nearest trusted CA above its certificate decides the role, so the two CAs may be intermediate ones.
+    /// </summary>
     /// <param name="presented">What the peer has sent.</param>
     /// <param name="trusted">The CAs and the revoked certificates.</param>
     /// <param name="validateHostName">Whether a dialed node's certificate must match its host.</param>
@@ -57,6 +60,10 @@ internal static class CertificateCheck
             var why = WhyInvalid(path, trusted, presented.Host, isConnected) ?? WhyNoNode(sent[0], role, presented.Host, validateHostName);
             return new CertificateVerdict(role, subject, why);
         }
+        catch (CryptographicException failure)
+        {
+            return new CertificateVerdict(IssuedAs: null, OneLine(sent[0].Subject), WhyUnverified(failure));
+        }
         finally
         {
             foreach (var certificate in sent.Concat(chain.ChainElements.Select(element => element.Certificate)))
@@ -65,6 +72,10 @@ internal static class CertificateCheck
             }
         }
     }
+
+    /// <summary>On Linux, .NET can throw for a wrong signature, with a message that does not say so.</summary>
+    public static string WhyUnverified(CryptographicException failure) =>
+        $"presents a certificate that cannot be verified. It may be from another CA with the same name ({OneLine(failure.Message)})";
 
     public static string? WhyNotToday(X509Certificate2 certificate) => DateTime.Now switch
     {

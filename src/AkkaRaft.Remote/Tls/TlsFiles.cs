@@ -18,6 +18,9 @@ internal sealed record TlsFiles(TlsFile? Ca, TlsFile? Certificate, TlsFile? Key,
     /// <summary>The certificate revocation lists of the CAs.</summary>
     public TlsFile? Crl { get; init; }
 
+    /// <summary>Whether the lists are those of another listener, so that none of them need be from this one's CAs.</summary>
+    public bool IsCrlShared { get; init; }
+
     public IEnumerable<TlsFile> All => new[] { Ca, ClientCa, Crl, Certificate, Key }.OfType<TlsFile>();
 }
 

@@ -173,10 +173,13 @@ internal sealed class TlsIdentity : ICertificateSource
 
     private TlsFileException? RefusalOf(TlsCertificates certificates)
     {
-        if (certificates.Authorities.FirstOrDefault(each => certificates.RoleUnder(each) == CertificateRole.Client) is { } shared)
+        // Such a CA's certificates would be members' on any node that does not list it, and on all nodes once it is replaced.
+        if (certificates.ClientAuthorities.FirstOrDefault(each => IsBelowMembersCa(each, certificates)) is { } shared)
         {
             return new TlsFileException(
-                Files.ClientCa!, $"{shared.Subject} is also in '{Files.Ca!.Path}'", "one CA for members, and another for clients");
+                Files.ClientCa!,
+                $"{shared.Subject} is in '{Files.Ca!.Path}' too, or is signed by a CA in that file",
+                "one CA for members, and another for clients. If they have one root, list the members' intermediate CA instead of it");
         }
 
         if (_role is null || certificates.Own is not { } own)
@@ -198,6 +201,12 @@ internal sealed class TlsIdentity : ICertificateSource
         }
 
         return null;
+    }
+
+    private bool IsBelowMembersCa(X509Certificate2 authority, TlsCertificates certificates)
+    {
+        var chain = new PresentedChain([authority.RawData, .. certificates.ClientAuthorities.Select(each => each.RawData)], Host: null);
+        return Judge(chain, certificates with { ClientAuthorities = [] }).IssuedAs == CertificateRole.Member;
     }
 
     private void LogChange(ILoggingAdapter log)

@@ -261,6 +261,7 @@ internal sealed class TlsPort
         public string WhyFailed(Exception cause) => (Verdict?.Refusal, cause) switch
         {
             ({ } refusal, _) => refusal,
+            _ when cause is CryptographicException unverified => CertificateCheck.WhyUnverified(unverified),
             (_, IOException) when host is null => "did not finish the handshake. It may not trust this node's certificate",
             (_, IOException) => "did not finish the handshake. It may not use TLS, or may have too many connections",
             _ => $"failed the handshake ({CertificateCheck.OneLine(cause.GetBaseException().Message)})",

@@ -26,7 +26,8 @@ internal sealed class TlsReader(TlsFiles files)
     /// </summary>
     public IReadOnlySet<IssuedCertificate> Revoked(IEnumerable<X509Certificate2> authorities)
     {
-        const string expected = "a PEM file with the CRL of one or more of the trusted CAs";
+        const string expected =
+            "a PEM file with the CRL of a trusted CA. For the CRL of an intermediate CA, add that CA to the trusted ones";
         if (files.Crl is not { } file)
         {
             return new HashSet<IssuedCertificate>();
@@ -44,7 +45,7 @@ internal sealed class TlsReader(TlsFiles files)
 
         // The list of an unrelated CA would silently let all revoked certificates in again.
         var names = authorities.SelectMany(authority => new[] { authority.Subject, authority.Issuer }).ToHashSet();
-        return lists.Exists(list => names.Contains(list.Issuer))
+        return lists.Exists(list => files.IsCrlShared || names.Contains(list.Issuer))
             ? lists.SelectMany(list => list.Revoked).ToHashSet()
             : throw new TlsFileException(file, "the file contains no CRL of a trusted CA", expected);
     }

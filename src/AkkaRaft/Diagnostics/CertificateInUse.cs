@@ -65,7 +65,7 @@ internal sealed record CertificateInUse(string Role, DateTimeOffset NotBefore, D
     /// <summary>Describes the files that have changed, but cannot be used. Returns null if there are none.</summary>
     public static string? WhatIsNotLoaded(IReadOnlyList<ICertificateSource> sources, ServerId owner)
     {
-        var failures = string.Join(' ', sources.Select(source => source.Failure).OfType<string>());
+        var failures = string.Join(' ', sources.Select(source => source.Failure).OfType<string>().Distinct());
         return failures.Length == 0 ? null : $"{owner} still uses its earlier TLS files. {failures.TrimEnd('.')}";
     }
 

@@ -112,7 +112,6 @@ internal sealed class ClosedNodes : IAsyncDisposable
         var etcd = $$"""
             akkaraft.etcd {
               cert-file = ${akkaraft.tls.certificate}, key-file = ${akkaraft.tls.key}, trusted-ca-file = {{HoconText.Quote(bothCas)}}
-              client-crl-file = ${akkaraft.tls.crl}
             }
             akka.loglevel = DEBUG
             akka.remote { log-received-messages = on, log-sent-messages = on }

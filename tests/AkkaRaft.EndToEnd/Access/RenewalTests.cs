@@ -84,6 +84,7 @@ public sealed class RenewalTests
         tls.Authority.Revoke(await File.ReadAllTextAsync(tls.FileOf("client.pem")));
         tls.WriteCrl();
 
+        // The port has no list of its own, so it uses the node's.
         // The caller keeps its connection open, so it would get in for as long as the node left that alone.
         await Eventually.IsTrueAsync("the refusal", async () => !await web.TryPageAsync(ListenerKind.Etcd, "/health"));
         Assert.False(await web.TryPageAsync(ListenerKind.Etcd, "/health"));

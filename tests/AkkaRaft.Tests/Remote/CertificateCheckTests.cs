@@ -41,15 +41,24 @@ public sealed class CertificateCheckTests : IDisposable
         string[] member = [IssuedBy(_members), _members.Pem];
         string[] client = [IssuedBy(_clients), _clients.Pem];
 
-        Assert.Equal(CertificateRole.Member, Judge(member, members: _root.Pem, clients: _clients.Pem).Role);
-        Assert.Equal(CertificateRole.Client, Judge(client, members: _root.Pem, clients: _clients.Pem).Role);
+        Assert.Equal(CertificateRole.Member, Judge(member, members: _members.Pem, clients: _clients.Pem).Role);
+        Assert.Equal(CertificateRole.Client, Judge(client, members: _members.Pem, clients: _clients.Pem).Role);
         Assert.Equal(CertificateRole.Member, Judge(member, members: _members.Pem, clients: _root.Pem).Role);
         Assert.Equal(CertificateRole.Client, Judge(client, members: _members.Pem, clients: _root.Pem).Role);
     }
 
     [Fact]
-    public void A_client_stays_a_client_with_another_certificate_of_its_CA() => Assert.Equal(
-        CertificateRole.Client, Judge([IssuedBy(_clients), _root.Certify(_clients)], members: _root.Pem, clients: _clients.Pem).Role);
+    public void Another_certificate_of_the_same_CA_changes_no_role() => Assert.Equal(
+        CertificateRole.Member, Judge([IssuedBy(_members), _root.Certify(_members)], members: _members.Pem, clients: _root.Pem).Role);
+
+    /// <summary>Its certificates would become members' as soon as it was replaced.</summary>
+    [Fact]
+    public void A_CA_of_clients_below_that_of_members_is_refused()
+    {
+        var refusal = Assert.Throws<TlsFileException>(() => Trusting(members: _root.Pem, clients: _clients.Pem, crl: null));
+
+        Assert.Contains("list the members' intermediate CA instead", refusal.Message);
+    }
 
     [Fact]
     public void The_name_of_a_trusted_CA_is_not_enough()
