@@ -46,7 +46,7 @@ public sealed record RegionNode(string Id, string Address, RegionNodeState State
     /// <summary>The node's build (see <see cref="RaftStatus.Build"/>). Empty if the node is unreachable.</summary>
     public string Build { get; init; } = "";
 
-    /// <summary>Why the node cannot store replicas, such as a full disk, or that Akka.Cluster has downed it; otherwise null.</summary>
+    /// <summary>The node's gravest problem, such as a full disk, a downing by Akka.Cluster or a wrong certificate; otherwise null.</summary>
     public string? Problem { get; init; }
 }
 

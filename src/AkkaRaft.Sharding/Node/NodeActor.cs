@@ -581,6 +581,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         var report = RegionSurvey.ReportOf(_core, _condition.JournalFailure, _setup.Build);
         report.IsDowned = _peers.Cluster.IsDowned;
         report.Exposure = Exposure.Of(Context.System).Problem?.Description ?? "";
+        report.Certificates = _condition.CertificateProblem ?? "";
         report.IsPaused = _handlers.OnRequest(request, _peers.Now);
         return report;
     }

@@ -34,7 +34,9 @@ internal sealed class NodeCondition(
 
     public ReportedProblems Problems { get; } = new();
 
-    public string? JournalFailure => Problems.All.FirstOrDefault(problem => problem.Kind == ProblemKind.JournalFails)?.Description;
+    public string? JournalFailure => Describe(ProblemKind.JournalFails);
+
+    public string? CertificateProblem => Describe(ProblemKind.CertificateNotLoaded) ?? Describe(ProblemKind.CertificateExpires);
 
     /// <summary>Whether the node holds its share of the placement, and its groups can count on it while another node restarts.</summary>
     public bool IsReady(PlacementMap map) =>
@@ -70,6 +72,8 @@ internal sealed class NodeCondition(
         Problems.Update(ProblemKind.Exposed, exposure.Problem?.Description);
         _log.Update([.. Problems.All]);
     }
+
+    private string? Describe(ProblemKind kind) => Problems.All.FirstOrDefault(problem => problem.Kind == kind)?.Description;
 
     private static string? WhyNoFullMember(LocalReplica replica, ClusterConfiguration members, string group)
     {

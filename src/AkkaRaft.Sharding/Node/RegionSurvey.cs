@@ -209,6 +209,7 @@ internal static class RegionSurvey
             _ when NodeFacts.IsGrave(report.Trouble) => NodeFacts.Describe(report.Trouble),
             { IsDowned: true } => DownedNode.Description,
             { Exposure.Length: > 0 } => report.Exposure,
+            { Certificates.Length: > 0 } => Shortened(report.Certificates),
             _ => null,
         };
 
