@@ -19,7 +19,7 @@ public sealed class NodeSettingsTests
     [InlineData("akkaraft.otlp.endpoint=collector", "akkaraft.otlp.endpoint is 'collector'", "\"http://127.0.0.1:4317\"")]
     [InlineData("akkaraft.otlp.endpont=x", "akkaraft.otlp.endpont is not a setting", "endpoint")]
     [InlineData("akkaraft.htp.port=1", "akkaraft.htp is not a setting", "akkaraft.http")]
-    [InlineData("akkaraft.tls=ca.pem", "akkaraft.tls is 'ca.pem'", "a section with ca, certificate, key, validate-host-name is expected")]
+    [InlineData("akkaraft.tls=ca.pem", "akkaraft.tls is 'ca.pem'", "a section with ca, client-ca, crl, certificate, key, validate-host-name")]
     [InlineData("akkaraft.tls.certficate=a.pem", "akkaraft.tls.certficate is not a setting", "certificate")]
     [InlineData("akkaraft.tls.ca=ca.pem", "akka.remote.dot-netty.tcp.enable-ssl is off", "it must be on")]
     [InlineData("akka-raft.discovery=cluster", "akka-raft.discovery is 'cluster'", "static is expected")]
