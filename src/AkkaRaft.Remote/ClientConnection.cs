@@ -86,10 +86,11 @@ internal sealed class ClientConnection : AssociationHandle, IHandleEventListener
         var isWritten = _connection.Write(FrameOf(container).ToByteString());
 
         // Akka keeps each reply that does not fit, without a limit. Only the end of the connection frees them.
-        if (isWritten == _isBackedUp)
+        var isBackedUp = !isWritten;
+        if (isBackedUp != _isBackedUp)
         {
-            _isBackedUp = !isWritten;
-            _connection.CloseAfter(isWritten ? _maxSilence : MaxBackedUp);
+            _isBackedUp = isBackedUp;
+            _connection.CloseAfter(isBackedUp ? MaxBackedUp : _maxSilence);
         }
 
         return isWritten;

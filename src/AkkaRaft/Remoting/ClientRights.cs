@@ -93,11 +93,12 @@ internal sealed class ClientRights(AccessLog log, ClientPayloads payloads)
             return null;
         }
 
-        var (act, why) = ((request as AskMessage)?.Request ?? request) switch
+        var refused = request is AskMessage ask ? ask.Request : request;
+        var (act, why) = refused switch
         {
             QueryRequest { Query.SerializerId: RaftMessageSerializer.Id } => ("a backup", Denied),
-            var other when PayloadOf(other) is { SerializerId: not JournalRecord.RegionSerializerId } => ("a payload", WrongSerializer),
-            var other => (AdministrativeAct.Of(other).Name, Denied),
+            _ when PayloadOf(refused) is { SerializerId: not JournalRecord.RegionSerializerId } => ("a payload", WrongSerializer),
+            _ => (AdministrativeAct.Of(refused).Name, Denied),
         };
         log.Refused(RefusalKind.Role, log.CallerOf(sender), act, why);
         return why;
