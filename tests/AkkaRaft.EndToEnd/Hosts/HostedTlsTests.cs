@@ -1,10 +1,12 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Actor;
+using Akka.Configuration;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Hosting;
+using AkkaRaft.Remote;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Hosts;
@@ -82,6 +84,21 @@ public sealed class HostedTlsTests : IDisposable
 
         var system = (ExtendedActorSystem)host.System;
         Assert.Equal($"akka.ssl.tcp://bank@bank.example.com:{_port}", system.Provider.DefaultAddress.ToString());
+    }
+
+    [Fact]
+    public async Task A_host_with_TLS_runs_on_the_event_loop_with_the_line_from_the_readme()
+    {
+        await using var server = HostWith(akka => WithBank(akka, "127.0.0.1")
+            .WithRaftTls(_tls.FileOf("ca.pem"), _tls.FileOf("node1.pem"), _tls.FileOf("node1.key"))
+            .AddHocon(Config.Empty.WithEventLoop(), HoconAddMode.Prepend));
+        await using var client = HostWith(akka => akka.WithRemoting("127.0.0.1", 0)
+            .WithRaftTls(_tls.FileOf("ca.pem"), _tls.FileOf("client.pem"), _tls.FileOf("client.key"))
+            .WithRaftClient(options => options.ContactPoints.Add($"akka.ssl.tcp://bank@127.0.0.1:{_port}")));
+        await server.StartAsync();
+
+        Assert.Equal(5, await DepositAsync(client, 5));
+        Assert.Equal(OperatingSystem.IsLinux(), EventLoopDispatcher.LoopOf(server.System) is not null);
     }
 
     [Theory]
