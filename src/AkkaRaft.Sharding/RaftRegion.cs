@@ -17,13 +17,13 @@ using Proto = AkkaRaft.Sharding.Wire.Proto;
 namespace AkkaRaft.Sharding;
 
 /// <summary>
-/// The client of a region of replicated entities. It reaches any entity from any node of the region, and applies each command exactly once.
+/// The client of a region of replicated entities. It reaches any entity from any node or proxy, and applies each command exactly once.
 /// The history of one entity is linearizable. There are no transactions across entities. The client is thread-safe.
 /// </summary>
 /// <remarks>
 /// The host starts even while its node waits for its journal or for a repair. Meanwhile commands are rejected and queries fail, with the
 /// reason. The status has that reason too, and subscriptions and <see cref="WhenReadyAsync"/> wait. <see cref="ClientOf"/>, backups and
-/// changes of the nodes throw <see cref="InvalidOperationException"/>.
+/// changes of the nodes throw <see cref="InvalidOperationException"/>. On a proxy, backups and changes of the nodes always do.
 /// </remarks>
 public sealed class RaftRegion
 {
@@ -56,6 +56,10 @@ public sealed class RaftRegion
 
     internal string WhyNotStarted => _hosted.WhyNotStarted;
 
+    /// <summary>Why this process cannot take backups or change the nodes, or null.</summary>
+    internal string? WhyNoNode =>
+        _hosted.Running.Setup.IsProxy ? $"this host is only a proxy of the region '{Name}'. Use one of the region's nodes" : null;
+
     internal RegionStatus StatusWhileStarting => new(Name, Node: "", [], []) { WhyWaiting = WhyNotStarted };
 
     internal ActorSystem ActorSystem => _hosted.Running.System;
@@ -65,7 +69,7 @@ public sealed class RaftRegion
 
     internal IReadOnlyList<int> SampleGroups => _hosted.Running.Setup.SampleGroups;
 
-    /// <summary>Returns a region that <c>WithRaftRegion</c> has added to the system.</summary>
+    /// <summary>Returns a region that <c>WithRaftRegion</c> or <c>WithRaftRegionProxy</c> has added to the system.</summary>
     /// <param name="system">The host's actor system.</param>
     /// <param name="name">The region's name; null if the host has only one.</param>
     /// <exception cref="InvalidOperationException">The host has no such region.</exception>
@@ -79,7 +83,7 @@ public sealed class RaftRegion
     }
 
     /// <summary>
-    /// Writes one backup of all regions of a host, which keeps the sagas between them intact. Otherwise it is like
+    /// Writes one backup of all regions of which a host is a node, which keeps the sagas between them intact. Otherwise it is like
     /// <see cref="BackupAsync(Stream, WithoutMajority, CancellationToken)"/>. Restore each region from this file.
     /// </summary>
     /// <param name="system">The host's actor system.</param>
@@ -96,7 +100,7 @@ public sealed class RaftRegion
         ArgumentNullException.ThrowIfNull(target);
         return AllOf(system) is [_, ..] regions
             ? new RegionBackup(regions).WriteAsync(target, withoutMajority, cancellationToken)
-            : throw new InvalidOperationException("The host has no region. Call WithRaftRegion.");
+            : throw new InvalidOperationException("The host is not a node of any region, and a proxy takes no backups. Use a node.");
     }
 
     /// <summary>Proposes a command for an entity, and returns its result once it is committed and applied.</summary>
@@ -196,7 +200,8 @@ public sealed class RaftRegion
     /// <summary>
     /// Waits until this node is part of the region, and each of its replicas has caught up with a leader. A rolling restart may then go on
     /// with the next node, unless a third one is down. A node that has lost its data also waits until its former replicas have been
-    /// replaced. After a restore, all nodes wait until each group has its three voters.
+    /// replaced. After a restore, all nodes wait until each group has its three voters. A proxy waits until it reaches a majority of each
+    /// group.
     /// </summary>
     public async Task WhenReadyAsync(CancellationToken cancellationToken = default)
     {
@@ -223,6 +228,7 @@ public sealed class RaftRegion
     public async Task RemoveNodeAsync(string node, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(node);
+        RequireNode();
         var view = await ViewAsync(cancellationToken).ConfigureAwait(false);
         var known = view.Map ?? throw new InvalidOperationException($"No node can be removed, because {view.WhyWaiting}.");
         var map = await new PlacementClient(CreateClient(RegionGroup.Placement)).RemoveAsync(known, node, cancellationToken)
@@ -245,6 +251,7 @@ public sealed class RaftRegion
     public Task<RegionRecoverySummary> RecoverAsync(IEnumerable<string> lostNodes, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(lostNodes);
+        RequireNode();
         List<string> named = [.. lostNodes];
         return named.Count > 0
             ? _hosted.Running.Recovery.RunAsync(named, cancellationToken)
@@ -274,12 +281,13 @@ public sealed class RaftRegion
         Stream target, WithoutMajority withoutMajority, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(target);
+        RequireNode();
         return (await new RegionBackup([this]).WriteAsync(target, withoutMajority, cancellationToken).ConfigureAwait(false))[0];
     }
 
-    /// <summary>The regions of a host, in the order of their names.</summary>
+    /// <inheritdoc cref="HostedRegions.WithData" />
     internal static IReadOnlyList<RaftRegion> AllOf(ActorSystem system) =>
-        [.. HostedRegions.Of(system).Values.Select(hosted => new RaftRegion(hosted)).OrderBy(each => each.Name, StringComparer.Ordinal)];
+        [.. HostedRegions.WithData(system).Select(hosted => new RaftRegion(hosted))];
 
     internal Task<NodeView> ViewAsync(CancellationToken cancellationToken) =>
         AskNodeAsync<NodeView>(new GetNodeView(new Proto.ReportRequest()), cancellationToken);
@@ -362,6 +370,14 @@ public sealed class RaftRegion
         await foreach (var each in ClientOf(group).SubscribeToEntityAsync<TEvent>(entityId, after, cancellationToken).ConfigureAwait(false))
         {
             yield return each;
+        }
+    }
+
+    private void RequireNode()
+    {
+        if (WhyNoNode is { } why)
+        {
+            throw new InvalidOperationException($"Nothing was done, because {why}.");
         }
     }
 

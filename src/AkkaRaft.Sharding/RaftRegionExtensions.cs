@@ -45,26 +45,37 @@ public static class RaftRegionExtensions
         ArgumentNullException.ThrowIfNull(entity);
         ArgumentNullException.ThrowIfNull(extractor);
         ArgumentNullException.ThrowIfNull(configure);
-        NamedSettings.CheckName(name);
-        FailedStart.ExitIfUnhandled();
         var options = new RaftRegionOptions();
         configure(options);
-        options.Groups = (extractor as HashCodeMessageExtractor)?.MaxNumberOfShards ?? options.Groups;
-        var region = new HostedRegion(name, typeof(TEntity), services => entity(services), extractor, options);
-        if (!RegionsOf(akka).ByName.TryAdd(name, region))
-        {
-            throw new ArgumentException($"WithRaftRegion was called twice for '{name}'. Give each region its own name.", nameof(name));
-        }
-
-        HostedServers.Of(akka).AddRegion(name, region.Health, akka);
-        var path = $"/user/{RegionRequest.ActorNameOf(name)}";
-        HostedServers.Of(akka).Trust([path, $"{path}/{RegionActor.NodeName}"], akka);
-        AddSettings(akka, region.Config);
-        return akka.WithActors(new ActorStarterWithResolver(region.StartAsync));
+        return Add(akka, new HostedRegion(name, typeof(TEntity), services => entity(services), extractor, options));
     }
 
     /// <summary>
-    /// Sets up Akka.Cluster as recommended for regions. Call it on every member, also on those without a region. The split-brain resolver
+    /// Gives a host without replicas the <see cref="RaftRegion"/> of a region that runs on other hosts. It sends each call straight to the
+    /// leader of its group, and each command is applied exactly once, even if a node dies. It needs no data directory.
+    /// </summary>
+    /// <typeparam name="TEntity">
+    /// The entity's class, which is never created here. Any other type will do as the key in Akka.Hosting's registry, but the region's
+    /// actor then recognizes a query only in a <see cref="Raft.Query"/>.
+    /// </typeparam>
+    /// <param name="akka">The system's builder. It also needs <c>WithClustering</c>, or <c>WithRemoting</c> and contact points.</param>
+    /// <param name="name">The region's name.</param>
+    /// <param name="extractor">The same as on the nodes. If it maps ids to other groups, the host stops with an error.</param>
+    /// <param name="configure">Sets the options.</param>
+    /// <remarks>If an option is invalid, starting the host throws <see cref="RaftStartException"/>.</remarks>
+    /// <exception cref="ArgumentException">The name is invalid, or the host already has a region of that name.</exception>
+    public static AkkaConfigurationBuilder WithRaftRegionProxy<TEntity>(
+        this AkkaConfigurationBuilder akka, string name, IMessageExtractor extractor, Action<RaftRegionProxyOptions>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(akka);
+        ArgumentNullException.ThrowIfNull(extractor);
+        var options = new RaftRegionProxyOptions();
+        configure?.Invoke(options);
+        return Add(akka, new HostedRegion(name, typeof(TEntity), stateMachine: null, extractor, options.ToRegionOptions()));
+    }
+
+    /// <summary>
+    /// Sets up Akka.Cluster as recommended for regions. Call it on every member, also on proxies and other front ends. The split-brain resolver
     /// then removes dead members by itself, and a downed host with a region or a Raft server keeps running. It reports
     /// <see cref="ProblemKind.Downed"/> until you restart it. Any other downed host ends with exit code 255, so that its service manager
     /// starts it again and it rejoins.
@@ -98,6 +109,24 @@ public static class RaftRegionExtensions
         services.TryAddKeyedSingleton(
             KeyedService.AnyKey, (provider, key) => RaftRegion.Get(ActorSystemStart.SystemOf(provider), $"{key}"));
         return services;
+    }
+
+    private static AkkaConfigurationBuilder Add(AkkaConfigurationBuilder akka, HostedRegion region)
+    {
+        var name = region.Name;
+        NamedSettings.CheckName(name);
+        FailedStart.ExitIfUnhandled();
+        region.Options.Groups = (region.Extractor as HashCodeMessageExtractor)?.MaxNumberOfShards ?? region.Options.Groups;
+        if (!RegionsOf(akka).ByName.TryAdd(name, region))
+        {
+            throw new ArgumentException($"The host already has a region or a proxy named '{name}'. Give each region its own name.");
+        }
+
+        HostedServers.Of(akka).AddRegion(name, region.Health, akka);
+        var path = $"/user/{RegionRequest.ActorNameOf(name)}";
+        HostedServers.Of(akka).Trust([path, $"{path}/{RegionActor.NodeName}"], akka);
+        AddSettings(akka, region.Config);
+        return akka.WithActors(new ActorStarterWithResolver(region.StartAsync));
     }
 
     private static void StartDowningWatch(ActorSystem system, string? role)
@@ -134,7 +163,7 @@ public static class RaftRegionExtensions
         akka.AddHocon(config.ToHocon(), HoconAddMode.Append);
         if (config.Storage is not { } journal)
         {
-            // The start reports the missing journal.
+            // A proxy needs no journal. For a node, the start reports that it is missing.
             return;
         }
 

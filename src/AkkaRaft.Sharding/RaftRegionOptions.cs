@@ -17,7 +17,10 @@ public sealed class RaftRegionOptions : IJournalOptions
     /// </summary>
     public int? Groups { get; set; }
 
-    /// <summary>The Akka.Cluster role of the nodes that run this region. By default, all nodes must run it.</summary>
+    /// <summary>
+    /// The Akka.Cluster role of the nodes that run this region. A member without that role becomes a proxy, which holds no data. By
+    /// default, all members must run the region or a proxy.
+    /// </summary>
     public string? Role { get; set; }
 
     /// <summary>How many nodes must be present before a new region is formed; at least 3. It has no effect afterwards.</summary>
@@ -94,6 +97,12 @@ public sealed class RaftRegionOptions : IJournalOptions
     /// </summary>
     public bool Repair { get; set; } = true;
 
+    /// <summary>Whether these options come from <see cref="RaftRegionProxyOptions"/>.</summary>
+    internal bool IsProxy { get; init; }
+
+    /// <inheritdoc cref="RaftRegionProxyOptions.ContactPoints" />
+    internal IReadOnlyList<string> ContactPoints { get; init; } = [];
+
     internal RaftJournal? Journal { get; private set; }
 
     internal string? DataDirectory { get; private set; }
@@ -113,7 +122,6 @@ public sealed class RaftRegionOptions : IJournalOptions
     internal void Check()
     {
         const string positive = "at least 1 is expected";
-        Require(Journal is not null, nameof(Journal), null, "a region needs one. Call UseSqlite, from AkkaRaft.Journal.Sqlite");
         Require(Groups is > 0 and <= MaxGroups, nameof(Groups), Groups, $"a number from 1 to {MaxGroups} is expected");
         Require(InitialNodes >= PlacementMap.ReplicasPerGroup, nameof(InitialNodes), InitialNodes, "each group needs 3 nodes");
         Require(ReplaceAfter > TimeSpan.Zero, nameof(ReplaceAfter), ReplaceAfter, "a positive time is expected");
@@ -128,10 +136,10 @@ public sealed class RaftRegionOptions : IJournalOptions
         Require(!Join || RestoreFrom is null, nameof(Join), Join, $"{nameof(RestoreFrom)} begins a new region. Choose one of them");
     }
 
-    internal static RaftConfigurationException Wrong(string property, object? value, string expected) =>
-        new($"{nameof(RaftRegionOptions)}.{property}", $"{value ?? "not set"}", expected);
+    internal RaftConfigurationException Wrong(string property, object? value, string expected) =>
+        new($"{(IsProxy ? nameof(RaftRegionProxyOptions) : nameof(RaftRegionOptions))}.{property}", $"{value ?? "not set"}", expected);
 
-    private static void Require(bool isValid, string property, object? value, string expected)
+    private void Require(bool isValid, string property, object? value, string expected)
     {
         if (!isValid)
         {

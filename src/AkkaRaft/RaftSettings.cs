@@ -139,7 +139,10 @@ public sealed record RaftSettings
     /// <summary>Reads and checks the settings.</summary>
     /// <param name="config">The system's whole configuration. Remoting and persistence settings are checked too.</param>
     /// <exception cref="RaftConfigurationException">A value is invalid or a key is unknown; the message names the key.</exception>
-    public static RaftSettings From(Config config)
+    public static RaftSettings From(Config config) => From(config, hasJournal: true);
+
+    /// <summary>Reads the settings. The proxy of a region has the timeouts and limits of a server, but no journal.</summary>
+    internal static RaftSettings From(Config config, bool hasJournal)
     {
         var reader = SettingsReader.WithDefaults(config);
         SettingsChecks.RefuseUnknownKeys(config);
@@ -179,7 +182,7 @@ public sealed record RaftSettings
             BackupsToKeep = reader.Number("akka-raft.backups-to-keep"),
             MaxAnswerBytes = SettingsChecks.PayloadBytes(reader),
         };
-        SettingsChecks.Check(reader, settings);
+        SettingsChecks.Check(reader, settings, hasJournal);
         return settings;
     }
 

@@ -4,7 +4,7 @@ namespace AkkaRaft;
 
 /// <summary>The nodes and groups of a region of entities (AkkaRaft.Sharding), as one node sees them.</summary>
 /// <param name="Name">The region's name.</param>
-/// <param name="Node">The id of the node that answers.</param>
+/// <param name="Node">The id of the node that answers. That of a proxy is not among the nodes.</param>
 /// <param name="Nodes">The nodes, sorted by id. Empty until the region is formed.</param>
 /// <param name="Groups">The group that stores the placement, and then the groups of entities in order.</param>
 public sealed record RegionStatus(string Name, string Node, IReadOnlyList<RegionNode> Nodes, IReadOnlyList<RegionGroup> Groups)

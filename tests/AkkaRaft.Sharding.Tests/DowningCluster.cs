@@ -17,7 +17,7 @@ namespace AkkaRaft.Sharding.Tests;
 /// <summary>Hosts with the recommended downing, short timeouts, and links that can be cut. Nodes 1 to 3 are the seeds.</summary>
 internal sealed class DowningCluster : IAsyncDisposable
 {
-    /// <summary>The node without a region.</summary>
+    /// <summary>The member without replicas. It has a proxy, unless it has a single group.</summary>
     public const int FrontEnd = 9;
 
     public const string Role = "data";
@@ -152,9 +152,9 @@ internal sealed class DowningCluster : IAsyncDisposable
             .WithClustering(new ClusterOptions { SeedNodes = [.. Seeds.Select(AddressOf)], Roles = node == FrontEnd ? ["web"] : [Role] })
             .WithActors((system, _) => system.EventStream.Subscribe(system.ActorOf(tap), typeof(LogEvent)))
             .WithRaftDowning(DowningRole);
+        var extractor = HashCodeMessageExtractor.Create(Groups, _ => null);
         if (node != FrontEnd)
         {
-            var extractor = HashCodeMessageExtractor.Create(Groups, _ => null);
             akka.WithRaftRegion<Wallet>("wallets", extractor, region =>
             {
                 region.UseSqlite(Hosts.PathOf($"node{node}"));
@@ -169,6 +169,10 @@ internal sealed class DowningCluster : IAsyncDisposable
                 raft.ServerId = "front";
                 raft.AddMembers($"front=127.0.0.1:{Hosts.PortOf(node)}").UseSqlite(Hosts.PathOf("front"));
             });
+        }
+        else
+        {
+            akka.WithRaftRegionProxy<Wallet>("wallets", extractor, proxy => proxy.Role = Role);
         }
     }
 }

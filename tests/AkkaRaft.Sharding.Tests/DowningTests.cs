@@ -33,7 +33,7 @@ public sealed class DowningTests : IAsyncLifetime
         await Nodes.AwaitEndAsync(FrontEnd);
         await Hosts.KillAsync(FrontEnd);
         await Nodes.StartAsync(FrontEnd);
-        await Nodes.DepositEverywhereAsync(1);
+        await Nodes.DepositEverywhereAsync(FrontEnd);
     }
 
     [Fact]

@@ -49,12 +49,19 @@ internal sealed class RegionCluster(int groups = 8) : IAsyncDisposable
 
     public string Hocon { get; set; } = "";
 
+    public string[] Roles { get; set; } = [];
+
     /// <summary>Whether a node joins the Akka.Cluster of the running ones.</summary>
     public bool Joins { get; set; } = true;
 
     public RaftRegion this[int node] => Hosts[node].Services.GetRequiredKeyedService<RaftRegion>("wallets");
 
     public ActorSystem SystemOf(int node) => Hosts[node].System;
+
+    /// <summary>The protocol of the addresses. A test that turns on TLS sets it.</summary>
+    public string Protocol { get; set; } = "akka.tcp";
+
+    public string AddressOf(int node) => $"{Protocol}://app@127.0.0.1:{Hosts.PortOf(node)}";
 
     public string PathOf(string name) => Hosts.PathOf(name);
 
@@ -74,16 +81,26 @@ internal sealed class RegionCluster(int groups = 8) : IAsyncDisposable
     public async Task LaunchAsync(int node)
     {
         var seed = Hosts.Running.Count == 0 ? node : Hosts.Running.Min();
-        var host = await Hosts.StartAsync(node, akka => ConfigureAkka(WithRegion(akka, node, Entity)), services => services
-            .AddSingleton<SetExitCode>(code => ExitCode.TrySetResult(code))
-            .AddRaftRegion()
-            .AddHostedService(_ => new DrainingService(() => Drained))
-            .AddHealthChecks().AddRaft());
+        var host = await Hosts.StartAsync(node, akka => ConfigureAkka(WithRegion(akka, node, Entity)), AddServices);
         if (Joins)
         {
             Cluster.Get(host.System).Join(Cluster.Get(SystemOf(seed)).SelfAddress);
         }
     }
+
+    /// <summary>Starts a host without Akka.Cluster, whose proxy contacts some nodes. It does not wait for the region.</summary>
+    public Task LaunchProxyAsync(int host, params int[] contacts) => LaunchWithAsync(host, akka => akka
+        .WithRaftRegionProxy<Wallet>("wallets", Extractor, proxy => Array.ForEach(contacts, node => proxy.ContactPoints.Add(AddressOf(node)))));
+
+    /// <summary>Starts a host that has only remoting, and what the caller adds.</summary>
+    public Task LaunchWithAsync(int host, Action<AkkaConfigurationBuilder> add) => Hosts.StartAsync(
+        host,
+        akka =>
+        {
+            add(WithRemoting(akka, host));
+            ConfigureAkka(akka);
+        },
+        AddServices);
 
     /// <summary>Ends the actor systems at once, without a hand-over and without leaving the Akka.Cluster.</summary>
     public Task KillAsync(params int[] nodes) => Hosts.KillAsync(nodes);
@@ -148,13 +165,22 @@ internal sealed class RegionCluster(int groups = 8) : IAsyncDisposable
 
     public ValueTask DisposeAsync() => Hosts.DisposeAsync();
 
-    private AkkaConfigurationBuilder WithRegion(AkkaConfigurationBuilder akka, int node, Func<IStateMachine> entity) => akka
+    private void AddServices(IServiceCollection services) => services
+        .AddSingleton<SetExitCode>(code => ExitCode.TrySetResult(code))
+        .AddRaftRegion()
+        .AddHostedService(_ => new DrainingService(() => Drained))
+        .AddHealthChecks().AddRaft();
+
+    private AkkaConfigurationBuilder WithRemoting(AkkaConfigurationBuilder akka, int node) => akka
         .AddHocon(Quick, HoconAddMode.Prepend)
         .AddHocon($"akka.test.marker = on\n{Hocon}", HoconAddMode.Prepend)
         .WithRemoting("127.0.0.1", Hosts.PortOf(node))
-        .WithClustering()
-        .WithActors((system, _) => system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new Tap(Log))), typeof(LogEvent)))
-        .WithRaftRegion("wallets", _ => entity(), Extractor, region => Configure(region.UseSqlite(DirectoryOf(node)), node));
+        .WithActors((system, _) => system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new Tap(Log))), typeof(LogEvent)));
+
+    private AkkaConfigurationBuilder WithRegion(AkkaConfigurationBuilder akka, int node, Func<IStateMachine> entity) =>
+        WithRemoting(akka, node)
+            .WithClustering(new ClusterOptions { Roles = Roles })
+            .WithRaftRegion("wallets", _ => entity(), Extractor, region => Configure(region.UseSqlite(DirectoryOf(node)), node));
 
     internal sealed class Tap(ConcurrentQueue<string> log) : UntypedActor
     {

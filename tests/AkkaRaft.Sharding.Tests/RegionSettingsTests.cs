@@ -102,7 +102,7 @@ public sealed partial class RegionSettingsTests
         return GroupSettings.Of(setup, group: 0, new ReplicaId(setup.Self, 1));
     }
 
-    private static NodeSetup SetupOf(RegionCluster cluster) => HostedRegions.Of(cluster.SystemOf(1))["wallets"].Running.Setup;
+    private static NodeSetup SetupOf(RegionCluster cluster) => (NodeSetup)HostedRegions.Of(cluster.SystemOf(1))["wallets"].Running.Setup;
 
     [GeneratedRegex(@"\braft_region_[a-z_]+")]
     private static partial Regex RegionMetric();

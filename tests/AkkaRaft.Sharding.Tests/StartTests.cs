@@ -196,7 +196,6 @@ public sealed class StartTests
 
     [Theory]
     [InlineData(nameof(RaftRegionOptions.InitialNodes), "InitialNodes is 2, but each group needs 3 nodes")]
-    [InlineData(nameof(RaftRegionOptions.Role), "Role is 'wallets', but this node does not have that role")]
     [InlineData(nameof(RaftRegionOptions.MaxCommandDelay), "MaxCommandDelay is 00:01:00, but 0 to 1 second is expected")]
     [InlineData(nameof(RaftRegionOptions.RestoreFrom), "it cannot be restored")]
     public async Task A_wrong_option_is_named(string option, string error)
@@ -205,7 +204,6 @@ public sealed class StartTests
         cluster.Configure = (region, _) =>
         {
             region.InitialNodes = option == nameof(region.InitialNodes) ? 2 : 3;
-            region.Role = option == nameof(region.Role) ? "wallets" : null;
             region.MaxCommandDelay = TimeSpan.FromMinutes(option == nameof(region.MaxCommandDelay) ? 1 : 0);
             region.RestoreFrom = option == nameof(region.RestoreFrom) ? cluster.PathOf("missing.zip") : null;
         };

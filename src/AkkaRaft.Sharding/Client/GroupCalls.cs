@@ -27,7 +27,7 @@ internal sealed class GroupCalls : IServerView
     private int _guesses;
     private int _subscribers;
 
-    public GroupCalls(int group, RegionClient region, NodeSetup setup)
+    public GroupCalls(int group, RegionClient region, LinkSetup setup)
     {
         _group = group;
         _region = region;

@@ -6,8 +6,9 @@ using AkkaRaft.Sharding.Placement;
 
 namespace AkkaRaft.Sharding.Client;
 
-/// <summary>Sends this node's calls to all groups. It visits only the groups that have calls.</summary>
-internal sealed class RegionClient(NodeSetup setup, PeerNodes peers, Outbox outbox, ReplicaTable replicas, Func<string?> whyWaiting)
+/// <summary>Sends the calls of a node or a proxy to all groups. It visits only the groups that have calls.</summary>
+internal sealed class RegionClient(
+    LinkSetup setup, PeerNodes peers, Outbox outbox, Func<int, LocalReplica?> replicaOf, Func<string?> whyWaiting)
 {
     private readonly Dictionary<int, GroupCalls> _groups = [];
     private readonly HashSet<GroupCalls> _active = [];
@@ -173,7 +174,7 @@ internal sealed class RegionClient(NodeSetup setup, PeerNodes peers, Outbox outb
         {
             group = new GroupCalls(call.Group, this, setup);
             _groups.Add(call.Group, group);
-            if (replicas.Of(call.Group) is { } replica)
+            if (replicaOf(call.Group) is { } replica)
             {
                 OnReplicaChanged(replica);
             }

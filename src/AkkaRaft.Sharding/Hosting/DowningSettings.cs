@@ -4,6 +4,7 @@ using Akka.Cluster.SBR;
 using Akka.Configuration;
 using Akka.Event;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Sharding.Links;
 
 namespace AkkaRaft.Sharding.Hosting;
 
@@ -46,7 +47,7 @@ internal static class DowningSettings
     /// <exception cref="RaftConfigurationException">The host's own settings would defeat these.</exception>
     public static void Check(ActorSystem system, string? role)
     {
-        if (((ExtendedActorSystem)system).Provider is not IClusterActorRefProvider)
+        if (!ClusterMembers.IsIn(system))
         {
             throw new RaftConfigurationException("akka.actor.provider", "not 'cluster'", "WithRaftDowning needs one. Call WithClustering");
         }
@@ -64,7 +65,8 @@ internal static class DowningSettings
         }
 
         var hasRole = role is null || cluster.SelfRoles.Contains(role);
-        var runsRegion = HostedRegions.Of(system).Count > 0;
+        var regions = HostedRegions.WithData(system);
+        var runsRegion = regions.Count > 0;
         if (hasRole != runsRegion)
         {
             var advice = runsRegion
@@ -74,10 +76,10 @@ internal static class DowningSettings
         }
 
         // Such a region would wait for the front ends to form it.
-        if (role is not null && HostedRegions.Of(system).Values.FirstOrDefault(region => region.Options.Role is null) is { } open)
+        if (role is not null && regions.FirstOrDefault(region => region.Options.Role is null) is { } open)
         {
             var advice = $"not all members run the region '{open.Name}'. Set it to '{role}'";
-            throw RaftRegionOptions.Wrong(nameof(RaftRegionOptions.Role), "not set", advice);
+            throw open.Options.Wrong(nameof(RaftRegionOptions.Role), "not set", advice);
         }
     }
 }

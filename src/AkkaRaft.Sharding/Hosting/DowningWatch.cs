@@ -26,7 +26,7 @@ internal sealed class DowningWatch : ReceiveActor, IWithTimers
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly BoundedLog _log = BoundedLog.For(Context);
     private readonly TimeSpan _stableAfter = DowningSettings.StableAfter(Context.System);
-    private readonly HostedServers _hosted = HostedServers.Of(Context.System);
+    private readonly bool _runsRegion = HostedRegions.WithData(Context.System).Count > 0;
     private readonly string? _role;
     private readonly Associations _associations;
 
@@ -51,7 +51,7 @@ internal sealed class DowningWatch : ReceiveActor, IWithTimers
 
     private TimeSpan Now => _system.Scheduler.MonotonicClock;
 
-    private bool HasReplicas => _hosted.Regions.Count > 0 || _hosted.All.Count > 0;
+    private bool HasReplicas => _runsRegion || HostedServers.Of(_system).All.Count > 0;
 
     protected override void PreStart()
     {
@@ -86,7 +86,7 @@ internal sealed class DowningWatch : ReceiveActor, IWithTimers
     /// <remarks>If all hosts with a region leave in order, they form a new Akka.Cluster when they return, without the front ends.</remarks>
     private void DownIfLeftBehind()
     {
-        if (_hosted.Regions.Count > 0 || _cluster.State.Members.Any(member => member.HasRole(_role)))
+        if (_runsRegion || _cluster.State.Members.Any(member => member.HasRole(_role)))
         {
             _sawRegionHostAt = Now;
         }

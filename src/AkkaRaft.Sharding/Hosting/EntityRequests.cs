@@ -9,7 +9,7 @@ using AkkaRaft.Wire;
 namespace AkkaRaft.Sharding.Hosting;
 
 /// <summary>Turns the messages for a region's actor into calls, and their outcomes into the replies of <see cref="Raft"/>.</summary>
-internal sealed class EntityRequests(RaftRegion region, IMessageExtractor extractor, Type queryType, PayloadCodec codec)
+internal sealed class EntityRequests(RaftRegion region, IMessageExtractor extractor, EntityTypes types, PayloadCodec codec)
 {
     public static Raft.Rejected Reject(RejectionReason reason, string why) =>
         new(reason, $"The request was rejected: {why}", RequestFacts.None) { Detail = why };
@@ -66,8 +66,7 @@ internal sealed class EntityRequests(RaftRegion region, IMessageExtractor extrac
         var group = region.GroupOf(id, message);
         var content = extractor.EntityMessage(envelope?.Message ?? message)
             ?? throw new ArgumentException($"The extractor found no content in {message.GetType().Name}.");
-        var isQuery = queryType != typeof(object) && queryType.IsInstanceOfType(content);
-        return new EntityRequest(group, new EntityMessage(id, content), isQuery);
+        return new EntityRequest(group, new EntityMessage(id, content), types.IsQuery(content));
     }
 
     /// <summary>

@@ -12,6 +12,7 @@ using AkkaRaft.Hosting;
 using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
 using AkkaRaft.Rules;
+using AkkaRaft.Security;
 using AkkaRaft.Server.Events;
 using AkkaRaft.Sharding.Entities;
 using AkkaRaft.Sharding.Journal;
@@ -22,9 +23,9 @@ using AkkaRaft.Wire;
 
 namespace AkkaRaft.Sharding.Hosting;
 
-/// <summary>Starts a host's part of a region, and stops it with the host.</summary>
+/// <summary>Starts a host's node or proxy of a region, and stops it with the host.</summary>
 internal sealed class HostedRegion(
-    string name, Type type, Func<IServiceProvider, IStateMachine> stateMachine, IMessageExtractor extractor, RaftRegionOptions options)
+    string name, Type type, Func<IServiceProvider, IStateMachine>? stateMachine, IMessageExtractor extractor, RaftRegionOptions options)
 {
     private const string DamageAdvice =
         "If the other nodes run and each group has a leader without this node, move the directory aside and start the node again: it gets"
@@ -62,10 +63,37 @@ internal sealed class HostedRegion(
     public RunningRegion Running => _running
         ?? throw new InvalidOperationException($"Use another node, or wait until this one is ready: {WhyNotStarted}.");
 
+    /// <summary>Whether this host has no replicas: it has asked for a proxy, or lacks the region's role.</summary>
+    public bool IsProxyIn(ActorSystem system) =>
+        options.IsProxy || (options.Role is { } role && ClusterMembers.IsIn(system) && !Cluster.Get(system).SelfRoles.Contains(role));
+
     public Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver resolver)
     {
+        if (IsProxyIn(system))
+        {
+            return StartProxyAsync(system, registry);
+        }
+
         var start = new HostedStart(system, Health, cause => CannotStart(system, cause));
         return start.RunAsync(() => StartAsync(start, system, registry, resolver.GetService<IServiceProvider>()));
+    }
+
+    private async Task StartProxyAsync(ActorSystem system, IActorRegistry registry)
+    {
+        try
+        {
+            var contacts = ProxyChecks.Check(system, name, options);
+            var setup = PrepareLinks(system, isProxy: true) with { Self = NodeId.Draw() };
+            Exposure.Of(system).Check();
+            StartActor(system, registry, setup, type);
+            var calls = new CallQueue();
+            await StartLinksAsync(system, setup, calls, Props.Create(() => new ProxyActor(setup, calls, contacts))).ConfigureAwait(false);
+            Health.Watch(Running.Node);
+        }
+        catch (Exception cause) when (cause is RaftConfigurationException or OperationCanceledException)
+        {
+            throw CannotStart(system, cause);
+        }
     }
 
     private async Task StartAsync(HostedStart start, ActorSystem system, IActorRegistry registry, IServiceProvider services)
@@ -74,12 +102,7 @@ internal sealed class HostedRegion(
         setup.Journal.Tell(new UseDirectory(setup.Data));
 
         // The host may start before the data is open, and the application's actors then look for this one.
-        var region = new RaftRegion(this);
-        var queryType = setup.CreateEntities().QueryType;
-        var props = Props.Create(() => new RegionActor(region, extractor, queryType, setup)).WithMailbox(GuardedMailbox.Id);
-        _actor = system.ActorOf(props, RegionRequest.ActorNameOf(name));
-        registry.TryRegister(type, _actor);
-        ClientRights.Of(system).Open(_actor);
+        StartActor(system, registry, setup, setup.EntityType);
 
         var repair = new RegionRepair(system, setup);
         var notice = OpeningNotice.Start(system, setup);
@@ -95,27 +118,40 @@ internal sealed class HostedRegion(
         async Task<IActorRef> ReadAndStartAsync()
         {
             var read = await start.Sequence.ReadAsync(system, repair, () => RegionData.ReadAsync(system, setup)).ConfigureAwait(false);
-            return await StartNodeAsync(system, region, read).ConfigureAwait(false);
+            return await StartNodeAsync(system, read).ConfigureAwait(false);
         }
     }
 
-    private async Task<IActorRef> StartNodeAsync(ActorSystem system, RaftRegion region, NodeSetup setup)
+    private void StartActor(ActorSystem system, IActorRegistry registry, LinkSetup setup, Type entity)
+    {
+        var props = RegionActor.PropsOf(new RaftRegion(this), extractor, entity, setup.Codec, setup.ClientSettings);
+        _actor = system.ActorOf(props, RegionRequest.ActorNameOf(name));
+        registry.TryRegister(type, _actor);
+        ClientRights.Of(system).Open(_actor);
+    }
+
+    private async Task<IActorRef> StartNodeAsync(ActorSystem system, NodeSetup setup)
     {
         var calls = new CallQueue();
-        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var props = Props.Create(() => new NodeActor(setup, calls, Handlers));
-        Actor.Tell(new StartNode(setup, props.WithDispatcher(Config.Dispatcher).WithMailbox(GuardedMailbox.Id), OnCreated));
-        await AwaitActorAsync(Actor, started.Task).ConfigureAwait(false);
+        await StartLinksAsync(system, setup, calls, Props.Create(() => new NodeActor(setup, calls, Handlers))).ConfigureAwait(false);
 
         // Neither task waits for an event of Akka.Cluster: after SIGTERM the member is still up, and a downed one gets no events.
         var shutdown = CoordinatedShutdown.Get(system);
         shutdown.AddTask(CoordinatedShutdown.PhaseClusterShardingShutdownRegion, Actor.Path.Name, () => AskAsync(new HandOver()));
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, Actor.Path.Name, () => AskAsync(new StopReplicas()));
         return Running.Node;
+    }
+
+    /// <summary>Has the region's actor create the actor of the node or the proxy, and waits for that.</summary>
+    private Task StartLinksAsync(ActorSystem system, LinkSetup setup, CallQueue calls, Props props)
+    {
+        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Actor.Tell(new StartNode(setup, props.WithDispatcher(Config.Dispatcher).WithMailbox(GuardedMailbox.Id), OnCreated));
+        return AwaitActorAsync(Actor, started.Task);
 
         void OnCreated(IActorRef node)
         {
-            _running = new RunningRegion(system, setup, calls, node) { Recovery = new RegionRecovery(region, system) };
+            _running = new RunningRegion(system, setup, calls, node) { Recovery = new RegionRecovery(new RaftRegion(this), system) };
             started.SetResult();
         }
     }
@@ -138,16 +174,29 @@ internal sealed class HostedRegion(
         return new HostFailures(system).CannotStart($"{name}: {cause.Message}{advice}", cause);
     }
 
-    private NodeSetup Prepare(HostedStart start, ActorSystem system, IServiceProvider services)
+    private LinkSetup PrepareLinks(ActorSystem system, bool isProxy)
     {
         options.Check();
+        Raft.Prepare(system);
+        var (settings, client) = Config.Read(system, isProxy);
+        return new LinkSetup(name, options, settings, client, new PayloadCodec(system, settings.AllowJsonPayloads))
+        {
+            SampleGroups = SampleIds.GroupsBy(new RaftRegion(this).GroupOf),
+        };
+    }
+
+    private NodeSetup Prepare(HostedStart start, ActorSystem system, IServiceProvider services)
+    {
+        if (options.Journal is null)
+        {
+            throw options.Wrong(nameof(options.Journal), null, "a region needs one. Call UseSqlite, from AkkaRaft.Journal.Sqlite");
+        }
+
         RequireCluster(system);
         DowningSettings.WarnIfMissing(system, name);
-        Raft.Prepare(system);
+        var links = PrepareLinks(system, isProxy: false);
         var handlers = HostedServers.Of(system).HandlersOf(name).Select(handler => handler.Create(services).PausedBy(Handlers.WaitAsync));
-        var (common, client) = Config.Read(system);
-        var settings = common with { EventHandlers = [.. handlers] };
-        var codec = new PayloadCodec(system, settings.AllowJsonPayloads);
+        var settings = links.Settings with { EventHandlers = [.. handlers] };
         var sample = CreateRules(services);
         if (ReferenceEquals(sample, CreateRules(services)))
         {
@@ -155,20 +204,15 @@ internal sealed class HostedRegion(
         }
 
         // Mistakes in the commands and the handlers must stop the start, and not each group.
-        EventHandlerHost.Bind(settings, new StateMachineFactory(CreateEntities, codec, hasEntities: true));
+        EventHandlerHost.Bind(settings, new StateMachineFactory(CreateEntities, links.Codec, hasEntities: true));
         var data = RegionData.Lock(start, name, options.DataDirectory!, Config.Storage!);
-        return new NodeSetup
+        return new NodeSetup(links)
         {
-            Name = name,
-            Self = default,
-            Options = options,
             Data = data,
             Settings = settings,
-            ClientSettings = client,
             Background = Config.BackgroundOf(system),
-            Codec = codec,
+            EntityType = sample.GetType(),
             CreateEntities = CreateEntities,
-            SampleGroups = SampleIds.GroupsBy(new RaftRegion(this).GroupOf),
             RulesVersion = sample.LatestRulesVersion,
             Build = CodeFingerprint.ToText(CodeFingerprint.Of(sample.GetType())),
             Journal = Akka.Persistence.Persistence.Instance.Apply(system).JournalFor(Config.SharedJournalId),
@@ -178,20 +222,15 @@ internal sealed class HostedRegion(
         IStateMachine CreateEntities() => new EntityGroup(sample, () => CreateRules(services), options.MaxEntityCopyBytes);
     }
 
-    private IHasRules CreateRules(IServiceProvider services) => stateMachine(services) as IHasRules
+    private IHasRules CreateRules(IServiceProvider services) => stateMachine!(services) as IHasRules
         ?? throw new RaftConfigurationException(
             "The entity's class", type.Name, "it must derive from StateMachine<TState, TCommand, TQuery>, which keeps no state in fields");
 
-    private void RequireCluster(ActorSystem system)
+    private static void RequireCluster(ActorSystem system)
     {
-        if (((ExtendedActorSystem)system).Provider is not IClusterActorRefProvider)
+        if (!ClusterMembers.IsIn(system))
         {
             throw new RaftConfigurationException("akka.actor.provider", "not 'cluster'", "a region needs one. Call WithClustering");
-        }
-
-        if (options.Role is { } role && !Cluster.Get(system).SelfRoles.Contains(role))
-        {
-            throw RaftRegionOptions.Wrong(nameof(options.Role), $"'{role}'", "this node does not have that role in akka.cluster.roles");
         }
     }
 
@@ -214,7 +253,7 @@ internal sealed class HostedRegion(
     }
 }
 
-internal sealed record RunningRegion(ActorSystem System, NodeSetup Setup, CallQueue Calls, IActorRef Node)
+internal sealed record RunningRegion(ActorSystem System, LinkSetup Setup, CallQueue Calls, IActorRef Node)
 {
     public required RegionRecovery Recovery { get; init; }
 

@@ -10,4 +10,8 @@ internal sealed class HostedRegions : Setup
 
     public static IReadOnlyDictionary<string, HostedRegion> Of(ActorSystem system) =>
         system.Settings.Setup.Get<HostedRegions>().GetOrElse(new HostedRegions()).ByName;
+
+    /// <summary>The regions of which this host is a node and not a proxy, in the order of their names.</summary>
+    public static IReadOnlyList<HostedRegion> WithData(ActorSystem system) =>
+        [.. Of(system).Values.Where(region => !region.IsProxyIn(system)).OrderBy(region => region.Name, StringComparer.Ordinal)];
 }

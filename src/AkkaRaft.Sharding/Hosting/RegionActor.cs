@@ -13,6 +13,7 @@ using AkkaRaft.Server.Backups;
 using AkkaRaft.Settings;
 using AkkaRaft.Sharding.Client;
 using AkkaRaft.Sharding.Links;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Sharding.Hosting;
 
@@ -26,11 +27,12 @@ namespace AkkaRaft.Sharding.Hosting;
 /// </remarks>
 internal sealed class RegionActor : ReceiveActor
 {
-    /// <summary>The name of the child that is the node's actor.</summary>
+    /// <summary>The name of the child that is the actor of the node, or of the proxy.</summary>
     public const string NodeName = "node";
 
     private readonly RaftRegion _region;
     private readonly EntityRequests _requests;
+    private readonly TimeSpan _timeout;
     private readonly EntityShares[] _shares;
     private readonly BoundedLog _log = BoundedLog.For(Context);
     private readonly ClientRights _clientRights = ClientRights.Of(Context.System);
@@ -38,18 +40,25 @@ internal sealed class RegionActor : ReceiveActor
     /// <summary>For each sender and entity with a request under way, the requests after it.</summary>
     private readonly Dictionary<Lane, Queue<EntityRequest>> _lanes = [];
     private IActorRef _node = ActorRefs.Nobody;
-    private IActorRef _downloads = ActorRefs.Nobody;
+    private IActorRef? _downloads;
     private long _unheardFailures;
 
-    public RegionActor(RaftRegion region, IMessageExtractor extractor, Type queryType, NodeSetup setup)
+    public RegionActor(RaftRegion region, EntityRequests requests, RaftClientSettings settings)
     {
         _region = region;
-        _requests = new EntityRequests(region, extractor, queryType, setup.Codec);
-        _shares = [.. Enumerable.Range(0, setup.Groups).Select(group => new EntityShares(group, setup.ClientSettings.MaxPendingRequests))];
+        _requests = requests;
+        _timeout = settings.Timeout;
+        _shares = [.. Enumerable.Range(0, region.Groups).Select(group => new EntityShares(group, settings.MaxPendingRequests))];
         Starting();
     }
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
+
+    public static Props PropsOf(RaftRegion region, IMessageExtractor extractor, Type entity, PayloadCodec codec, RaftClientSettings settings)
+    {
+        var requests = new EntityRequests(region, extractor, EntityTypes.Of(entity), codec);
+        return Props.Create(() => new RegionActor(region, requests, settings)).WithMailbox(GuardedMailbox.Id);
+    }
 
     // A node that does not take part in its groups must not look healthy, so its failure stops the host.
     protected override SupervisorStrategy SupervisorStrategy() => BoundedLog.StopAndReport(cause =>
@@ -98,9 +107,13 @@ internal sealed class RegionActor : ReceiveActor
     private void OnStartNode(StartNode start)
     {
         _node = Context.ActorOf(start.Node, NodeName);
-        _downloads = Context.ActorOf(Props.Create(() => new RegionDownloads(start.Setup)).WithMailbox(GuardedMailbox.Id), "downloads");
         start.OnCreated(_node);
-        ScheduleBackups(start.Setup);
+        if (start.Setup is NodeSetup setup)
+        {
+            _downloads = Context.ActorOf(Props.Create(() => new RegionDownloads(setup)).WithMailbox(GuardedMailbox.Id), "downloads");
+            ScheduleBackups(setup);
+        }
+
         Become(Running);
     }
 
@@ -131,7 +144,7 @@ internal sealed class RegionActor : ReceiveActor
 
     private void OnBackupQuery(BackupQuery query)
     {
-        if (_clientRights.WhyDenied(query, Sender) is { } why)
+        if ((_clientRights.WhyDenied(query, Sender) ?? _region.WhyNoNode) is { } why)
         {
             Sender.Tell(new Raft.QueryFailed(RejectionReason.InvalidCommand, $"The backup was refused: {why}.", RequestFacts.None));
             return;
@@ -142,7 +155,7 @@ internal sealed class RegionActor : ReceiveActor
             LogAct(query);
         }
 
-        _downloads.Forward(query);
+        _downloads!.Forward(query);
     }
 
     private void OnAsk(AskMessage request)
@@ -233,13 +246,13 @@ internal sealed class RegionActor : ReceiveActor
         End(lane, ended.Reply);
         while (_lanes[lane].TryDequeue(out var next))
         {
-            if (Now - next.ArrivedAt < _region.Timeout)
+            if (Now - next.ArrivedAt < _timeout)
             {
                 Send(lane, next);
                 return;
             }
 
-            var why = $"it has waited for {SettingsReader.ToText(_region.Timeout)} (akka-raft.client.timeout) for the sender's earlier"
+            var why = $"it has waited for {SettingsReader.ToText(_timeout)} (akka-raft.client.timeout) for the sender's earlier"
                 + $" messages to the entity. Send fewer at once, and check that group {lane.Group} has a leader.";
             End(lane, EntityRequests.Reject(RejectionReason.Overloaded, why) with { CorrelationId = next.CorrelationId });
         }
@@ -307,5 +320,5 @@ internal sealed class RegionActor : ReceiveActor
     private sealed record RequestEnded(Lane Lane, object Reply) : IDeadLetterSuppression;
 }
 
-/// <summary>Makes the region's actor create the node's actor, once the data is open.</summary>
-internal sealed record StartNode(NodeSetup Setup, Props Node, Action<IActorRef> OnCreated) : INoSerializationVerificationNeeded;
+/// <summary>Makes the region's actor create the actor of the proxy, or that of the node once its data is open.</summary>
+internal sealed record StartNode(LinkSetup Setup, Props Node, Action<IActorRef> OnCreated) : INoSerializationVerificationNeeded;

@@ -94,10 +94,10 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
 
     /// <summary>Returns the settings of each group, and of this node's client of each group. It logs how they differ from HOCON.</summary>
     /// <exception cref="RaftConfigurationException">A setting is invalid.</exception>
-    public (RaftSettings Server, RaftClientSettings Client) Read(ActorSystem system)
+    public (RaftSettings Server, RaftClientSettings Client) Read(ActorSystem system, bool isProxy)
     {
         var config = NamedSettings.OwnOf(system.Settings.Config, name).WithFallback(system.Settings.Config);
-        var server = GroupSettings.Divide(ReadServer(system, config), config, options);
+        var server = GroupSettings.Divide(ReadServer(system, config, isProxy), config, options);
         var client = GroupSettings.Divide(RaftClientSettings.From(config), config, options);
 
         // In a host that also runs a single group, these settings are meant for that group.
@@ -111,12 +111,16 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
             log.Log(level, cause: null, "The region '{Region}' {Settings}", name, string.Join(" It ", ignored));
         }
 
-        log.Info("{Region}: each group has {Limits}", name, GroupSettings.Describe(server, client));
+        if (!isProxy)
+        {
+            log.Info("{Region}: each group has {Limits}", name, GroupSettings.Describe(server, client));
+        }
+
         return (server, client);
     }
 
     /// <summary>Reads <c>akka-raft</c> as if for a single server on this node, which also checks the journal and the network.</summary>
-    private RaftSettings ReadServer(ActorSystem system, Config config)
+    private RaftSettings ReadServer(ActorSystem system, Config config, bool isProxy)
     {
         var self = new RaftMember(new ServerId(SharedJournal.PersistenceId), $"{((ExtendedActorSystem)system).Provider.DefaultAddress}");
         var own = new HoconLines()
@@ -127,9 +131,13 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
             .Add("akka-raft.discovery", MemberDiscovery.Static)
             .Add("akka-raft.auto-join", false)
             .Add("akka-raft.disk-directory", options.DataDirectory)
-            .Add("akka-raft.journal-plugin-id", Storage!.Plugin);
-        var single = RaftSettings.From(own.ToConfig().WithFallback(config));
-        PluginChecks.CheckPackages(system, single);
+            .Add("akka-raft.journal-plugin-id", Storage?.Plugin);
+        var single = RaftSettings.From(own.ToConfig().WithFallback(config), hasJournal: !isProxy);
+        if (!isProxy)
+        {
+            PluginChecks.CheckPackages(system, single);
+        }
+
         return single with
         {
             Join = true,

@@ -124,7 +124,7 @@ internal static class RegionData
         var owner = await OwnerInAsync(journal).ConfigureAwait(false);
         if (owner is null)
         {
-            var id = new NodeId((uint)Random.Shared.NextInt64(1, uint.MaxValue));
+            var id = NodeId.Draw();
             owner = new JournalOwner(setup.Name, id.Name) { Incarnation = MemberSteps.IncarnationOf(id) };
             await journal.WriteAsync([owner]).ConfigureAwait(false);
         }

@@ -1,7 +1,6 @@
 using System.Runtime.Serialization;
 using Akka;
 using Akka.Actor;
-using Akka.Cluster;
 using AkkaRaft.Data;
 using AkkaRaft.Messages;
 using AkkaRaft.Settings;
@@ -40,7 +39,7 @@ internal sealed class RegionRepair(ActorSystem system, NodeSetup setup) : DataRe
         [setup.GroupsDirectory, MapFormat.PathIn(setup.Directory), RegionRestore.MarkIn(setup.Directory)];
 
     private List<Address> Others() =>
-        [.. Placed().Union(Cluster.Get(system).Settings.SeedNodes).Union(_cluster.Others()).Where(node => node != _cluster.Self)];
+        [.. Placed().Union(_cluster.Seeds).Union(_cluster.Others()).Where(node => node != _cluster.Self)];
 
     /// <summary>The nodes' addresses, with this node's protocol.</summary>
     /// <remarks>The placement may have addresses from before TLS was turned on or off.</remarks>

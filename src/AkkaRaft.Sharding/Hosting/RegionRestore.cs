@@ -111,7 +111,7 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
     private SavedRegion RegionIn(RegionBackupFile backup, string path)
     {
         // A region may get a new name only where it cannot be mistaken for another. Each group still checks its state machine's name.
-        var hosted = HostedRegions.Of(system);
+        var hosted = HostedRegions.WithData(system).ToDictionary(each => each.Name);
         var mayRename = backup.Regions.Count == 1 && hosted.Count == 1;
         var region = backup.Regions.FirstOrDefault(saved => mayRename || saved.Name == setup.Name);
         if (region is null)

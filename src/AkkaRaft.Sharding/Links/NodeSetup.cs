@@ -1,35 +1,26 @@
 using Akka.Actor;
 using AkkaRaft.Data;
 using AkkaRaft.Sharding.Placement;
-using AkkaRaft.Wire;
 
 namespace AkkaRaft.Sharding.Links;
 
 /// <summary>What a node of a region knows when it has opened its data directory.</summary>
-internal sealed record NodeSetup
+internal sealed record NodeSetup : LinkSetup
 {
-    public required string Name { get; init; }
-
-    public required NodeId Self { get; init; }
-
-    public required RaftRegionOptions Options { get; init; }
+    public NodeSetup(LinkSetup links)
+        : base(links)
+    {
+    }
 
     public required DataDirectory Data { get; init; }
 
     /// <summary>Runs the long work of all groups, such as snapshots.</summary>
     public required TaskScheduler Background { get; init; }
 
-    /// <summary>What the settings of all groups have in common.</summary>
-    public required RaftSettings Settings { get; init; }
-
-    public required RaftClientSettings ClientSettings { get; init; }
-
-    public required PayloadCodec Codec { get; init; }
+    /// <summary>The user's class.</summary>
+    public required Type EntityType { get; init; }
 
     public required Func<IStateMachine> CreateEntities { get; init; }
-
-    /// <summary>The groups of the <see cref="SampleIds"/>, by this node's extractor.</summary>
-    public IReadOnlyList<int> SampleGroups { get; init; } = [];
 
     public required int RulesVersion { get; init; }
 
@@ -52,33 +43,13 @@ internal sealed record NodeSetup
     /// <summary>Whether a node without a placement only waits for an existing region, or for one that another node restores.</summary>
     public bool Joins { get; init; }
 
-    public int Groups => Options.Groups!.Value;
+    public override bool IsProxy => false;
+
+    public override long Written => Data.Journal.LastConfirmed;
 
     public string Directory => Data.Path;
 
     public string GroupsDirectory => GroupsIn(Directory);
-
-    /// <exception cref="RaftConfigurationException">This node's extractor is not the one that the region was formed with.</exception>
-    public void RequireGroups(PlacementMap map)
-    {
-        if (map.GroupCount != Groups)
-        {
-            throw new RaftConfigurationException(
-                $"The number of groups of '{Name}'",
-                $"{Groups}",
-                $"the region was formed with {map.GroupCount}. It can never change, because entities would look for their state in other"
-                + $" groups. Use an extractor with {map.GroupCount} shards, or copy the entities into a new region");
-        }
-
-        if (SampleIds.Difference(SampleGroups, map.SampleGroups) is { } difference)
-        {
-            throw new RaftConfigurationException(
-                $"The extractor of '{Name}'",
-                "not the one that the region was formed with",
-                $"it can never change. This one {difference}. {SampleIds.Advice}. Use the region's extractor, or copy the entities into"
-                + " a new region");
-        }
-    }
 
     public static string GroupsIn(string directory) => Path.Combine(directory, "groups");
 

@@ -12,13 +12,15 @@ namespace AkkaRaft.Sharding.Links;
 /// Collects the messages of all groups, so that each node gets them in one envelope. Any thread may add to it. Only the node's actor
 /// empties it, after the groups that were ready to run have had their turn.
 /// </summary>
-internal sealed class Outbox(IActorRef node, NodeSetup setup, RaftMessageSerializer serializer) : IDeadLetterSuppression
+internal sealed class Outbox(IActorRef node, LinkSetup setup, RaftMessageSerializer serializer) : IDeadLetterSuppression
 {
     private readonly ConcurrentQueue<Outgoing> _queue = new();
-    private readonly Dictionary<Peer, Parcel> _parcels = [];
+    private readonly Dictionary<Recipient, Parcel> _parcels = [];
     private bool _isAnnounced;
 
-    public void Add(NodeId to, int group, object message)
+    public void Add(NodeId to, int group, object message) => Add(new Recipient(to), group, message);
+
+    public void Add(Recipient to, int group, object message)
     {
         _queue.Enqueue(new Outgoing(to, group, message));
         if (!Interlocked.Exchange(ref _isAnnounced, true))
@@ -28,48 +30,49 @@ internal sealed class Outbox(IActorRef node, NodeSetup setup, RaftMessageSeriali
     }
 
     /// <summary>Sends everything. Messages for a link that is down are dropped: Akka.Remote would queue them without a limit.</summary>
+    /// <remarks>A proxy gets only answers, so those for a dead one end by themselves.</remarks>
     public void Flush(PeerNodes peers, Action<int, object> deliverHere)
     {
         Interlocked.Exchange(ref _isAnnounced, false);
         for (var left = _queue.Count; left > 0 && _queue.TryDequeue(out var next); left--)
         {
-            if (next.To == setup.Self)
+            if (next.To == new Recipient(setup.Self))
             {
                 deliverHere(next.Group, next.Message);
             }
-            else if (peers.Find(next.To) is { IsUp: true } peer)
+            else if (next.To.Proxy is not null || peers.IsUp(next.To.Id))
             {
-                Pack(peers, peer, next);
+                Pack(peers, next);
             }
         }
 
-        foreach (var (peer, parcel) in _parcels)
+        foreach (var (recipient, parcel) in _parcels)
         {
-            peers.Send(peer, new Proto.Envelope { Items = parcel.Items });
+            peers.Send(recipient, new Proto.Envelope { Items = parcel.Items });
         }
 
         _parcels.Clear();
     }
 
-    private void Pack(PeerNodes peers, Peer peer, Outgoing next)
+    private void Pack(PeerNodes peers, Outgoing next)
     {
         var data = UnsafeByteOperations.UnsafeWrap(serializer.ToBinary(next.Message));
         var item = new Proto.Item { Group = next.Group, Manifest = serializer.Manifest(next.Message), Data = data };
         var sizeBytes = CodedOutputStream.ComputeMessageSize(item) + 1;
-        _parcels.TryGetValue(peer, out var parcel);
+        _parcels.TryGetValue(next.To, out var parcel);
         if (parcel is not null && parcel.SizeBytes + sizeBytes > setup.Settings.Protocol.MaxBatchBytes)
         {
-            peers.Send(peer, new Proto.Envelope { Items = parcel.Items });
+            peers.Send(next.To, new Proto.Envelope { Items = parcel.Items });
             parcel = null;
         }
 
         parcel ??= new Parcel();
-        _parcels[peer] = parcel;
+        _parcels[next.To] = parcel;
         parcel.Items.All.Add(item);
         parcel.SizeBytes += sizeBytes;
     }
 
-    private readonly record struct Outgoing(NodeId To, int Group, object Message);
+    private readonly record struct Outgoing(Recipient To, int Group, object Message);
 
     private sealed class Parcel
     {

@@ -15,10 +15,11 @@ namespace AkkaRaft.Sharding.Links;
 /// This node's links to the other nodes. It finds them at the addresses in the placement and in Akka.Cluster, so a restarted node does not
 /// wait until Akka.Cluster admits it. It never uses DeathWatch, because a failed remote watch quarantines the node.
 /// </summary>
+/// <remarks>A proxy has these links too. But it is no peer of the nodes: they only answer it, see <see cref="ProxyReplies"/>.</remarks>
 /// <param name="context">The node's actor. The other nodes run theirs at the same path.</param>
 /// <param name="setup">The node's id and settings.</param>
 /// <param name="addNews">Adds what this node has to say, apart from its claims, to a beat.</param>
-internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<Proto.Beat> addNews)
+internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<Proto.Beat> addNews)
     : KnownNodes(setup.Self, setup.Settings.Protocol)
 {
     /// <summary>Limits the nodes that are not in the placement, because a sender can claim any id.</summary>
@@ -33,11 +34,10 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
     private readonly string _path = context.Self.Path.ToStringWithoutAddress();
     private volatile Dictionary<NodeId, Address> _addresses = [];
     private PlacementMap? _map;
-    private bool _holdsData;
     private TimeSpan _nextComplaint;
     private long _sent;
 
-    public NodeStartCheck StartCheck { get; } = new((ulong)Random.Shared.NextInt64(1, long.MaxValue), setup.Data.Journal.LastConfirmed);
+    public NodeStartCheck StartCheck { get; } = new((ulong)Random.Shared.NextInt64(1, long.MaxValue), setup.Written);
 
     public ClusterMembers Cluster { get; } = new(context.System, setup.Options.Role);
 
@@ -54,6 +54,9 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
     public long Sent => Volatile.Read(ref _sent);
 
     public override TimeSpan Now => context.System.Scheduler.HighResMonotonicClock;
+
+    /// <inheritdoc cref="SecondRegion.HoldsData" />
+    public bool HoldsData { get; private set; }
 
     private long History => _map?.History ?? 0;
 
@@ -74,6 +77,9 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
     /// <summary>Whether a node of the placement has this address.</summary>
     public bool IsPlacedAt(Address address) => All.Any(peer => peer.Address == address && _map?.Find(peer.Id) is not null);
 
+    /// <summary>Lets a proxy follow another history. The former nodes become strangers, and are forgotten in time.</summary>
+    public void ForgetMap() => _map = null;
+
     public void OnMap(PlacementMap map)
     {
         foreach (var node in map.Nodes.Where(node => node.Id != setup.Self && node.Address != _map?.Find(node.Id)?.Address))
@@ -85,17 +91,28 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
         }
 
         _map = map;
-        _holdsData = SecondRegion.HoldsData(map, setup.Self);
+        HoldsData = SecondRegion.HoldsData(map, setup.Self);
         PublishAddresses();
+    }
+
+    /// <summary>Whether an envelope has this node's version of the messages.</summary>
+    public bool CanRead(Proto.Envelope envelope, IActorRef sender)
+    {
+        var isSame = envelope.Version == RegionSerializer.Format;
+        if (!isSame)
+        {
+            Complain(sender, $"it uses version {envelope.Version} of the messages, and this node version {RegionSerializer.Format}");
+        }
+
+        return isSame;
     }
 
     /// <summary>Whether an envelope comes from a node of this region, or from one that has none yet.</summary>
     public bool Accepts(Proto.Envelope envelope, IActorRef sender)
     {
         var from = new NodeId(envelope.From);
-        if (envelope.Version != RegionSerializer.Format)
+        if (!CanRead(envelope, sender))
         {
-            Complain(sender, $"it uses version {envelope.Version} of the messages, and this node version {RegionSerializer.Format}");
             return false;
         }
 
@@ -189,9 +206,12 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
 
             SendBeat(peer);
         }
+    }
 
-        // A node with data greets the seed nodes too. If they are empty, they would otherwise form a second region.
-        foreach (var address in Cluster.Expected().Where(address => All.All(peer => peer.Address != address)))
+    /// <summary>Sends a first beat to each of these addresses at which no node is known.</summary>
+    public void Greet(IEnumerable<Address> addresses)
+    {
+        foreach (var address in addresses.Where(address => All.All(peer => peer.Address != address)))
         {
             context.ActorSelection(address + _path).Tell(Stamp(new Proto.Envelope { Beat = new Proto.Beat() }, to: default), context.Self);
         }
@@ -235,6 +255,19 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
         target.Tell(Stamp(envelope, peer.Id), context.Self);
     }
 
+    /// <summary>Sends an envelope to a proxy, or to a node that is known.</summary>
+    public void Send(Recipient recipient, Proto.Envelope envelope)
+    {
+        if (recipient.Proxy is { } proxy)
+        {
+            proxy.Tell(Stamp(envelope, recipient.Id), context.Self);
+        }
+        else
+        {
+            Send(_peers[recipient.Id], envelope);
+        }
+    }
+
     public LinkMessage Stamp(Proto.Envelope envelope, NodeId to)
     {
         Interlocked.Increment(ref _sent);
@@ -242,9 +275,10 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
         envelope.From = setup.Self.Value;
         envelope.To = to.Value;
         envelope.History = History;
-        envelope.HoldsData = _holdsData;
+        envelope.HoldsData = HoldsData;
+        envelope.IsFromProxy = setup.IsProxy;
         envelope.Start = StartCheck.Start;
-        envelope.Written = setup.Data.Journal.LastConfirmed;
+        envelope.Written = setup.Written;
         return new LinkMessage(envelope);
     }
 

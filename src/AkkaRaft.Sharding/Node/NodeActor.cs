@@ -1,4 +1,3 @@
-using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Client;
@@ -7,7 +6,6 @@ using AkkaRaft.Core.Messages;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
 using AkkaRaft.Security;
 using AkkaRaft.Server.Backups;
 using AkkaRaft.Server.Health;
@@ -31,67 +29,48 @@ namespace AkkaRaft.Sharding.Node;
 /// shares a thread with the replicas and their journal, so its beats stop if that thread does.
 /// </summary>
 #pragma warning disable CA1001 // An actor disposes of its fields in PostStop.
-internal sealed class NodeActor : ReceiveActor, IWithTimers
+internal sealed class NodeActor : LinkActor
 #pragma warning restore CA1001
 {
-    // The same as the shortest backoff of a call.
-    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(20);
-
     private readonly NodeCore _core;                // Decides about the placement and the replicas.
-    private readonly PeerNodes _peers;              // Exchanges beats with the other nodes.
-    private readonly Outbox _outbox;                // Batches the messages of all groups.
+    private readonly ProxyReplies _proxies;         // Answers the beats of proxies.
     private readonly ReplicaActors _replicas;       // Runs the replicas' servers.
-    private readonly RegionClient _client;          // Sends this node's calls.
     private readonly PlacementClient _placement;    // Reads and changes the placement.
     private readonly NodeAdmission _admission;      // Forms a new region, and notices an older one.
     private readonly NodeCondition _condition;      // Answers the health checks.
     private readonly MarkFile _marks;               // Remembers how far each replica has applied.
-    private readonly ReplicaPaths _paths;           // Names the replicas for clients outside the region.
     private readonly HandlerGate _handlers;         // Pauses the event handlers for backups.
     private readonly RegionMetrics _metrics;
 
     private readonly NodeSetup _setup;
-    private readonly CallQueue _calls;
     private readonly ReplicaServices _services;
-    private readonly RaftMessageSerializer _serializer = new((ExtendedActorSystem)Context.System);
-    private readonly BoundedLog _log = BoundedLog.For(Context);
     private IActorRef? _awaitsHandOver;
-    private bool _isRetrySet;
-    private bool _isWaveTimerSet;
     private bool _isClosed;
 
     public NodeActor(NodeSetup setup, CallQueue calls, HandlerGate handlers)
+        : base(setup, calls)
     {
         var self = Self;
         var system = Context.System;
         var protocol = setup.Settings.Protocol;
         _setup = setup;
-        _calls = calls;
         _handlers = handlers;
-        _peers = new PeerNodes(Context, setup, AddNews);
-        _outbox = new Outbox(self, setup, _serializer);
+        _proxies = new ProxyReplies(Peers);
 
         var permits = new SnapshotPermits(setup.Options.MaxSnapshotTransfers, protocol.ElectionTimeoutMax);
         var series = new MetricSeries(setup.Name, setup.Self.Name);
         _marks = new MarkFile(setup.Directory, MarkFile.CurrentBoot());
-        _paths = new ReplicaPaths(self, _peers);
-        _services = new ReplicaServices(setup, self, _outbox, permits, series, system.Scheduler, _marks, _paths, ClientOf);
+        _services = new ReplicaServices(setup, self, Outbox, permits, series, system.Scheduler, _marks, Paths, ClientOf);
         var stored = setup.Stored.Select(NodeSetup.ReplicaOf).OfType<(int, int)>();
-        _core = new NodeCore(new NodeContext(setup.Options, protocol, setup.RulesVersion, _peers), setup.Map, [.. stored]);
+        _core = new NodeCore(new NodeContext(setup.Options, protocol, setup.RulesVersion, Peers), setup.Map, [.. stored]);
         _replicas = new ReplicaActors(Context, setup, _core.Replicas, _services);
-        _client = new RegionClient(setup, _peers, _outbox, _core.Replicas, WhyWaiting);
         _placement = new PlacementClient(ClientOf(RegionGroup.Placement));
-        _admission = new NodeAdmission(setup, _peers);
-        _condition = new NodeCondition(setup, _core, _peers, CertificateInUse.OfRemoting(system), Exposure.Of(system), _log);
-        _metrics = new RegionMetrics(_core.Replicas, _peers, series);
+        _admission = new NodeAdmission(setup, Peers);
+        _condition = new NodeCondition(setup, _core, Peers, CertificateInUse.OfRemoting(system), Exposure.Of(system), Log);
+        _metrics = new RegionMetrics(_core.Replicas, Peers, series);
 
-        // From the other nodes, and from this node's callers.
-        Receive<LinkMessage>(message => OnEnvelope(message.Envelope));
+        // From clients outside the region.
         Receive<ForReplica>(message => Context.Child(message.Name).Forward(message.Message));
-        Receive<Outbox>(_ => EndOfTurn.Tell(Context, new FlushOutbox()));
-        Receive<FlushOutbox>(_ => _outbox.Flush(_peers, (group, message) => Deliver(setup.Self, group, message)));
-        Receive<CallQueue>(_ => _calls.MoveTo(_client.Add));
-        Receive<ConnectionEnded>(OnConnectionEnded);
 
         // From the replicas. LeaderDuties needs no answers.
         Receive<ReplicaChanged>(OnReplicaChanged);
@@ -102,9 +81,6 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         Receive<Answers>(_ => { });
 
         // From timers and background work.
-        Receive<Tick>(_ => OnTick());
-        Receive<RetryCalls>(_ => OnRetry());
-        Receive<WaveDue>(_ => _isWaveTimerSet = false);
         Receive<StartReplicas>(_ => _core.StartSome());
         Receive<JournalChecked>(OnJournalChecked);
         Receive<MeasureDisk>(_ => DiskMonitor.MeasureAsync(system, setup.Settings, setup.Data, _services.IsDiskFull)?.PipeTo(self));
@@ -125,17 +101,12 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         RaftClient ClientOf(int group) => new(system, setup.ClientSettings, setup.Codec, new GroupRoute(self, calls, group));
     }
 
-    public ITimerScheduler Timers { get; set; } = null!;
-
     /// <summary>The placement that this node acts on; null if it has none, or if its region has stopped.</summary>
     private PlacementMap? Serving => _admission.OlderNode is null ? _core.Maps.Current : null;
 
     protected override void PreStart()
     {
-        // Late beats would take the links down, which wakes all groups and delays the next beats even more.
-        GuardedMessageQueue.MakeUrgent(Context);
-        Context.System.EventStream.Subscribe(Self, typeof(ConnectionEnded));
-        Self.Tell(new Tick());
+        base.PreStart();
         Self.Tell(new MeasureDisk());
         if (_core.Maps.Current is { } map)
         {
@@ -149,93 +120,106 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     protected override void PostStop()
     {
         _metrics.Dispose();
-        _calls.Close();
-        _calls.MoveTo(_client.Add);
-        _client.FailAll();
+        base.PostStop();
         _marks.Dispose();
     }
 
     // A replica's supervisor handles the failures of its server. The supervisor's own failures are bugs, which stop the region.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate);
 
-    // Many kinds of messages have effects or let calls go on, so both are handled in one place.
-    protected override bool AroundReceive(Receive receive, object message)
+    protected override void AfterMessage()
     {
-        var isHandled = base.AroundReceive(receive, message);
         CarryOutEffects();
-        _client.SendDue();
-        if (_client.NeedsRetry && !_isRetrySet)
-        {
-            _isRetrySet = true;
-            Timers.StartSingleTimer(nameof(RetryCalls), new RetryCalls(), RetryInterval);
-        }
-
-        // A timer for an earlier wave fires too soon, and is then set again. That is cheaper than a timer for each wave.
-        if (_client.NextWaveIn is { } delay && !_isWaveTimerSet)
-        {
-            _isWaveTimerSet = true;
-            Timers.StartSingleTimer(nameof(WaveDue), new WaveDue(), delay);
-        }
-
-        return isHandled;
+        base.AfterMessage();
     }
+
+    protected override LocalReplica? ReplicaOf(int group) => _core.Replicas.Of(group);
 
     // The links.
 
-    private void OnEnvelope(Proto.Envelope envelope)
+    protected override void OnEnvelope(Proto.Envelope envelope)
     {
+        // A caller with a client's certificate is never more than a proxy.
+        if (envelope.IsFromProxy || ClientAddress.IsClient(Sender))
+        {
+            OnProxyEnvelope(envelope);
+            return;
+        }
+
         if (_admission.OnEnvelope(envelope, Sender.Path.Address, _core.Maps.Latest))
         {
             StopSecondRegion();
         }
 
-        if (!_peers.Accepts(envelope, Sender))
+        if (!Peers.Accepts(envelope, Sender))
         {
             return;
         }
 
-        try
+        switch (envelope)
         {
-            switch (envelope)
-            {
-                case { Beat: not null }:
-                    OnBeat(envelope);
-                    break;
-                case { Map: not null } when _setup.HasBackup && _core.Maps.Latest is null:
-                    _peers.Complain(Sender, RegionFormation.WhyNotJoin($"{Sender.Path.Address}"));
-                    break;
-                case { Map: not null, HoldsData: false } when _core.Maps.Latest is null:
-                    // The sender may be left over from a region that is gone. This node must not join that one.
-                    break;
-                case { Map: { } map }:
-                    Offer(MapFormat.Read(map), isNews: false);
-                    break;
-                case { ReportRequest: { } request }:
-                    Sender.Tell(_peers.Stamp(new Proto.Envelope { Report = Report(request) }, new(envelope.From)));
-                    break;
-                case { Items: { } items } when envelope.To == _setup.Self.Value && envelope.History == _core.Maps.Current?.History:
-                    foreach (var item in items.All)
-                    {
-                        Deliver(new NodeId(envelope.From), item.Group, _serializer.FromBinary(item.Data.ToByteArray(), item.Manifest));
-                    }
+            case { Beat: not null }:
+                OnBeat(envelope);
+                break;
+            case { Map: not null } when _setup.HasBackup && _core.Maps.Latest is null:
+                Peers.Complain(Sender, RegionFormation.WhyNotJoin($"{Sender.Path.Address}"));
+                break;
+            case { Map: not null, HoldsData: false } when _core.Maps.Latest is null:
+                // The sender may be left over from a region that is gone. This node must not join that one.
+                break;
+            case { Map: { } map }:
+                Offer(MapFormat.Read(map), isNews: false);
+                break;
+            case { ReportRequest: { } request }:
+                Sender.Tell(Peers.Stamp(new Proto.Envelope { Report = Report(request) }, new(envelope.From)));
+                break;
+            case { Items: not null } when IsForHere(envelope, _core.Maps.Current):
+                DeliverAll(envelope);
+                break;
+        }
+    }
 
-                    break;
-            }
-        }
-        catch (SerializationException cause)
+    private void OnProxyEnvelope(Proto.Envelope envelope)
+    {
+        // A region that has stopped is silent, so that its proxies turn to the older one.
+        if (!Peers.CanRead(envelope, Sender) || _admission.OlderNode is not null)
         {
-            _peers.Complain(Sender, $"it is unreadable: {cause.Message}");
+            return;
         }
+
+        var proxy = new Recipient(new NodeId(envelope.From), Sender);
+        switch (envelope)
+        {
+            case { Beat: not null }:
+                _admission.OnProxy(Sender.Path.Address, _core.Maps.Latest);
+                _proxies.OnBeat(proxy, envelope, Serving);
+                break;
+            case { ReportRequest: not null }:
+                // The proxy's own request could pause the event handlers.
+                Peers.Send(proxy, new Proto.Envelope { Report = Report(new Proto.ReportRequest()) });
+                break;
+            case { Items: { } items } when IsForHere(envelope, Serving):
+                foreach (var item in items.All.Where(IsRequest))
+                {
+                    Serve(proxy, item.Group, Read(item));
+                }
+
+                break;
+        }
+
+        // Nothing else is even read. The servers check what each request may do.
+        static bool IsRequest(Proto.Item item) =>
+            item.Manifest is RaftMessageSerializer.ClientMessageManifest or RaftMessageSerializer.ServerRequestManifest;
     }
 
     private void OnBeat(Proto.Envelope envelope)
     {
         var from = new NodeId(envelope.From);
-        var wasStarting = _peers.IsStarting(from);
-        var inputs = _peers.OnBeat(envelope, Sender);
-        StopIfOutdated(_peers.StartCheck.Proof);
+        var wasStarting = Peers.IsStarting(from);
+        var inputs = Peers.OnBeat(envelope, Sender);
+        StopIfOutdated(Peers.StartCheck.Proof);
         UpdateLinks();
-        _core.OnBeat(inputs, hasStarted: wasStarting && !_peers.IsStarting(from));
+        _core.OnBeat(inputs, hasStarted: wasStarting && !Peers.IsStarting(from));
     }
 
     /// <summary>Bans the data directory if there is proof that it is outdated.</summary>
@@ -252,13 +236,13 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     /// <remarks>The node keeps running, so that its beats stop the other nodes of its region, and its status says why.</remarks>
     private void StopSecondRegion()
     {
-        _log.Error("{Region}: {Why}", _setup.Name, _admission.WhyWaiting);
+        Log.Error("{Region}: {Why}", _setup.Name, _admission.WhyWaiting);
         _isClosed = true;
-        _client.OnMap(null);
+        Client.OnMap(null);
         _core.Abandon();
     }
 
-    private void AddNews(Proto.Beat beat)
+    protected override void AddNews(Proto.Beat beat)
     {
         _core.AddNews(beat);
         beat.OlderNode = _admission.OlderNode ?? "";
@@ -270,22 +254,13 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void OnConnectionEnded(ConnectionEnded ended)
+    protected override void OnLinksChanged()
     {
-        _peers.OnConnectionEnded(ended.Node);
-        UpdateLinks();
+        _core.OnLinksChanged();
+        base.OnLinksChanged();
     }
 
-    private void UpdateLinks()
-    {
-        if (_peers.UpdateLinks())
-        {
-            _core.OnLinksChanged();
-            _client.OnLinksChanged();
-        }
-    }
-
-    private void Deliver(NodeId from, int group, object message)
+    protected override void Deliver(NodeId from, int group, object message)
     {
         var local = _core.Replicas.Of(group);
         switch (message)
@@ -298,17 +273,28 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
                 _core.OnHeard(local, from);
                 break;
             case Answers or StatusAnswer:
-                _client.OnAnswer(group, message);
+                Client.OnAnswer(group, message);
                 break;
-            case ClientMessage or ServerRequest when _replicas.Of(local) is { } replica:
-                _core.OnRequest(local!);
-                (replica.Server ?? replica.Supervisor).Tell(message, replica.ClientOn(from));
+            case ClientMessage or ServerRequest:
+                Serve(new Recipient(from), group, message);
                 break;
-            case ClientMessage requests:
-                var absent = FailureAnswer.Refusal(Term.Zero, RejectionReason.NotAMember);
-                var answers = requests.Requests.Select(request => absent with { Id = request.Id });
-                _outbox.Add(from, group, new Answers(_setup.Self.Name, Term.Zero, [.. answers]));
-                break;
+        }
+    }
+
+    /// <summary>Passes a client's message to the replica of a group, or rejects its requests if there is none.</summary>
+    private void Serve(Recipient client, int group, object message)
+    {
+        var local = _core.Replicas.Of(group);
+        if (_replicas.Of(local) is { } replica)
+        {
+            _core.OnRequest(local!);
+            (replica.Server ?? replica.Supervisor).Tell(message, replica.RefOf(client));
+        }
+        else if (message is ClientMessage requests)
+        {
+            var absent = FailureAnswer.Refusal(Term.Zero, RejectionReason.NotAMember);
+            var answers = requests.Requests.Select(request => absent with { Id = request.Id });
+            Outbox.Add(client, group, new Answers(_setup.Self.Name, Term.Zero, [.. answers]));
         }
     }
 
@@ -317,7 +303,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private void OnReplicaChanged(ReplicaChanged changed)
     {
         _core.OnReport(changed.Replica, changed.State);
-        _client.OnReplicaChanged(changed.Replica);
+        Client.OnReplicaChanged(changed.Replica);
     }
 
     private void OnTurnWanted(TurnWanted wanted)
@@ -335,20 +321,21 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         refused.Replica.IsDamaged = refused.IsDamaged;
     }
 
-    private void OnTick()
+    protected override void OnTick()
     {
-        // A periodic timer would deliver all missed ticks at once after a pause.
-        Timers.StartSingleTimer(nameof(Tick), new Tick(), _setup.Settings.Protocol.HeartbeatInterval);
         if (_core.Maps.Latest is null && _admission.TryForm(Context.System.Scheduler.Now) is { } first)
         {
             Offer(first, isNews: true);
         }
 
-        _peers.OnTick();
+        Peers.OnTick();
+
+        // A node with data greets the seed nodes too. If they are empty, they would otherwise form a second region.
+        Peers.Greet(Peers.Cluster.Expected());
         UpdateLinks();
         _core.OnTick();
-        _handlers.OnTick(_peers.Now);
-        _client.OnTick();
+        _handlers.OnTick(Peers.Now);
+        Client.OnTick();
         _condition.OnTick(Context.System.Scheduler.Now, _core.Maps.Current);
         _metrics.OnNodeProblems(_condition.Problems.All);
         _setup.Journal.Tell(new CheckJournal());
@@ -359,23 +346,17 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void OnRetry()
-    {
-        _isRetrySet = false;
-        _client.Retry();
-    }
-
     private void OnJournalChecked(JournalChecked journal)
     {
         var isStalled = journal.Waited >= _setup.Settings.Protocol.MaxWriteStall;
-        if (isStalled && !_peers.IsSilent)
+        if (isStalled && !Peers.IsSilent)
         {
-            _log.Warning(
+            Log.Warning(
                 "{Region}: the journal has stalled, so the other nodes take over all groups. Check its disk and the host's thread pool",
                 _setup.Name);
         }
 
-        _peers.IsSilent = isStalled;
+        Peers.IsSilent = isStalled;
         _core.Fitness.JournalFails = isStalled || journal.Failure is not null;
         var stall = isStalled ? "the journal of this node has stalled" : null;
         _condition.Problems.Update(ProblemKind.JournalFails, journal.Failure ?? stall);
@@ -389,7 +370,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         if (disk.IsFull != _services.IsDiskFull)
         {
             _services.IsDiskFull = disk.IsFull;
-            _log.Warning("{Region}: {Action} entries: {Details}", _setup.Name, disk.IsFull ? "refusing" : "accepting", disk.Details);
+            Log.Warning("{Region}: {Action} entries: {Details}", _setup.Name, disk.IsFull ? "refusing" : "accepting", disk.Details);
         }
 
         var isLow = disk.FreeBytes / 2 < _setup.Settings.MinFreeDiskBytes;
@@ -425,7 +406,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         }
         else
         {
-            _log.Warning("{Region}: the placement cannot be changed at the moment. {Why}", _setup.Name, ended.Failure!.Message);
+            Log.Warning("{Region}: the placement cannot be changed at the moment. {Why}", _setup.Name, ended.Failure!.Message);
         }
     }
 
@@ -436,7 +417,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
             // Each tick tries again, so only the first failure is logged.
             if (!_core.Maps.CannotSave)
             {
-                _log.Error("{Region}: the placement cannot be saved, so no replica moves here. {Why}", _setup.Name, failure.Message);
+                Log.Error("{Region}: the placement cannot be saved, so no replica moves here. {Why}", _setup.Name, failure.Message);
             }
 
             _core.OnMapNotSaved();
@@ -453,9 +434,9 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
     private void Announce(PlacementMap map)
     {
-        if (_client.Map is null)
+        if (Client.Map is null)
         {
-            _log.Info("{Region}: this is the node {Node} of a region with {Groups} groups", _setup.Name, _setup.Self, map.GroupCount);
+            Log.Info("{Region}: this is the node {Node} of a region with {Groups} groups", _setup.Name, _setup.Self, map.GroupCount);
 
             // The core deletes only what has the name of a replica.
             foreach (var stray in _setup.Stored.Where(stream => NodeSetup.ReplicaOf(stream) is null))
@@ -464,13 +445,13 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
             }
         }
 
-        foreach (var node in map.Nodes.Where(node => _client.Map is { } former && former.Find(node.Id)?.State != node.State))
+        foreach (var node in map.Nodes.Where(node => Client.Map is { } former && former.Find(node.Id)?.State != node.State))
         {
-            _log.Info("{Region}: the node {Node} at {Address} is now {State}", _setup.Name, node.Id, node.Address, node.State);
+            Log.Info("{Region}: the node {Node} at {Address} is now {State}", _setup.Name, node.Id, node.Address, node.State);
         }
 
-        _client.OnMap(map);
-        _peers.OnMap(map);
+        Client.OnMap(map);
+        Peers.OnMap(map);
     }
 
     // The effects.
@@ -493,8 +474,8 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
                 Task.Run(() => Save(map))
                     .PipeTo(self, success: () => new MapSaved(map, Failure: null), failure: cause => new MapSaved(map, cause));
                 break;
-            case SendMap(var to, var map) when _peers.Find(to) is { } peer:
-                _peers.Send(peer, new Proto.Envelope { Map = MapFormat.Write(map) });
+            case SendMap(var to, var map) when Peers.Find(to) is { } peer:
+                Peers.Send(peer, new Proto.Envelope { Map = MapFormat.Write(map) });
                 break;
             case ReadMap(var known):
                 AskPlacementGroup(() => _placement.ReadAsync(known));
@@ -547,20 +528,16 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
     // The host.
 
-    private string? WhyWaiting() => Serving is null ? _admission.WhyWaiting : null;
+    protected override string? WhyWaiting() => Serving is null ? _admission.WhyWaiting : null;
 
     private NodeView View(Proto.ReportRequest request)
     {
-        var linked = _peers.All.Where(peer => peer.IsUp).ToList();
-        var requests = linked.Select(
-            peer => new PeerRequest(peer.Speaker, _peers.Stamp(new Proto.Envelope { ReportRequest = request }, peer.Id)));
-
-        var others = linked.Where(peer => !peer.Beat.HasBackup && peer.Beat.Groups == _setup.Groups)
+        var others = Peers.All.Where(peer => peer is { IsUp: true, Beat.HasBackup: false } && peer.Beat.Groups == _setup.Groups)
             .Where(peer => SampleIds.Difference(peer.Beat.SampleGroups, _setup.SampleGroups) is null)
             .Select(peer => Placed(peer.Id, peer.Address));
-        return new NodeView(_setup.Self, Serving, WhyWaiting(), Report(request), [.. requests], _paths)
+        return new NodeView(_setup.Self, Serving, WhyWaiting(), Report(request), RequestsFor(request), Paths)
         {
-            Reachable = [Placed(_setup.Self, _peers.Cluster.Self), .. others],
+            Reachable = [Placed(_setup.Self, Peers.Cluster.Self), .. others],
         };
 
         static PlacedNode Placed(NodeId id, Address address) => new(id, $"{address}", RegionNodeState.Active);
@@ -574,15 +551,15 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
             {
                 Survivors = { RegionSurvey.SurvivorsOf(_core.Replicas.All, request.Lost.Select(node => new NodeId(node)).ToHashSet()) },
                 MapVersion = _core.Maps.Current?.Version ?? 0,
-                Linked = { _peers.All.Where(peer => peer.IsUp).Select(peer => peer.Id.Value) },
+                Linked = { Peers.All.Where(peer => peer.IsUp).Select(peer => peer.Id.Value) },
             };
         }
 
         var report = RegionSurvey.ReportOf(_core, _condition.JournalFailure, _setup.Build);
-        report.IsDowned = _peers.Cluster.IsDowned;
+        report.IsDowned = Peers.Cluster.IsDowned;
         report.Exposure = Exposure.Of(Context.System).Problem?.Description ?? "";
         report.Certificates = _condition.CertificateProblem ?? "";
-        report.IsPaused = _handlers.OnRequest(request, _peers.Now);
+        report.IsPaused = _handlers.OnRequest(request, Peers.Now);
         return report;
     }
 
@@ -597,9 +574,9 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         _core.BeginStop();
 
         // The others must know first. They would otherwise send each leadership back to this node, which the placement prefers.
-        foreach (var peer in _peers.All)
+        foreach (var peer in Peers.All)
         {
-            _peers.SendBeat(peer);
+            Peers.SendBeat(peer);
         }
     }
 
@@ -609,14 +586,6 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         _core.Replicas.Close();
         _replicas.StopAllAsync().PipeTo(Sender, success: () => Akka.Done.Instance);
     }
-
-    private sealed record Tick : IDeadLetterSuppression;
-
-    private sealed record FlushOutbox : IDeadLetterSuppression;
-
-    private sealed record RetryCalls;
-
-    private sealed record WaveDue;
 
     private sealed record StartReplicas : IDeadLetterSuppression;
 

@@ -16,6 +16,9 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
         setup.Joins,
         listensUntil: peers.Now + setup.Settings.Protocol.ListenBeforeForming);
 
+    /// <summary>When each member of the Akka.Cluster last said that it is a proxy. Only a node without a placement keeps this.</summary>
+    private readonly Dictionary<Address, TimeSpan> _proxies = [];
+
     /// <inheritdoc cref="RegionFormation.View" />
     public ulong View => _formation.View;
 
@@ -62,6 +65,15 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
         return OlderNode is not null;
     }
 
+    /// <summary>Notes a proxy's beat. The formation does not wait for that member.</summary>
+    public void OnProxy(Address sender, PlacementMap? map)
+    {
+        if (map is null && peers.Cluster.Expected().Contains(sender))
+        {
+            _proxies[sender] = peers.Now;
+        }
+    }
+
     /// <summary>Returns the first placement if this node is the founder, and all others agree.</summary>
     public PlacementMap? TryForm(DateTimeOffset utcNow)
     {
@@ -71,7 +83,14 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
                 View = peer.Beat.View,
                 SampleGroups = peer.Beat.SampleGroups,
             });
-        var members = peers.Cluster.Expected().Select(address => $"{address}");
+
+        // A member that has gone silent may come back as a node with data.
+        foreach (var (silent, _) in _proxies.Where(proxy => peers.Now - proxy.Value >= setup.Settings.Protocol.ElectionTimeoutMin))
+        {
+            _proxies.Remove(silent);
+        }
+
+        var members = peers.Cluster.Expected().Except(_proxies.Keys).Select(address => $"{address}");
         return _formation.TryForm([.. others], members, peers.Now, HistoryStart.NewId(utcNow, Random.Shared.NextInt64()));
     }
 }

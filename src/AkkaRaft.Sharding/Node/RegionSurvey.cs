@@ -86,7 +86,11 @@ internal static class RegionSurvey
         var answers = await Task.WhenAll(asked).ConfigureAwait(false);
         var reports = answers.OfType<Proto.Envelope>().DistinctBy(answer => answer.From)
             .ToDictionary(answer => new NodeId(answer.From), answer => answer.Report);
-        reports[view.Self] = view.Own;
+        if (view.Own is { } own)
+        {
+            reports[view.Self] = own;
+        }
+
         return new SurveyAnswers(view, reports, StatusOf(name, view, reports));
     }
 
@@ -119,7 +123,7 @@ internal static class RegionSurvey
     {
         var holders = map.Numbers.SelectMany(group => map[group].All).Select(replica => replica.Node).Distinct();
         var lost = string.Join(',', holders.Where(node => !isReachable(node)).OrderBy(node => node.Value));
-        var commands = OperatorCommands.At(view.Reachable.Where(node => node.Id == view.Self).Select(node => node.Address));
+        var commands = OperatorCommands.At(view.Reachable.Take(1).Select(node => node.Address));
         return "it has no leader, because most of its nodes are unreachable. Start them. If the disks of all unreachable nodes are lost,"
             + " start empty nodes until three run. Then give up the commands that only the lost nodes had, with"
             + $" {commands.Quote($"groups {name} --recover-without {lost} --i-accept-data-loss")}";
@@ -230,11 +234,11 @@ internal sealed record GetNodeView(Proto.ReportRequest Request);
 /// <summary>The reports of the nodes that have answered, including this one, and the status that follows from them.</summary>
 internal sealed record SurveyAnswers(NodeView View, IReadOnlyDictionary<NodeId, Proto.Report> Reports, RegionStatus Status);
 
-/// <summary>What a node knows without asking the others, and how to ask them.</summary>
+/// <summary>What a node or a proxy knows without asking the others, and how to ask them. A proxy has no report of its own.</summary>
 internal sealed record NodeView(
-    NodeId Self, PlacementMap? Map, string? WhyWaiting, Proto.Report Own, IReadOnlyList<PeerRequest> Peers, ReplicaPaths Paths)
+    NodeId Self, PlacementMap? Map, string? WhyWaiting, Proto.Report? Own, IReadOnlyList<PeerRequest> Peers, ReplicaPaths Paths)
 {
-    /// <summary>This node, and the linked nodes that are in the placement or could be added to it.</summary>
+    /// <summary>This node first, and then the linked nodes that are in the placement or could be added to it.</summary>
     public IReadOnlyList<PlacedNode> Reachable { get; init; } = [];
 }
 

@@ -11,6 +11,8 @@ internal readonly record struct NodeId(uint Value)
     /// <summary>The name for <see cref="Core.Links.NodeLinks"/>.</summary>
     public ServerId Name => new(ToString());
 
+    public static NodeId Draw() => new((uint)Random.Shared.NextInt64(1, uint.MaxValue));
+
     /// <summary>Reads the node's id from the start of a replica's name. Other text gives the default, which no node has.</summary>
     public static NodeId In(string name) =>
         name.Length >= Digits && uint.TryParse(name.AsSpan(0, Digits), NumberStyles.AllowHexSpecifier, provider: null, out var value)

@@ -19,7 +19,7 @@ namespace AkkaRaft.Sharding.Replicas;
 /// <summary>The host of a replica's server. It joins that server to what the replicas of a node share.</summary>
 internal sealed class Replica(LocalReplica local, ReplicaServices node) : IServerHost
 {
-    private readonly Dictionary<NodeId, ClientRef> _clients = [];
+    private readonly Dictionary<Recipient, ClientRef> _clients = [];
     private volatile IActorRef? _server;
 
     public IActorRef Supervisor { get; set; } = ActorRefs.Nobody;
@@ -78,15 +78,21 @@ internal sealed class Replica(LocalReplica local, ReplicaServices node) : IServe
 
     public string? PathOf(ServerId member) => node.Paths.Of(local.Group, ReplicaId.Of(member));
 
-    public ClientRef ClientOn(NodeId client)
+    /// <summary>Returns the sender for a client's requests. Only those of nodes are kept, because proxies come and go.</summary>
+    public ClientRef RefOf(Recipient client)
     {
-        if (!_clients.TryGetValue(client, out var known))
+        if (_clients.TryGetValue(client, out var known))
         {
-            known = new ClientRef((IInternalActorRef)node.Actor, node.Outbox, client, local.Group);
-            _clients.Add(client, known);
+            return known;
         }
 
-        return known;
+        var created = new ClientRef((IInternalActorRef)node.Actor, node.Outbox, client, local.Group);
+        if (client.Proxy is null)
+        {
+            _clients.Add(client, created);
+        }
+
+        return created;
     }
 
     public OperatorCommands CommandsAt(Address address, ActorPath supervisor) =>

@@ -1,6 +1,7 @@
 using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Serialization;
+using AkkaRaft.Remoting;
 using AkkaRaft.Wire;
 using Google.Protobuf;
 
@@ -16,11 +17,11 @@ internal sealed class RegionSerializer(ExtendedActorSystem system) : SerializerW
 
     public override string Manifest(object o) => o switch
     {
-        LinkMessage => "l",
+        LinkMessage => ClientRights.RegionLinkManifest,
         JournalBatch => "jg",
         MapMessage => "m",
         MapQuery => "q",
-        IdQuery => "iq",
+        IdQuery => ClientRights.IdQueryManifest,
         IdPage => "ip",
         RemovalNotice => "r",
         _ => throw Unknown(o),
@@ -44,11 +45,11 @@ internal sealed class RegionSerializer(ExtendedActorSystem system) : SerializerW
         {
             return manifest switch
             {
-                "l" => new LinkMessage(Proto.Envelope.Parser.ParseFrom(bytes)),
+                ClientRights.RegionLinkManifest => new LinkMessage(Proto.Envelope.Parser.ParseFrom(bytes)),
                 "jg" => new JournalBatch(Proto.Batch.Parser.ParseFrom(JournalRecord.Open(bytes, manifest))),
                 "m" => new MapMessage(Proto.Map.Parser.ParseFrom(bytes)),
                 "q" => new MapQuery(),
-                "iq" => new IdQuery(Proto.IdQuery.Parser.ParseFrom(bytes)),
+                ClientRights.IdQueryManifest => new IdQuery(Proto.IdQuery.Parser.ParseFrom(bytes)),
                 "ip" => new IdPage(Proto.IdPage.Parser.ParseFrom(bytes)),
                 "r" => new RemovalNotice(Proto.RemovalNotice.Parser.ParseFrom(bytes)),
                 _ => throw new SerializationException($"'{manifest}' is not a manifest of a region: a newer version may have written it."),

@@ -26,6 +26,12 @@ internal sealed class ClientRights(AccessLog log, ClientPayloads payloads)
         "a client's commands and queries cannot use a serializer that lets the sender choose the type, such as Akka's JSON serializer."
         + " Bind them to a serializer of their own, and use no generic type as a manifest";
 
+    /// <summary>The manifest of a message between the nodes of a region, or between a proxy and a node.</summary>
+    public const string RegionLinkManifest = "l";
+
+    /// <summary>The manifest of the query that lists the entities of a group.</summary>
+    public const string IdQueryManifest = "iq";
+
     // The ids and manifests of serializers of Akka.NET.
     private const int MiscSerializerId = 16;
     private const int PrimitiveSerializerId = 17;
@@ -72,12 +78,11 @@ internal sealed class ClientRights(AccessLog log, ClientPayloads payloads)
                 when name == RegionRequest.ActorNameOf("*"):
                 return Delivery.Deliver;
             case (["user", var name, ..], _, _) when IsEntrance(path) && (IsRequest(message) || IsIdentify(message)):
-                if (_actors.ContainsKey(name))
-                {
-                    return Delivery.Deliver;
-                }
+                return DeliveryTo(name);
 
-                return name.StartsWith(NamedSettings.DefaultActorName, StringComparison.Ordinal) ? Delivery.Drop : Delivery.Refuse;
+            // A region's node treats each client as a proxy, whatever its envelope says.
+            case (["user", var name, "node"], JournalRecord.RegionSerializerId, RegionLinkManifest):
+                return DeliveryTo(name);
             default:
                 return Delivery.Refuse;
         }
@@ -104,12 +109,23 @@ internal sealed class ClientRights(AccessLog log, ClientPayloads payloads)
         return why;
     }
 
+    private Delivery DeliveryTo(string actor)
+    {
+        if (_actors.ContainsKey(actor))
+        {
+            return Delivery.Deliver;
+        }
+
+        return actor.StartsWith(NamedSettings.DefaultActorName, StringComparison.Ordinal) ? Delivery.Drop : Delivery.Refuse;
+    }
+
     private bool Allows(object request) => request switch
     {
         GetStatus or SaltRequest => true,
         ProposeRequest { Entry: OpenSession or CloseSession } => true,
         QueryRequest { Query: null } => true,
         QueryRequest { Query: { SerializerId: RaftMessageSerializer.Id, Manifest: RaftMessageSerializer.ReadEventsManifest } } => true,
+        QueryRequest { Query: { SerializerId: JournalRecord.RegionSerializerId, Manifest: IdQueryManifest } } => true,
         RegionRequest { NodeToRemove: "", LostNodes: [] } => true,
 
         // The sender's own codec has refused this one. The server only sends that refusal back.

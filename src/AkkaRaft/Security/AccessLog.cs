@@ -3,7 +3,6 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Akka.Actor;
 using Akka.Event;
-using Akka.Remote;
 using AkkaRaft.Diagnostics;
 
 namespace AkkaRaft.Security;
@@ -61,7 +60,7 @@ internal sealed class AccessLog
     public string CallerOf(IActorRef sender, string? user = null)
     {
         var address = sender.Path.Address;
-        return CallerOf(sender is RemoteActorRef ? _clients.GetValueOrDefault(address) ?? $"{address}" : "this process", user);
+        return CallerOf(address.HasGlobalScope ? _clients.GetValueOrDefault(address) ?? $"{address}" : "this process", user);
     }
 
     public void Introduce(Address client, string caller) => _clients[client] = caller;

@@ -59,7 +59,7 @@ internal static class SettingsChecks
 
     public static string ProtocolOf(Config config) => config.GetBoolean(TlsKey) ? "akka.ssl.tcp" : "akka.tcp";
 
-    public static void Check(SettingsReader reader, RaftSettings settings)
+    public static void Check(SettingsReader reader, RaftSettings settings, bool hasJournal)
     {
         reader.Require(IsName(settings.ClusterId), "akka-raft.cluster-id", $"{NameText} is expected");
         reader.Require(IsName(settings.ServerId.Value), "akka-raft.server-id", $"{NameText} is expected");
@@ -73,7 +73,11 @@ internal static class SettingsChecks
             protocol.ElectionTimeoutMin >= 2 * protocol.HeartbeatInterval,
             "akka-raft.election-timeout-min",
             $"it must be at least twice akka-raft.heartbeat-interval, which is {SettingsReader.ToText(protocol.HeartbeatInterval)}");
-        PluginChecks.CheckJournal(reader.Config, settings);
+        if (hasJournal)
+        {
+            PluginChecks.CheckJournal(reader.Config, settings);
+        }
+
         CheckNetwork(reader, settings);
         RemotePort.CheckValues(reader);
         CheckTiming(reader, protocol);

@@ -17,17 +17,22 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
 
     internal const string ListManifest = "l";
 
+    internal const string ClientMessageManifest = "c";
+
+    internal const string ServerRequestManifest = "s";
+
     private const string EntriesManifest = "je";
 
     /// <summary>The manifests of the messages that begin a request. Reading one of them runs no other serializer.</summary>
-    internal static readonly IReadOnlySet<string> RequestManifests = new HashSet<string> { "c", "s", "u", "um", "g", "bt", ListManifest };
+    internal static readonly IReadOnlySet<string> RequestManifests =
+        new HashSet<string> { ClientMessageManifest, ServerRequestManifest, "u", "um", "g", "bt", ListManifest };
 
     private static readonly Format[] InternalFormats =
     [
         Plain<PeerMessage, Proto.PeerMessage>("p", ProtoWriter.Write, ProtoReader.Read),
-        Plain<ClientMessage, Proto.ClientMessage>("c", ProtoWriter.Write, ProtoReader.Read),
+        Plain<ClientMessage, Proto.ClientMessage>(ClientMessageManifest, ProtoWriter.Write, ProtoReader.Read),
         Plain<Answers, Proto.Answers>("a", ProtoWriter.Write, ProtoReader.Read),
-        Plain<ServerRequest, Proto.ClientRequest>("s", ProtoWriter.Write, ProtoReader.Read),
+        Plain<ServerRequest, Proto.ClientRequest>(ServerRequestManifest, ProtoWriter.Write, ProtoReader.Read),
         Plain<StatusAnswer, Proto.StatusAnswer>("sa", ProtoWriter.Write, ProtoReader.Read),
         Plain<ReportMessage, Proto.StateReport>("r", ProtoWriter.Write, ProtoReader.Read),
         Plain<ListStateMachines, Proto.ListStateMachines>(ListManifest, _ => new(), _ => new ListStateMachines()),

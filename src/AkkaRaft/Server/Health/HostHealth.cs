@@ -70,6 +70,11 @@ internal abstract class HostHealth
             checks.Add(new HealthCheck("voters", Failure: null) { Warning = Summarize([.. host.ShortOfVoters]) });
         }
 
+        if (host.Notice is { } notice)
+        {
+            checks.Add(new HealthCheck("region", Failure: null) { Warning = notice });
+        }
+
         var warnings = host.Servers.SelectMany(server => server.Problems).Concat(host.Warnings).Where(problem => !problem.MakesUnfit);
         return [.. checks, .. warnings.GroupBy(problem => problem.Kind).Select(WarningOf)];
     }
@@ -143,6 +148,9 @@ internal sealed record HostCondition(IReadOnlyList<ServerCondition> Servers)
     /// Describes the groups that lack a working voter. They cause only a warning, because this host may have one of the remaining voters.
     /// </summary>
     public IReadOnlyList<string> ShortOfVoters { get; init; } = [];
+
+    /// <summary>A warning about a region as a whole, or null.</summary>
+    public string? Notice { get; init; }
 
     /// <summary>Tries a linearizable read. Null in a region, where each check would wake all sleeping groups.</summary>
     public Func<Task<string?>>? WhyUnreadableAsync { get; init; }

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Remote;
 using AkkaRaft.Messages;
 using AkkaRaft.Rules;
 using AkkaRaft.Security;
@@ -33,7 +32,7 @@ internal sealed class RequestGate(ActorSystem system, IServerHost host, StateMac
         }
 
         // A region moves replicas and leaders all the time, and backs up each group. It records its operators' requests itself.
-        if (host.MemberManager is not null && request.Client is not RemoteActorRef)
+        if (host.MemberManager is not null && request.Client.Path.Address.HasLocalScope)
         {
             return true;
         }

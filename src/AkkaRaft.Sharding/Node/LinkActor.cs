@@ -1,0 +1,193 @@
+using System.Runtime.Serialization;
+using Akka.Actor;
+using Akka.Event;
+using AkkaRaft.Client;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Dispatch;
+using AkkaRaft.Remoting;
+using AkkaRaft.Sharding.Client;
+using AkkaRaft.Sharding.Decisions;
+using AkkaRaft.Sharding.Links;
+using AkkaRaft.Sharding.Placement;
+using AkkaRaft.Sharding.Replicas;
+using AkkaRaft.Sharding.Wire;
+using AkkaRaft.Wire;
+using Proto = AkkaRaft.Sharding.Wire.Proto;
+
+namespace AkkaRaft.Sharding.Node;
+
+/// <summary>What a node and a proxy have in common: the links to the nodes, and the client that sends this process's calls.</summary>
+internal abstract class LinkActor : ReceiveActor, IWithTimers
+{
+    // The same as the shortest backoff of a call.
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(20);
+
+    private readonly LinkSetup _setup;
+    private readonly CallQueue _calls;
+    private readonly RaftMessageSerializer _serializer = new((ExtendedActorSystem)Context.System);
+    private bool _isRetrySet;
+    private bool _isWaveTimerSet;
+
+    protected LinkActor(LinkSetup setup, CallQueue calls)
+    {
+        _setup = setup;
+        _calls = calls;
+        Peers = new PeerNodes(Context, setup, AddNews);
+        Outbox = new Outbox(Self, setup, _serializer);
+        Client = new RegionClient(setup, Peers, Outbox, ReplicaOf, WhyWaiting);
+        Paths = new ReplicaPaths(Self, Peers);
+
+        Receive<LinkMessage>(message => OnLinkMessage(message.Envelope));
+        Receive<Outbox>(_ => EndOfTurn.Tell(Context, new FlushOutbox()));
+        Receive<FlushOutbox>(_ => Outbox.Flush(Peers, (group, message) => Deliver(setup.Self, group, message)));
+        Receive<CallQueue>(_ => _calls.MoveTo(Client.Add));
+        Receive<ConnectionEnded>(OnConnectionEnded);
+        Receive<Tick>(_ => OnTimer());
+        Receive<RetryCalls>(_ => OnRetry());
+        Receive<WaveDue>(_ => _isWaveTimerSet = false);
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    /// <summary>Exchanges beats with the nodes.</summary>
+    protected PeerNodes Peers { get; }
+
+    /// <summary>Batches the messages of all groups.</summary>
+    protected Outbox Outbox { get; }
+
+    /// <summary>Sends this process's calls.</summary>
+    protected RegionClient Client { get; }
+
+    /// <summary>Names the replicas for clients outside the region.</summary>
+    protected ReplicaPaths Paths { get; }
+
+    protected BoundedLog Log { get; } = BoundedLog.For(Context);
+
+    /// <exception cref="SerializationException">Its content is unreadable.</exception>
+    protected abstract void OnEnvelope(Proto.Envelope envelope);
+
+    /// <summary>Handles one message for a group, from another node or from this one.</summary>
+    protected abstract void Deliver(NodeId from, int group, object message);
+
+    /// <summary>Does the periodic work, once per heartbeat interval.</summary>
+    protected abstract void OnTick();
+
+    /// <summary>Adds what this process has to say to a beat.</summary>
+    protected abstract void AddNews(Proto.Beat beat);
+
+    /// <summary>Why no call can be sent yet, or null.</summary>
+    protected abstract string? WhyWaiting();
+
+    protected virtual LocalReplica? ReplicaOf(int group) => null;
+
+    protected virtual void OnLinksChanged() => Client.OnLinksChanged();
+
+    /// <summary>Sends the calls that can go on, and sets the timers for the others. This runs after each message.</summary>
+    protected virtual void AfterMessage()
+    {
+        Client.SendDue();
+        if (Client.NeedsRetry && !_isRetrySet)
+        {
+            _isRetrySet = true;
+            Timers.StartSingleTimer(nameof(RetryCalls), new RetryCalls(), RetryInterval);
+        }
+
+        // A timer for an earlier wave fires too soon, and is then set again. That is cheaper than a timer for each wave.
+        if (Client.NextWaveIn is { } delay && !_isWaveTimerSet)
+        {
+            _isWaveTimerSet = true;
+            Timers.StartSingleTimer(nameof(WaveDue), new WaveDue(), delay);
+        }
+    }
+
+    protected override void PreStart()
+    {
+        // Late beats would take the links down, which wakes all groups and delays the next beats even more.
+        GuardedMessageQueue.MakeUrgent(Context);
+        Context.System.EventStream.Subscribe(Self, typeof(ConnectionEnded));
+        Self.Tell(new Tick());
+    }
+
+    protected override void PostStop()
+    {
+        _calls.Close();
+        _calls.MoveTo(Client.Add);
+        Client.FailAll();
+    }
+
+    // Many kinds of messages have effects or let calls go on, so both are handled in one place.
+    protected override bool AroundReceive(Receive receive, object message)
+    {
+        var isHandled = base.AroundReceive(receive, message);
+        AfterMessage();
+        return isHandled;
+    }
+
+    protected object Read(Proto.Item item) => _serializer.FromBinary(item.Data.ToByteArray(), item.Manifest);
+
+    /// <summary>Whether an envelope's items are for this process, and for the history that it knows.</summary>
+    protected bool IsForHere(Proto.Envelope envelope, PlacementMap? map) =>
+        envelope.To == _setup.Self.Value && envelope.History == map?.History;
+
+    protected void DeliverAll(Proto.Envelope envelope)
+    {
+        foreach (var item in envelope.Items.All)
+        {
+            Deliver(new NodeId(envelope.From), item.Group, Read(item));
+        }
+    }
+
+    protected void UpdateLinks()
+    {
+        if (Peers.UpdateLinks())
+        {
+            OnLinksChanged();
+        }
+    }
+
+    /// <summary>Returns a copy of a request for each node that has a link.</summary>
+    protected IReadOnlyList<PeerRequest> RequestsFor(Proto.ReportRequest request) =>
+    [
+        .. Peers.All.Where(peer => peer.IsUp)
+            .Select(peer => new PeerRequest(peer.Speaker, Peers.Stamp(new Proto.Envelope { ReportRequest = request }, peer.Id))),
+    ];
+
+    private void OnLinkMessage(Proto.Envelope envelope)
+    {
+        try
+        {
+            OnEnvelope(envelope);
+        }
+        catch (SerializationException cause)
+        {
+            Peers.Complain(Sender, $"it is unreadable: {cause.Message}");
+        }
+    }
+
+    private void OnConnectionEnded(ConnectionEnded ended)
+    {
+        Peers.OnConnectionEnded(ended.Node);
+        UpdateLinks();
+    }
+
+    private void OnTimer()
+    {
+        // A periodic timer would deliver all missed ticks at once after a pause.
+        Timers.StartSingleTimer(nameof(Tick), new Tick(), _setup.Settings.Protocol.HeartbeatInterval);
+        OnTick();
+    }
+
+    private void OnRetry()
+    {
+        _isRetrySet = false;
+        Client.Retry();
+    }
+
+    private sealed record Tick : IDeadLetterSuppression;
+
+    private sealed record FlushOutbox : IDeadLetterSuppression;
+
+    private sealed record RetryCalls;
+
+    private sealed record WaveDue;
+}

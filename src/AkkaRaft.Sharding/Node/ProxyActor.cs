@@ -1,0 +1,166 @@
+using Akka.Actor;
+using Akka.Event;
+using AkkaRaft.Client;
+using AkkaRaft.Messages;
+using AkkaRaft.Security;
+using AkkaRaft.Server.Health;
+using AkkaRaft.Sharding.Links;
+using AkkaRaft.Sharding.Placement;
+using Proto = AkkaRaft.Sharding.Wire.Proto;
+
+namespace AkkaRaft.Sharding.Node;
+
+/// <summary>
+/// A region's part in a process without replicas. It learns the placement from the nodes, and sends each call to the leader of its group.
+/// The sessions belong to this process, so they outlive any node.
+/// </summary>
+internal sealed class ProxyActor : LinkActor
+{
+    private readonly LinkSetup _setup;
+    private readonly IReadOnlyList<Address> _contacts;
+
+    /// <param name="setup">The region's name and settings.</param>
+    /// <param name="calls">The calls of this process.</param>
+    /// <param name="contacts">Where to look for the nodes. If there are none, Akka.Cluster knows.</param>
+    public ProxyActor(LinkSetup setup, CallQueue calls, IReadOnlyList<Address> contacts)
+        : base(setup, calls)
+    {
+        _setup = setup;
+        _contacts = contacts;
+        Receive<GetNodeView>(get => Sender.Tell(View(get.Request)));
+        Receive<IsReady>(_ => Sender.Tell(Client.Map is { } map && map.Groups.Skip(1).All(ReachesMajority)));
+        Receive<GetCondition>(_ => Sender.Tell(WhyWaiting() is { } why ? HostCondition.Waiting(why) : Describe(Client.Map!)));
+    }
+
+    private IReadOnlyList<Address> Contacts => _contacts.Count > 0 ? _contacts : Peers.Cluster.Expected();
+
+    private IEnumerable<PlacedNode> Reachable => Client.Map?.Nodes.Where(node => Peers.IsUp(node.Id)) ?? [];
+
+    protected override void OnEnvelope(Proto.Envelope envelope)
+    {
+        // Without a role, the proxies of an Akka.Cluster greet each other too.
+        if (envelope.IsFromProxy || ClientAddress.IsClient(Sender))
+        {
+            return;
+        }
+
+        ForgetIfReplaced(envelope);
+        if (!Peers.Accepts(envelope, Sender))
+        {
+            return;
+        }
+
+        switch (envelope)
+        {
+            case { Beat: not null }:
+                Peers.OnBeat(envelope, Sender);
+                UpdateLinks();
+                break;
+            case { Map: { } map } when map.Version > (Client.Map?.Version ?? 0):
+                Adopt(MapFormat.Read(map));
+                break;
+            case { Items: not null } when IsForHere(envelope, Client.Map):
+                DeliverAll(envelope);
+                break;
+        }
+    }
+
+    protected override void Deliver(NodeId from, int group, object message)
+    {
+        if (message is Answers or StatusAnswer)
+        {
+            Client.OnAnswer(group, message);
+        }
+    }
+
+    protected override void OnTick()
+    {
+        Peers.OnTick();
+
+        // While a node answers, its placement says where the others are.
+        if (!Reachable.Any())
+        {
+            Peers.Greet(Contacts);
+        }
+
+        UpdateLinks();
+        Client.OnTick();
+    }
+
+    protected override void AddNews(Proto.Beat beat) => beat.MapVersion = Client.Map?.Version ?? 0;
+
+    protected override string? WhyWaiting()
+    {
+        if (Reachable.Any())
+        {
+            return null;
+        }
+
+        if (Peers.All.FirstOrDefault(peer => peer.IsUp) is { } empty)
+        {
+            return $"{empty.Address} has no data of the region '{_setup.Name}', and no other node answers. Its status says why";
+        }
+
+        var tried = Peers.All.Select(peer => peer.Address).Union(Contacts).ToList();
+        if (tried.Count == 0)
+        {
+            var role = _setup.Options.Role is { } name ? $" with the role '{name}'" : "";
+            return $"the proxy of '{_setup.Name}' has found no member of its Akka.Cluster{role}";
+        }
+
+        return $"no node of the region '{_setup.Name}' answers at {string.Join(", ", tried)}";
+    }
+
+    /// <exception cref="RaftConfigurationException">The extractor is not the region's. That stops the host.</exception>
+    private void Adopt(PlacementMap map)
+    {
+        _setup.RequireGroups(map);
+        if (Client.Map is null)
+        {
+            Log.Info("{Region}: this is a proxy of a region with {Groups} groups", _setup.Name, map.GroupCount);
+        }
+
+        Client.OnMap(map);
+        Peers.OnMap(map);
+    }
+
+    /// <summary>Drops the placement if all its nodes are gone, and the sender has another history. A restore looks like that.</summary>
+    /// <remarks>The wait lets a broken connection be replaced first.</remarks>
+    private void ForgetIfReplaced(Proto.Envelope envelope)
+    {
+        if (Client.Map is not { } map || envelope.History == map.History || !envelope.HoldsData)
+        {
+            return;
+        }
+
+        var patience = 2 * _setup.Settings.ReconnectAfter;
+        if (map.Nodes.All(node => Peers.Find(node.Id) is { IsUp: false } peer && Peers.Now - peer.Since >= patience))
+        {
+            Log.Warning("{Region}: the region was restored or formed again. This proxy follows {Node}", _setup.Name, Sender.Path.Address);
+            Client.OnMap(null);
+            Peers.ForgetMap();
+        }
+    }
+
+    private bool ReachesMajority(GroupPlacement group) => group.All.Count(replica => Peers.IsUp(replica.Node)) > group.Replicas.Length / 2;
+
+    /// <summary>Describes the groups by the links alone. Whether they have leaders is in the health checks of their nodes.</summary>
+    private HostCondition Describe(PlacementMap map)
+    {
+        var groups = Enumerable.Range(0, map.GroupCount).Select(group => new ServerCondition([])
+        {
+            WhyNoLeader = ReachesMajority(map[group]) ? null : $"most nodes of group {group} are unreachable",
+        });
+        var silent = map.Holders().Where(node => !Peers.IsUp(node)).Select(node => $"{node} at {Peers.AddressOf(node)}").ToList();
+        return new HostCondition([.. groups]) { Notice = silent.Count > 0 ? $"there is no answer from {string.Join(", ", silent)}" : null };
+    }
+
+    private NodeView View(Proto.ReportRequest request)
+    {
+        var why = WhyWaiting();
+        return new NodeView(_setup.Self, why is null ? Client.Map : null, why, Own: null, RequestsFor(request), Paths)
+        {
+            Reachable = [.. Reachable],
+        };
+    }
+}

@@ -1,0 +1,109 @@
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Hosting;
+using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
+using AkkaRaft.Sharding.Hosting;
+using AkkaRaft.Sharding.Placement;
+using AkkaRaft.Sharding.Wire;
+using AkkaRaft.Testing;
+using AkkaRaft.Wire;
+using Google.Protobuf;
+using Proto = AkkaRaft.Sharding.Wire.Proto;
+
+namespace AkkaRaft.Sharding.Tests;
+
+/// <summary>A proxy with a client's certificate, next to nodes with TLS and the guards.</summary>
+[Trait("Lane", "nightly-applications")]
+public sealed class ProxyRightsTests : IAsyncLifetime, IDisposable
+{
+    private const int Proxy = 9;
+
+    private readonly TestAuthority _authority = new("members");
+    private readonly TestTls _tls;
+
+    public ProxyRightsTests() => _tls = new TestTls(_authority).WithClientRole();
+
+    private RegionCluster Cluster { get; } = new(groups: 2) { Protocol = "akka.ssl.tcp" };
+
+    public async Task InitializeAsync()
+    {
+        Cluster.ConfigureAkka = akka => akka.WithRaftGuards().WithRaftTls(
+            _tls.FileOf("ca.pem"), _tls.FileOf("node1.pem"), _tls.FileOf("node1.key"), clientCaFile: _tls.FileOf("client-ca.pem"));
+        await Cluster.StartAsync(1, 2, 3);
+        Cluster.ConfigureAkka = akka => akka.WithRaftTls(_tls.FileOf("ca.pem"), _tls.FileOf("app.pem"), _tls.FileOf("app.key"));
+        await Cluster.LaunchProxyAsync(Proxy, 1);
+        await Cluster[Proxy].WhenReadyAsync().WaitAsync(Eventually.Patience);
+    }
+
+    public Task DisposeAsync() => Cluster.DisposeAsync().AsTask();
+
+    public void Dispose()
+    {
+        _tls.Dispose();
+        _authority.Dispose();
+    }
+
+    [Fact]
+    public async Task It_can_propose_query_list_and_subscribe_but_not_administer()
+    {
+        var wallets = Cluster[Proxy];
+
+        Assert.Equal(5m, await wallets.ProposeAsync("ann", new Deposit(5m)));
+        Assert.Equal(5m, await wallets.QueryAsync("ann", new Balance()));
+        Assert.Equal(["ann"], (await wallets.ListAsync()).Ids);
+        Assert.Equal(new Deposited(5m), (await wallets.SubscribeAsync<Deposited>("ann", after: 0).FirstAsync()).Event);
+        var node = (await wallets.StatusAsync()).Nodes[0].Id;
+
+        var group = wallets.ClientOf(0);
+        await AssertDeniedAsync(() => group.ActivateRulesAsync(2));
+        await AssertDeniedAsync(() => group.SkipEntryAsync(new LogIndex(1)));
+        await AssertDeniedAsync(() => group.BackupAsync(Stream.Null, node));
+        await AssertDeniedAsync(() => wallets.CreateClient(RegionGroup.Placement).ProposeAsync(new MapMessage(new Proto.Map())));
+        await Cluster.AwaitLogAsync("the certificate CN=app");
+
+        await Cluster.KillAsync(1);
+        Assert.Equal(6m, await wallets.ProposeAsync("ann", new Deposit(1m)));
+
+        static async Task AssertDeniedAsync(Func<Task> call) =>
+            Assert.Contains(ClientRights.Denied, (await Assert.ThrowsAnyAsync<RaftRequestException>(call)).Message);
+    }
+
+    [Fact]
+    public async Task A_client_that_speaks_like_a_node_is_still_a_proxy()
+    {
+        var before = await Cluster[1].ViewAsync(CancellationToken.None);
+        var map = before.Map!;
+        var own = map[0].On(before.Self)!.Value;
+        var other = map[0].Replicas.First(replica => replica != own);
+        var term = new Term(1000);
+        var vote = PeerMessage.Of("wallets-0", new RequestVoteReply(other.Name, own.Name, term, Granted: false)) with { History = map.History };
+        var serializer = new RaftMessageSerializer((ExtendedActorSystem)Cluster.SystemOf(Proxy));
+        var item = new Proto.Item { Manifest = serializer.Manifest(vote), Data = ByteString.CopyFrom(serializer.ToBinary(vote)) };
+        var node = Cluster.SystemOf(Proxy).ActorSelection($"{Cluster.AddressOf(1)}/user/raft-region-wallets/node");
+
+        node.Tell(AsNode(new Proto.Envelope { Items = new Proto.Items { All = { item } } }));
+        node.Tell(AsNode(new Proto.Envelope { Map = MapFormat.Write(map with { Version = map.Version + 100 }) }));
+        node.Tell(AsNode(new Proto.Envelope { Beat = new Proto.Beat { OlderNode = "somewhere" } }));
+        var pause = new Proto.ReportRequest { Pause = Proto.PauseStep.Begin, Backup = 1 };
+        var answer = await node.Ask<LinkMessage>(AsNode(new Proto.Envelope { ReportRequest = pause }), Eventually.Patience);
+
+        Assert.False(answer.Envelope.Report.IsPaused);
+        Assert.True(HostedRegions.Of(Cluster.SystemOf(1))["wallets"].Handlers.WaitAsync(CancellationToken.None).IsCompleted);
+        await Cluster.DepositEverywhereAsync(1);
+        var after = await Cluster[1].SurveyAsync(new Proto.ReportRequest(), CancellationToken.None);
+        Assert.True(after.View.Map!.Version < map.Version + 100);
+        Assert.All(after.Status.Groups, group => Assert.True(group.Term < term));
+
+        LinkMessage AsNode(Proto.Envelope envelope)
+        {
+            envelope.Version = RegionSerializer.Format;
+            envelope.From = other.Node.Value;
+            envelope.To = before.Self.Value;
+            envelope.History = map.History;
+            envelope.HoldsData = true;
+            return new LinkMessage(envelope);
+        }
+    }
+}
