@@ -7,6 +7,15 @@ namespace AkkaRaft.Sharding;
 public static class RaftEntity
 {
     /// <summary>
+    /// Returns a state machine that is a whole group of entities. Use it as
+    /// <c>RaftTestKit(stateMachine: () => RaftEntity.ForSpec(new Account()))</c>, and reach them through
+    /// <see cref="RaftRegion.ForSpec{TEntity}"/>.
+    /// </summary>
+    /// <param name="entity">A new instance of the entities' class.</param>
+    public static IStateMachine ForSpec<TState, TCommand, TQuery>(StateMachine<TState, TCommand, TQuery> entity) =>
+        GroupOf(entity, onlyEntity: null);
+
+    /// <summary>
     /// Returns a state machine that is one entity, created and deleted as in a region. Its commands, queries and events need no id. Use it
     /// as <c>RaftTestKit(stateMachine: () => RaftEntity.ForSpec("ann", new Account()))</c>.
     /// </summary>
@@ -15,8 +24,12 @@ public static class RaftEntity
     public static IStateMachine ForSpec<TState, TCommand, TQuery>(string entityId, StateMachine<TState, TCommand, TQuery> entity)
     {
         ArgumentException.ThrowIfNullOrEmpty(entityId);
+        return GroupOf(entity, entityId);
+    }
+
+    private static EntityGroup GroupOf(IHasRules entity, string? onlyEntity)
+    {
         ArgumentNullException.ThrowIfNull(entity);
-        IHasRules rules = entity;
-        return new EntityGroup(rules, () => rules, new RaftRegionOptions().MaxEntityCopyBytes, entityId);
+        return new EntityGroup(entity, () => entity, new RaftRegionOptions().MaxEntityCopyBytes, onlyEntity);
     }
 }

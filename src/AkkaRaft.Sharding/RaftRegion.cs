@@ -6,6 +6,7 @@ using Akka.Actor;
 using Akka.Cluster.Sharding;
 using AkkaRaft.Core;
 using AkkaRaft.Messages;
+using AkkaRaft.Settings;
 using AkkaRaft.Sharding.Client;
 using AkkaRaft.Sharding.Hosting;
 using AkkaRaft.Sharding.Node;
@@ -36,38 +37,61 @@ public sealed class RaftRegion
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    private readonly HostedRegion _hosted;
+    private readonly IRegionBackend _backend;
 
-    internal RaftRegion(HostedRegion hosted) => _hosted = hosted;
+    internal RaftRegion(IRegionBackend backend) => _backend = backend;
 
     /// <summary>The region's name.</summary>
-    public string Name => _hosted.Name;
+    public string Name => _backend.Name;
 
     /// <summary>The number of Raft groups that hold its entities.</summary>
-    public int Groups => _hosted.Groups;
+    public int Groups => _backend.Groups;
 
     /// <summary>
     /// The actor that takes a <see cref="ShardingEnvelope"/>, or any message that the extractor knows. It answers with a
     /// <see cref="Raft.Reply"/>. Akka.Hosting's registry has it under the entity's class.
     /// </summary>
-    public IActorRef Actor => _hosted.Actor;
+    public IActorRef Actor => _backend.Actor;
 
-    internal bool HasStarted => _hosted.HasStarted;
+    internal bool HasStarted => _backend is not HostedRegion { HasStarted: false };
 
-    internal string WhyNotStarted => _hosted.WhyNotStarted;
+    internal string WhyNotStarted => Hosted.WhyNotStarted;
 
     /// <summary>Why this process cannot take backups or change the nodes, or null.</summary>
     internal string? WhyNoNode =>
-        _hosted.Running.Setup.IsProxy ? $"this host is only a proxy of the region '{Name}'. Use one of the region's nodes" : null;
+        Hosted.Running.Setup.IsProxy ? $"this host is only a proxy of the region '{Name}'. Use one of the region's nodes" : null;
 
     internal RegionStatus StatusWhileStarting => new(Name, Node: "", [], []) { WhyWaiting = WhyNotStarted };
 
-    internal ActorSystem ActorSystem => _hosted.Running.System;
+    internal ActorSystem ActorSystem => Hosted.Running.System;
 
     /// <summary>How long a call may take.</summary>
-    internal TimeSpan Timeout => _hosted.Running.Setup.ClientSettings.Timeout;
+    internal TimeSpan Timeout => Hosted.Running.Setup.ClientSettings.Timeout;
 
-    internal IReadOnlyList<int> SampleGroups => _hosted.Running.Setup.SampleGroups;
+    internal IReadOnlyList<int> SampleGroups => Hosted.Running.Setup.SampleGroups;
+
+    private HostedRegion Hosted => _backend as HostedRegion ?? throw new InvalidOperationException(
+        "A spec's region has no nodes and no placement, so it has no status and takes no backups. Use the TestKit's Status instead.");
+
+    /// <summary>
+    /// Creates the region of a spec, in virtual time. All its entities are in one group, which is the TestKit's cluster. Give the kit
+    /// <see cref="RaftEntity.ForSpec{TState, TCommand, TQuery}(StateMachine{TState, TCommand, TQuery})"/> as its state machine. Commands,
+    /// queries, subscriptions, listing, <see cref="Actor"/> and <see cref="Get"/> work as in a host. The status, backups and changes of the
+    /// nodes throw <see cref="InvalidOperationException"/>.
+    /// </summary>
+    /// <typeparam name="TEntity">The entities' class.</typeparam>
+    /// <param name="client">What the kit's <c>CreateClient</c> returns. Like a proxy, it outlives the servers.</param>
+    /// <param name="name">The region's name.</param>
+    /// <param name="extractor">Finds the entity of a message for <see cref="Actor"/> that has no envelope. Its shards are ignored.</param>
+    /// <exception cref="ArgumentException">The name is invalid.</exception>
+    /// <exception cref="InvalidOperationException">The spec already has a region.</exception>
+    public static RaftRegion ForSpec<TEntity>(RaftClient client, string name = "entities", IMessageExtractor? extractor = null)
+        where TEntity : IStateMachine
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        NamedSettings.CheckName(name);
+        return new RaftRegion(new SpecRegion(client, name, typeof(TEntity), extractor ?? HashCodeMessageExtractor.Create(1, _ => null)));
+    }
 
     /// <summary>Returns a region that <c>WithRaftRegion</c> or <c>WithRaftRegionProxy</c> has added to the system.</summary>
     /// <param name="system">The host's actor system.</param>
@@ -76,10 +100,19 @@ public sealed class RaftRegion
     public static RaftRegion Get(ActorSystem system, string? name = null)
     {
         ArgumentNullException.ThrowIfNull(system);
-        var regions = HostedRegions.Of(system);
-        var known = regions.Count == 0 ? "Call WithRaftRegion" : $"Specify one of {string.Join(", ", regions.Keys)}";
-        var found = name is null && regions.Count == 1 ? regions.Values.Single() : regions.GetValueOrDefault(name ?? "");
-        return new RaftRegion(found ?? throw new InvalidOperationException($"The host has no region named '{name}'. {known}."));
+        List<IRegionBackend> regions = SpecRegion.Of(system) is { } spec ? [spec] : [.. HostedRegions.Of(system).Values];
+        if (regions.FindAll(region => name is null || region.Name == name) is [var only])
+        {
+            return new RaftRegion(only);
+        }
+
+        var names = string.Join(", ", regions.Select(region => $"'{region.Name}'"));
+        throw new InvalidOperationException((regions, name) switch
+        {
+            ([], _) => "The host has no region. Call WithRaftRegion or WithRaftRegionProxy.",
+            (_, null) => $"The host has several regions. Name one of {names}, for example with [FromKeyedServices].",
+            _ => $"The host has no region named '{name}'. It has {names}.",
+        });
     }
 
     /// <summary>
@@ -194,7 +227,7 @@ public sealed class RaftRegion
     {
         ArgumentOutOfRangeException.ThrowIfNegative(group);
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(group, Groups);
-        return _hosted.Running.Clients[group] ??= CreateClient(group);
+        return _backend.ClientOf(group);
     }
 
     /// <summary>
@@ -205,6 +238,12 @@ public sealed class RaftRegion
     /// </summary>
     public async Task WhenReadyAsync(CancellationToken cancellationToken = default)
     {
+        // A spec's servers start when it first waits for something, and its client waits for their leader.
+        if (_backend is SpecRegion)
+        {
+            return;
+        }
+
         while (!HasStarted || !await IsReadyAsync(cancellationToken).ConfigureAwait(false))
         {
             await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
@@ -254,7 +293,7 @@ public sealed class RaftRegion
         RequireNode();
         List<string> named = [.. lostNodes];
         return named.Count > 0
-            ? _hosted.Running.Recovery.RunAsync(named, cancellationToken)
+            ? Hosted.Running.Recovery.RunAsync(named, cancellationToken)
             : throw new ArgumentException("Name at least one node. RegionStatus.Nodes lists them.", nameof(lostNodes));
     }
 
@@ -303,7 +342,7 @@ public sealed class RaftRegion
     /// <exception cref="TimeoutException">This node cannot save it.</exception>
     internal async Task AdoptAsync(PlacementMap map, CancellationToken cancellationToken)
     {
-        _hosted.Running.Node.Tell(new MapCommitted(map));
+        Hosted.Running.Node.Tell(new MapCommitted(map));
         var waited = Stopwatch.StartNew();
         while ((await ViewAsync(cancellationToken).ConfigureAwait(false)).Map?.Version < map.Version)
         {
@@ -316,18 +355,13 @@ public sealed class RaftRegion
         }
     }
 
-    internal RaftClient CreateClient(int group)
-    {
-        var running = _hosted.Running;
-        var route = new GroupRoute(running.Node, running.Calls, group);
-        return new RaftClient(running.System, running.Setup.ClientSettings, running.Setup.Codec, route);
-    }
+    internal RaftClient CreateClient(int group) => Hosted.Running.CreateClient(group);
 
     internal int GroupOf(string entityId, object? message)
     {
         ArgumentException.ThrowIfNullOrEmpty(entityId);
         CheckIdText(entityId, nameof(entityId));
-        var shard = _hosted.Extractor.ShardId(entityId, message);
+        var shard = _backend.ShardOf(entityId, message);
         if (!int.TryParse(shard, NumberStyles.None, CultureInfo.InvariantCulture, out var group) || group >= Groups)
         {
             throw new ArgumentException(
@@ -407,5 +441,5 @@ public sealed class RaftRegion
     }
 
     private Task<T> AskNodeAsync<T>(object request, CancellationToken cancellationToken) =>
-        _hosted.Running.Node.Ask<T>(request, Timeout, cancellationToken);
+        Hosted.Running.Node.Ask<T>(request, Timeout, cancellationToken);
 }

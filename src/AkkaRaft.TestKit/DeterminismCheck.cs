@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Runtime.Serialization;
 using AkkaRaft.Core;
+using AkkaRaft.Messages;
+using AkkaRaft.Rules;
 using AkkaRaft.Server.Applying;
 using AkkaRaft.Wire;
 using AkkaRaft.Wire.Json;
@@ -89,9 +91,12 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
         }
 
         RaftTestException Different(string what) => new(
-            $"{replayed.GetType().Name} is not deterministic: {command.GetType().Name} at entry {step.Index} led to a different {what}"
-            + $" when it was applied to a copy of the same state. {StateDivergence.LikelyCauses}.");
+            $"{NameOf(replayed)} is not deterministic: {EntityMessage.ContentOf(command).GetType().Name} at entry {step.Index} led to a"
+            + $" different {what} when it was applied to a copy of the same state. {StateDivergence.LikelyCauses}.");
     }
+
+    private static string NameOf(IStateMachine machine) =>
+        machine is IStateMachineWrapper ? machine.StateMachineName : machine.GetType().Name;
 
     private void Add(Step step)
     {

@@ -1,12 +1,17 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Messages;
 using AkkaRaft.Rules;
 using AkkaRaft.Server.Applying;
 
 namespace AkkaRaft.TestKit;
 
 /// <summary>A command that a server has applied without an exception, as read back from the log.</summary>
-public sealed record AppliedCommand(LogIndex Index, object Command);
+public sealed record AppliedCommand(LogIndex Index, object Command)
+{
+    /// <summary>In a spec of a region, the id of the entity that has got the command; otherwise null.</summary>
+    public string? Entity { get; init; }
+}
 
 /// <summary>Wraps a test's state machine to record its commands, and forwards each optional interface that it implements.</summary>
 internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord record, DeterminismCheck? check)
@@ -31,6 +36,8 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
     }
 
     public long Code => record.Build;
+
+    public bool HasEntities => inner is IStateMachineWrapper { HasEntities: true };
 
     public bool ApplyIsAtomic => inner.ApplyIsAtomic;
 
@@ -82,11 +89,11 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
         // Drop the answers to queries, and to a command that failed.
         _context?.TakeAnswers();
         var result = inner.Apply(index, command);
-        record.Add(new AppliedCommand(index, read()), result);
+        record.Add(new AppliedCommand(index, EntityMessage.ContentOf(read())) { Entity = (command as EntityMessage)?.Id }, result);
         if (check is not null)
         {
             check.Add(index, read, _context?.TakeAnswers());
-            record.StateProblem ??= SnapshotProblemAfter(index, command);
+            record.StateProblem ??= SnapshotProblemAfter(index, EntityMessage.ContentOf(command));
         }
 
         return result;

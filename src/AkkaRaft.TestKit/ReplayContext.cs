@@ -1,3 +1,4 @@
+using AkkaRaft.Messages;
 using AkkaRaft.Rules;
 using AkkaRaft.Wire;
 using AkkaRaft.Wire.Json;
@@ -54,6 +55,11 @@ internal sealed class ReplayContext(ContextAnswers? answers, PayloadCodec codec)
 
     private string DigestOf(object value)
     {
+        if (value is EntityMessage entity)
+        {
+            return $"{entity.Id} {DigestOf(entity.Message)}";
+        }
+
         var payload = codec.Encode(value);
         var digest = payload.SerializerId == PayloadCodec.TypedJsonId
             ? ValueDigest.Of(value, value.GetType())

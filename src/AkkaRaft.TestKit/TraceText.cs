@@ -63,6 +63,9 @@ internal sealed class TraceText(PayloadCodec codec)
 
     private static string OfTimer(string? timer) => timer is null ? "" : $" (timer '{Shortened(timer)}')";
 
+    private static string OfCommand(AppliedCommand applied) =>
+        Print(() => applied.Entity is { } entity ? new EntityMessage(entity, applied.Command) : applied.Command);
+
     private static string OfException(Exception cause) => $"{cause.GetType().Name}: {Print(() => cause.Message)}";
 
     private static string Milliseconds(TimeSpan delay) => delay.TotalMilliseconds.ToString("0.#", CultureInfo.InvariantCulture);
@@ -163,8 +166,8 @@ internal sealed class TraceText(PayloadCodec codec)
         RoleChanged changed => $"{changed.Role} in term {changed.Term}",
         SnapshotTaken taken => $"takes a snapshot at entry {taken.Snapshot.LastIncludedIndex}",
         SnapshotReceived received => $"installs a snapshot at entry {received.Snapshot.LastIncludedIndex}",
-        EntryApplied(var (index, command), var timer, var result) =>
-            $"applies entry {index}{OfTimer(timer)}: {Print(() => command)}{(result is null ? "" : $", returns {result}")}",
+        EntryApplied(var applied, var timer, var result) =>
+            $"applies entry {applied.Index}{OfTimer(timer)}: {OfCommand(applied)}{(result is null ? "" : $", returns {result}")}",
         EntryThrew(var index, var command, var timer, var cause) =>
             $"fails at entry {index}{OfTimer(timer)}: {Print(() => command)}, throws {OfException(cause)}",
         HandlerThrew(var position, var cause) => $"fails at event {position}: {OfException(cause)}",

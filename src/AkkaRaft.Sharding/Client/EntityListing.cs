@@ -63,14 +63,15 @@ internal sealed class EntityListing(int groups, Func<int, Proto.IdQuery, Cancell
         }
     }
 
-    private async Task<Proto.IdPage[]> AskAllAsync(Proto.IdQuery query, CancellationToken cancellationToken)
+    /// <remarks><c>Parallel.ForAsync</c> would use the thread pool, which races with the virtual time of a spec.</remarks>
+    private async Task<List<Proto.IdPage>> AskAllAsync(Proto.IdQuery query, CancellationToken cancellationToken)
     {
-        var pages = new Proto.IdPage[groups];
-        var options = new ParallelOptions { MaxDegreeOfParallelism = MaxGroupsAtOnce, CancellationToken = cancellationToken };
-        await Parallel.ForAsync(0, groups, options, AskOneAsync).ConfigureAwait(false);
-        return pages;
+        List<Proto.IdPage> pages = [];
+        foreach (var some in Enumerable.Range(0, groups).Chunk(MaxGroupsAtOnce))
+        {
+            pages.AddRange(await Task.WhenAll(some.Select(group => ask(group, query, cancellationToken))).ConfigureAwait(false));
+        }
 
-        async ValueTask AskOneAsync(int group, CancellationToken stop) =>
-            pages[group] = await ask(group, query, stop).ConfigureAwait(false);
+        return pages;
     }
 }

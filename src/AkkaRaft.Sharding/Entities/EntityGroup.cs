@@ -10,7 +10,7 @@ namespace AkkaRaft.Sharding.Entities;
 /// <param name="sample">An instance that all groups share, for what does not depend on a state.</param>
 /// <param name="create">Creates this group's instance. An unused group has none.</param>
 /// <param name="maxCopyBytes">See <see cref="RaftRegionOptions.MaxEntityCopyBytes"/>.</param>
-/// <param name="onlyEntity">In a spec, the entity that gets all messages, which then come without an id. Null in a region.</param>
+/// <param name="onlyEntity">In a spec of one entity, its id. The messages then come without one. Otherwise null.</param>
 internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long maxCopyBytes, string? onlyEntity = null)
     : ISnapshotStateMachine, IVersionedStateMachine, IHistoryStateMachine, IWithContext, ICheckedStateMachine, IStateMachineWrapper
 {
@@ -32,6 +32,8 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long
     public int LatestRulesVersion => sample.LatestRulesVersion;
 
     public long Code => CodeFingerprint.Of(sample.GetType());
+
+    public bool HasEntities => onlyEntity is null;
 
     /// <summary>False once a command has thrown and its entity could not be put back. A rebuild then replaces this instance.</summary>
     public bool ApplyIsAtomic { get; private set; } = true;

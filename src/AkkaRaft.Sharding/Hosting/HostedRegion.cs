@@ -14,6 +14,7 @@ using AkkaRaft.Remoting;
 using AkkaRaft.Rules;
 using AkkaRaft.Security;
 using AkkaRaft.Server.Events;
+using AkkaRaft.Sharding.Client;
 using AkkaRaft.Sharding.Entities;
 using AkkaRaft.Sharding.Journal;
 using AkkaRaft.Sharding.Links;
@@ -26,6 +27,7 @@ namespace AkkaRaft.Sharding.Hosting;
 /// <summary>Starts a host's node or proxy of a region, and stops it with the host.</summary>
 internal sealed class HostedRegion(
     string name, Type type, Func<IServiceProvider, IStateMachine>? stateMachine, IMessageExtractor extractor, RaftRegionOptions options)
+    : IRegionBackend
 {
     private const string DamageAdvice =
         "If the other nodes run and each group has a leader without this node, move the directory aside and start the node again: it gets"
@@ -62,6 +64,10 @@ internal sealed class HostedRegion(
 
     public RunningRegion Running => _running
         ?? throw new InvalidOperationException($"Use another node, or wait until this one is ready: {WhyNotStarted}.");
+
+    public string ShardOf(string entityId, object? message) => extractor.ShardId(entityId, message);
+
+    public RaftClient ClientOf(int group) => Running.Clients[group] ??= Running.CreateClient(group);
 
     /// <summary>Whether this host has no replicas: it has asked for a proxy, or lacks the region's role.</summary>
     public bool IsProxyIn(ActorSystem system) =>
@@ -204,7 +210,7 @@ internal sealed class HostedRegion(
         }
 
         // Mistakes in the commands and the handlers must stop the start, and not each group.
-        EventHandlerHost.Bind(settings, new StateMachineFactory(CreateEntities, links.Codec, hasEntities: true));
+        EventHandlerHost.Bind(settings, new StateMachineFactory(CreateEntities, links.Codec));
         var data = RegionData.Lock(start, name, options.DataDirectory!, Config.Storage!);
         return new NodeSetup(links)
         {
@@ -259,4 +265,6 @@ internal sealed record RunningRegion(ActorSystem System, LinkSetup Setup, CallQu
 
     /// <summary>A client for each group, once it has been used. Two threads may create one each, which does no harm.</summary>
     public RaftClient?[] Clients { get; } = new RaftClient?[Setup.Groups];
+
+    public RaftClient CreateClient(int group) => new(System, Setup.ClientSettings, Setup.Codec, new GroupRoute(Node, Calls, group));
 }

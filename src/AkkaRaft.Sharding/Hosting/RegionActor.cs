@@ -49,7 +49,9 @@ internal sealed class RegionActor : ReceiveActor
         _requests = requests;
         _timeout = settings.Timeout;
         _shares = [.. Enumerable.Range(0, region.Groups).Select(group => new EntityShares(group, settings.MaxPendingRequests))];
-        Starting();
+
+        // A spec's region has no node to wait for.
+        Become(region.HasStarted ? Running : Starting);
     }
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;

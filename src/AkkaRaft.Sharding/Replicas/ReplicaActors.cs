@@ -27,7 +27,7 @@ internal sealed class ReplicaActors(IActorContext context, NodeSetup setup, Repl
     {
         var stateMachines = local.Group == RegionGroup.Placement
             ? new StateMachineFactory(() => new PlacementRegister(), setup.Codec)
-            : new StateMachineFactory(setup.CreateEntities, setup.Codec, hasEntities: true);
+            : new StateMachineFactory(setup.CreateEntities, setup.Codec);
         var replica = new Replica(local, services);
         var name = ReplicaPaths.ActorNameOf(local.Group, local.Id);
         replica.Supervisor = context.ActorOf(RaftSupervisor.PropsOf(replica, stateMachines), name);

@@ -130,4 +130,7 @@ internal static class CodeFingerprint
 internal interface IStateMachineWrapper
 {
     long Code { get; }
+
+    /// <summary>Whether it holds many entities, so that its commands and queries are <see cref="Messages.EntityMessage"/>s.</summary>
+    bool HasEntities { get; }
 }

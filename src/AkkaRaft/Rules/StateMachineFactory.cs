@@ -19,13 +19,13 @@ internal sealed class StateMachineFactory : ISpareSource
     private IStateMachine? _first;
 
     /// <summary>Creates the first state machine immediately, so that mistakes in it surface at startup.</summary>
-    public StateMachineFactory(Func<IStateMachine> create, PayloadCodec codec, bool hasEntities = false)
+    public StateMachineFactory(Func<IStateMachine> create, PayloadCodec codec)
     {
-        _hasEntities = hasEntities;
         _create = create;
         Codec = codec;
         _first = create();
         _latest = _first;
+        _hasEntities = _first is IStateMachineWrapper { HasEntities: true };
         Name = StoredText.IsValid(_first.StateMachineName)
             ? _first.StateMachineName
             : throw new SerializationException($"The StateMachineName of {_first.GetType().Name} is null or not valid Unicode.");
@@ -110,7 +110,7 @@ internal sealed class StateMachineFactory : ISpareSource
     /// </summary>
     public Command EncodeOwn(object command)
     {
-        var own = (command as EntityMessage)?.Message ?? command;
+        var own = EntityMessage.ContentOf(command);
         if (!_commands.BaseType.IsInstanceOfType(own))
         {
             throw new ArgumentException(
