@@ -118,7 +118,8 @@ internal sealed class ClientLinks(TestNetwork network, IReadOnlyDictionary<Serve
     {
         try
         {
-            return servers.GetValueOrDefault(server)?.Record.StateMachines?.Decode(content, isCommand);
+            var request = servers.GetValueOrDefault(server)?.Record.StateMachines?.Decode(content, isCommand);
+            return request is null ? null : EntityMessage.ContentOf(request);
         }
         catch (SerializationException)
         {

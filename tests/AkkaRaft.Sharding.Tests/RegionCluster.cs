@@ -80,7 +80,7 @@ internal sealed class RegionCluster(int groups = 8) : IAsyncDisposable
     /// <summary>Starts a host without waiting for its region.</summary>
     public async Task LaunchAsync(int node)
     {
-        var seed = Hosts.Running.Count == 0 ? node : Hosts.Running.Min();
+        var seed = Hosts.Running.Where(each => SystemOf(each).Settings.HasCluster).DefaultIfEmpty(node).Min();
         var host = await Hosts.StartAsync(node, akka => ConfigureAkka(WithRegion(akka, node, Entity)), AddServices);
         if (Joins)
         {

@@ -55,6 +55,17 @@ public sealed class RegionSpec() : RaftTestKit(stateMachine: () => RaftEntity.Fo
     }
 
     [Fact]
+    public async Task A_rule_of_the_network_sees_the_entitys_own_command()
+    {
+        Network.DropReplies(when: request => request is Deposit, first: 1);
+
+        Assert.Equal(1m, await Await(Wallets.ProposeAsync("ann", new Deposit(1m))));
+
+        Assert.Contains(", dropped", Network.Trace.ToText(view: TraceView.Application));
+        Assert.Contains("Deposit { Amount = 1 } of 'ann', returns 1", Network.Trace.ToText(view: TraceView.Application));
+    }
+
+    [Fact]
     public async Task A_command_that_throws_fails_only_itself()
     {
         await Await(Wallets.ProposeAsync("ann", new Deposit(1m)));
