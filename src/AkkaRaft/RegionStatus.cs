@@ -81,6 +81,9 @@ public sealed record RegionGroup(int Number, IReadOnlyList<string> Nodes, string
     /// <summary>Whether one of the group's replicas is being replaced, or is being filled after a restore or a recovery.</summary>
     public bool IsMoving { get; init; }
 
+    /// <summary>The ids of those <see cref="Nodes"/> whose replicas the current move has created. They may have no data yet.</summary>
+    public IReadOnlyList<string> Arriving { get; init; } = [];
+
     /// <summary>The ids of the nodes whose replicas are being replaced. They may still vote.</summary>
     public IReadOnlyList<string> Leaving { get; init; } = [];
 

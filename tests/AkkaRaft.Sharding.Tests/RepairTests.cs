@@ -73,6 +73,7 @@ public sealed class RepairTests
 
             var status = await cluster.AwaitAsync(1, "the wait", each => each.Waits.Any(wait => wait.Contains("no node can take it")));
             Assert.Equal([removed], status.EntityGroups.Single().Leaving);
+            Assert.Equal([await cluster.IdOfAsync(4)], status.EntityGroups.Single().Arriving);
             Assert.Equal(3, status.EntityGroups.Single().WorkingVoters);
         }
         finally

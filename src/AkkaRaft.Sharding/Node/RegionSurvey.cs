@@ -163,6 +163,7 @@ internal static class RegionSurvey
         return new RegionGroup(number, [.. placement.Replicas.Select(replica => $"{replica.Node}")], leader, new Term(term))
         {
             IsMoving = placement.IsMoving,
+            Arriving = [.. placement.Replicas.Where(placement.IsArriving).Select(replica => $"{replica.Node}")],
             Leaving = [.. placement.Leaving.Select(replica => $"{replica.Node}")],
             WorkingVoters = working,
             Condition = leader is null ? GroupCondition.Leaderless : gravest.Condition,

@@ -98,6 +98,7 @@ internal static class RegionFormat
         var written = new Proto.RegionGroup
         {
             Nodes = { group.Nodes.Select(node => (uint)nodes.IndexOf(node)) },
+            Arriving = { group.Arriving.Select(node => (uint)nodes.IndexOf(node)) },
             Leaving = { group.Leaving.Select(node => (uint)nodes.IndexOf(node)) },
             Term = group.Term.Value,
             IsMoving = group.IsMoving,
@@ -123,6 +124,7 @@ internal static class RegionFormat
         return new RegionGroup(number, [.. group.Nodes.Select(node => answer.Nodes[(int)node].Id)], leader, new Term(group.Term))
         {
             IsMoving = group.IsMoving,
+            Arriving = [.. group.Arriving.Select(node => answer.Nodes[(int)node].Id)],
             Leaving = [.. group.Leaving.Select(node => answer.Nodes[(int)node].Id)],
             WorkingVoters = group.WorkingVoters,
             Condition = (GroupCondition)group.Condition,
