@@ -1,22 +1,21 @@
 using System.Globalization;
-using System.Net;
 using System.Text.Json;
 using AkkaRaft.Core;
 using AkkaRaft.Wire;
+using static AkkaRaft.Dashboard.Html;
 
 namespace AkkaRaft.Dashboard;
 
-/// <summary>Writes the page. Every text from a server passes through <see cref="Text"/>, because commands come from users.</summary>
+/// <summary>Writes the page, and its section for each state machine.</summary>
 internal static class DashboardPage
 {
     private const int MaxContentLength = 200;
-    private const int MaxGroups = 20;
     private const int MaxOwnEntries = 5;
 
     public static string Render(IReadOnlyList<ClusterOverview> clusters, IReadOnlyList<RegionStatus> regions, string path)
     {
-        var sections = string.Concat(
-            clusters.Select(Section).Concat(regions.Select(Section)).DefaultIfEmpty("<p>This host runs no state machine.</p>"));
+        var sections = clusters.Select(Section).Concat(regions.Select(RegionSection.Render))
+            .DefaultIfEmpty("<p>This host runs no state machine.</p>");
         return $"""
             <!doctype html>
             <html lang="en">
@@ -29,7 +28,7 @@ internal static class DashboardPage
             </head>
             <body>
             <header><h1>Raft</h1><p id="connection" class="bad" role="status"></p></header>
-            <main>{sections}</main>
+            <main>{string.Concat(sections)}</main>
             </body>
             </html>
             """;
@@ -42,35 +41,6 @@ internal static class DashboardPage
             ? Summary(cluster, own) + Problems(cluster) + Members(cluster, own) + Events(cluster, own) + Entries(cluster, own)
             : """<p class="bad">This host's server does not answer. It may be reading its journal, or waiting for its database.</p>""";
         return $"""<section aria-label="{name}"><h2>{name}</h2>{content}</section>""";
-    }
-
-    private static string Section(RegionStatus region)
-    {
-        var name = Text(region.Name);
-        var content = region.WhyWaiting is { } why ? $"""<p class="bad">Waiting: {Text(why)}.</p>""" : Nodes(region) + Groups(region);
-        return $"""<section aria-label="{name}"><h2>{name}</h2>{content}</section>""";
-    }
-
-    private static string Nodes(RegionStatus region)
-    {
-        var moving = region.Groups.Count(group => group.IsMoving);
-        var troubled = region.Troubled.Count();
-        var rows = region.Nodes.Select(node => Row(
-            node is { IsReachable: true, Problem: null } ? "" : "bad", node.Id,
-            node.Problem is null ? $"{node.State}" : $"{node.State}: {node.Problem}",
-            node.IsReachable ? "yes" : "no", region.ReplicasOn(node.Id), region.LeadersOn(node.Id), node.Address));
-        return $"<p>{region.EntityGroups.Count()} groups, {moving} moving, {troubled} with a problem. This host is {Text(region.Node)}.</p>"
-            + string.Concat(region.Waits.Select(wait => $"<p>Waiting: {Text(wait)}.</p>"))
-            + Table("Nodes", ["Node", "State", "Reachable", "Replicas", "Leaders", "Address"], rows);
-    }
-
-    private static string Groups(RegionStatus region)
-    {
-        var listed = region.Troubled.Union(region.Groups.Where(group => group.IsMoving));
-        var rows = listed.Take(MaxGroups).Select(group => Row(
-            group.Problem is null ? "" : "bad", group.Number == RegionGroup.Placement ? "placement" : group.Number, group.Term,
-            group.Leader ?? "none", string.Join(' ', group.Nodes), group.Problem ?? "moving"));
-        return Table("Groups with a problem or a move", ["Group", "Term", "Leader", "Nodes", "Note"], rows);
     }
 
     private static string Summary(ClusterOverview cluster, RaftStatus own)
@@ -182,20 +152,4 @@ internal static class DashboardPage
         var index when index <= own.CommitIndex => "committed",
         _ => "not committed",
     };
-
-    private static string Table(string caption, string[] columns, IEnumerable<TableRow> rows)
-    {
-        var head = string.Concat(columns.Select(column => $"""<th scope="col">{column}</th>"""));
-        var body = string.Concat(rows.Select(row => $"""<tr class="{row.Style}">{string.Concat(columns.Zip(row.Cells, Cell))}</tr>"""));
-        return body.Length == 0 ? "" : $"<table><caption>{caption}</caption><thead><tr>{head}</tr></thead><tbody>{body}</tbody></table>";
-    }
-
-    /// <summary>Writes a cell with its column's label. A narrow window has no columns, and shows the label before each value.</summary>
-    private static string Cell(string column, object value) => $"""<td data-label="{column}">{Text(value)}</td>""";
-
-    private static TableRow Row(string style, params object[] cells) => new(style, cells);
-
-    private static string Text(object value) => WebUtility.HtmlEncode(value.ToString() ?? "");
-
-    private sealed record TableRow(string Style, object[] Cells);
 }

@@ -12,7 +12,7 @@ public static class RaftDashboardExtensions
 {
     /// <summary>
     /// Serves a read-only page with the roles, terms, lag, problems and latest entries of every state machine that the host runs with
-    /// <c>WithRaft</c>. For a region, it shows the nodes, and the groups that have a problem or are moving.
+    /// <c>WithRaft</c>. For a region, it draws the groups by nodes, with their leaders, moves and problems.
     /// </summary>
     /// <param name="endpoints">The application.</param>
     /// <param name="pattern">The page's path.</param>

@@ -10,11 +10,26 @@ async function refresh() {
   }
 
   const page = new DOMParser().parseFromString(await response.text(), 'text/html');
-  const shown = document.querySelector('main');
-  const latest = page.querySelector('main');
-  if (shown.innerHTML !== latest.innerHTML && getSelection().isCollapsed) {
-    shown.replaceWith(latest);
+  if (getSelection().isCollapsed) {
+    update(document.querySelector('main'), page.querySelector('main'));
   }
+}
+
+// Replaces only what has changed. Otherwise each command of a busy state machine would close a tooltip, and scroll a picture back.
+function update(shown, latest) {
+  if (shown.isEqualNode(latest)) {
+    return;
+  }
+
+  const isContainer = shown.matches('main, section, .picture, .band');
+  const hasSameAttributes = shown.cloneNode().isEqualNode(latest.cloneNode());
+  if (!isContainer || !hasSameAttributes || shown.children.length !== latest.children.length) {
+    shown.replaceWith(latest);
+    return;
+  }
+
+  const children = [...latest.children];
+  [...shown.children].forEach((child, index) => update(child, children[index]));
 }
 
 async function poll() {
