@@ -24,7 +24,7 @@ public static class RaftRegionExtensions
     /// <typeparam name="TEntity">
     /// A <see cref="StateMachine{TState, TCommand, TQuery}"/>. It is created from the host's services, once for each group.
     /// </typeparam>
-    /// <param name="akka">The system's builder. It also needs <c>WithClustering</c>.</param>
+    /// <param name="akka">The system's builder. It also needs <c>WithClustering</c>, unless the region runs on a single node.</param>
     /// <param name="name">Up to 32 lower-case letters, digits and hyphens. The data belongs to this name, so it must never change.</param>
     /// <param name="extractor">Maps an entity to its group, as it would to a shard. That mapping must never change.</param>
     /// <param name="configure">Sets the options. It must select a journal.</param>

@@ -8,6 +8,8 @@ namespace AkkaRaft.Sharding;
 /// </summary>
 public sealed class RaftRegionOptions : IJournalOptions
 {
+    internal const string SingleNodeAdvice = $"For development on one node, set {nameof(RaftRegionOptions)}.{nameof(SingleNode)}";
+
     // The placement and the status of a region must each fit into Akka's default frame.
     private const int MaxGroups = 4096;
 
@@ -25,6 +27,13 @@ public sealed class RaftRegionOptions : IJournalOptions
 
     /// <summary>How many nodes must be present before a new region is formed; at least 3. It has no effect afterwards.</summary>
     public int InitialNodes { get; set; } = PlacementMap.ReplicasPerGroup;
+
+    /// <summary>
+    /// Whether the region runs on this node alone, for development and tests. It then needs neither Akka.Cluster nor remoting.
+    /// <b>It has one copy of the data</b>, which its log, its status and its readiness check say. The host stops with an error if it meets
+    /// another node. To move the data between one node and three, restore a backup.
+    /// </summary>
+    public bool SingleNode { get; set; }
 
     /// <summary>
     /// Whether a node without data only waits for an existing region, or for one that another node restores. Otherwise, enough empty nodes
@@ -123,7 +132,8 @@ public sealed class RaftRegionOptions : IJournalOptions
     {
         const string positive = "at least 1 is expected";
         Require(Groups is > 0 and <= MaxGroups, nameof(Groups), Groups, $"a number from 1 to {MaxGroups} is expected");
-        Require(InitialNodes >= PlacementMap.ReplicasPerGroup, nameof(InitialNodes), InitialNodes, "each group needs 3 nodes");
+        Require(
+            InitialNodes >= PlacementMap.ReplicasPerGroup, nameof(InitialNodes), InitialNodes, $"each group needs 3 nodes. {SingleNodeAdvice}");
         Require(ReplaceAfter > TimeSpan.Zero, nameof(ReplaceAfter), ReplaceAfter, "a positive time is expected");
         Require(MoveTimeout > TimeSpan.Zero, nameof(MoveTimeout), MoveTimeout, "a positive time is expected");
         Require(BalanceLeadersAfter >= TimeSpan.Zero, nameof(BalanceLeadersAfter), BalanceLeadersAfter, "it cannot be negative");
@@ -133,6 +143,7 @@ public sealed class RaftRegionOptions : IJournalOptions
         Require(StateMachineThreads > 0, nameof(StateMachineThreads), StateMachineThreads, positive);
         Require(MaxEntityCopyBytes >= 0, nameof(MaxEntityCopyBytes), MaxEntityCopyBytes, "it cannot be negative");
         Require(LogMemoryBytes >= 1 << 20, nameof(LogMemoryBytes), LogMemoryBytes, "at least 1 MiB is expected");
+        Require(!Join || !SingleNode, nameof(Join), Join, $"{nameof(SingleNode)} has no other node to join. Choose one of them");
         Require(!Join || RestoreFrom is null, nameof(Join), Join, $"{nameof(RestoreFrom)} begins a new region. Choose one of them");
     }
 

@@ -58,7 +58,7 @@ internal sealed class LocalReplica(int group, ReplicaId id, GroupPlacement place
     public bool Leads => State?.Role == RaftRole.Leader;
 
     /// <summary>Whether the replica runs in a group that does not have its three voters yet, after a restore or a recovery.</summary>
-    public bool LacksVoters => Placement.Seed is not null && State?.Configuration.Voters.Length < PlacementMap.ReplicasPerGroup;
+    public bool LacksVoters => Placement.Seed is not null && State?.Configuration.Voters.Length < Placement.Replicas.Length;
 
     public bool IsCaughtUpVoter => State is { IsCaughtUp: true } state && state.Configuration.IsVoter(id.Name);
 

@@ -46,7 +46,7 @@ internal static class MemberSteps
             return [new AddMember(missing, AddressOf(missing, placement), IncarnationOf(ReplicaId.Of(missing).Node), AsLearner: false)];
         }
 
-        if (configuration.Voters.Length <= PlacementMap.ReplicasPerGroup)
+        if (configuration.Voters.Length <= placement.Replicas.Length)
         {
             return [];
         }

@@ -123,7 +123,8 @@ internal sealed class RegionFormation(string name, FormingNode self, int initial
 
         if (nodes.Count < initialNodes)
         {
-            return $"it needs {initialNodes} nodes of the Akka.Cluster ({Options}.InitialNodes), and has {nodes.Count}";
+            var alone = nodes.Count == 1 ? $". {RaftRegionOptions.SingleNodeAdvice}" : "";
+            return $"it needs {initialNodes} nodes of the Akka.Cluster ({Options}.InitialNodes), and has {nodes.Count}{alone}";
         }
 
         return now < listensUntil ? "it is listening for nodes with data" : null;

@@ -176,7 +176,8 @@ internal sealed class HostedRegion(
 
     private RaftStartException CannotStart(ActorSystem system, Exception cause)
     {
-        var advice = cause is DataDamagedException ? $" {DamageAdvice}" : "";
+        var remedy = options.SingleNode ? "It was the only copy. Move the directory aside, and restore a backup." : DamageAdvice;
+        var advice = cause is DataDamagedException ? $" {remedy}" : "";
         return new HostFailures(system).CannotStart($"{name}: {cause.Message}{advice}", cause);
     }
 
@@ -198,8 +199,7 @@ internal sealed class HostedRegion(
             throw options.Wrong(nameof(options.Journal), null, "a region needs one. Call UseSqlite, from AkkaRaft.Journal.Sqlite");
         }
 
-        RequireCluster(system);
-        DowningSettings.WarnIfMissing(system, name);
+        CheckCluster(system);
         var links = PrepareLinks(system, isProxy: false);
         var handlers = HostedServers.Of(system).HandlersOf(name).Select(handler => handler.Create(services).PausedBy(Handlers.WaitAsync));
         var settings = links.Settings with { EventHandlers = [.. handlers] };
@@ -232,12 +232,21 @@ internal sealed class HostedRegion(
         ?? throw new RaftConfigurationException(
             "The entity's class", type.Name, "it must derive from StateMachine<TState, TCommand, TQuery>, which keeps no state in fields");
 
-    private static void RequireCluster(ActorSystem system)
+    private void CheckCluster(ActorSystem system)
     {
+        if (options.SingleNode)
+        {
+            BoundedLog.For(system).Warning("{Region}: {Warning}", name, NodeCondition.OneCopy);
+            return;
+        }
+
         if (!ClusterMembers.IsIn(system))
         {
-            throw new RaftConfigurationException("akka.actor.provider", "not 'cluster'", "a region needs one. Call WithClustering");
+            var advice = $"a region needs one. Call WithClustering. {RaftRegionOptions.SingleNodeAdvice}";
+            throw new RaftConfigurationException("akka.actor.provider", "not 'cluster'", advice);
         }
+
+        DowningSettings.WarnIfMissing(system, name);
     }
 
     private async Task<Done> AskAsync(object request)

@@ -87,6 +87,7 @@ internal static class RegionData
         if (map is not null)
         {
             setup.RequireGroups(map);
+            RequireSameCopies(setup, map);
             setup.Data.WriteHistory(map.History);
         }
 
@@ -108,6 +109,18 @@ internal static class RegionData
         DiskSync.SyncDirectory(setup.Directory);
         var folders = Directory.EnumerateDirectories(setup.GroupsDirectory).Select(folder => Path.GetFileName(folder));
         return setup with { Stored = [.. streams.Union(folders).Except([IdentityStream])] };
+    }
+
+    private static void RequireSameCopies(NodeSetup setup, PlacementMap map)
+    {
+        if (map.IsSingleNode != setup.Options.SingleNode)
+        {
+            throw setup.Options.Wrong(
+                nameof(RaftRegionOptions.SingleNode),
+                setup.Options.SingleNode ? "set" : "not set",
+                $"the data in {setup.Directory} belongs to a region on {(map.IsSingleNode ? "one node" : "several nodes")}. Use another"
+                + " data directory. To keep the entities, take a backup with the former setting, and restore it there");
+        }
     }
 
     private static async Task<JournalOwner?> OwnerInAsync(JournalAccess journal)

@@ -15,7 +15,8 @@ namespace AkkaRaft.Sharding.Hosting;
 /// Repairs a region's node, once each group has a leader without it. All its replicas share the journal, so it loses them all, and
 /// continues as a new node at the same address.
 /// </summary>
-internal sealed class RegionRepair(ActorSystem system, NodeSetup setup) : DataRepair(setup.Data, setup.Options.Repair)
+internal sealed class RegionRepair(ActorSystem system, NodeSetup setup)
+    : DataRepair(setup.Data, setup.Options is { Repair: true, SingleNode: false })
 {
     // A node that is asked waits two seconds for the slowest of the others.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);

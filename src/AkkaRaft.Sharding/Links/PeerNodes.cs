@@ -213,7 +213,11 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
     {
         foreach (var address in addresses.Where(address => All.All(peer => peer.Address != address)))
         {
-            context.ActorSelection(address + _path).Tell(Stamp(new Proto.Envelope { Beat = new Proto.Beat() }, to: default), context.Self);
+            var greeting = Stamp(new Proto.Envelope { Beat = new Proto.Beat() }, to: default);
+
+            // A single node stops at the first answer. Until then it must not pass for an older region, which would stop a real one.
+            greeting.Envelope.HoldsData &= !setup.Options.SingleNode;
+            context.ActorSelection(address + _path).Tell(greeting, context.Self);
         }
     }
 

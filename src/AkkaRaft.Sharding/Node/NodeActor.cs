@@ -559,6 +559,7 @@ internal sealed class NodeActor : LinkActor
         report.IsDowned = Peers.Cluster.IsDowned;
         report.Exposure = Exposure.Of(Context.System).Problem?.Description ?? "";
         report.Certificates = _condition.CertificateProblem ?? "";
+        report.Notice = _condition.Notice ?? "";
         report.IsPaused = _handlers.OnRequest(request, Peers.Now);
         return report;
     }

@@ -12,7 +12,7 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
     private readonly RegionFormation _formation = new(
         setup.Name,
         new FormingNode(setup.Self, $"{peers.Cluster.Self}", setup.Groups, setup.HasBackup) { SampleGroups = setup.SampleGroups },
-        setup.Options.InitialNodes,
+        setup.Options.SingleNode ? 1 : setup.Options.InitialNodes,
         setup.Joins,
         listensUntil: peers.Now + setup.Settings.Protocol.ListenBeforeForming);
 
@@ -32,9 +32,18 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
     /// Notes what an envelope says about its sender's region, and returns true if that stops this region. Call this for each envelope, also
     /// for those of other regions.
     /// </summary>
-    /// <exception cref="RaftConfigurationException">This node is left over from another region than the sender's.</exception>
+    /// <exception cref="RaftConfigurationException">
+    /// This node is left over from another region than the sender's, or should be the only one.
+    /// </exception>
     public bool OnEnvelope(Proto.Envelope envelope, Address sender, PlacementMap? map)
     {
+        // Each of them would acknowledge commands that the other never sees.
+        if (setup.Options.SingleNode)
+        {
+            var advice = $"{sender} runs the region '{setup.Name}' too. Stop that node, or unset the option and use another data directory";
+            throw setup.Options.Wrong(nameof(RaftRegionOptions.SingleNode), "set", advice);
+        }
+
         if (map is null)
         {
             // The founder's history is in its envelopes only once its placement is on disk.
@@ -90,7 +99,9 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
             _proxies.Remove(silent);
         }
 
-        var members = peers.Cluster.Expected().Except(_proxies.Keys).Select(address => $"{address}");
+        // A single node keeps the seed nodes of production in its settings, and must not wait for them.
+        var expected = setup.Options.SingleNode ? [] : peers.Cluster.Expected();
+        var members = expected.Except(_proxies.Keys).Select(address => $"{address}");
         return _formation.TryForm([.. others], members, peers.Now, HistoryStart.NewId(utcNow, Random.Shared.NextInt64()));
     }
 }

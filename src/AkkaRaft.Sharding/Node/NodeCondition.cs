@@ -16,6 +16,9 @@ internal sealed class NodeCondition(
     NodeSetup setup, NodeCore core, PeerNodes peers, IReadOnlyList<ICertificateSource> certificates, Exposure exposure,
     ILoggingAdapter log)
 {
+    public const string OneCopy =
+        $"the region has one copy of its data, because {nameof(RaftRegionOptions.SingleNode)} is set. Do not use that in production";
+
     /// <summary>For how many election timeouts after its start a replica without a leader keeps the node from being ready.</summary>
     private const int ElectionsToWait = 20;
 
@@ -38,6 +41,9 @@ internal sealed class NodeCondition(
 
     public string? CertificateProblem => Describe(ProblemKind.CertificateNotLoaded) ?? Describe(ProblemKind.CertificateExpires);
 
+    /// <inheritdoc cref="Wire.Proto.Report.Notice" />
+    public string? Notice => Describe(ProblemKind.BackupsFail) ?? (setup.Options.SingleNode ? OneCopy : null);
+
     /// <summary>Whether the node holds its share of the placement, and its groups can count on it while another node restarts.</summary>
     public bool IsReady(PlacementMap map) =>
         WhyWaiting(map) is null && core.Fitness.TakesEntries && core.Replicas.All.All(IsReady);
@@ -46,7 +52,8 @@ internal sealed class NodeCondition(
     {
         WhyWaiting = WhyWaiting(map) ?? WhyCatchingUp(),
         Warnings = [.. Problems.All],
-        ShortOfVoters = [.. ShortOfVoters(map).Select(each => $"{NameOf(each.Replica)} has {RegionSurvey.WorkingVoters(each.Voters)}")],
+        ShortOfVoters = [.. ShortOfVoters(map).Select(each => DescribeVoters(each.Replica, each.Voters))],
+        Notice = map.IsSingleNode ? OneCopy : null,
     };
 
     public void OnTick(DateTimeOffset now, PlacementMap? map)
@@ -90,6 +97,9 @@ internal sealed class NodeCondition(
         return replica.State is { Leader: not null, IsCaughtUp: false } ? $"the replica of {group} is catching up" : null;
     }
 
+    private static string DescribeVoters(LocalReplica replica, int voters) =>
+        $"{NameOf(replica)} has {RegionSurvey.WorkingVoters(voters, replica.Placement)}";
+
     private static string NameOf(LocalReplica replica) =>
         replica.Group == RegionGroup.Placement ? "the placement group" : $"group {replica.Group}";
 
@@ -111,7 +121,7 @@ internal sealed class NodeCondition(
     {
         var facts = core.Facts();
         return core.Replicas.All.Select(replica => (Replica: replica, Voters: facts.WorkingVoters(map, replica.Group)))
-            .Where(each => each.Voters < PlacementMap.ReplicasPerGroup);
+            .Where(each => each.Voters < each.Replica.Placement.Replicas.Length);
     }
 
     /// <summary>Says how many replicas are still catching up, or returns null if none is.</summary>
@@ -178,7 +188,7 @@ internal sealed class NodeCondition(
         // A recovery concerns only some groups, and must not take the nodes away from the others.
         if (map.Groups.Count(group => group is { Seed: not null, History: 0 }) is > 0 and var restoring)
         {
-            return $"{restoring} groups of the restored backup do not have their {PlacementMap.ReplicasPerGroup} voters yet";
+            return $"{restoring} groups of the restored backup do not have their {map[0].Replicas.Length} voters yet";
         }
 
         // The replicas of a stranded group are never rebuilt.

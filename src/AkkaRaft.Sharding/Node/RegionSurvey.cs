@@ -78,7 +78,7 @@ internal static class RegionSurvey
             HighestNumber = MemberSteps.GenerationOf(state.Configuration),
         };
 
-    public static string WorkingVoters(int count) => $"{count} of {PlacementMap.ReplicasPerGroup} working voters";
+    public static string WorkingVoters(int count, GroupPlacement group) => $"{count} of {group.Replicas.Length} working voters";
 
     public static async Task<SurveyAnswers> RunAsync(string name, NodeView view, CancellationToken cancellationToken)
     {
@@ -158,7 +158,7 @@ internal static class RegionSurvey
         var gravest = placement.All.Select(replica => FindingOf(number, placement, replica, reports, working))
             .MaxBy(finding => (finding.Condition, finding.Gravity))!;
         var whyNoMajority = map.IsStranded(placement) ? Stranded : noMajority;
-        var whyNoLeader = reachable.Count > PlacementMap.ReplicasPerGroup / 2 ? "it has no leader" : whyNoMajority;
+        var whyNoLeader = reachable.Count > placement.Replicas.Length / 2 ? "it has no leader" : whyNoMajority;
         var cause = gravest.Condition == GroupCondition.Faulty ? $"; {gravest.Text}" : "";
         return new RegionGroup(number, [.. placement.Replicas.Select(replica => $"{replica.Node}")], leader, new Term(term))
         {
@@ -177,8 +177,8 @@ internal static class RegionSurvey
     {
         var node = reports.GetValueOrDefault(replica.Node);
         var report = node?.Of(number);
-        var isShort = working < PlacementMap.ReplicasPerGroup;
-        var has = $"it has {WorkingVoters(working)}";
+        var isShort = working < placement.Replicas.Length;
+        var has = $"it has {WorkingVoters(working, placement)}";
 
         // A replica that is leaving or arriving may be just stopping or starting.
         var isLeaving = placement.Leaving.Contains(replica);
@@ -215,6 +215,7 @@ internal static class RegionSurvey
             { IsDowned: true } => DownedNode.Description,
             { Exposure.Length: > 0 } => report.Exposure,
             { Certificates.Length: > 0 } => Shortened(report.Certificates),
+            { Notice.Length: > 0 } => Shortened(report.Notice),
             _ => null,
         };
 

@@ -53,7 +53,7 @@ internal static class MapFormat
         var isValid = map is { History: > 0, Version: > 0, Groups.Count: > 1, FirstNodes.Count: > 0 }
             && map.Nodes.DistinctBy(node => node.Id).Count() == map.Nodes.Count
             && map.Nodes.All(node => Address.TryParse(node.Address, out _))
-            && map.Groups.All(group => group.Replicas.Count == 2 * PlacementMap.ReplicasPerGroup);
+            && map.Groups.All(group => group.Replicas.Count == 2 * PlacementMap.ReplicasOn(map.FirstNodes.Count));
         if (!isValid)
         {
             throw new SerializationException("The placement is incomplete.");

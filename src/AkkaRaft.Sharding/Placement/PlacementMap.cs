@@ -44,6 +44,9 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
     /// <summary>The nodes that an operator has removed, and that have been silent for too long to stay in <see cref="Nodes"/>.</summary>
     public ImmutableArray<NodeId> Retired { get; init; } = [];
 
+    /// <summary>Whether the region was formed with <see cref="RaftRegionOptions.SingleNode"/>. Each group then has one replica.</summary>
+    public bool IsSingleNode => FirstNodes.Length == 1;
+
     /// <summary>The number of groups of entities.</summary>
     public int GroupCount => Groups.Length - 1;
 
@@ -51,9 +54,12 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
 
     public GroupPlacement this[int group] => Groups[group - RegionGroup.Placement];
 
+    /// <summary>How many replicas each group has in a region that begins on this many nodes.</summary>
+    public static int ReplicasOn(int firstNodes) => firstNodes == 1 ? 1 : ReplicasPerGroup;
+
     /// <summary>Spreads the replicas and the leaders of a new region evenly.</summary>
     /// <param name="history">The region's history.</param>
-    /// <param name="nodes">At least three nodes.</param>
+    /// <param name="nodes">One node, or at least three.</param>
     /// <param name="groups">The number of groups of entities.</param>
     /// <param name="restoredOn">The node that has restored all groups from a backup, or null.</param>
     public static PlacementMap First(long history, IReadOnlyList<PlacedNode> nodes, int groups, NodeId? restoredOn)
@@ -118,6 +124,11 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
             return this;
         }
 
+        if (IsSingleNode)
+        {
+            throw new InvalidOperationException("The region has only this node. To move its data, restore a backup on other nodes.");
+        }
+
         // The planner may have just forgotten a lost node.
         if (Find(id) is not { } node)
         {
@@ -161,7 +172,8 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
     private static ImmutableArray<ReplicaId> FirstReplicas(ImmutableArray<NodeId> nodes, int group)
     {
         var first = group == RegionGroup.Placement ? 0 : group;
-        return [.. Enumerable.Range(0, ReplicasPerGroup).Select(at => new ReplicaId(nodes[(first + at) % nodes.Length], at + 1))];
+        var positions = Enumerable.Range(0, ReplicasOn(nodes.Length));
+        return [.. positions.Select(at => new ReplicaId(nodes[(first + at) % nodes.Length], at + 1))];
     }
 
     private PlacementMap Retire(NodeId id) => this with { Retired = [.. Retired.Union([id]).TakeLast(MaxRetired)] };

@@ -58,7 +58,7 @@ internal sealed class Replica(LocalReplica local, ReplicaServices node) : IServe
 
     /// <summary>A group needs all its voters to activate rules.</summary>
     /// <remarks>After a restore or a recovery, the seed is alone. It must not activate rules that the group's other nodes lack.</remarks>
-    public int MinVotersForActivation => PlacementMap.ReplicasPerGroup;
+    public int MinVotersForActivation => local.Placement.Replicas.Length;
 
     /// <summary>Ordinary events are logged at the debug level. Those of a thousand groups would bury everything else.</summary>
     public LogLevel RoutineLogLevel => LogLevel.DebugLevel;
@@ -109,7 +109,7 @@ internal sealed class Replica(LocalReplica local, ReplicaServices node) : IServe
     {
         var voters = server.Configuration.Voters.Length;
         var isBeingFilled = local is { Placement.Seed: not null, Group: not RegionGroup.Placement };
-        return isBeingFilled && voters < PlacementMap.ReplicasPerGroup ? TooFewVoters(voters) : null;
+        return isBeingFilled && voters < local.Placement.Replicas.Length ? TooFewVoters(voters) : null;
     }
 
     public IReadOnlyList<RaftInput> NewsFor(ServerContext server)
