@@ -117,7 +117,8 @@ public sealed class RaftRegion
 
     /// <summary>
     /// Writes one backup of all regions of which a host is a node, which keeps the sagas between them intact. Otherwise it is like
-    /// <see cref="BackupAsync(Stream, WithoutMajority, CancellationToken)"/>. Restore each region from this file.
+    /// <see cref="BackupAsync(Stream, WithoutMajority, CancellationToken)"/>. Restore each region from this file. It leaves out a region
+    /// that is not formed yet (<see cref="RegionStatus.IsUnformed"/>).
     /// </summary>
     /// <param name="system">The host's actor system.</param>
     /// <param name="target">Receives a ZIP file.</param>

@@ -12,6 +12,12 @@ public sealed record RegionStatus(string Name, string Node, IReadOnlyList<Region
     /// <summary>Why the node is not part of a region yet, or why its region has stopped; otherwise null.</summary>
     public string? WhyWaiting { get; init; }
 
+    /// <summary>
+    /// Whether the node waits for a first formation, and has heard of no node with data. A region is like that while a rolling update adds
+    /// it. Backups of the host's other regions then leave it out.
+    /// </summary>
+    public bool IsUnformed { get; init; }
+
     /// <summary>Identifies the region's data: it is chosen when the region is formed or restored. It is 0 until then.</summary>
     public long History { get; init; }
 

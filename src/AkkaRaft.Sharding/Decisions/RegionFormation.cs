@@ -21,11 +21,16 @@ internal sealed class RegionFormation(string name, FormingNode self, int initial
     private const string Options = nameof(RaftRegionOptions);
 
     private readonly SortedSet<string> _withRegion = new(StringComparer.Ordinal);
+    private bool _hasAgreed;
 
     /// <summary>A hash of the region that this node would form; 0 if it would form none.</summary>
     public ulong View { get; private set; }
 
     public string WhyWaiting { get; private set; } = "the node is starting";
+
+    /// <inheritdoc cref="RegionStatus.IsUnformed" />
+    /// <remarks>Once this node has agreed to a formation, a node with a region is just its founder.</remarks>
+    public bool IsUnformed(TimeSpan now) => !joins && !self.HasBackup && now >= listensUntil && (_withRegion.Count == 0 || _hasAgreed);
 
     /// <summary>Why a node with a restored backup accepts no placement from others. Joining them would discard the backup.</summary>
     public static string WhyNotJoin(string address) =>
@@ -68,6 +73,7 @@ internal sealed class RegionFormation(string name, FormingNode self, int initial
         var restorer = nodes.Find(node => node.HasBackup);
         var described = $"{self.Groups} {restorer?.Id} {string.Join(' ', nodes.Select(node => node.Id))}";
         View = XxHash64.HashToUInt64(Encoding.ASCII.GetBytes(described)) | 1;
+        _hasAgreed = true;
         var undecided = others.Where(node => node.View != View).Select(node => node.Address).ToList();
         WhyWaiting = undecided.Count == 0
             ? $"the region '{name}' is being formed"

@@ -48,7 +48,7 @@ internal sealed class HostedRegion(
 
     public RegionConfig Config { get; } = new(name, options);
 
-    public RegionHealth Health { get; } = new();
+    public RegionHealth Health => field ??= new RegionHealth(this);
 
     public HandlerGate Handlers { get; } = new();
 

@@ -179,13 +179,17 @@ internal sealed class RegionActor : ReceiveActor
     }
 
     /// <summary>Starts the scheduler of backups, if they have a directory.</summary>
-    /// <remarks>One file holds all regions of the host, so only the first of them keeps the schedule.</remarks>
-    private void ScheduleBackups(NodeSetup setup)
+    /// <remarks>
+    /// One file holds all regions of the host, so the first region that starts keeps the schedule. The files need the same name on all
+    /// hosts, whichever region that is.
+    /// </remarks>
+    private static void ScheduleBackups(NodeSetup setup)
     {
-        var regions = RaftRegion.AllOf(Context.System);
-        if (setup.Settings.BackupDirectory.Length > 0 && regions[0].Name == _region.Name)
+        var folder = setup.Settings.BackupDirectory;
+        if (folder.Length > 0 && HostedRegions.TryClaimBackups(Context.System, folder))
         {
-            var ofNode = setup.Settings with { ServerId = setup.Self.Name };
+            var regions = RaftRegion.AllOf(Context.System);
+            var ofNode = setup.Settings with { ClusterId = regions[0].Name, ServerId = setup.Self.Name };
             Context.ActorOf(BackupScheduler.PropsOf(ofNode, new RegionBackup(regions)), "backups");
         }
     }
@@ -314,6 +318,7 @@ internal sealed class RegionActor : ReceiveActor
         {
             Recovered = recovery.Recovered,
             StillDown = recovery.StillDown,
+            OtherRegions = [.. HostedRegions.Of(_region.ActorSystem).Keys.Except([_region.Name])],
         };
     }
 

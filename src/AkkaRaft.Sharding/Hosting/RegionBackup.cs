@@ -34,20 +34,18 @@ internal sealed class RegionBackup(IReadOnlyList<RaftRegion> regions) : IBackupS
 
     private string Names => string.Join(' ', regions.Select(region => region.Name));
 
-    /// <summary>Returns a number that changes with the history of any region, or 0 if a region has no placement yet.</summary>
-    /// <remarks>A region that began again, empty, must not push out its old backups.</remarks>
+    /// <summary>Returns a number that changes with the history of any region, or 0 if no region has a placement yet.</summary>
+    /// <remarks>
+    /// A region that began again, empty, must not push out its old backups. One without a placement does not count: the backup leaves it
+    /// out, or fails and says why.
+    /// </remarks>
     public async Task<long> HistoryAsync()
     {
         var combined = 0L;
-        foreach (var region in regions)
+        foreach (var region in regions.Where(region => region.HasStarted))
         {
-            var view = region.HasStarted ? await region.ViewAsync(CancellationToken.None).ConfigureAwait(false) : null;
-            if (view?.Map is not { } map)
-            {
-                return 0;
-            }
-
-            combined ^= map.History;
+            var view = await region.ViewAsync(CancellationToken.None).ConfigureAwait(false);
+            combined ^= view.Map?.History ?? 0;
         }
 
         return combined;
@@ -98,6 +96,11 @@ internal sealed class RegionBackup(IReadOnlyList<RaftRegion> regions) : IBackupS
         try
         {
             await Task.WhenAll(captures.Select(capture => capture.ChooseSourcesAsync(policy, cancellation))).ConfigureAwait(false);
+            if (captures.TrueForAll(capture => capture.WhyLeftOut is not null))
+            {
+                throw new InvalidOperationException($"No backup can be taken, because {captures[0].WhyLeftOut}.");
+            }
+
             var saving = SaveAsync(captures, target, cancellation);
             while (!await EndsWithinAsync(saving, KeepAliveInterval).ConfigureAwait(false))
             {
@@ -148,7 +151,7 @@ internal sealed class RegionBackup(IReadOnlyList<RaftRegion> regions) : IBackupS
             .ConfigureAwait(false);
         await using var closing = zip.ConfigureAwait(false);
         List<SavedRegion> saved = [];
-        foreach (var capture in captures)
+        foreach (var capture in captures.Where(capture => capture.WhyLeftOut is null))
         {
             saved.Add(await capture.DownloadAsync(zip, cancellation).ConfigureAwait(false));
         }

@@ -26,18 +26,27 @@ internal sealed class RegionCapture(RaftRegion region)
     /// <summary>Whether a handler may have run while the groups were captured.</summary>
     public bool IsCutBroken { get; private set; }
 
+    /// <summary>Why the region has nothing to save, because it is not formed yet; otherwise null.</summary>
+    public string? WhyLeftOut { get; private set; }
+
     /// <summary>Whether the target may have been written to.</summary>
     public bool HasBegunDownload { get; private set; }
 
     /// <summary>Chooses the replica that saves each group. It waits for elections as long as a call would.</summary>
-    /// <exception cref="InvalidOperationException">The region is not formed, or a group has no leader.</exception>
+    /// <exception cref="InvalidOperationException">The node is not part of its region, or a group has no leader.</exception>
     public async Task ChooseSourcesAsync(WithoutMajority policy, CancellationToken cancellation)
     {
         var status = await region.StatusAsync(cancellation).ConfigureAwait(false);
-        for (var waited = Stopwatch.StartNew(); waited.Elapsed < region.Timeout && status.EntityGroups.Any(AwaitsElection);)
+        for (var waited = Stopwatch.StartNew(); status.EntityGroups.Any(AwaitsElection) && waited.Elapsed < region.Timeout;)
         {
             await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
             status = await region.StatusAsync(cancellation).ConfigureAwait(false);
+        }
+
+        if (status.IsUnformed)
+        {
+            WhyLeftOut = status.WhyWaiting;
+            return;
         }
 
         if (status.WhyWaiting is { } why)
@@ -88,7 +97,7 @@ internal sealed class RegionCapture(RaftRegion region)
     {
         var groups = _parts.Where(part => part.Value.Source == GroupSource.Majority).Select(part => part.Key).ToList();
         var last = await AskAllAsync(Proto.PauseStep.Extend, cancellation).ConfigureAwait(false);
-        if ((last.Status.WhyWaiting ?? BackupCut.WhyBroken(_first!, last, groups)) is { } why)
+        if (WhyBroken(last, groups) is { } why)
         {
             IsCutBroken = true;
             throw new InvalidOperationException($"The backup would not keep sagas intact, because {why}. Take it again.");
@@ -138,6 +147,16 @@ internal sealed class RegionCapture(RaftRegion region)
         {
             part.Download.Drop();
         }
+    }
+
+    private string? WhyBroken(PausedRegion last, List<int> groups)
+    {
+        if (WhyLeftOut is not null)
+        {
+            return last.Status.IsUnformed ? null : $"the region '{region.Name}' has formed meanwhile";
+        }
+
+        return last.Status.WhyWaiting ?? BackupCut.WhyBroken(_first!, last, groups);
     }
 
     /// <summary>Chooses the survivor that has applied the most as a group's source, if there is one.</summary>

@@ -1,11 +1,42 @@
 using Akka.Actor;
+using AkkaRaft.Hosting;
 using AkkaRaft.Server.Health;
 using AkkaRaft.Sharding.Node;
 
 namespace AkkaRaft.Sharding.Hosting;
 
-/// <summary>The health of a region's node. It asks only the node's actor, so it wakes no group.</summary>
-internal sealed class RegionHealth : HostHealth
+/// <summary>The health of a region's node or proxy. It asks only that actor, so it wakes no group.</summary>
+/// <remarks>
+/// A new region forms only when all members run it, so a rolling update that adds one cannot wait for it. It only warns if the host has
+/// something older, whose own check then decides when the update goes on.
+/// </remarks>
+internal sealed class RegionHealth(HostedRegion region) : HostHealth
 {
-    protected override Task<HostCondition> AskAsync(IActorRef node) => node.Ask<HostCondition>(new GetCondition(), Patience);
+    protected override async Task<HostCondition> AskAsync(IActorRef node)
+    {
+        var condition = await ConditionOfAsync(node).ConfigureAwait(false);
+        if (!condition.IsNew || !await HasOlderAsync(region.Running.System).ConfigureAwait(false))
+        {
+            return condition;
+        }
+
+        var why = condition.WhyWaiting ?? "its groups are electing their first leaders";
+        return new HostCondition([]) { Notice = $"'{region.Name}' is new, and takes no commands yet: {why}", Warnings = condition.Warnings };
+    }
+
+    private static Task<HostCondition> ConditionOfAsync(IActorRef node) => node.Ask<HostCondition>(new GetCondition(), Patience);
+
+    /// <summary>Whether the host has a single group, or a region that is not new. One that is still starting fails its own check.</summary>
+    private async Task<bool> HasOlderAsync(ActorSystem system)
+    {
+        foreach (var other in HostedRegions.Of(system).Values.Where(other => other != region))
+        {
+            if (!other.HasStarted || !(await ConditionOfAsync(other.Running.Node).ConfigureAwait(false)).IsNew)
+            {
+                return true;
+            }
+        }
+
+        return HostedServers.Of(system).All.Count > 0;
+    }
 }

@@ -92,7 +92,7 @@ internal sealed class NodeActor : LinkActor
         // From the host.
         Receive<GetNodeView>(get => Sender.Tell(View(get.Request)));
         Receive<IsReady>(_ => Sender.Tell(Serving is { } map && _condition.IsReady(map)));
-        Receive<GetCondition>(_ => Sender.Tell(Serving is { } map ? _condition.Describe(map) : HostCondition.Waiting(WhyWaiting()!)));
+        Receive<GetCondition>(_ => Sender.Tell(Serving is { } map ? _condition.Describe(map) : ConditionWhileWaiting()));
         Receive<BackupEnded>(ended => _condition.Problems.Update(ProblemKind.BackupsFail, ended.Failure));
         Receive<HostIsStopping>(_ => BeginHandOver());
         Receive<HandOver>(_ => OnHandOver());
@@ -103,6 +103,8 @@ internal sealed class NodeActor : LinkActor
 
     /// <summary>The placement that this node acts on; null if it has none, or if its region has stopped.</summary>
     private PlacementMap? Serving => _admission.OlderNode is null ? _core.Maps.Current : null;
+
+    private bool IsUnformed => _core.Maps.Current is null && _admission.IsUnformed;
 
     protected override void PreStart()
     {
@@ -530,6 +532,9 @@ internal sealed class NodeActor : LinkActor
 
     protected override string? WhyWaiting() => Serving is null ? _admission.WhyWaiting : null;
 
+    private HostCondition ConditionWhileWaiting() =>
+        HostCondition.Waiting(_admission.WhyWaiting) with { IsNew = IsUnformed, Warnings = [.. _condition.Problems.All] };
+
     private NodeView View(Proto.ReportRequest request)
     {
         var others = Peers.All.Where(peer => peer is { IsUp: true, Beat.HasBackup: false } && peer.Beat.Groups == _setup.Groups)
@@ -537,6 +542,7 @@ internal sealed class NodeActor : LinkActor
             .Select(peer => Placed(peer.Id, peer.Address));
         return new NodeView(_setup.Self, Serving, WhyWaiting(), Report(request), RequestsFor(request), Paths)
         {
+            IsUnformed = IsUnformed,
             Reachable = [Placed(_setup.Self, Peers.Cluster.Self), .. others],
         };
 

@@ -22,6 +22,10 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
     /// <inheritdoc cref="RegionFormation.View" />
     public ulong View => _formation.View;
 
+    /// <inheritdoc cref="RegionStatus.IsUnformed" />
+    /// <remarks>It applies only without a placement.</remarks>
+    public bool IsUnformed => _formation.IsUnformed(peers.Now);
+
     /// <summary>The address of a node of an older region, which has stopped this one; otherwise null.</summary>
     public string? OlderNode { get; private set; }
 

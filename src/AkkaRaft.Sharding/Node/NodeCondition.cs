@@ -33,6 +33,9 @@ internal sealed class NodeCondition(
 
     /// <summary>Whether the node has no data of its own yet. It may then be any silent node, with an empty disk and a new address.</summary>
     private bool _isNew = setup.Map is not { } map || map.Groups.All(group => group.On(setup.Self) is null);
+
+    /// <summary>Whether the node has had a placement before this start, or has been ready since.</summary>
+    private bool _isEstablished = setup.Map is not null;
     private TimeSpan _nextCount;
 
     public ReportedProblems Problems { get; } = new();
@@ -54,6 +57,7 @@ internal sealed class NodeCondition(
         Warnings = [.. Problems.All],
         ShortOfVoters = [.. ShortOfVoters(map).Select(each => DescribeVoters(each.Replica, each.Voters))],
         Notice = map.IsSingleNode ? OneCopy : null,
+        IsNew = IsFounding(map),
     };
 
     public void OnTick(DateTimeOffset now, PlacementMap? map)
@@ -61,6 +65,11 @@ internal sealed class NodeCondition(
         if (_isNew && map is not null && core.Replicas.All.Any() && WhyWaiting(map) is null)
         {
             _isNew = false;
+        }
+
+        if (map is not null && IsFounding(map) && IsReady(map))
+        {
+            _isEstablished = true;
         }
 
         if (map is not null && peers.Now >= _nextCount)
@@ -79,6 +88,9 @@ internal sealed class NodeCondition(
         Problems.Update(ProblemKind.Exposed, exposure.Problem?.Description);
         _log.Update([.. Problems.All]);
     }
+
+    /// <summary>Whether the node has just formed an empty region, whose groups are still electing their first leaders.</summary>
+    private bool IsFounding(PlacementMap map) => !_isEstablished && !map.IsRestored && map.FirstNodes.Contains(setup.Self);
 
     private string? Describe(ProblemKind kind) => Problems.All.FirstOrDefault(problem => problem.Kind == kind)?.Description;
 

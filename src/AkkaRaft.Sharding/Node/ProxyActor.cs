@@ -29,12 +29,15 @@ internal sealed class ProxyActor : LinkActor
         _contacts = contacts;
         Receive<GetNodeView>(get => Sender.Tell(View(get.Request)));
         Receive<IsReady>(_ => Sender.Tell(Client.Map is { } map && map.Groups.Skip(1).All(ReachesMajority)));
-        Receive<GetCondition>(_ => Sender.Tell(WhyWaiting() is { } why ? HostCondition.Waiting(why) : Describe(Client.Map!)));
+        Receive<GetCondition>(_ => Sender.Tell(Describe()));
     }
 
     private IReadOnlyList<Address> Contacts => _contacts.Count > 0 ? _contacts : Peers.Cluster.Expected();
 
     private IEnumerable<PlacedNode> Reachable => Client.Map?.Nodes.Where(node => Peers.IsUp(node.Id)) ?? [];
+
+    /// <summary>Whether a node answers, but none has ever had a placement for this proxy. Silence could be a wrong address.</summary>
+    private bool IsUnformed => Client.Map is null && Peers.All.Any(peer => peer.IsUp);
 
     protected override void OnEnvelope(Proto.Envelope envelope)
     {
@@ -145,8 +148,14 @@ internal sealed class ProxyActor : LinkActor
     private bool ReachesMajority(GroupPlacement group) => group.All.Count(replica => Peers.IsUp(replica.Node)) > group.Replicas.Length / 2;
 
     /// <summary>Describes the groups by the links alone. Whether they have leaders is in the health checks of their nodes.</summary>
-    private HostCondition Describe(PlacementMap map)
+    private HostCondition Describe()
     {
+        if (WhyWaiting() is { } why)
+        {
+            return HostCondition.Waiting(why) with { IsNew = IsUnformed };
+        }
+
+        var map = Client.Map!;
         var groups = Enumerable.Range(0, map.GroupCount).Select(group => new ServerCondition([])
         {
             WhyNoLeader = ReachesMajority(map[group]) ? null : $"most nodes of group {group} are unreachable",
@@ -160,6 +169,7 @@ internal sealed class ProxyActor : LinkActor
         var why = WhyWaiting();
         return new NodeView(_setup.Self, why is null ? Client.Map : null, why, Own: null, RequestsFor(request), Paths)
         {
+            IsUnformed = IsUnformed,
             Reachable = [.. Reachable],
         };
     }

@@ -98,7 +98,7 @@ internal static class RegionSurvey
     {
         if (view.Map is not { } map)
         {
-            return new RegionStatus(name, $"{view.Self}", [], []) { WhyWaiting = view.WhyWaiting };
+            return new RegionStatus(name, $"{view.Self}", [], []) { WhyWaiting = view.WhyWaiting, IsUnformed = view.IsUnformed };
         }
 
         var reports = answers.ToDictionary(answer => answer.Key, answer => new NodeReport(answer.Value));
@@ -240,6 +240,9 @@ internal sealed record SurveyAnswers(NodeView View, IReadOnlyDictionary<NodeId, 
 internal sealed record NodeView(
     NodeId Self, PlacementMap? Map, string? WhyWaiting, Proto.Report? Own, IReadOnlyList<PeerRequest> Peers, ReplicaPaths Paths)
 {
+    /// <inheritdoc cref="RegionStatus.IsUnformed" />
+    public bool IsUnformed { get; init; }
+
     /// <summary>This node first, and then the linked nodes that are in the placement or could be added to it.</summary>
     public IReadOnlyList<PlacedNode> Reachable { get; init; } = [];
 }

@@ -24,6 +24,9 @@ internal sealed record RegionAnswer(RegionStatus Status, string? Refusal = null)
     /// <summary>For a request that names a group or an entity: how many groups of entities the region has.</summary>
     public int GroupCount { get; init; }
 
+    /// <summary>With the status: the other regions of the host that answers. Its nodes are likely to serve those too.</summary>
+    public IReadOnlyList<string> OtherRegions { get; init; } = [];
+
     /// <summary>The groups that the recovery has continued from a survivor.</summary>
     public IReadOnlyList<int> Recovered { get; init; } = [];
 

@@ -40,6 +40,8 @@ internal static class RegionFormat
             Problems = { problems },
             Waits = { status.Waits },
             History = status.History,
+            IsUnformed = status.IsUnformed,
+            OtherRegions = { answer.OtherRegions },
             Replicas = { answer.Replicas },
             GroupCount = answer.GroupCount,
             Recovered = { answer.Recovered },
@@ -66,12 +68,14 @@ internal static class RegionFormat
         {
             WhyWaiting = read.HasWhyWaiting ? read.WhyWaiting : null,
             History = read.History,
+            IsUnformed = read.IsUnformed,
             Waits = [.. read.Waits],
         };
         return new RegionAnswer(status, read.HasRefusal ? read.Refusal : null)
         {
             Replicas = [.. read.Replicas],
             GroupCount = read.GroupCount,
+            OtherRegions = [.. read.OtherRegions],
             Recovered = [.. read.Recovered],
             StillDown = [.. read.StillDown],
         };

@@ -23,16 +23,20 @@ internal static class RegionChoice
         result.Children.OfType<OptionResult>().Any(given => given.Option.Name is RegionOption or GroupOption or EntityOption);
 
     /// <summary>Returns the name of the host's region, for an operator who has named only a group or an entity.</summary>
-    public static async Task<string> OnlyRegionAsync(ClientCall call)
+    public static async Task<string> OnlyRegionAsync(ClientCall call) => await AllRegionsAsync(call) switch
     {
-        var list = await StateMachineChoice.ListAsync(call.Client.System, call.Contacts, name: null, call.Timeout);
-        return list.Regions switch
-        {
-            [var only] => only,
-            [] => throw NoRegions(),
-            var all => throw WrongUse($"The host runs several regions: {string.Join(", ", all)}. Choose one with {RegionOption}."),
-        };
-    }
+        [var only] => only,
+        [] => throw NoRegions(),
+        var all => throw WrongUse($"The host runs several regions: {string.Join(", ", all)}. Choose one with {RegionOption}."),
+    };
+
+    /// <summary>Returns the names of the regions of the first contact that answers.</summary>
+    public static async Task<IReadOnlyList<string>> AllRegionsAsync(ClientCall call) =>
+        (await StateMachineChoice.ListAsync(call.Client.System, call.Contacts, name: null, call.Timeout)).Regions;
+
+    /// <summary>Returns a region's status, even if it is not formed yet.</summary>
+    public static async Task<RegionStatus> StatusAsync(ClientCall call, string region) =>
+        (await FirstAnswerAsync(call, region, new RegionRequest())).Answer.Status;
 
     /// <exception cref="NodeException">The command does not work on a region, or not with this choice.</exception>
     public static void Check(ClientCall call, RegionScope scope, string region, bool hasGroup)

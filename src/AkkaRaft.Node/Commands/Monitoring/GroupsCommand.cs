@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Node.Commands.Common;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Commands.Monitoring;
@@ -16,7 +17,8 @@ internal static class GroupsCommand
 
     public static Command Create()
     {
-        var region = Parameters.Text("REGION", "The name that the application passes to WithRaftRegion.");
+        var region = Parameters.OptionalText("REGION", "The name that the application passes to WithRaftRegion. Default: all of the host.")
+            .NotEmpty();
         var all = Parameters.Flag("--all", "List all groups, and not only those with a problem or a move.");
         var remove = Parameters.TextOption(
             "--remove-node", "Move all replicas off the node with this id, which may be running or gone. Exits with 0 once it has none.");
@@ -24,18 +26,22 @@ internal static class GroupsCommand
             "--recover-without",
             "Give up the nodes with these ids, separated by commas. Groups without a majority go on from a survivor, and may lose writes.");
         var accepted = Parameters.Flag("--i-accept-data-loss", "Confirm --recover-without.");
-        const string description = "Shows the placement, leaders and problems of a region. Exits with 1 if a group has a problem.";
+        const string description = "Shows the placement, leaders and problems of regions. Exits with 1 if a group has a problem.";
         return ClientCall.Define("groups", description, [region, all, remove, lost, accepted], ChooseAsync, needsStateMachine: false)
             .Excludes("a recovery removes its nodes itself", remove, lost)
+            .Refuses(
+                result => result.GetResult(region) is not { Tokens.Count: > 0 } && (result.IsGiven(remove) || result.IsGiven(lost)),
+                "Name the region. A node has another id in each.")
             .Refuses(
                 result => result.IsGiven(lost) && !result.IsGiven(accepted),
                 $"A recovery loses the writes that only those nodes had, and they can never return. To go on, add {accepted.Name}.");
 
-        Task ChooseAsync(ClientCall call) => (call.Get(lost), call.Get(remove)) switch
+        Task ChooseAsync(ClientCall call) => (call.Get(region), call.Get(lost), call.Get(remove)) switch
         {
-            ({ } nodes, _) => RecoverAsync(call, call.Get(region), nodes),
-            (_, { } node) => RemoveAsync(call, call.Get(region), node, call.Get(all)),
-            _ => ShowAsync(call, call.Get(region), call.Get(all)),
+            (null, _, _) => ShowEachAsync(call, call.Get(all)),
+            (var name, { } nodes, _) => RecoverAsync(call, name, nodes),
+            (var name, _, { } node) => RemoveAsync(call, name, node, call.Get(all)),
+            (var name, _, _) => ShowAsync(call, name, call.Get(all)),
         };
     }
 
@@ -49,6 +55,11 @@ internal static class GroupsCommand
             text += $" {answer.StillDown.Count} have no running replica with data, and stay down{ListOf(answer.StillDown)}.";
         }
 
+        if (answer.OtherRegions.Count > 0)
+        {
+            text += $" The host also runs {string.Join(", ", answer.OtherRegions)}. Recover each region by itself.";
+        }
+
         call.Print(text, new { region, recovered = answer.Recovered, stillDown = answer.StillDown });
         call.Failed = answer.StillDown.Count > 0;
     }
@@ -57,9 +68,29 @@ internal static class GroupsCommand
 
     private static async Task ShowAsync(ClientCall call, string region, bool all)
     {
-        var status = await StatusAsync(call, region);
-        call.Print(string.Join(Environment.NewLine, LinesOf(status, all)), JsonOf(status));
-        call.Failed = status.Troubled.Any();
+        var answer = await RegionChoice.AskAsync(call, region, new RegionRequest());
+        var others = string.Join(", ", answer.OtherRegions);
+        string[] hint = others.Length == 0 ? [] : ["", $"The host also runs {others}. Before you stop a node, leave out the name to see all."];
+        call.Print(string.Join(Environment.NewLine, [.. LinesOf(answer.Status, all), .. hint]), JsonOf(answer.Status));
+        call.Failed = answer.Status.Troubled.Any();
+    }
+
+    /// <summary>Shows all regions of a host. One that a rolling update is adding is no problem, or that update could never go on.</summary>
+    private static async Task ShowEachAsync(ClientCall call, bool all)
+    {
+        var names = await RegionChoice.AllRegionsAsync(call);
+        if (names.Count == 0)
+        {
+            throw new NodeException("The host has no regions. For a single group, use status.", ExitCodes.WrongUse);
+        }
+
+        var regions = await Task.WhenAll(names.Select(name => RegionChoice.StatusAsync(call, name)));
+        var texts = regions.Select(status => status.WhyWaiting is { } why ? [$"{status.Name}: {why}."] : LinesOf(status, all));
+        var paragraphs = texts.Select(lines => string.Join(Environment.NewLine, lines));
+        call.Print(string.Join(Environment.NewLine + Environment.NewLine, paragraphs), new { regions = regions.Select(JsonOf) });
+
+        var formed = regions.Where(status => !status.IsUnformed).ToList();
+        call.Failed = formed.Count == 0 || formed.Exists(status => status.WhyWaiting is not null || status.Troubled.Any());
     }
 
     /// <summary>
@@ -67,8 +98,10 @@ internal static class GroupsCommand
     /// </summary>
     private static async Task RemoveAsync(ClientCall call, string region, string node, bool all)
     {
-        var status = (await RegionChoice.AskAsync(call, region, new RegionRequest(node))).Status;
-        var id = status.Nodes.FirstOrDefault(each => NodeAddress.IsSameNode(each.Address, node))?.Id ?? node;
+        var answer = await RegionChoice.AskAsync(call, region, new RegionRequest(node));
+        var status = answer.Status;
+        var removed = status.Nodes.FirstOrDefault(each => each.Id == node || NodeAddress.IsSameNode(each.Address, node));
+        var id = removed?.Id ?? node;
         var left = status.GroupsUsing(id);
         var sinceProgress = Stopwatch.StartNew();
         while (left > 0 && sinceProgress.Elapsed < call.Timeout)
@@ -83,11 +116,36 @@ internal static class GroupsCommand
             }
         }
 
-        var outcome = left == 0
-            ? $"{node} is removed, and no group uses it. It may be stopped."
-            : $"{node} is removed, but {left} groups still use it. Keep it running, and repeat this command to wait longer.";
+        var elsewhere = left == 0 && removed is not null ? await OtherUseOfAsync(call, removed.Address, answer.OtherRegions) : null;
+        var outcome = (left, elsewhere) switch
+        {
+            (0, null) => $"{node} is removed, and no group uses it. It may be stopped.",
+            (0, _) => $"{node} is removed from '{region}', but {elsewhere}. Remove it there too before you stop it.",
+            _ => $"{node} is removed, but {left} groups still use it. Keep it running, and repeat this command to wait longer.",
+        };
         call.Print(string.Join(Environment.NewLine, [.. LinesOf(status, all), "", outcome]), JsonOf(status));
-        call.Failed = left > 0;
+        call.Failed = left > 0 || elsewhere is not null;
+    }
+
+    /// <summary>Says which other region still has replicas on a host, or returns null.</summary>
+    private static async Task<string?> OtherUseOfAsync(ClientCall call, string address, IReadOnlyList<string> regions)
+    {
+        foreach (var region in regions)
+        {
+            var status = await RegionChoice.StatusAsync(call, region);
+            if (status is { WhyWaiting: { } why, IsUnformed: false })
+            {
+                return $"it may have replicas of '{region}', which cannot be checked here: {why}";
+            }
+
+            var ofHost = status.Nodes.Where(node => NodeAddress.IsSameNode(node.Address, address));
+            if (ofHost.FirstOrDefault(node => status.GroupsUsing(node.Id) > 0) is { } used)
+            {
+                return $"it has replicas of '{region}', as the node {used.Id}";
+            }
+        }
+
+        return null;
     }
 
     private static async Task<RegionStatus> StatusAsync(ClientCall call, string region) =>
@@ -136,6 +194,7 @@ internal static class GroupsCommand
     private static object JsonOf(RegionStatus status) => new
     {
         region = status.Name,
+        whyWaiting = status.WhyWaiting,
         waits = status.Waits,
         nodes = status.Nodes.Select(node => new
         {
@@ -154,6 +213,7 @@ internal static class GroupsCommand
             term = group.Term.Value,
             leader = group.Leader,
             nodes = group.Nodes,
+            arriving = group.Arriving,
             leaving = group.Leaving,
             moving = group.IsMoving,
             workingVoters = group.WorkingVoters,

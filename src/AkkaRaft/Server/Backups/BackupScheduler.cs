@@ -33,7 +33,7 @@ internal sealed class BackupScheduler : ReceiveActor, IWithTimers
 
         Receive<CheckSchedule>(_ => Task.Run(BackUpIfDueAsync).PipeTo(Self));
         Receive<BackupEnded>(OnEnded);
-        Receive<NothingDue>(_ => ScheduleCheck());
+        Receive<NothingToSave>(_ => ScheduleCheck());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -69,13 +69,14 @@ internal sealed class BackupScheduler : ReceiveActor, IWithTimers
             var now = _clock.Now;
             if (!_folder.IsDue(now))
             {
-                return new NothingDue();
+                // If this node has failed, another one with the same folder has taken the backup since.
+                return new BackupEnded(Failure: null);
             }
 
             var history = await _source.HistoryAsync().ConfigureAwait(false);
             if (history == 0)
             {
-                return new NothingDue();
+                return new NothingToSave();
             }
 
             using var file = _folder.Begin();
@@ -94,7 +95,7 @@ internal sealed class BackupScheduler : ReceiveActor, IWithTimers
 
     private sealed record CheckSchedule;
 
-    private sealed record NothingDue : IDeadLetterSuppression;
+    private sealed record NothingToSave : IDeadLetterSuppression;
 }
 
 /// <summary>The outcome of a scheduled backup. <c>Failure</c> is null if it succeeded.</summary>

@@ -149,6 +149,9 @@ internal sealed record HostCondition(IReadOnlyList<ServerCondition> Servers)
     /// </summary>
     public IReadOnlyList<string> ShortOfVoters { get; init; } = [];
 
+    /// <summary>Whether this is a region that has not existed before, and has not been ready yet.</summary>
+    public bool IsNew { get; init; }
+
     /// <summary>A warning about a region as a whole, or null.</summary>
     public string? Notice { get; init; }
 
