@@ -9,6 +9,7 @@ using AkkaRaft.Messages;
 using AkkaRaft.Settings;
 using AkkaRaft.Sharding.Client;
 using AkkaRaft.Sharding.Hosting;
+using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Node;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Wire;
@@ -62,6 +63,8 @@ public sealed class RaftRegion
         Hosted.Running.Setup.IsProxy ? $"this host is only a proxy of the region '{Name}'. Use one of the region's nodes" : null;
 
     internal RegionStatus StatusWhileStarting => new(Name, Node: "", [], []) { WhyWaiting = WhyNotStarted };
+
+    internal NodeSetup Node => (NodeSetup)Hosted.Running.Setup;
 
     internal ActorSystem ActorSystem => Hosted.Running.System;
 
@@ -133,7 +136,7 @@ public sealed class RaftRegion
         ArgumentNullException.ThrowIfNull(system);
         ArgumentNullException.ThrowIfNull(target);
         return AllOf(system) is [_, ..] regions
-            ? new RegionBackup(regions).WriteAsync(target, withoutMajority, cancellationToken)
+            ? new RegionBackup(regions).DeliverAsync(target, withoutMajority, cancellationToken)
             : throw new InvalidOperationException("The host is not a node of any region, and a proxy takes no backups. Use a node.");
     }
 
@@ -308,8 +311,9 @@ public sealed class RaftRegion
     /// on. For sagas between regions, use <see cref="BackupAllAsync"/>.
     /// </summary>
     /// <param name="target">
-    /// Receives a ZIP file. After an exception, it cannot be restored. If it can seek, the backup survives a restart of another node even
-    /// during the download: it truncates the stream, and begins again.
+    /// Receives a ZIP file. After an exception, it cannot be restored. If another node restarts, the backup truncates the stream and begins
+    /// again. A stream that cannot seek, such as the body of an HTTP response, gets nothing until the backup is complete. The data
+    /// directory then needs room for it.
     /// </param>
     /// <param name="withoutMajority">What to do with a group that has no majority. The default is to fail.</param>
     /// <param name="cancellationToken">Cancels the backup.</param>
@@ -322,7 +326,7 @@ public sealed class RaftRegion
     {
         ArgumentNullException.ThrowIfNull(target);
         RequireNode();
-        return (await new RegionBackup([this]).WriteAsync(target, withoutMajority, cancellationToken).ConfigureAwait(false))[0];
+        return (await new RegionBackup([this]).DeliverAsync(target, withoutMajority, cancellationToken).ConfigureAwait(false))[0];
     }
 
     /// <inheritdoc cref="HostedRegions.WithData" />

@@ -1,4 +1,3 @@
-using System.IO.Pipelines;
 using Akka.Actor;
 using AkkaRaft.Hosting;
 using AkkaRaft.Sharding.Hosting;
@@ -118,18 +117,16 @@ public sealed class SagaBackupTests
     {
         await using var cluster = new RegionCluster(groups: 2);
         await cluster.StartAsync(1, 2, 3);
-        var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 1, resumeWriterThreshold: 1));
-        var slow = cluster[1].BackupAsync(pipe.Writer.AsStream());
+        var target = new SlowFile();
+        var slow = cluster[1].BackupAsync(target);
 
         // A server takes a capture for abandoned after a minute of real time.
         await Task.Delay(TimeSpan.FromSeconds(65));
         await cluster.BackUpAsync(2);
         Assert.False(slow.IsCompleted);
-        var reading = pipe.Reader.CopyToAsync(Stream.Null);
+        target.Opened.SetResult();
 
         Assert.Equal(2, (await slow).Groups);
-        await pipe.Writer.CompleteAsync();
-        await reading;
     }
 
     [Fact]
@@ -158,6 +155,17 @@ public sealed class SagaBackupTests
         var entities = Enumerable.Range(0, count + 1).Select(number => $"{kind}-{number}");
         var balances = await Task.WhenAll(entities.Select(entity => region.QueryAsync(entity, new Balance())));
         return [.. balances.Index().Where(balance => balance.Item > 0).Select(balance => balance.Index)];
+    }
+
+    private sealed class SlowFile : MemoryStream
+    {
+        public TaskCompletionSource Opened { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            await Opened.Task;
+            await base.WriteAsync(buffer, cancellationToken);
+        }
     }
 
     private sealed class Reserver(IServiceProvider services) : IRaftEventHandler<Deposited>

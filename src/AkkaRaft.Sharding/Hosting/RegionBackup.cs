@@ -5,6 +5,8 @@ using Akka.Event;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Server.Backups;
+using AkkaRaft.Sharding.Links;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Sharding.Hosting;
 
@@ -57,11 +59,40 @@ internal sealed class RegionBackup(IReadOnlyList<RaftRegion> regions) : IBackupS
         return $"with {string.Join(" and ", saved.Select(region => $"the {region.Groups} groups of the region '{region.Region}'"))}";
     }
 
+    /// <summary>Creates a file next to a node's data. It has no name, so a crash cannot leave it behind.</summary>
+    public static FileStream CreateScratchFile(NodeSetup setup)
+    {
+        var path = Path.Combine(setup.GroupsDirectory, $"backup-{Guid.NewGuid():n}.part");
+        var file = PrivateFiles.CreateNew(path, FileShare.Delete);
+        File.Delete(path);
+        return file;
+    }
+
+    /// <summary>Writes a backup to a stream of the application. If that cannot seek, it gets the finished backup from a file.</summary>
+    /// <remarks>
+    /// A response of ASP.NET Core cannot take back a failed attempt. It also refuses the synchronous writes that <see cref="ZipArchive"/>
+    /// makes even in its asynchronous methods.
+    /// </remarks>
+    public async Task<IReadOnlyList<RegionBackupSummary>> DeliverAsync(Stream target, WithoutMajority policy, CancellationToken cancellation)
+    {
+        if (target.CanSeek)
+        {
+            return await WriteAsync(target, policy, cancellation).ConfigureAwait(false);
+        }
+
+        var file = CreateScratchFile(regions[0].Node);
+        await using var closing = file.ConfigureAwait(false);
+        var saved = await WriteAsync(file, policy, cancellation).ConfigureAwait(false);
+        file.Position = 0;
+        await file.CopyToAsync(target, cancellation).ConfigureAwait(false);
+        return saved;
+    }
+
     /// <summary>Writes the backup, and begins again if a node restarts or a replica moves.</summary>
     /// <remarks>
     /// Capturing only the lost groups again would not do, because the handlers have gone on since the others were captured.
     /// </remarks>
-    public async Task<IReadOnlyList<RegionBackupSummary>> WriteAsync(Stream target, WithoutMajority policy, CancellationToken cancellation)
+    private async Task<IReadOnlyList<RegionBackupSummary>> WriteAsync(Stream target, WithoutMajority policy, CancellationToken cancellation)
     {
         long? start = target.CanSeek ? target.Position : null;
         for (var attempt = 1; ; attempt++)

@@ -5,7 +5,6 @@ using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Sharding.Links;
-using AkkaRaft.Storage;
 
 namespace AkkaRaft.Sharding.Hosting;
 
@@ -94,10 +93,7 @@ internal sealed class RegionDownloads : ReceiveActor, IWithTimers
 
     private Download Begin(long token)
     {
-        // A file without a name cannot be left behind by a crash.
-        var path = Path.Combine(_setup.GroupsDirectory, $"backup-{token:x16}.part");
-        var file = PrivateFiles.CreateNew(path, FileShare.Delete);
-        File.Delete(path);
+        var file = RegionBackup.CreateScratchFile(_setup);
         var stop = new CancellationTokenSource();
         return new Download(token, file, stop, WriteAsync(Context.System, file, stop.Token));
     }
