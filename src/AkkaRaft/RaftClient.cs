@@ -369,6 +369,13 @@ public sealed class RaftClient : IDisposable
     private T Decode<T>(Payload? payload, object request)
     {
         var result = IResultSelector.Select(payload, IResultSelector.KindOf(request));
+
+        // A region's actor passes the result on to a remote sender, which decodes it.
+        if (typeof(T) == typeof(Payload))
+        {
+            return (T)(object)result!;
+        }
+
         var value = result is null ? null : _codec.Decode(result, typeof(T) == typeof(object) ? null : typeof(T));
         return value switch
         {

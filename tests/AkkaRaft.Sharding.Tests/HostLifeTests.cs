@@ -1,5 +1,11 @@
+using System.Collections.Immutable;
+using System.Text.Json.Serialization;
+using Akka.Actor;
+using Akka.Cluster.Sharding;
+using Akka.Configuration;
 using AkkaRaft.Storage;
 using AkkaRaft.Testing;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Sharding.Tests;
 
@@ -26,6 +32,56 @@ public sealed class HostLifeTests
             await cluster.KillAsync(2);
             await cluster.StartAsync(2);
         }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_outside_Ask_gets_the_declared_result(bool hasShardingConfig)
+    {
+        await using var cluster = new RegionCluster { Entity = () => new Basket() };
+        await cluster.StartAsync(1, 2, 3);
+        var config = hasShardingConfig ? Raft.ClientConfig.WithFallback(ClusterSharding.DefaultConfig()) : Raft.ClientConfig;
+        var region = RegionFromOutside(cluster, config);
+        var envelope = new ShardingEnvelope("ann", new AddItem("tea"));
+
+        var reply = await region.Ask<Raft.Committed>(hasShardingConfig ? envelope : new Raft.Propose(envelope), Eventually.Patience);
+
+        Assert.Equal([new Item("tea")], Assert.IsAssignableFrom<IReadOnlyList<Item>>(reply.Result));
+        var unnamed = await region.Ask<Raft.Rejected>(new Raft.Propose(new ShardingEnvelope("\ud800", new AddItem("tea"))));
+        Assert.Contains("an entity's id must be valid Unicode", unnamed.Message);
+        var foreign = await region.Ask<Raft.Rejected>(new Raft.Propose(new ShardingEnvelope("ann", new Deposit(1m))));
+        Assert.Contains("'deposit' is not a command or query of this region", foreign.Message);
+    }
+
+    [Fact]
+    public void A_result_type_is_found_although_no_codec_has_seen_its_request()
+    {
+        Assert.Equal(typeof(Unseen), DeclaredResults.Find($"{typeof(Unseen)}"));
+        Assert.Null(DeclaredResults.Find($"{typeof(HostLifeTests)}"));
+    }
+
+    private static ActorSelection RegionFromOutside(RegionCluster cluster, Config config) =>
+        cluster.Hosts.StartSystem(config).ActorSelection($"{cluster.AddressOf(1)}/user/raft-region-wallets");
+
+    [JsonDerivedType(typeof(AddItem), "add")]
+    public abstract record BasketCommand;
+
+    public sealed record AddItem(string Name) : BasketCommand, IReturns<IReadOnlyList<Item>>;
+
+    public sealed record Item(string Name);
+
+    private sealed record Unseen : IReturns<Unseen>;
+
+    private sealed class Basket() : StateMachine<ImmutableList<Item>, BasketCommand, WalletQuery>([])
+    {
+        public override (ImmutableList<Item> State, object? Result) Apply(ImmutableList<Item> state, BasketCommand command)
+        {
+            var items = state.Add(new Item(((AddItem)command).Name));
+            return (items, items);
+        }
+
+        public override object? Query(ImmutableList<Item> state, WalletQuery query) => (decimal)state.Count;
     }
 
     /// <summary>Like the body of a response in ASP.NET Core, it cannot seek and refuses synchronous writes.</summary>

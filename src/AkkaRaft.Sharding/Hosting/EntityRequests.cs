@@ -37,15 +37,8 @@ internal sealed class EntityRequests(RaftRegion region, IMessageExtractor extrac
 
         try
         {
-            var client = region.ClientOf(request.Group);
-            if (request.IsQuery)
-            {
-                var (index, answer) = await client.ReadAsync<object?>(request.Message, request.Consistency).ConfigureAwait(false);
-                return new Raft.Answered(index, answer);
-            }
-
-            var committed = await client.ProposeAsync<object?>(request.Message).ConfigureAwait(false);
-            return new Raft.Committed(committed.Index, committed.Result);
+            // A remote sender gets the leader's bytes. Writing the result again would name its class, and not the declared type.
+            return await (request.IsRemote ? CallAsync<Payload?>(request) : CallAsync<object?>(request)).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is RaftRequestException or SerializationException or ObjectDisposedException)
         {
@@ -69,13 +62,30 @@ internal sealed class EntityRequests(RaftRegion region, IMessageExtractor extrac
         return new EntityRequest(group, new EntityMessage(id, content), types.IsQuery(content));
     }
 
-    /// <summary>
-    /// Deserializes a message, and refuses a typed command. Only the entity's class could read that, but the extractor must see the message
-    /// first.
-    /// </summary>
-    private object Decode(Command content) => content.SerializerId == PayloadCodec.TypedJsonId
-        ? throw new SerializationException($"'{content.Manifest}' came from another node. Wrap it in a ShardingEnvelope.")
-        : codec.Decode(content);
+    /// <summary>Deserializes a message from another process, because the extractor must see it.</summary>
+    private object Decode(Command content)
+    {
+        if (content.SerializerId == EntityPayload.SerializerId)
+        {
+            var (id, message) = EntityPayload.Unwrap(content);
+            return new ShardingEnvelope(id, Decode(message));
+        }
+
+        return content.SerializerId == PayloadCodec.TypedJsonId ? types.Read(content) : codec.Decode(content);
+    }
+
+    private async Task<Raft.Reply> CallAsync<TResult>(EntityRequest request)
+    {
+        var client = region.ClientOf(request.Group);
+        if (request.IsQuery)
+        {
+            var (index, answer) = await client.ReadAsync<TResult>(request.Message, request.Consistency).ConfigureAwait(false);
+            return new Raft.Answered(index, answer);
+        }
+
+        var committed = await client.ProposeAsync<TResult>(request.Message).ConfigureAwait(false);
+        return new Raft.Committed(committed.Index, committed.Result);
+    }
 
     private static Raft.Reply ReplyOf(Exception failure) => failure switch
     {
@@ -102,4 +112,7 @@ internal sealed record EntityRequest(int Group, EntityMessage Message, bool IsQu
     public TimeSpan ArrivedAt { get; init; }
 
     public bool IsFromHandler { get; init; }
+
+    /// <summary>Whether the sender is in another actor system.</summary>
+    public bool IsRemote { get; init; }
 }

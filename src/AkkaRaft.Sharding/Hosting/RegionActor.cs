@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Event;
+using Akka.Remote;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Diagnostics;
@@ -209,6 +210,7 @@ internal sealed class RegionActor : ReceiveActor
             {
                 CorrelationId = correlationId,
                 ArrivedAt = Now,
+                IsRemote = Sender is RemoteActorRef,
                 IsFromHandler = GuardedMessageQueue.IsFromHandler(Context),
             };
         }

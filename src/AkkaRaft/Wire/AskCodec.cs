@@ -1,4 +1,5 @@
 using System.Runtime.Serialization;
+using System.Text;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
@@ -23,7 +24,7 @@ internal sealed class AskCodec(PayloadCodec payloads, int maxCommandBytes, int m
         try
         {
             var content = request is Raft.Query query ? query.Question : ((Raft.Propose)request).Command;
-            var command = payloads.Encode(content ?? throw new SerializationException("a command or query cannot be null"));
+            var command = payloads.Encode(OpenEnvelope(content ?? throw new SerializationException("a command or query cannot be null")));
             if (WhyTooLarge(command) is { } refusal)
             {
                 return MessageOf(request, null, refusal);
@@ -84,6 +85,28 @@ internal sealed class AskCodec(PayloadCodec payloads, int maxCommandBytes, int m
         {
             return ReplyOf(new NoResultAnswer(0, index, $"its result cannot be read: {cause.Message}"), isQuery, facts);
         }
+    }
+
+    /// <summary>
+    /// Turns a <c>ShardingEnvelope</c> into a message for an entity, and returns anything else as it is. The sender then needs neither
+    /// Sharding's serializer nor Akka's JSON. This package does not depend on Sharding, so it knows the envelope only by name.
+    /// </summary>
+    private static object OpenEnvelope(object content)
+    {
+        var type = content.GetType();
+        if (type.FullName != "Akka.Cluster.Sharding.ShardingEnvelope")
+        {
+            return content;
+        }
+
+        var id = type.GetProperty("EntityId")!.GetValue(content) as string;
+        if (string.IsNullOrEmpty(id) || !StoredText.IsValid(id) || Encoding.UTF8.GetByteCount(id) > EntityPayload.MaxIdBytes)
+        {
+            throw new SerializationException($"an entity's id must be valid Unicode, with 1 to {EntityPayload.MaxIdBytes} bytes in UTF-8");
+        }
+
+        var message = type.GetProperty("Message")!.GetValue(content);
+        return new EntityMessage(id, message ?? throw new SerializationException("an envelope's message cannot be null"));
     }
 
     private static Raft.Reply ReplyOf(RefusedResult refused, bool isQuery, RequestFacts facts)

@@ -27,10 +27,6 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
     /// <summary>The id for System.Text.Json. The manifest is a <see cref="TypeSet"/> discriminator, or a result's type name.</summary>
     public const int TypedJsonId = 21066;
 
-    /// <summary>Known result types by name, for decoding replies to an Ask. A name received from the network never loads a type.</summary>
-    private static readonly ConcurrentDictionary<string, Type> ResultTypes = new(
-        new[] { typeof(bool), typeof(decimal), typeof(double), typeof(Guid) }.ToDictionary(type => type.ToString()));
-
     private readonly ConcurrentDictionary<Type, RequestFormat> _requests = new();
     private readonly ConcurrentDictionary<Type, Serializer?> _serializers = new();
 
@@ -100,7 +96,7 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
     }
 
     public object Decode(Payload payload, Type? expected = null) => payload.SerializerId == TypedJsonId
-        ? Read(payload.Data, expected ?? ResultTypes.GetValueOrDefault(payload.Manifest, typeof(JsonElement)), RaftJson.Results)
+        ? Read(payload.Data, expected ?? DeclaredResults.Find(payload.Manifest) ?? typeof(JsonElement), RaftJson.Results)
         : Decode(payload.SerializerId, payload.Manifest, payload.Data);
 
     public object Decode(Command command) => Decode(command.SerializerId, command.Manifest, command.Data);
@@ -188,9 +184,7 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
             return new RequestFormat(bound, "", Result: null);
         }
 
-        var result = type.GetInterfaces()
-            .FirstOrDefault(each => each.IsGenericType && each.GetGenericTypeDefinition() == typeof(IReturns<>))
-            ?.GenericTypeArguments[0];
+        var result = DeclaredResults.Of(type);
         if (result is not null && BoundTo(result) is null)
         {
             try
@@ -201,11 +195,6 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
             {
                 throw new SerializationException($"The result of {type.Name} cannot be serialized. {FailureText.MessageOf(cause)}", cause);
             }
-        }
-
-        if (result is not null)
-        {
-            ResultTypes[result.ToString()] = result;
         }
 
         var sets = TypeSet.Above(type);
