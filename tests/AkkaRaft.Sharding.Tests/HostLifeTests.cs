@@ -1,8 +1,11 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using Akka.Actor;
+using Akka.Actor.Dsl;
 using Akka.Cluster.Sharding;
 using Akka.Configuration;
+using AkkaRaft.Core;
 using AkkaRaft.Storage;
 using AkkaRaft.Testing;
 using AkkaRaft.Wire;
@@ -59,6 +62,56 @@ public sealed class HostLifeTests
     {
         Assert.Equal(typeof(Unseen), DeclaredResults.Find($"{typeof(Unseen)}"));
         Assert.Null(DeclaredResults.Find($"{typeof(HostLifeTests)}"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Each_accepted_message_gets_a_true_reply_when_its_host_stops(bool hasMajority)
+    {
+        const int messages = 1500;
+        await using var cluster = new RegionCluster(groups: 2);
+        await cluster.StartAsync(1, 2, 3);
+        await cluster.DepositEverywhereAsync(1);
+        await cluster.KillAsync(hasMajority ? [] : [2, 3]);
+        ConcurrentQueue<Raft.Reply> replies = new();
+        var outside = cluster.Hosts.StartSystem(Raft.ClientConfig);
+        var sender = outside.ActorOf(actor => actor.Receive<Raft.Reply>((reply, _) => replies.Enqueue(reply)));
+        var region = outside.ActorSelection($"{cluster.AddressOf(1)}/user/raft-region-wallets");
+        for (var number = 0; number < messages; number++)
+        {
+            region.Tell(new Raft.Propose(new ShardingEnvelope("ann", new Deposit(1m))) { CorrelationId = number }, sender);
+        }
+
+        // This is rejected at once, so the actor has all earlier messages by then.
+        await region.Ask<Raft.Rejected>(new Raft.Status(), Eventually.Patience);
+        await cluster.StopAsync(1);
+
+        await Eventually.IsTrueAsync(() => $"all replies, and not {replies.Count}", () => Task.FromResult(replies.Count == messages));
+        Assert.Equal(messages, replies.DistinctBy(reply => reply.CorrelationId).Count());
+        var committed = replies.Count(reply => reply is Raft.Committed);
+        var unknown = replies.Count(reply => reply is Raft.Indeterminate);
+        Assert.InRange(unknown, hasMajority ? 0 : 1, 1);
+        if (hasMajority)
+        {
+            Assert.InRange(await cluster[2].QueryAsync("ann", new Balance()), committed, committed + unknown);
+        }
+    }
+
+    [Fact]
+    public async Task A_service_that_outlives_the_actor_system_gets_the_usual_errors()
+    {
+        await using var cluster = new RegionCluster(groups: 1) { Configure = (region, _) => region.SingleNode = true };
+        await cluster.StartAsync(1);
+        var wallets = cluster[1];
+        var subscription = wallets.SubscribeAsync<Deposited>("ann", after: 0).FirstAsync().AsTask();
+
+        await cluster.StopAsync(1);
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => subscription.WaitAsync(Eventually.Patience));
+        var rejected = await Assert.ThrowsAsync<ProposalRejectedException>(() => wallets.ProposeAsync("ann", new Deposit(1m)));
+        Assert.Equal(RejectionReason.ShuttingDown, rejected.Reason);
+        await Assert.ThrowsAsync<QueryFailedException>(() => wallets.QueryAsync("ann", new Balance()));
     }
 
     private static ActorSelection RegionFromOutside(RegionCluster cluster, Config config) =>

@@ -1,5 +1,7 @@
 using Akka.Actor;
 using AkkaRaft.Client;
+using AkkaRaft.Core;
+using AkkaRaft.Messages;
 using AkkaRaft.Sharding.Replicas;
 
 namespace AkkaRaft.Sharding.Client;
@@ -16,10 +18,26 @@ internal sealed class GroupRoute(IActorRef node, CallQueue calls, int group) : I
         ? $"{id}"
         : throw new ArgumentException($"'{contactPoint}' is not the id of a node. The region's status lists them.", nameof(contactPoint));
 
+    /// <remarks>Nobody has disposed of anything when a host stops. So its late callers get the errors that they handle anyway.</remarks>
     public bool TryAdd(Call call)
     {
+        const string why = "the region has stopped on this host";
         call.Group = group;
-        return calls.TryAdd(call, node);
+        if (calls.TryAdd(call, node))
+        {
+            return true;
+        }
+
+        if (call.IsCommand)
+        {
+            call.Fail(new ProposalRejectedException(RejectionReason.ShuttingDown, why, RequestFacts.None));
+        }
+        else if (call.Request is QueryRequest)
+        {
+            call.Fail(new QueryFailedException(why, RequestFacts.None, RejectionReason.ShuttingDown) { IsFinal = true });
+        }
+
+        return call.IsDone;
     }
 
     /// <summary>Does nothing, because the actor belongs to the region.</summary>

@@ -11,6 +11,22 @@ namespace AkkaRaft.Sharding.Hosting;
 /// <summary>Turns the messages for a region's actor into calls, and their outcomes into the replies of <see cref="Raft"/>.</summary>
 internal sealed class EntityRequests(RaftRegion region, IMessageExtractor extractor, EntityTypes types, PayloadCodec codec)
 {
+    public const string Stopping = "the region is stopping on this host. Use another one.";
+
+    /// <summary>Returns the reply to a request that has no outcome when the region's actor stops.</summary>
+    public static Raft.Reply ReplyAtStop(EntityRequest request, bool wasSent)
+    {
+        if (request.IsQuery)
+        {
+            return new Raft.QueryFailed(RejectionReason.ShuttingDown, $"The query failed: {Stopping}", RequestFacts.None);
+        }
+
+        const string unknown = "It is not known whether the proposal is committed: the host has stopped before it had an answer.";
+        return wasSent
+            ? new Raft.Indeterminate(IndeterminateReason.TimedOut, unknown, RequestFacts.None)
+            : Reject(RejectionReason.ShuttingDown, Stopping);
+    }
+
     public static Raft.Rejected Reject(RejectionReason reason, string why) =>
         new(reason, $"The request was rejected: {why}", RequestFacts.None) { Detail = why };
 
@@ -99,7 +115,7 @@ internal sealed class EntityRequests(RaftRegion region, IMessageExtractor extrac
         ResultUnavailableException lost => new Raft.Committed(lost.Index, null) { NoResult = lost.Message },
         QueryFailedException query => new Raft.QueryFailed(query.Reason, query.Message, query.Facts) { IsFinal = query.IsFinal },
         SerializationException => Reject(RejectionReason.Unreadable, failure.Message),
-        _ => Reject(RejectionReason.ShuttingDown, "the region has stopped on this node."),
+        _ => Reject(RejectionReason.ShuttingDown, Stopping),
     };
 }
 

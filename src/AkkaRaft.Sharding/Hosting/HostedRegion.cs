@@ -37,6 +37,9 @@ internal sealed class HostedRegion(
     /// <summary>Akka gives the phase ten seconds, and does not cancel a late task.</summary>
     private static readonly TimeSpan HandOverPatience = TimeSpan.FromSeconds(8);
 
+    /// <summary>What is left of that phase. It outlasts an election.</summary>
+    private static readonly TimeSpan DrainPatience = TimeSpan.FromSeconds(1.5);
+
     private volatile IActorRef? _actor;
     private volatile RunningRegion? _running;
 
@@ -95,6 +98,7 @@ internal sealed class HostedRegion(
             var calls = new CallQueue();
             await StartLinksAsync(system, setup, calls, Props.Create(() => new ProxyActor(setup, calls, contacts))).ConfigureAwait(false);
             Health.Watch(Running.Node);
+            CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, Actor.Path.Name, DrainAsync);
         }
         catch (Exception cause) when (cause is RaftConfigurationException or OperationCanceledException)
         {
@@ -144,7 +148,7 @@ internal sealed class HostedRegion(
         // Neither task waits for an event of Akka.Cluster: after SIGTERM the member is still up, and a downed one gets no events.
         var shutdown = CoordinatedShutdown.Get(system);
         shutdown.AddTask(CoordinatedShutdown.PhaseClusterShardingShutdownRegion, Actor.Path.Name, () => AskAsync(new HandOver()));
-        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, Actor.Path.Name, () => AskAsync(new StopReplicas()));
+        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, Actor.Path.Name, StopNodeAsync);
         return Running.Node;
     }
 
@@ -247,6 +251,22 @@ internal sealed class HostedRegion(
         }
 
         DowningSettings.WarnIfMissing(system, name);
+    }
+
+    private async Task<Done> StopNodeAsync()
+    {
+        await DrainAsync().ConfigureAwait(false);
+        return await AskAsync(new StopReplicas()).ConfigureAwait(false);
+    }
+
+    /// <summary>Gives the messages that the region's actor has accepted time to end.</summary>
+    /// <remarks>This is in the last phase, because the application's actors may use the region in all earlier ones.</remarks>
+    private async Task<Done> DrainAsync()
+    {
+        // After a timeout, the actor answers the rest when it stops.
+        Task drained = Actor.Ask<Done>(new Drain(), DrainPatience);
+        await drained.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return Done.Instance;
     }
 
     private async Task<Done> AskAsync(object request)

@@ -1,3 +1,4 @@
+using Akka;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Event;
@@ -38,11 +39,14 @@ internal sealed class RegionActor : ReceiveActor
     private readonly BoundedLog _log = BoundedLog.For(Context);
     private readonly ClientRights _clientRights = ClientRights.Of(Context.System);
 
-    /// <summary>For each sender and entity with a request under way, the requests after it.</summary>
+    /// <summary>For each sender and entity, the request that is under way, and then those that wait for it.</summary>
     private readonly Dictionary<Lane, Queue<EntityRequest>> _lanes = [];
     private IActorRef _node = ActorRefs.Nobody;
     private IActorRef? _downloads;
     private long _unheardFailures;
+
+    /// <summary>Gets <see cref="Done"/> when the last lane has ended. Null until the host stops.</summary>
+    private IActorRef? _awaitsDrain;
 
     public RegionActor(RaftRegion region, EntityRequests requests, RaftClientSettings settings)
     {
@@ -73,6 +77,19 @@ internal sealed class RegionActor : ReceiveActor
     /// <summary>Stops instead of restarting, because a new instance would wait forever for <see cref="StartNode"/>.</summary>
     protected override void PostRestart(Exception reason) => Context.Stop(Self);
 
+    /// <summary>Answers all that is left. The node has stopped first, so no outcome arrives here any longer.</summary>
+    protected override void PostStop()
+    {
+        foreach (var (lane, requests) in _lanes)
+        {
+            foreach (var (position, request) in requests.Index())
+            {
+                var reply = EntityRequests.ReplyAtStop(request, wasSent: position == 0);
+                Reply(lane.Sender, reply with { CorrelationId = request.CorrelationId });
+            }
+        }
+    }
+
     /// <summary>The node is opening its data, which may take as long as an outage of its database.</summary>
     private void Starting()
     {
@@ -95,6 +112,7 @@ internal sealed class RegionActor : ReceiveActor
     private void Running()
     {
         Receive<RequestEnded>(OnEnded);
+        Receive<Drain>(_ => OnDrain());
         Receive<BackupEnded>(ended => _node.Tell(ended));
         Receive<RegionRequest>(OnRegionRequest);
         Receive<ListStateMachines>(_ => Sender.Tell(HostedServers.Of(Context.System).Listed));
@@ -203,6 +221,12 @@ internal sealed class RegionActor : ReceiveActor
             return;
         }
 
+        if (_awaitsDrain is not null)
+        {
+            Reject(RejectionReason.ShuttingDown, EntityRequests.Stopping, correlationId);
+            return;
+        }
+
         EntityRequest request;
         try
         {
@@ -234,7 +258,7 @@ internal sealed class RegionActor : ReceiveActor
             return;
         }
 
-        _lanes.Add(lane, []);
+        _lanes.Add(lane, new Queue<EntityRequest>([request]));
         Send(lane, request);
     }
 
@@ -252,7 +276,7 @@ internal sealed class RegionActor : ReceiveActor
     {
         var lane = ended.Lane;
         End(lane, ended.Reply);
-        while (_lanes[lane].TryDequeue(out var next))
+        while (_lanes[lane].TryPeek(out var next))
         {
             if (Now - next.ArrivedAt < _timeout)
             {
@@ -266,10 +290,27 @@ internal sealed class RegionActor : ReceiveActor
         }
 
         _lanes.Remove(lane);
+        ReportIfDrained();
     }
 
+    private void OnDrain()
+    {
+        _awaitsDrain = Sender;
+        ReportIfDrained();
+    }
+
+    private void ReportIfDrained()
+    {
+        if (_lanes.Count == 0)
+        {
+            _awaitsDrain?.Tell(Done.Instance);
+        }
+    }
+
+    /// <summary>Ends the first request of a lane.</summary>
     private void End(Lane lane, object reply)
     {
+        _lanes[lane].Dequeue();
         _shares[lane.Group].Release(lane.Entity);
         Reply(lane.Sender, reply);
     }
@@ -331,3 +372,6 @@ internal sealed class RegionActor : ReceiveActor
 
 /// <summary>Makes the region's actor create the actor of the proxy, or that of the node once its data is open.</summary>
 internal sealed record StartNode(LinkSetup Setup, Props Node, Action<IActorRef> OnCreated) : INoSerializationVerificationNeeded;
+
+/// <summary>Makes the region's actor reject new messages, and reply when it has answered the others.</summary>
+internal sealed record Drain : INoSerializationVerificationNeeded, IDeadLetterSuppression;

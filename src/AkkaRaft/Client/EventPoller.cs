@@ -1,3 +1,4 @@
+using Akka.Actor;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 
@@ -18,6 +19,8 @@ internal sealed class EventPoller(RaftClient client, string? contactPoint, strin
 
     private TimeSpan Now => client.System.Scheduler.MonotonicClock;
 
+    private bool IsSystemStopping => CoordinatedShutdown.Get(client.System).ShutdownReason is not null;
+
     public async Task<EventPage> ReadAsync(long after, CancellationToken cancellationToken)
     {
         var query = new ReadEvents(after, client.MaxAnswerBytes) { Entity = entity };
@@ -28,6 +31,11 @@ internal sealed class EventPoller(RaftClient client, string? contactPoint, strin
             try
             {
                 return await client.QueryAsync<EventPage>(query, consistency, member, cancellationToken).ConfigureAwait(false);
+            }
+            catch (Exception failure) when (failure is ObjectDisposedException or QueryFailedException && IsSystemStopping)
+            {
+                // A host stops its services one by one, so a subscriber can outlive the actor system. Any other exception would be a crash.
+                throw new OperationCanceledException("The subscription has ended, because the actor system is stopping.", failure);
             }
             catch (QueryFailedException failure) when (!failure.IsFinal && failure.Reason != Core.RejectionReason.WrongCluster)
             {
