@@ -1,4 +1,3 @@
-using Akka;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Event;
@@ -45,7 +44,7 @@ internal sealed class RegionActor : ReceiveActor
     private IActorRef? _downloads;
     private long _unheardFailures;
 
-    /// <summary>Gets <see cref="Done"/> when the last lane has ended. Null until the host stops.</summary>
+    /// <summary>Gets <see cref="Akka.Done"/> when the last lane has ended. Null until the host stops.</summary>
     private IActorRef? _awaitsDrain;
 
     public RegionActor(RaftRegion region, EntityRequests requests, RaftClientSettings settings)
@@ -303,7 +302,7 @@ internal sealed class RegionActor : ReceiveActor
     {
         if (_lanes.Count == 0)
         {
-            _awaitsDrain?.Tell(Done.Instance);
+            _awaitsDrain?.Tell(Akka.Done.Instance);
         }
     }
 
