@@ -27,10 +27,10 @@ public sealed class SingleNodeTests
             var status = await wallets.StatusAsync();
             Assert.Empty(status.Troubled);
             Assert.Contains(OneCopy, Assert.Single(status.Nodes).Problem);
+            Assert.Contains(OneCopy, Assert.Single(first.Warnings));
             var health = await first.HealthAsync("ready");
             Assert.Equal(HealthStatus.Degraded, health.Status);
             Assert.Contains(OneCopy, health.Words);
-            Assert.Contains(OneCopy, Assert.Single(first.Warnings));
             var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => wallets.RemoveNodeAsync(status.Node));
             Assert.Contains("only this node", refusal.Message);
         }

@@ -166,7 +166,7 @@ public sealed class StoredFormatTests
             from number in Between(1, int.MaxValue)
             select new ReplicaId(node.Id, (int)number);
         return
-            from placed in replicas.ArrayOf(PlacementMap.ReplicasPerGroup)
+            from placed in replicas.ArrayOf(PlacementMap.ReplicasOn(nodes.Length))
             from leaving in replicas.UpTo(2)
             from history in Between(0, long.MaxValue)
             select new GroupPlacement([.. placed], [.. leaving]) { Seed = history % 2 == 0 ? null : placed[0], History = history };
