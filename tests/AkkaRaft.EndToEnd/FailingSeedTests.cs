@@ -30,6 +30,15 @@ public sealed partial class FailingSeedTests
     }
 
     [Fact]
+    public async Task Exploring_finds_the_money_that_a_forgetful_account_creates()
+    {
+        var explored = await new Project("samples/Accounts/Specs", "RECEIVER", "forgetful").TestAsync("--filter conserved");
+
+        Assert.Matches(@"Expected: 300\s+Actual: +[3-9]\d\d", explored);
+        Assert.Matches(@"Credit \{ .* of '\w+'", explored);
+    }
+
+    [Fact]
     public async Task Xunit_v3_stops_at_the_first_failure_and_says_how_to_repeat_it()
     {
         var project = new Project("tests/AkkaRaft.TestKit.Xunit.Tests", "AKKARAFT_TEST_FAILING_SEED", "3");

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using AkkaRaft.EndToEnd.Harness;
@@ -12,32 +13,41 @@ namespace AkkaRaft.EndToEnd.Regions;
 public sealed class AccountsSampleTests(ITestOutputHelper output) : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
-    private readonly int _port = Ports.Row(4);
-    private readonly Dictionary<int, RunningProgram> _hosts = [];
+    private readonly List<RunningProgram> _programs = [];
+    private readonly HttpClient _http = new();
+
+    /// <summary>The port of the first node. The front end has the one before it.</summary>
+    private readonly int _port = Ports.Row(5) + 1;
 
     public void Dispose()
     {
-        foreach (var host in _hosts.Values)
+        foreach (var host in _programs)
         {
             output.WriteLine(host.Output);
             host.Dispose();
         }
 
+        _http.Dispose();
         _folder.Dispose();
     }
 
     [Fact]
     public async Task A_dead_node_is_shown_and_is_replaced_on_command()
     {
-        Start(1, 2, 3);
-        await DepositsAsync(1, 2, 3);
+        var bank = Start();
+        await bank.PrintsAsync("The bank is open");
+        Assert.Equal("100", await PostAsync("ann/deposit?amount=100"));
+        await TransferAsync(expected: 30);
         var healthy = await ShowsAsync("accounts: 64 groups, 0 moving, 0 with a problem");
         var third = healthy.Split('\n').Single(line => line.Contains($":{_port + 2}"))[..8];
         Assert.Matches(@"\nplacement +\d+ ", (await RunAsync("accounts", "--all")).Output);
-        Assert.All(_hosts.Values, host => Assert.DoesNotMatch("akkaraft-client|Disassociated|AssociationError", host.Output));
+        Assert.DoesNotMatch("akkaraft-client|Disassociated|AssociationError", bank.Output);
+        Assert.Contains(third, await _http.GetStringAsync($"http://127.0.0.1:{_port - 1}/raft"));
+        Assert.Contains("the amount must be positive", await PostAsync("ann/deposit?amount=0"));
 
-        _hosts.Remove(3, out var killed);
-        killed!.Dispose();
+        using var killed = ProcessOf(bank, node: 3);
+        killed.Kill();
+        await TransferAsync(expected: 60);
         await ShowsAsync($"it has 2 of 3 working voters: {third} is unreachable");
         var degraded = await RunAsync("accounts");
         Assert.Equal(ExitCodes.Failure, degraded.ExitCode);
@@ -46,30 +56,46 @@ public sealed class AccountsSampleTests(ITestOutputHelper output) : IDisposable
         (await RunAsync("accounts", "--remove-node", "nobody")).AssertRefused(ExitCodes.Failure, "no node 'nobody'", third);
 
         // The new node could be the dead one with an empty disk, so it is ready only when that one has been replaced.
-        Start(4);
+        var fourth = Start("--node=4");
 
         // Wait for its row. The line that says why it has not been added yet has its address too.
         await ShowsAsync($@"\n\w{{8}}  active .*:{_port + 3}");
         var removal = (await RunAsync("accounts", "--remove-node", third)).AssertSucceeded();
         Assert.Contains($"{third}  removed, unreachable          0        0", removal);
         Assert.Contains("It may be stopped.", removal);
-        await DepositsAsync(4);
+        await TransferAsync(expected: 90);
 
         var nodes = JsonElement.Parse((await RunAsync("accounts", "--json")).Output).GetProperty("nodes");
         Assert.Equal([0, 64, 64, 64], nodes.EnumerateArray().Select(node => node.GetProperty("replicas").GetInt32()).Order());
-        Assert.Equal(0, await _hosts[4].TerminateAsync());
+        Assert.Equal(0, await fourth.TerminateAsync());
+        using var first = ProcessOf(bank, node: 1);
+        Assert.Equal(0, await bank.TerminateAsync());
+        Assert.True(first.HasExited);
     }
 
-    private void Start(params int[] nodes)
+    private static Process ProcessOf(RunningProgram bank, int node) =>
+        Process.GetProcessById(int.Parse(Regex.Match(bank.Output, $@"Node {node} is the process (\d+)").Groups[1].Value));
+
+    private RunningProgram Start(params string[] arguments)
     {
-        var program = ReadmeProgram.SampleAssembly("Accounts");
-        foreach (var node in nodes)
-        {
-            _hosts[node] = new RunningProgram(_folder.Path, ["dotnet", program, $"--node={node}", $"--port={_port}"]);
-        }
+        string[] command = ["dotnet", ReadmeProgram.SampleAssembly("Accounts"), $"--port={_port}", .. arguments];
+        _programs.Add(new RunningProgram(_folder.Path, command) { KillsDescendants = true });
+        return _programs[^1];
     }
 
-    private Task DepositsAsync(params int[] nodes) => Task.WhenAll(nodes.Select(node => _hosts[node].PrintsAsync(", in group ")));
+    private async Task<string> PostAsync(string path)
+    {
+        using var response = await _http.PostAsync($"http://127.0.0.1:{_port - 1}/accounts/{path}", content: null);
+        return await response.Content.ReadAsStringAsync();
+    }
+
+    private async Task TransferAsync(decimal expected)
+    {
+        Assert.Equal("true", await PostAsync("ann/transfer?to=bob&amount=30"));
+        await Eventually.IsTrueAsync(
+            $"bob to have {expected}",
+            async () => await _http.GetStringAsync($"http://127.0.0.1:{_port - 1}/accounts/bob") == $"{expected}");
+    }
 
     private Task<string> ShowsAsync(string pattern) => Eventually.GetAsync(
         $"the output '{pattern}'",

@@ -1,0 +1,75 @@
+using Akka.Hosting;
+using Akka.Remote.Hosting;
+using AkkaRaft;
+using AkkaRaft.Core;
+using AkkaRaft.Dashboard;
+using AkkaRaft.Hosting;
+using AkkaRaft.Sharding;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Accounts;
+
+/// <summary>A web host without data. Its proxy needs no Akka.Cluster, only the address of a node.</summary>
+internal static class FrontEnd
+{
+    public static async Task RunAsync(Bank bank, string[] args)
+    {
+        // In development, the dashboard answers requests from this machine without a policy.
+        var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = args, EnvironmentName = Environments.Development });
+        builder.Logging.SetMinimumLevel(LogLevel.Warning);
+        builder.Services.AddAkka("front-end", akka => akka
+            .WithRaftLogging()
+            .WithRemoting("127.0.0.1", port: 0)
+            .WithRaftRegionProxy<Account>(Bank.Region, Bank.Extractor, proxy => Array.ForEach(bank.Seeds, proxy.ContactPoints.Add)));
+        builder.Services.AddRaftRegion();
+
+        var app = builder.Build();
+        app.MapRaftDashboard();
+        var api = app.MapGroup("/accounts").AddEndpointFilter(ExplainFailuresAsync);
+        api.MapGet("/", async (RaftRegion accounts) => (await accounts.ListAsync()).Ids);
+        api.MapGet("/{name}", (RaftRegion accounts, string name) => accounts.QueryAsync(name, new Balance()));
+        api.MapPost("/{name}/deposit", (RaftRegion accounts, string name, decimal amount) =>
+            accounts.ProposeAsync(name, new Deposit(amount)));
+        api.MapPost("/{name}/transfer", (RaftRegion accounts, string name, string to, decimal amount) =>
+            accounts.ProposeAsync(name, new Transfer(to, amount)));
+
+        var url = $"http://127.0.0.1:{bank.FirstPort - 1}";
+        app.Urls.Add(url);
+        await app.StartAsync();
+        var ready = app.Services.GetRequiredService<RaftRegion>().WhenReadyAsync(app.Lifetime.ApplicationStopping);
+        await ready.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (ready.IsCompletedSuccessfully)
+        {
+            Console.WriteLine(
+                $"""
+                The bank is open. Watch it at {url}/raft, and try:
+                  curl -X POST '{url}/accounts/ann/deposit?amount=100'
+                  curl -X POST '{url}/accounts/ann/transfer?to=bob&amount=30'
+                  curl {url}/accounts/bob
+                """);
+        }
+
+        await app.WaitForShutdownAsync();
+    }
+
+    private static async ValueTask<object?> ExplainFailuresAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
+    {
+        try
+        {
+            return await next(context);
+        }
+        catch (Exception wrong) when (wrong is ArgumentException or ProposalRejectedException { Reason: RejectionReason.InvalidCommand })
+        {
+            return Results.Problem(wrong.Message, statusCode: StatusCodes.Status400BadRequest);
+        }
+        catch (RaftRequestException failure)
+        {
+            // The message says whether the command may have been applied.
+            return Results.Problem(failure.Message, statusCode: StatusCodes.Status503ServiceUnavailable);
+        }
+    }
+}
