@@ -29,8 +29,14 @@ public static class Hosts
         builder.Services.AddAkka(settings.SystemName, akka =>
         {
             akka.AddHocon(ConfigurationFactory.ParseString(settings.Hocon), HoconAddMode.Prepend)
-                .WithRemoting("127.0.0.1", settings.Port)
-                .WithClustering(new ClusterOptions { SeedNodes = seeds });
+                .WithRemoting("127.0.0.1", settings.Port);
+            if (settings.IsProxy)
+            {
+                akka.WithRaftRegionProxy<Counter>(RegionName, extractor, proxy => Array.ForEach(seeds, proxy.ContactPoints.Add));
+                return;
+            }
+
+            akka.WithClustering(new ClusterOptions { SeedNodes = seeds });
             if (settings.UsesSharding)
             {
                 AddSharding(akka, settings, extractor);

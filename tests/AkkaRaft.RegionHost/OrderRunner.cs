@@ -38,6 +38,9 @@ internal sealed class OrderRunner(ActorSystem system, HostSettings settings)
                 return await AddAsync(add.Entity);
             case ReadCount read:
                 return await Region.QueryAsync(read.Entity, new Count());
+            case SumCounts:
+                var counts = Enumerable.Range(0, settings.Entities).Select(number => Region.QueryAsync($"{number}", new Count()));
+                return (await Task.WhenAll(counts)).Sum();
             case RunLoad load:
                 return await LoadAsync(load);
             case KillAndTime kill:

@@ -9,6 +9,9 @@ public sealed record HostSettings(int Port, IReadOnlyList<int> Seeds, string Fol
     /// <summary>Runs Akka.Cluster.Sharding with persistent entities on one shared SQLite file, instead of a region.</summary>
     public bool UsesSharding { get; init; }
 
+    /// <summary>Runs a proxy without Akka.Cluster, with the seeds as its contact points.</summary>
+    public bool IsProxy { get; init; }
+
     public bool UsesRaftLog { get; init; }
 
     /// <summary>Whether the entities are <see cref="Account"/>s instead of <see cref="Counter"/>s.</summary>
@@ -32,7 +35,7 @@ public sealed record HostSettings(int Port, IReadOnlyList<int> Seeds, string Fol
 [JsonDerivedType(typeof(AddOne), "add"), JsonDerivedType(typeof(ReadCount), "read"), JsonDerivedType(typeof(RunLoad), "load")]
 [JsonDerivedType(typeof(SetApplyWait), "wait"), JsonDerivedType(typeof(SetHang), "hang"), JsonDerivedType(typeof(KillAndTime), "kill")]
 [JsonDerivedType(typeof(CountMessages), "messages"), JsonDerivedType(typeof(TouchAllGroups), "touch")]
-[JsonDerivedType(typeof(LeaveCluster), "leave"), JsonDerivedType(typeof(TouchAllEntities), "fill")]
+[JsonDerivedType(typeof(LeaveCluster), "leave"), JsonDerivedType(typeof(TouchAllEntities), "fill"), JsonDerivedType(typeof(SumCounts), "sum")]
 public abstract record Order
 {
     public long Id { get; init; }
@@ -54,6 +57,9 @@ public sealed record LeaveCluster(int Members, bool IsDowned) : Order;
 public sealed record AddOne(string Entity) : Order;
 
 public sealed record ReadCount(string Entity) : Order;
+
+/// <summary>Returns the sum of the counts of all <see cref="HostSettings.Entities"/>, which is the number of applied commands.</summary>
+public sealed record SumCounts : Order;
 
 /// <summary>Sends one command to an entity of each group.</summary>
 public sealed record TouchAllGroups : Order;

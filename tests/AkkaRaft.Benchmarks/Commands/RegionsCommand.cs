@@ -28,6 +28,7 @@ internal sealed class RegionsCommand
         Idle,
         Memory,
         Failover,
+        Proxy,
         Sharding,
     }
 
@@ -57,6 +58,7 @@ internal sealed class RegionsCommand
                 Part.Idle => measures.IdleAsync(cancellation),
                 Part.Memory => measures.MemoryAsync(cancellation),
                 Part.Failover => measures.FailoverAsync(),
+                Part.Proxy => measures.ProxyAsync(),
                 _ => measures.ShardingAsync(),
             });
         }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using AkkaRaft.Benchmarks.Machine;
 using AkkaRaft.Benchmarks.Reports;
 using AkkaRaft.RegionHost;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.Benchmarks.Regions;
 
@@ -11,6 +12,7 @@ internal sealed class RegionMeasures(Figures figures, int repeats, double second
     private const string ManyGroups = "many groups";
     private const string OneGroup = "one group";
     private const string Sharding = "Sharding";
+    private const string Proxy = "through a proxy";
 
     private const int Several = 64;
     private const int Many = 1000;
@@ -138,6 +140,41 @@ internal sealed class RegionMeasures(Figures figures, int repeats, double second
         }
     }
 
+    /// <summary>Loads one region in turns from a node and through a proxy. Then it kills a node under the proxy's load.</summary>
+    public async Task ProxyAsync()
+    {
+        const int callers = 64;
+        using var trio = new HostTrio(ManyGroups, Several);
+        await trio.StartAsync();
+        using var proxy = new HostProcess(trio.Hosts[0].Settings with { Port = Ports.Free(1)[0], IsProxy = true });
+        await proxy.RunAsync(new AwaitReady());
+        List<(string Label, HostProcess Host)> sources = [(Proxy, proxy), (ManyGroups, trio.Hosts[0])];
+        foreach (var (_, host) in sources)
+        {
+            await host.AskAsync<LoadResult>(new RunLoad(callers, warmUpSeconds));
+        }
+
+        await trio.AwaitEvenLeadersAsync();
+        for (var turn = 0; turn < repeats * Turns; turn++)
+        {
+            sources.Reverse();
+            foreach (var (label, host) in sources)
+            {
+                var load = await host.AskAsync<LoadResult>(new RunLoad(callers, seconds / Turns));
+                Add("64 groups, callers: 64: commands/s", label, load.Commands / load.Seconds, reference: ManyGroups);
+            }
+        }
+
+        var before = await proxy.AskAsync<long>(new SumCounts());
+        var loading = proxy.AskAsync<LoadResult>(new RunLoad(callers, 2 * seconds));
+        await Task.Delay(TimeSpan.FromSeconds(seconds));
+        trio.Hosts[0].Process.Kill();
+        var result = await loading;
+        Add("64 groups, callers: 64, kill -9: acknowledged commands", Proxy, result.Commands);
+        Add("  applied commands", Proxy, await proxy.AskAsync<long>(new SumCounts()) - before);
+        Add("  failed calls", Proxy, result.Errors);
+    }
+
     public async Task ShardingAsync()
     {
         using var region = new HostTrio(ManyGroups, Several);
@@ -158,7 +195,8 @@ internal sealed class RegionMeasures(Figures figures, int repeats, double second
         }
     }
 
-    public void Print() => figures.Print($"A region on three hosts: medians of up to {repeats}", _rows, [ManyGroups, OneGroup, Sharding]);
+    public void Print() =>
+        figures.Print($"A region on three hosts: medians of up to {repeats}", _rows, [Proxy, ManyGroups, OneGroup, Sharding]);
 
     private static Func<HostSettings, HostSettings> AccountsOf(int entities) =>
         settings => settings with { UsesAccounts = true, Entities = entities };
@@ -231,7 +269,9 @@ internal sealed class RegionMeasures(Figures figures, int repeats, double second
         }
     }
 
-    private void Add(string name, HostTrio trio, double value, string? reference = null)
+    private void Add(string name, HostTrio trio, double value, string? reference = null) => Add(name, trio.Label, value, reference);
+
+    private void Add(string name, string column, double value, string? reference = null)
     {
         var row = new Row(name, Reference: reference);
         if (!_rows.Contains(row))
@@ -239,6 +279,6 @@ internal sealed class RegionMeasures(Figures figures, int repeats, double second
             _rows.Add(row);
         }
 
-        figures.Add(row, trio.Label, value);
+        figures.Add(row, column, value);
     }
 }

@@ -41,6 +41,16 @@ internal sealed class RegionProcesses(int groups) : IDisposable
         await Task.WhenAll(nodes.Select(node => this[node].RunAsync(new AwaitReady()))).WaitAsync(Patience);
     }
 
+    /// <summary>Starts a proxy that contacts one node, under the number of a node that does not run.</summary>
+    public Task StartProxyAsync(int host, int contact)
+    {
+        var settings = this[contact].Settings with { Port = _ports[host - 1], Seeds = [_ports[contact - 1]], IsProxy = true };
+
+        // No call may fail because this machine is busy.
+        _running[host] = new HostProcess(settings with { Hocon = "akka-raft.client.timeout = 60s" });
+        return this[host].RunAsync(new AwaitReady()).WaitAsync(Patience);
+    }
+
     /// <summary>Sends SIGTERM, and waits for the exit.</summary>
     public async Task StopAsync(int node)
     {
