@@ -152,6 +152,44 @@ public sealed class RegionCommandTests
     }
 
     [Fact]
+    public async Task No_command_says_that_a_node_may_stop_while_another_region_needs_it()
+    {
+        await using var shops = new Shops(ShopKind.Region);
+        await shops.StartAsync(ThreeNodes.All);
+
+        // A rolling update adds the second region. Its check must pass before each next step.
+        shops.HasSecondRegion = true;
+        await UpgradeAsync(1);
+        Assert.Contains("guests: the region 'guests' is not formed yet", await AllHealthyAsync());
+        var backup = await shops.AskAsync("backup", shops.PathOf("orders.zip"), "--region", "orders");
+        Assert.Contains("backed up the 3 groups of 'orders',", backup.AssertSucceeded());
+        await UpgradeAsync(0);
+        await UpgradeAsync(2);
+        await shops.StartAsync(3);
+        await Eventually.IsTrueAsync("both regions", async () => (await AllHealthyAsync()).AsSpan().Count("3 groups, 0 moving") == 2);
+        Assert.Contains("The host also runs guests", (await shops.AskAsync("groups", "orders")).AssertSucceeded());
+
+        var third = $"akka.tcp://app@127.0.0.1:{shops.Hosts.PortOf(2)}";
+        (await shops.AskAsync("groups", "--remove-node", third)).AssertRefused(ExitCodes.WrongUse, "Name the region");
+        var half = await shops.AskAsync("groups", "orders", "--remove-node", third, "--timeout", "45");
+        Assert.Equal(ExitCodes.Failure, half.ExitCode);
+        Assert.Contains("is removed from 'orders', but it has replicas of 'guests'", half.Output);
+        Assert.Contains("It may be stopped", (await shops.AskAsync("groups", "guests", "--remove-node", third, "--timeout", "45")).Output);
+
+        await shops.KillAsync(0);
+        Assert.Equal(ExitCodes.Failure, (await shops.AskAsync("groups")).ExitCode);
+
+        async Task UpgradeAsync(int node)
+        {
+            await shops.Hosts.StopAsync(node);
+            await shops.StartAsync(node);
+        }
+
+        Task<string> AllHealthyAsync() =>
+            Eventually.GetAsync("exit code 0", async () => await shops.AskAsync("groups") is { ExitCode: 0 } run ? run.Output : null);
+    }
+
+    [Fact]
     public async Task A_host_without_regions_says_so()
     {
         await using var shops = new Shops(ShopKind.Default);

@@ -41,9 +41,12 @@ internal sealed class Shops(ShopKind kind) : HostNodes
     /// <summary>Whether the nodes that start have the handler <c>mail</c>, which always throws.</summary>
     public bool HasHandler { get; set; }
 
+    /// <summary>Whether the nodes that start run a second region, <c>guests</c>.</summary>
+    public bool HasSecondRegion { get; set; }
+
     public static int GroupOf(string order) => int.Parse(Extractor.ShardId(order));
 
-    public RaftRegion RegionOn(int node) => RaftRegion.Get(Hosts[node].System);
+    public RaftRegion RegionOn(int node) => RaftRegion.Get(Hosts[node].System, "orders");
 
     public RaftClient ClientOn(int node) => kind switch
     {
@@ -97,6 +100,11 @@ internal sealed class Shops(ShopKind kind) : HostNodes
                     .AddHocon(RegionNodes.QuickCluster, HoconAddMode.Prepend)
                     .WithRaftRegion("orders", _ => Create(), Extractor, ConfigureRegion);
                 break;
+        }
+
+        if (HasSecondRegion)
+        {
+            akka.WithRaftRegion<GuestList>("guests", Extractor, region => region.UseSqlite($"{DirectoryOf(node)}-guests"));
         }
 
         Orders Create() => Rules(() => OnExplode(node));
