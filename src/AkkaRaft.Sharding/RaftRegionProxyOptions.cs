@@ -15,10 +15,10 @@ public sealed class RaftRegionProxyOptions
     /// <summary>The Akka.Cluster role of the nodes that run the region. By default, the proxy looks for them on all members.</summary>
     public string? Role { get; set; }
 
-    /// <inheritdoc cref="RaftRegionOptions.Groups" />
+    /// <summary>The region's number of groups. A <c>HashCodeMessageExtractor</c> sets it, and any other extractor needs it.</summary>
     public int? Groups { get; set; }
 
-    /// <inheritdoc cref="RaftRegionOptions.MaxCommandDelay" />
+    /// <summary>About how long a busy proxy may hold back a command, as in <see cref="RaftRegionOptions.MaxCommandDelay"/>.</summary>
     public TimeSpan MaxCommandDelay { get; set; } = new RaftRegionOptions().MaxCommandDelay;
 
     internal RaftRegionOptions ToRegionOptions() => new()

@@ -18,6 +18,7 @@ public partial class ReferenceTests
         ["server-options"] = () => OptionReference.Of(new RaftServerOptions()),
         ["client-options"] = () => OptionReference.Of(new RaftClientOptions()),
         ["region-options"] = () => OptionReference.Of(new RaftRegionOptions()),
+        ["proxy-options"] = () => OptionReference.Of(new RaftRegionProxyOptions()),
         ["server-metrics"] = MetricReference.OfServers,
         ["region-metrics"] = MetricReference.OfRegions,
     };
