@@ -45,6 +45,7 @@ public static class RaftRegionExtensions
         ArgumentNullException.ThrowIfNull(entity);
         ArgumentNullException.ThrowIfNull(extractor);
         ArgumentNullException.ThrowIfNull(configure);
+        NamedSettings.CheckName(name);
         var options = new RaftRegionOptions();
         configure(options);
         return Add(akka, new HostedRegion(name, typeof(TEntity), services => entity(services), extractor, options));
@@ -69,20 +70,21 @@ public static class RaftRegionExtensions
     {
         ArgumentNullException.ThrowIfNull(akka);
         ArgumentNullException.ThrowIfNull(extractor);
+        NamedSettings.CheckName(name);
         var options = new RaftRegionProxyOptions();
         configure?.Invoke(options);
         return Add(akka, new HostedRegion(name, typeof(TEntity), stateMachine: null, extractor, options.ToRegionOptions()));
     }
 
     /// <summary>
-    /// Sets up Akka.Cluster as recommended for regions. Call it on every member, also on proxies and other front ends. The split-brain resolver
-    /// then removes dead members by itself, and a downed host with a region or a Raft server keeps running. It reports
-    /// <see cref="ProblemKind.Downed"/> until you restart it. Any other downed host ends with exit code 255, so that its service manager
-    /// starts it again and it rejoins.
+    /// Sets up Akka.Cluster as recommended for regions. Call it on every member, also on those without replicas. The split-brain resolver
+    /// then removes dead members by itself, and a downed host with replicas or a Raft server keeps running. It reports
+    /// <see cref="ProblemKind.Downed"/> until you restart it. Any other downed host, such as a proxy, ends with exit code 255, so that its
+    /// service manager starts it again and it rejoins.
     /// </summary>
     /// <param name="akka">The system's builder. It also needs <c>WithClustering</c>.</param>
     /// <param name="role">
-    /// The Akka.Cluster role that exactly the hosts with a region have. Their regions then need <see cref="RaftRegionOptions.Role"/> too.
+    /// The Akka.Cluster role that exactly the nodes of regions have. Their regions then need <see cref="RaftRegionOptions.Role"/> too.
     /// Null if all members run a region.
     /// </param>
     /// <remarks>If the role or another setting does not fit, starting the host throws <see cref="RaftStartException"/>.</remarks>
@@ -114,7 +116,6 @@ public static class RaftRegionExtensions
     private static AkkaConfigurationBuilder Add(AkkaConfigurationBuilder akka, HostedRegion region)
     {
         var name = region.Name;
-        NamedSettings.CheckName(name);
         FailedStart.ExitIfUnhandled();
         region.Options.Groups = (region.Extractor as HashCodeMessageExtractor)?.MaxNumberOfShards ?? region.Options.Groups;
         if (!RegionsOf(akka).ByName.TryAdd(name, region))

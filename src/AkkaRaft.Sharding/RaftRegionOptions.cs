@@ -131,9 +131,9 @@ public sealed class RaftRegionOptions : IJournalOptions
     internal void Check()
     {
         const string positive = "at least 1 is expected";
+        const string threeNodes = $"each group needs 3 nodes. {SingleNodeAdvice}";
         Require(Groups is > 0 and <= MaxGroups, nameof(Groups), Groups, $"a number from 1 to {MaxGroups} is expected");
-        Require(
-            InitialNodes >= PlacementMap.ReplicasPerGroup, nameof(InitialNodes), InitialNodes, $"each group needs 3 nodes. {SingleNodeAdvice}");
+        Require(InitialNodes >= PlacementMap.ReplicasPerGroup, nameof(InitialNodes), InitialNodes, threeNodes);
         Require(ReplaceAfter > TimeSpan.Zero, nameof(ReplaceAfter), ReplaceAfter, "a positive time is expected");
         Require(MoveTimeout > TimeSpan.Zero, nameof(MoveTimeout), MoveTimeout, "a positive time is expected");
         Require(BalanceLeadersAfter >= TimeSpan.Zero, nameof(BalanceLeadersAfter), BalanceLeadersAfter, "it cannot be negative");

@@ -52,7 +52,7 @@ public sealed record RegionNode(string Id, string Address, RegionNodeState State
     /// <summary>The node's build (see <see cref="RaftStatus.Build"/>). Empty if the node is unreachable.</summary>
     public string Build { get; init; } = "";
 
-    /// <summary>The node's gravest problem, such as a full disk, a downing by Akka.Cluster or a wrong certificate; otherwise null.</summary>
+    /// <summary>The node's gravest problem, such as a full disk, a wrong certificate or backups that fail; otherwise null.</summary>
     public string? Problem { get; init; }
 }
 

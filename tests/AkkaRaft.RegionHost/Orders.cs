@@ -35,7 +35,8 @@ public sealed record HostSettings(int Port, IReadOnlyList<int> Seeds, string Fol
 [JsonDerivedType(typeof(AddOne), "add"), JsonDerivedType(typeof(ReadCount), "read"), JsonDerivedType(typeof(RunLoad), "load")]
 [JsonDerivedType(typeof(SetApplyWait), "wait"), JsonDerivedType(typeof(SetHang), "hang"), JsonDerivedType(typeof(KillAndTime), "kill")]
 [JsonDerivedType(typeof(CountMessages), "messages"), JsonDerivedType(typeof(TouchAllGroups), "touch")]
-[JsonDerivedType(typeof(LeaveCluster), "leave"), JsonDerivedType(typeof(TouchAllEntities), "fill"), JsonDerivedType(typeof(SumCounts), "sum")]
+[JsonDerivedType(typeof(LeaveCluster), "leave"), JsonDerivedType(typeof(TouchAllEntities), "fill")]
+[JsonDerivedType(typeof(SumCounts), "sum")]
 public abstract record Order
 {
     public long Id { get; init; }

@@ -78,7 +78,8 @@ public sealed class ProxyRightsTests : IAsyncLifetime, IDisposable
         var own = map[0].On(before.Self)!.Value;
         var other = map[0].Replicas.First(replica => replica != own);
         var term = new Term(1000);
-        var vote = PeerMessage.Of("wallets-0", new RequestVoteReply(other.Name, own.Name, term, Granted: false)) with { History = map.History };
+        var reply = new RequestVoteReply(other.Name, own.Name, term, Granted: false);
+        var vote = PeerMessage.Of("wallets-0", reply) with { History = map.History };
         var serializer = new RaftMessageSerializer((ExtendedActorSystem)Cluster.SystemOf(Proxy));
         var item = new Proto.Item { Manifest = serializer.Manifest(vote), Data = ByteString.CopyFrom(serializer.ToBinary(vote)) };
         var node = Cluster.SystemOf(Proxy).ActorSelection($"{Cluster.AddressOf(1)}/user/raft-region-wallets/node");

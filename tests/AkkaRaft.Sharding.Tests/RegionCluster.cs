@@ -89,8 +89,8 @@ internal sealed class RegionCluster(int groups = 8) : IAsyncDisposable
     }
 
     /// <summary>Starts a host without Akka.Cluster, whose proxy contacts some nodes. It does not wait for the region.</summary>
-    public Task LaunchProxyAsync(int host, params int[] contacts) => LaunchWithAsync(host, akka => akka
-        .WithRaftRegionProxy<Wallet>("wallets", Extractor, proxy => Array.ForEach(contacts, node => proxy.ContactPoints.Add(AddressOf(node)))));
+    public Task LaunchProxyAsync(int host, params int[] contacts) => LaunchWithAsync(host, akka => akka.WithRaftRegionProxy<Wallet>(
+        "wallets", Extractor, proxy => Array.ForEach(contacts, node => proxy.ContactPoints.Add(AddressOf(node)))));
 
     /// <summary>Starts a host that has only remoting, and what the caller adds.</summary>
     public Task LaunchWithAsync(int host, Action<AkkaConfigurationBuilder> add) => Hosts.StartAsync(

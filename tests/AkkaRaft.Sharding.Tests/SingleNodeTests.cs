@@ -13,7 +13,7 @@ public sealed class SingleNodeTests
 {
     private const string OneCopy = "the region has one copy of its data";
 
-    [Fact]
+    [Fact, Trait("Lane", "ci")]
     public async Task It_needs_no_remoting_keeps_its_data_and_warns_of_its_one_copy()
     {
         using var folder = new TemporaryFolder();

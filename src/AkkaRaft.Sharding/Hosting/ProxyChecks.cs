@@ -32,7 +32,8 @@ internal static class ProxyChecks
 
         if (options.ContactPoints.Count == 0 && !ClusterMembers.IsIn(system))
         {
-            throw options.Wrong(ContactPoints, "empty", "a proxy must know where to look. Add the address of a node, or call WithClustering");
+            const string advice = "a proxy must know where to look. Add the address of a node, or call WithClustering";
+            throw options.Wrong(ContactPoints, "empty", advice);
         }
 
         var own = ((ExtendedActorSystem)system).Provider.DefaultAddress;

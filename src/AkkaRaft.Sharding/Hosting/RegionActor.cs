@@ -60,7 +60,8 @@ internal sealed class RegionActor : ReceiveActor
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    public static Props PropsOf(RaftRegion region, IMessageExtractor extractor, Type entity, PayloadCodec codec, RaftClientSettings settings)
+    public static Props PropsOf(
+        RaftRegion region, IMessageExtractor extractor, Type entity, PayloadCodec codec, RaftClientSettings settings)
     {
         var requests = new EntityRequests(region, extractor, EntityTypes.Of(entity), codec);
         return Props.Create(() => new RegionActor(region, requests, settings)).WithMailbox(GuardedMailbox.Id);

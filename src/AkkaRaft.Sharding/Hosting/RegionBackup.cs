@@ -73,7 +73,8 @@ internal sealed class RegionBackup(IReadOnlyList<RaftRegion> regions) : IBackupS
     /// A response of ASP.NET Core cannot take back a failed attempt. It also refuses the synchronous writes that <see cref="ZipArchive"/>
     /// makes even in its asynchronous methods.
     /// </remarks>
-    public async Task<IReadOnlyList<RegionBackupSummary>> DeliverAsync(Stream target, WithoutMajority policy, CancellationToken cancellation)
+    public async Task<IReadOnlyList<RegionBackupSummary>> DeliverAsync(
+        Stream target, WithoutMajority policy, CancellationToken cancellation)
     {
         if (target.CanSeek)
         {

@@ -21,7 +21,8 @@ internal sealed class RegionHealth(HostedRegion region) : HostHealth
         }
 
         var why = condition.WhyWaiting ?? "its groups are electing their first leaders";
-        return new HostCondition([]) { Notice = $"'{region.Name}' is new, and takes no commands yet: {why}", Warnings = condition.Warnings };
+        var notice = $"'{region.Name}' is new, and takes no commands yet: {why}";
+        return new HostCondition([]) { Notice = notice, Warnings = condition.Warnings };
     }
 
     private static Task<HostCondition> ConditionOfAsync(IActorRef node) => node.Ask<HostCondition>(new GetCondition(), Patience);

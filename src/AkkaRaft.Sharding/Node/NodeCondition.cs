@@ -31,7 +31,7 @@ internal sealed class NodeCondition(
         began: problem => log.Warning("{Region}: {Kind}: {Problem}", setup.Name, problem.Kind, problem.Description),
         ended: kind => log.Info("{Region}: the problem {Kind} has ended", setup.Name, kind));
 
-    /// <summary>Whether the node has no data of its own yet. It may then be any silent node, with an empty disk and a new address.</summary>
+    /// <summary>Whether the node has no data yet. It may then be any silent node, with an empty disk and a new address.</summary>
     private bool _isNew = setup.Map is not { } map || map.Groups.All(group => group.On(setup.Self) is null);
 
     /// <summary>Whether the node has had a placement before this start, or has been ready since.</summary>
@@ -210,7 +210,8 @@ internal sealed class NodeCondition(
         {
             null => null,
             { State: RegionNodeState.Active } =>
-                $"this node is new, and {former.Id} at {former.Address} does not answer. Start that node, remove it, or wait for ReplaceAfter",
+                $"this node is new, and {former.Id} at {former.Address} does not answer. Start that node, remove it, or wait for"
+                + " ReplaceAfter",
             _ => $"the replicas of {former.Id} at {former.Address} have not been rebuilt yet",
         };
     }

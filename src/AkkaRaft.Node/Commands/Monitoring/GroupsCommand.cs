@@ -69,9 +69,14 @@ internal static class GroupsCommand
     private static async Task ShowAsync(ClientCall call, string region, bool all)
     {
         var answer = await RegionChoice.AskAsync(call, region, new RegionRequest());
-        var others = string.Join(", ", answer.OtherRegions);
-        string[] hint = others.Length == 0 ? [] : ["", $"The host also runs {others}. Before you stop a node, leave out the name to see all."];
-        call.Print(string.Join(Environment.NewLine, [.. LinesOf(answer.Status, all), .. hint]), JsonOf(answer.Status));
+        List<string> lines = [.. LinesOf(answer.Status, all)];
+        if (answer.OtherRegions.Count > 0)
+        {
+            var others = string.Join(", ", answer.OtherRegions);
+            lines.AddRange(["", $"The host also runs {others}. Before you stop a node, leave out the name to check all regions."]);
+        }
+
+        call.Print(string.Join(Environment.NewLine, lines), JsonOf(answer.Status));
         call.Failed = answer.Status.Troubled.Any();
     }
 
