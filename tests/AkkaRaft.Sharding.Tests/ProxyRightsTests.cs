@@ -1,5 +1,6 @@
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Hosting;
 using AkkaRaft.Messages;
@@ -68,6 +69,45 @@ public sealed class ProxyRightsTests : IAsyncLifetime, IDisposable
 
         static async Task AssertDeniedAsync(Func<Task> call) =>
             Assert.Contains(ClientRights.Denied, (await Assert.ThrowsAnyAsync<RaftRequestException>(call)).Message);
+    }
+
+    [Fact]
+    public async Task Malformed_requests_and_unknown_groups_do_not_stop_a_node()
+    {
+        var view = await Cluster[1].ViewAsync(CancellationToken.None);
+        var serializer = new RaftMessageSerializer((ExtendedActorSystem)Cluster.SystemOf(Proxy));
+        var node = Cluster.SystemOf(Proxy).ActorSelection($"{Cluster.AddressOf(1)}/user/raft-region-wallets/node");
+        object[] valid =
+        [
+            new GetStatus(WithDigest: true),
+            new ClientMessage(new ProposeRequest(new OpenSession(TimeSpan.FromMinutes(1)))),
+            new ClientMessage(new QueryRequest(Query: null, Consistency.AtIndex(new LogIndex(1))) { Waited = TimeSpan.FromSeconds(1) }),
+        ];
+        int[] groups = [0, 0, 1, RegionGroup.Placement, 2, int.MinValue, int.MaxValue];
+        var random = new Random(1);
+
+        for (var round = 0; round < 3000; round++)
+        {
+            var message = valid[round % valid.Length];
+            var bytes = serializer.ToBinary(message);
+            bytes[random.Next(bytes.Length)] = (byte)random.Next(256);
+            var group = groups[random.Next(groups.Length)];
+            var item = new Proto.Item { Group = group, Manifest = serializer.Manifest(message), Data = ByteString.CopyFrom(bytes) };
+            node.Tell(Stamped(new Proto.Envelope { Items = new Proto.Items { All = { item } } }));
+        }
+
+        await node.Ask<LinkMessage>(Stamped(new Proto.Envelope { ReportRequest = new Proto.ReportRequest() }), Eventually.Patience);
+        await Cluster.DepositEverywhereAsync(1);
+        await Cluster.AwaitAsync(1, "healthy groups", status => !status.Troubled.Any());
+        Assert.False(Cluster.ExitCode.Task.IsCompleted);
+
+        LinkMessage Stamped(Proto.Envelope envelope)
+        {
+            envelope.Version = RegionSerializer.Format;
+            envelope.To = view.Self.Value;
+            envelope.History = view.Map!.History;
+            return new LinkMessage(envelope);
+        }
     }
 
     [Fact]

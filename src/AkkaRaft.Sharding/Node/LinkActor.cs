@@ -123,7 +123,19 @@ internal abstract class LinkActor : ReceiveActor, IWithTimers
         return isHandled;
     }
 
-    protected object Read(Proto.Item item) => _serializer.FromBinary(item.Data.ToByteArray(), item.Manifest);
+    /// <exception cref="SerializationException">The item is malformed.</exception>
+    protected object Read(Proto.Item item)
+    {
+        try
+        {
+            return _serializer.FromBinary(item.Data.ToByteArray(), item.Manifest);
+        }
+        catch (Exception cause) when (cause is not SerializationException)
+        {
+            // A client chooses these bytes, and any other exception would stop the host.
+            throw new SerializationException(FailureText.Of(cause), cause);
+        }
+    }
 
     /// <summary>Whether an envelope's items are for this process, and for the history that it knows.</summary>
     protected bool IsForHere(Proto.Envelope envelope, PlacementMap? map) =>

@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Client;
@@ -201,17 +202,23 @@ internal sealed class NodeActor : LinkActor
                 Peers.Send(proxy, new Proto.Envelope { Report = Report(new Proto.ReportRequest()) });
                 break;
             case { Items: { } items } when IsForHere(envelope, Serving):
-                foreach (var item in items.All.Where(IsRequest))
+                foreach (var item in items.All)
                 {
-                    Serve(proxy, item.Group, Read(item));
+                    Serve(proxy, item.Group, ReadRequest(item));
                 }
 
                 break;
         }
+    }
 
-        // Nothing else is even read. The servers check what each request may do.
-        static bool IsRequest(Proto.Item item) =>
-            item.Manifest is RaftMessageSerializer.ClientMessageManifest or RaftMessageSerializer.ServerRequestManifest;
+    /// <summary>Reads an item of a proxy, which can only be a request. The servers check what each request may do.</summary>
+    /// <exception cref="SerializationException">It is something else.</exception>
+    private object ReadRequest(Proto.Item item)
+    {
+        // Reading other messages could run further serializers.
+        var isRequest = item.Manifest is RaftMessageSerializer.ClientMessageManifest or RaftMessageSerializer.ServerRequestManifest;
+        var message = isRequest ? Read(item) : null;
+        return message is ClientMessage or ServerRequest ? message : throw new SerializationException("a proxy can send only requests");
     }
 
     private void OnBeat(Proto.Envelope envelope)
