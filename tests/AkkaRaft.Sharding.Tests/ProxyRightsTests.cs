@@ -111,6 +111,26 @@ public sealed class ProxyRightsTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_flood_of_requests_for_the_status_is_refused_and_leaves_room_for_operators()
+    {
+        var path = $"{Cluster.AddressOf(1)}/user/raft-region-wallets";
+        var region = Cluster.SystemOf(Proxy).ActorSelection(path);
+        using var thawed = new ManualResetEventSlim();
+        Cluster.Freeze(1, thawed);
+        var asked = Enumerable.Range(0, 33).Select(_ => region.Ask<RegionAnswer>(new RegionRequest(), Eventually.Patience)).ToList();
+
+        var first = await await Task.WhenAny(asked);
+        var ofOperator = Cluster.SystemOf(2).ActorSelection(path).Ask<RegionAnswer>(new RegionRequest(), Eventually.Patience);
+        thawed.Set();
+
+        Assert.Contains("clients have 32 requests", first.Refusal);
+        Assert.Equal(32, (await Task.WhenAll(asked)).Count(answer => answer.Refusal is null));
+        Assert.Null((await ofOperator).Refusal);
+        await Eventually.IsTrueAsync(
+            "room again", async () => (await region.Ask<RegionAnswer>(new RegionRequest(), Eventually.Patience)).Refusal is null);
+    }
+
+    [Fact]
     public async Task A_client_that_speaks_like_a_node_is_still_a_proxy()
     {
         var before = await Cluster[1].ViewAsync(CancellationToken.None);

@@ -31,6 +31,12 @@ internal sealed class RegionActor : ReceiveActor
     /// <summary>The name of the child that is the actor of the node, or of the proxy.</summary>
     public const string NodeName = "node";
 
+    /// <summary>
+    /// How many requests of clients about the region run at once. Each takes the thread of the groups on all nodes, so a flood would delay
+    /// their beats. One command of <c>akkaraft</c> needs half as many.
+    /// </summary>
+    private const int MaxRequestsOfClients = 32;
+
     private readonly RaftRegion _region;
     private readonly EntityRequests _requests;
     private readonly TimeSpan _timeout;
@@ -43,6 +49,7 @@ internal sealed class RegionActor : ReceiveActor
     private IActorRef _node = ActorRefs.Nobody;
     private IActorRef? _downloads;
     private long _unheardFailures;
+    private int _requestsOfClients;
 
     /// <summary>Gets <see cref="Akka.Done"/> when the last lane has ended. Null until the host stops.</summary>
     private IActorRef? _awaitsDrain;
@@ -115,6 +122,7 @@ internal sealed class RegionActor : ReceiveActor
         Receive<Drain>(_ => OnDrain());
         Receive<BackupEnded>(ended => _node.Tell(ended));
         Receive<RegionRequest>(OnRegionRequest);
+        Receive<ClientAnswered>(_ => _requestsOfClients--);
         Receive<ListStateMachines>(_ => Sender.Tell(HostedServers.Of(Context.System).Listed));
         Receive<BackupQuery>(OnBackupQuery);
 
@@ -143,15 +151,13 @@ internal sealed class RegionActor : ReceiveActor
 
     private void OnRegionRequest(RegionRequest request)
     {
-        if (_clientRights.WhyDenied(request, Sender) is { } why)
+        var isClient = ClientAddress.IsClient(Sender);
+        var whyBusy = isClient && _requestsOfClients == MaxRequestsOfClients
+            ? $"clients have {MaxRequestsOfClients} requests for this region's status under way on this node. Try again"
+            : null;
+        if ((_clientRights.WhyDenied(request, Sender) ?? whyBusy) is { } why)
         {
             Sender.Tell(new RegionAnswer(new RegionStatus(_region.Name, "", [], []), why));
-            return;
-        }
-
-        if (GroupLookup.IsAsked(request))
-        {
-            GroupLookup.AnswerAsync(_region, request).PipeTo(Sender);
             return;
         }
 
@@ -160,7 +166,13 @@ internal sealed class RegionActor : ReceiveActor
             LogAct(request);
         }
 
-        AnswerAsync(request).PipeTo(Sender);
+        var answering = GroupLookup.IsAsked(request) ? GroupLookup.AnswerAsync(_region, request) : AnswerAsync(request);
+        answering.PipeTo(Sender);
+        if (isClient)
+        {
+            _requestsOfClients++;
+            answering.PipeTo(Self, success: _ => new ClientAnswered(), failure: _ => new ClientAnswered());
+        }
     }
 
     private void OnBackupQuery(BackupQuery query)
@@ -366,6 +378,8 @@ internal sealed class RegionActor : ReceiveActor
     }
 
     private readonly record struct Lane(IActorRef Sender, int Group, string Entity);
+
+    private sealed record ClientAnswered : IDeadLetterSuppression;
 
     private sealed record RequestEnded(Lane Lane, object Reply) : IDeadLetterSuppression;
 }

@@ -48,6 +48,9 @@ internal sealed class NodeActor : LinkActor
     private IActorRef? _awaitsHandOver;
     private bool _isClosed;
 
+    /// <summary>It is kept until the next tick. A report reads all replicas, so a flood of requests would delay the beats.</summary>
+    private Proto.Report? _reportForProxies;
+
     public NodeActor(NodeSetup setup, CallQueue calls, HandlerGate handlers)
         : base(setup, calls)
     {
@@ -199,7 +202,8 @@ internal sealed class NodeActor : LinkActor
                 break;
             case { ReportRequest: not null }:
                 // The proxy's own request could pause the event handlers.
-                Peers.Send(proxy, new Proto.Envelope { Report = Report(new Proto.ReportRequest()) });
+                _reportForProxies ??= Report(new Proto.ReportRequest());
+                Peers.Send(proxy, new Proto.Envelope { Report = _reportForProxies });
                 break;
             case { Items: { } items } when IsForHere(envelope, Serving):
                 foreach (var item in items.All)
@@ -332,6 +336,7 @@ internal sealed class NodeActor : LinkActor
 
     protected override void OnTick()
     {
+        _reportForProxies = null;
         if (_core.Maps.Latest is null && _admission.TryForm(Context.System.Scheduler.Now) is { } first)
         {
             Offer(first, isNews: true);

@@ -35,8 +35,16 @@ internal static class RegionChoice
         (await StateMachineChoice.ListAsync(call.Client.System, call.Contacts, name: null, call.Timeout)).Regions;
 
     /// <summary>Returns a region's status, even if it is not formed yet.</summary>
-    public static async Task<RegionStatus> StatusAsync(ClientCall call, string region) =>
-        (await FirstAnswerAsync(call, region, new RegionRequest())).Answer.Status;
+    public static async Task<RegionStatus> StatusAsync(ClientCall call, string region)
+    {
+        var answer = (await FirstAnswerAsync(call, region, new RegionRequest())).Answer;
+        if (answer.Refusal is not null)
+        {
+            ThrowIfRefused(answer, ExitCodes.Failure);
+        }
+
+        return answer.Status;
+    }
 
     /// <exception cref="NodeException">The command does not work on a region, or not with this choice.</exception>
     public static void Check(ClientCall call, RegionScope scope, string region, bool hasGroup)
