@@ -11,6 +11,7 @@ using AkkaRaft.Sharding.Wire;
 using AkkaRaft.Testing;
 using AkkaRaft.Wire;
 using Google.Protobuf;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Proto = AkkaRaft.Sharding.Wire.Proto;
 
 namespace AkkaRaft.Sharding.Tests;
@@ -69,6 +70,16 @@ public sealed class ProxyRightsTests : IAsyncLifetime, IDisposable
 
         static async Task AssertDeniedAsync(Func<Task> call) =>
             Assert.Contains(ClientRights.Denied, (await Assert.ThrowsAnyAsync<RaftRequestException>(call)).Message);
+    }
+
+    [Fact]
+    public async Task It_reports_a_certificate_that_it_cannot_load()
+    {
+        await Cluster.AwaitHealthAsync(Proxy, HealthStatus.Healthy);
+
+        await File.WriteAllTextAsync(_tls.FileOf("app.pem"), "not a certificate");
+
+        await Cluster.AwaitHealthAsync(Proxy, HealthStatus.Degraded, "certificate_not_loaded");
     }
 
     [Fact]

@@ -70,7 +70,7 @@ internal sealed class NodeActor : LinkActor
         _replicas = new ReplicaActors(Context, setup, _core.Replicas, _services);
         _placement = new PlacementClient(ClientOf(RegionGroup.Placement));
         _admission = new NodeAdmission(setup, Peers);
-        _condition = new NodeCondition(setup, _core, Peers, CertificateInUse.OfRemoting(system), Exposure.Of(system), Log);
+        _condition = new NodeCondition(setup, _core, Peers, new HostProblems(system, setup, Log));
         _metrics = new RegionMetrics(_core.Replicas, Peers, series);
 
         // From clients outside the region.
@@ -350,7 +350,7 @@ internal sealed class NodeActor : LinkActor
         _core.OnTick();
         _handlers.OnTick(Peers.Now);
         Client.OnTick();
-        _condition.OnTick(Context.System.Scheduler.Now, _core.Maps.Current);
+        _condition.OnTick(_core.Maps.Current);
         _metrics.OnNodeProblems(_condition.Problems.All);
         _setup.Journal.Tell(new CheckJournal());
         if (_awaitsHandOver is { } waiting && _core.HasHandedOver)

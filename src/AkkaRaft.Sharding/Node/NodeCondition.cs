@@ -1,8 +1,6 @@
-using Akka.Event;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Remoting;
-using AkkaRaft.Security;
 using AkkaRaft.Server.Health;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Links;
@@ -11,10 +9,8 @@ using AkkaRaft.Sharding.Replicas;
 
 namespace AkkaRaft.Sharding.Node;
 
-/// <summary>Describes a node for the health checks, and keeps the problems that belong to the node and not to one of its groups.</summary>
-internal sealed class NodeCondition(
-    NodeSetup setup, NodeCore core, PeerNodes peers, IReadOnlyList<ICertificateSource> certificates, Exposure exposure,
-    ILoggingAdapter log)
+/// <summary>Describes a node for the health checks.</summary>
+internal sealed class NodeCondition(NodeSetup setup, NodeCore core, PeerNodes peers, HostProblems ofHost)
 {
     public const string OneCopy =
         $"the region has one copy of its data, because {nameof(RaftRegionOptions.SingleNode)} is set. Do not use that in production";
@@ -27,10 +23,6 @@ internal sealed class NodeCondition(
     /// </summary>
     private static readonly TimeSpan CountInterval = TimeSpan.FromSeconds(2);
 
-    private readonly ProblemLog _log = new(
-        began: problem => log.Warning("{Region}: {Kind}: {Problem}", setup.Name, problem.Kind, problem.Description),
-        ended: kind => log.Info("{Region}: the problem {Kind} has ended", setup.Name, kind));
-
     /// <summary>Whether the node has no data yet. It may then be any silent node, with an empty disk and a new address.</summary>
     private bool _isNew = setup.Map is not { } map || map.Groups.All(group => group.On(setup.Self) is null);
 
@@ -38,7 +30,7 @@ internal sealed class NodeCondition(
     private bool _isEstablished = setup.Map is not null;
     private TimeSpan _nextCount;
 
-    public ReportedProblems Problems { get; } = new();
+    public ReportedProblems Problems => ofHost.Reported;
 
     public string? JournalFailure => Describe(ProblemKind.JournalFails);
 
@@ -60,7 +52,7 @@ internal sealed class NodeCondition(
         IsNew = IsFounding(map),
     };
 
-    public void OnTick(DateTimeOffset now, PlacementMap? map)
+    public void OnTick(PlacementMap? map)
     {
         if (_isNew && map is not null && core.Replicas.All.Any() && WhyWaiting(map) is null)
         {
@@ -82,11 +74,8 @@ internal sealed class NodeCondition(
             }
         }
 
-        Problems.Update(ProblemKind.CertificateExpires, CertificateInUse.WhatExpires(certificates, setup.Self.Name, now));
-        Problems.Update(ProblemKind.CertificateNotLoaded, CertificateInUse.WhatIsNotLoaded(certificates, setup.Self.Name));
         Problems.Update(ProblemKind.Downed, peers.Cluster.IsDowned ? DownedNode.Description : null);
-        Problems.Update(ProblemKind.Exposed, exposure.Problem?.Description);
-        _log.Update([.. Problems.All]);
+        ofHost.OnTick();
     }
 
     /// <summary>Whether the node has just formed an empty region, whose groups are still electing their first leaders.</summary>

@@ -18,6 +18,7 @@ internal sealed class ProxyActor : LinkActor
 {
     private readonly LinkSetup _setup;
     private readonly IReadOnlyList<Address> _contacts;
+    private readonly HostProblems _problems;
 
     /// <param name="setup">The region's name and settings.</param>
     /// <param name="calls">The calls of this process.</param>
@@ -27,9 +28,10 @@ internal sealed class ProxyActor : LinkActor
     {
         _setup = setup;
         _contacts = contacts;
+        _problems = new HostProblems(Context.System, setup, Log);
         Receive<GetNodeView>(get => Sender.Tell(View(get.Request)));
         Receive<IsReady>(_ => Sender.Tell(Client.Map is { } map && map.Groups.Skip(1).All(ReachesMajority)));
-        Receive<GetCondition>(_ => Sender.Tell(Describe()));
+        Receive<GetCondition>(_ => Sender.Tell(Describe() with { Warnings = [.. _problems.Reported.All] }));
     }
 
     private IReadOnlyList<Address> Contacts => _contacts.Count > 0 ? _contacts : Peers.Cluster.Expected();
@@ -88,6 +90,7 @@ internal sealed class ProxyActor : LinkActor
 
         UpdateLinks();
         Client.OnTick();
+        _problems.OnTick();
     }
 
     protected override void AddNews(Proto.Beat beat) => beat.MapVersion = Client.Map?.Version ?? 0;
