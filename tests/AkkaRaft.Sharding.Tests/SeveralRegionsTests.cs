@@ -21,7 +21,7 @@ public sealed class SeveralRegionsTests
         cluster.Hocon = $"akka-raft {{ backup-directory = {HoconText.Quote(folder)}, backup-interval = 5s }}";
 
         await UpgradeAsync(3);
-        await cluster.AwaitHealthAsync(3, HealthStatus.Degraded, $"'{added}' is new, and takes no commands yet");
+        await cluster.AwaitHealthAsync(3, HealthStatus.Degraded, $"'{added}' takes no commands on this host yet");
         Assert.Equal(["wallets"], (await RaftRegion.BackupAllAsync(cluster.SystemOf(3), Stream.Null)).Select(saved => saved.Region));
         await AwaitBackupAsync("wallets");
         var alone = RaftRegion.Get(cluster.SystemOf(3), added);
@@ -46,13 +46,26 @@ public sealed class SeveralRegionsTests
         {
             await cluster.StopAsync(node);
             await LaunchAsync(cluster, node, added);
-            await cluster.AwaitHealthAsync(node, HealthStatus.Degraded, "takes no commands yet");
+            await cluster.AwaitHealthAsync(node, HealthStatus.Degraded, "takes no commands on this host yet");
         }
 
         Task AwaitBackupAsync(params string[] regions) => Eventually.IsTrueAsync(
             $"a scheduled backup of {string.Join(" and ", regions)}",
             () => Directory.GetFiles(folder, "*.backup")
                 .Any(file => RaftRegionData.InspectBackup(file).Select(saved => saved.Region).SequenceEqual(regions)));
+    }
+
+    [Fact]
+    public async Task A_front_end_can_get_the_proxy_of_a_new_region_before_any_node_runs_it()
+    {
+        await using var cluster = new RegionCluster(groups: 2);
+        await cluster.StartAsync(1, 2, 3);
+        cluster.ConfigureAkka = akka =>
+            akka.WithRaftRegionProxy<string>("stock", cluster.Extractor, proxy => proxy.ContactPoints.Add(cluster.AddressOf(1)));
+
+        await cluster.LaunchProxyAsync(9, 1);
+
+        await cluster.AwaitHealthAsync(9, HealthStatus.Degraded, "'stock' takes no commands on this host yet: no node of the region");
     }
 
     [Fact]

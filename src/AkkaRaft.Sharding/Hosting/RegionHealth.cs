@@ -21,7 +21,7 @@ internal sealed class RegionHealth(HostedRegion region) : HostHealth
         }
 
         var why = condition.WhyWaiting ?? "its groups are electing their first leaders";
-        var notice = $"'{region.Name}' is new, and takes no commands yet: {why}";
+        var notice = $"'{region.Name}' takes no commands on this host yet: {why}";
         return new HostCondition([]) { Notice = notice, Warnings = condition.Warnings };
     }
 

@@ -155,7 +155,7 @@ internal sealed class ProxyActor : LinkActor
     {
         if (WhyWaiting() is { } why)
         {
-            return HostCondition.Waiting(why) with { IsNew = IsUnformed };
+            return HostCondition.Waiting(why) with { IsNew = Client.Map is null };
         }
 
         var map = Client.Map!;

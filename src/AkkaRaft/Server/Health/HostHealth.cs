@@ -149,7 +149,7 @@ internal sealed record HostCondition(IReadOnlyList<ServerCondition> Servers)
     /// </summary>
     public IReadOnlyList<string> ShortOfVoters { get; init; } = [];
 
-    /// <summary>Whether this is a region that has not existed before, and has not been ready yet.</summary>
+    /// <summary>Whether this is a region that has never been ready on this host, and may not exist anywhere yet.</summary>
     public bool IsNew { get; init; }
 
     /// <summary>A warning about a region as a whole, or null.</summary>
