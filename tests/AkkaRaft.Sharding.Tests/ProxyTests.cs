@@ -135,6 +135,20 @@ public sealed class ProxyTests
     }
 
     [Fact]
+    public async Task A_proxy_that_another_has_displaced_from_its_address_says_so()
+    {
+        await using var cluster = new RegionCluster(groups: 1);
+        await cluster.StartAsync(1, 2, 3);
+        await cluster.LaunchProxyAsync(Proxy, 1);
+        await cluster.AwaitHealthAsync(Proxy, HealthStatus.Healthy);
+
+        cluster.Hocon = $"akka.remote.dot-netty.tcp.public-port = {cluster.Hosts.PortOf(Proxy)}";
+        await cluster.LaunchProxyAsync(8, 1);
+
+        await cluster.AwaitHealthAsync(Proxy, HealthStatus.Unhealthy, "has quarantined this host. Restart it");
+    }
+
+    [Fact]
     public async Task A_proxy_with_another_extractor_stops_its_host()
     {
         await using var cluster = new RegionCluster();

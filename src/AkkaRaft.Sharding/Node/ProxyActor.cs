@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Akka.Remote;
 using AkkaRaft.Client;
 using AkkaRaft.Messages;
 using AkkaRaft.Security;
@@ -20,6 +21,9 @@ internal sealed class ProxyActor : LinkActor
     private readonly IReadOnlyList<Address> _contacts;
     private readonly HostProblems _problems;
 
+    /// <summary>The last node that has refused this actor system because of a quarantine, or null.</summary>
+    private Address? _quarantinedBy;
+
     /// <param name="setup">The region's name and settings.</param>
     /// <param name="calls">The calls of this process.</param>
     /// <param name="contacts">Where to look for the nodes. If there are none, Akka.Cluster knows.</param>
@@ -29,6 +33,7 @@ internal sealed class ProxyActor : LinkActor
         _setup = setup;
         _contacts = contacts;
         _problems = new HostProblems(Context.System, setup, Log);
+        Receive<ThisActorSystemQuarantinedEvent>(refused => _quarantinedBy = refused.RemoteAddress);
         Receive<GetNodeView>(get => Sender.Tell(View(get.Request)));
         Receive<IsReady>(_ => Sender.Tell(Client.Map is { } map && map.Groups.Skip(1).All(ReachesMajority)));
         Receive<GetCondition>(_ => Sender.Tell(Describe() with { Warnings = [.. _problems.Reported.All] }));
@@ -40,6 +45,12 @@ internal sealed class ProxyActor : LinkActor
 
     /// <summary>Whether a node answers, but none has ever had a placement for this proxy. Silence could be a wrong address.</summary>
     private bool IsUnformed => Client.Map is null && Peers.All.Any(peer => peer.IsUp);
+
+    protected override void PreStart()
+    {
+        base.PreStart();
+        Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));
+    }
 
     protected override void OnEnvelope(Proto.Envelope envelope)
     {
@@ -114,8 +125,13 @@ internal sealed class ProxyActor : LinkActor
             return $"the proxy of '{_setup.Name}' has found no member of its Akka.Cluster{role}";
         }
 
-        return $"no node of the region '{_setup.Name}' answers at {string.Join(", ", tried)}";
+        return $"no node of the region '{_setup.Name}' answers at {string.Join(", ", tried)}{QuarantineAdvice()}";
     }
+
+    /// <summary>Akka.Remote takes a second system with the same address for a restart, and bans the first one for good.</summary>
+    private string QuarantineAdvice() => Peers.All.Any(peer => !peer.IsUp && peer.Address == _quarantinedBy)
+        ? $". {_quarantinedBy} has quarantined this host. Restart it, and check that no other process has the address {Peers.Cluster.Self}"
+        : "";
 
     /// <exception cref="RaftConfigurationException">The extractor is not the region's. That stops the host.</exception>
     private void Adopt(PlacementMap map)
@@ -164,7 +180,8 @@ internal sealed class ProxyActor : LinkActor
             WhyNoLeader = ReachesMajority(map[group]) ? null : $"most nodes of group {group} are unreachable",
         });
         var silent = map.Holders().Where(node => !Peers.IsUp(node)).Select(node => $"{node} at {Peers.AddressOf(node)}").ToList();
-        return new HostCondition([.. groups]) { Notice = silent.Count > 0 ? $"there is no answer from {string.Join(", ", silent)}" : null };
+        var notice = silent.Count > 0 ? $"there is no answer from {string.Join(", ", silent)}{QuarantineAdvice()}" : null;
+        return new HostCondition([.. groups]) { Notice = notice };
     }
 
     private NodeView View(Proto.ReportRequest request)
