@@ -56,7 +56,13 @@ public sealed class SingleNodeTests
     [Fact, Trait("Lane", "nightly-applications")]
     public async Task Its_data_moves_to_three_nodes_and_back_only_through_a_backup()
     {
-        await using var cluster = new RegionCluster { Configure = (region, _) => region.SingleNode = true };
+        await using var cluster = new RegionCluster();
+        cluster.Configure = (region, _) =>
+        {
+            // The host lacks the role that the nodes have in production, and must not become a proxy.
+            region.Role = "data";
+            region.SingleNode = true;
+        };
         await cluster.StartAsync(1);
         await cluster.LaunchProxyAsync(9, 1);
         await cluster.DepositEverywhereAsync(9);

@@ -73,8 +73,12 @@ internal sealed class HostedRegion(
     public RaftClient ClientOf(int group) => Running.Clients[group] ??= Running.CreateClient(group);
 
     /// <summary>Whether this host has no replicas: it has asked for a proxy, or lacks the region's role.</summary>
-    public bool IsProxyIn(ActorSystem system) =>
-        options.IsProxy || (options.Role is { } role && ClusterMembers.IsIn(system) && !Cluster.Get(system).SelfRoles.Contains(role));
+    public bool IsProxyIn(ActorSystem system) => options switch
+    {
+        { IsProxy: true } => true,
+        { SingleNode: false, Role: { } role } => ClusterMembers.IsIn(system) && !Cluster.Get(system).SelfRoles.Contains(role),
+        _ => false,
+    };
 
     public Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver resolver)
     {
