@@ -1,4 +1,5 @@
 using Akka.Cluster.Sharding;
+using Akka.Hosting;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.TestKit;
 
@@ -33,7 +34,7 @@ public sealed class RegionSpec() : RaftTestKit(stateMachine: () => RaftEntity.Fo
     public void The_regions_actor_takes_envelopes()
     {
         Wallets.Actor.Tell(new ShardingEnvelope("ann", new Deposit(5m)), TestActor);
-        Wallets.Actor.Tell(new ShardingEnvelope("ann", new Balance()), TestActor);
+        ActorRegistry.For(Sys).Get<Wallet>().Tell(new ShardingEnvelope("ann", new Balance()), TestActor);
 
         Assert.Equal(5m, ExpectMsg<Raft.Committed>(TimeSpan.FromSeconds(10)).Result);
         Assert.Equal(5m, ExpectMsg<Raft.Answered>().Result);

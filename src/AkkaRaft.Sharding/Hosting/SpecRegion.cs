@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
+using Akka.Hosting;
 using AkkaRaft.Messages;
 
 namespace AkkaRaft.Sharding.Hosting;
@@ -28,6 +29,7 @@ internal sealed class SpecRegion : IRegionBackend
         var settings = RaftClientSettings.From(system.Settings.Config) with { Timeout = client.Timeout };
         var props = RegionActor.PropsOf(new RaftRegion(this), extractor, entity, client.Codec, settings);
         Actor = system.ActorOf(props, RegionRequest.ActorNameOf(name));
+        ActorRegistry.For(system).TryRegister(entity, Actor);
     }
 
     public string Name { get; }
