@@ -1,3 +1,4 @@
+using Akka.Cluster;
 using Akka.Hosting;
 using AkkaRaft.Testing;
 using Microsoft.Data.Sqlite;
@@ -22,7 +23,8 @@ public sealed class SeveralRegionsTests
 
         await UpgradeAsync(3);
         await cluster.AwaitHealthAsync(3, HealthStatus.Degraded, $"'{added}' takes no commands on this host yet");
-        Assert.Equal(["wallets"], (await RaftRegion.BackupAllAsync(cluster.SystemOf(3), Stream.Null)).Select(saved => saved.Region));
+        var backup = await RaftRegion.BackupAllAsync(cluster.SystemOf(3), Stream.Null).WaitAsync(Eventually.Patience);
+        Assert.Equal(["wallets"], backup.Select(saved => saved.Region));
         await AwaitBackupAsync("wallets");
         var alone = RaftRegion.Get(cluster.SystemOf(3), added);
         var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => alone.BackupAsync(Stream.Null));
@@ -30,13 +32,17 @@ public sealed class SeveralRegionsTests
 
         // The formation must not take this node out of service either.
         await UpgradeAsync(2);
-        await cluster.StopAsync(1);
+        await cluster.StopAsync(1).WaitAsync(Eventually.Patience);
+        (HealthStatus Status, string Words) health = default;
         var last = LaunchAsync(cluster, 1, added);
-        while (!last.IsCompleted || (await alone.StatusAsync()).Groups is not [_, ..] groups || groups.Any(group => group.Leader is null))
-        {
-            Assert.NotEqual(HealthStatus.Unhealthy, (await cluster.Hosts[3].HealthAsync(added)).Status);
-            await Task.Delay(5);
-        }
+        await Eventually.IsTrueAsync(
+            () => $"the formation: {health}. The log ends with: {string.Join('\n', cluster.Log.Distinct().TakeLast(30))}",
+            async () =>
+            {
+                health = await cluster.Hosts[3].HealthAsync(added);
+                Assert.NotEqual(HealthStatus.Unhealthy, health.Status);
+                return health.Status == HealthStatus.Healthy;
+            });
 
         await last;
         await cluster.AwaitHealthAsync(3, HealthStatus.Healthy);
@@ -44,9 +50,13 @@ public sealed class SeveralRegionsTests
 
         async Task UpgradeAsync(int node)
         {
-            await cluster.StopAsync(node);
+            await cluster.StopAsync(node).WaitAsync(Eventually.Patience);
             await LaunchAsync(cluster, node, added);
             await cluster.AwaitHealthAsync(node, HealthStatus.Degraded, "takes no commands on this host yet");
+
+            // These hosts have no seed nodes. One that is still joining the next host would never get in if that restarted.
+            var members = Cluster.Get(cluster.SystemOf(node));
+            await Eventually.IsTrueAsync("the node to join", () => members.SelfMember.Status == MemberStatus.Up);
         }
 
         Task AwaitBackupAsync(params string[] regions) => Eventually.IsTrueAsync(
