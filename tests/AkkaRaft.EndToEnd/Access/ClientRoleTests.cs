@@ -89,6 +89,7 @@ public sealed class ClientRoleTests
         using var folder = new TemporaryFolder();
         await using var joining = AsClient(nodes, Ports.Row(1), akka => akka
             .WithClustering(new ClusterOptions { SeedNodes = [nodes.Address] })
+            .AddHocon("akka-raft.allow-json-payloads = on", HoconAddMode.Prepend)
             .AddHocon(ClusterSharding.DefaultConfig(), HoconAddMode.Append));
         await joining.StartAsync();
         await AssertRefusedAsync(nodes, "a message for /system/cluster/core/daemon");
@@ -115,8 +116,12 @@ public sealed class ClientRoleTests
         // An envelope gets to the entity's checks, unless its content could be of any type.
         var plain = await region.Ask<Raft.Rejected>(new ShardingEnvelope(RegionNodes.Entity, "text"), Eventually.Patience);
         Assert.Contains("System.String", plain.Message);
-        var asJson = new Raft.Propose(new ShardingEnvelope(RegionNodes.Entity, new Uri("https://example.org")));
-        Assert.Contains("lets the sender choose the type", (await region.Ask<Raft.Rejected>(asJson, Eventually.Patience)).Message);
+        var withJson = new ShardingEnvelope(RegionNodes.Entity, new Uri("https://example.org"));
+        var inAkkasFormat = new Command(ClientPayloads.ShardingSerializerId, "a", joining.System.Serialization.Serialize(withJson));
+        foreach (var request in new object[] { new Raft.Propose(withJson), new AskMessage("", new ProposeRequest(inAkkasFormat), null) })
+        {
+            Assert.Contains("lets the sender choose the type", (await region.Ask<Raft.Rejected>(request, Eventually.Patience)).Message);
+        }
     }
 
     [Theory]
