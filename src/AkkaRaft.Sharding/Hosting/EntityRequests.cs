@@ -54,7 +54,8 @@ internal sealed class EntityRequests(RaftRegion region, IMessageExtractor extrac
         try
         {
             // A remote sender gets the leader's bytes. Writing the result again would name its class, and not the declared type.
-            return await (request.IsRemote ? CallAsync<Payload?>(request) : CallAsync<object?>(request)).ConfigureAwait(false);
+            var call = request.IsRemote ? CallAsync<Payload?>(request) : CallAsync<object?>(request);
+            return await call.ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is RaftRequestException or SerializationException or ObjectDisposedException)
         {

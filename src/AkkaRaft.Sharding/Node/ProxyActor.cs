@@ -35,13 +35,16 @@ internal sealed class ProxyActor : LinkActor
         _problems = new HostProblems(Context.System, setup, Log);
         Receive<ThisActorSystemQuarantinedEvent>(refused => _quarantinedBy = refused.RemoteAddress);
         Receive<GetNodeView>(get => Sender.Tell(View(get.Request)));
-        Receive<IsReady>(_ => Sender.Tell(Client.Map is { } map && map.Groups.Skip(1).All(ReachesMajority)));
+        Receive<IsReady>(_ => Sender.Tell(ReachesAllGroups));
         Receive<GetCondition>(_ => Sender.Tell(Describe() with { Warnings = [.. _problems.Reported.All] }));
     }
 
     private IReadOnlyList<Address> Contacts => _contacts.Count > 0 ? _contacts : Peers.Cluster.Expected();
 
     private IEnumerable<PlacedNode> Reachable => Client.Map?.Nodes.Where(node => Peers.IsUp(node.Id)) ?? [];
+
+    /// <summary>The placement group comes first, and does not count, because a proxy never calls it.</summary>
+    private bool ReachesAllGroups => Client.Map is { } map && map.Groups.Skip(1).All(ReachesMajority);
 
     /// <summary>Whether a node answers, but none has ever had a placement for this proxy. Silence could be a wrong address.</summary>
     private bool IsUnformed => Client.Map is null && Peers.All.Any(peer => peer.IsUp);
