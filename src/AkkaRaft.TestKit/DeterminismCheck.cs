@@ -4,6 +4,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Messages;
 using AkkaRaft.Rules;
 using AkkaRaft.Server.Applying;
+using AkkaRaft.Tables;
 using AkkaRaft.Wire;
 using AkkaRaft.Wire.Json;
 
@@ -44,13 +45,17 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
         var copy = code();
         var shared = HashOrder.ObjectsOf(replayed);
         var rules = 1;
+
+        // An instance may keep an opened table in a field, so its tables must be the same object in each step.
+        using var tables = new TableState(new MemoryRows());
+        using var tablesOfCopy = new TableState(new MemoryRows());
         foreach (var step in _steps)
         {
             switch (step)
             {
                 case OtherStep other:
-                    ReplayContext.GiveTo(replayed, step.Answers, codec);
-                    ReplayContext.GiveTo(copy, step.Answers, codec);
+                    ReplayContext.GiveTo(replayed, tables, step.Answers, codec);
+                    ReplayContext.GiveTo(copy, tablesOfCopy, step.Answers, codec);
                     other.Run(replayed);
                     other.Run(copy);
                     rules = other.ActivatedRules ?? rules;
@@ -62,16 +67,16 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
                     }
 
                     HashOrder.Reverse(copy, shared);
-                    ApplyToBoth(command, replayed, copy);
+                    ApplyToBoth(command, replayed, tables, copy, tablesOfCopy);
                     break;
             }
         }
     }
 
-    private void ApplyToBoth(CommandStep step, IStateMachine replayed, IStateMachine copy)
+    private void ApplyToBoth(CommandStep step, IStateMachine replayed, TableState tables, IStateMachine copy, TableState tablesOfCopy)
     {
-        var context = ReplayContext.GiveTo(replayed, step.Answers, codec);
-        var contextOfCopy = ReplayContext.GiveTo(copy, step.Answers, codec);
+        var context = ReplayContext.GiveTo(replayed, tables, step.Answers, codec);
+        var contextOfCopy = ReplayContext.GiveTo(copy, tablesOfCopy, step.Answers, codec);
         var command = step.Read();
         var result = DigestOf(replayed.Apply(step.Index, command), command);
         var resultOfCopy = DigestOf(copy.Apply(step.Index, step.Read()), command);
@@ -83,6 +88,11 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
         if (StateDigests.Of(replayed) != StateDigests.Of(copy))
         {
             throw Different("state");
+        }
+
+        if (tables.Totals != tablesOfCopy.Totals)
+        {
+            throw Different("change of its tables");
         }
 
         if (!context.Requests.SequenceEqual(contextOfCopy.Requests))

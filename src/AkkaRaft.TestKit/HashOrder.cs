@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Collections.Immutable;
 using System.Reflection;
+using AkkaRaft.Tables;
 using AkkaRaft.Wire.Json;
 
 namespace AkkaRaft.TestKit;
@@ -38,8 +39,8 @@ internal sealed class HashOrder
     /// <returns>The value, or its replacement if it is immutable.</returns>
     private object? Visit(object? value, int depth)
     {
-        if (value is null or string or byte[] or Delegate or Enum or RaftTestKitBase or IStateMachineContext || depth > MaxDepth
-            || !_visited.Add(value))
+        if (value is null or string or byte[] or Delegate or Enum or RaftTestKitBase or IStateMachineContext or TableState
+            || depth > MaxDepth || !_visited.Add(value))
         {
             return value;
         }

@@ -1,9 +1,10 @@
 using AkkaRaft.Rules;
+using AkkaRaft.Tables;
 
 namespace AkkaRaft.TestKit;
 
 /// <summary>What a state machine has learned from its context during one step. A replay must get the same answers.</summary>
-internal sealed record ContextAnswers(DateTimeOffset Now, IReadOnlyList<TimerAnswer> Timers);
+internal sealed record ContextAnswers(DateTimeOffset Now, IReadOnlyList<TimerAnswer> Timers, IReadOnlyList<StoredRow> Rows);
 
 internal readonly record struct TimerAnswer(string Name, bool IsActive);
 
@@ -11,6 +12,7 @@ internal readonly record struct TimerAnswer(string Name, bool IsActive);
 internal sealed class RecordingContext(IStateMachineContext server) : IStateMachineContext, IStateMachineTimers, IGroupContext
 {
     private List<TimerAnswer> _answers = [];
+    private List<StoredRow> _rows = [];
 
     public IStateMachineContext Server => server;
 
@@ -21,10 +23,17 @@ internal sealed class RecordingContext(IStateMachineContext server) : IStateMach
     /// <summary>Returns the answers since the last call.</summary>
     public ContextAnswers TakeAnswers()
     {
-        var taken = new ContextAnswers(Now, _answers);
+        var taken = new ContextAnswers(Now, _answers, _rows);
         _answers = [];
+        _rows = [];
         return taken;
     }
+
+    public void OnRead(StoredRow row) => _rows.Add(row);
+
+    public TableRows<TKey, TValue> Open<TKey, TValue>(Table<TKey, TValue> table)
+        where TKey : notnull
+        where TValue : notnull => server.Open(table);
 
     public void Publish(object @event) => server.Publish(@event);
 

@@ -31,6 +31,7 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
         {
             _context = new RecordingContext(value);
             record.Context = value as StateMachineContext;
+            record.Context?.Tables.OnRead = _context.OnRead;
             (inner as IWithContext)?.Context = _context;
         }
     }

@@ -1,12 +1,14 @@
 using AkkaRaft.Messages;
 using AkkaRaft.Rules;
+using AkkaRaft.Tables;
 using AkkaRaft.Wire;
 using AkkaRaft.Wire.Json;
 
 namespace AkkaRaft.TestKit;
 
 /// <summary>The context for one step of a <see cref="DeterminismCheck"/>. It repeats a server's answers, and lists the requests.</summary>
-internal sealed class ReplayContext(ContextAnswers? answers, PayloadCodec codec) : IStateMachineContext, IStateMachineTimers, IGroupContext
+internal sealed class ReplayContext(ContextAnswers? answers, PayloadCodec codec, TableState tables)
+    : IStateMachineContext, IStateMachineTimers, IGroupContext
 {
     private readonly List<TimerAnswer> _unasked = [.. answers?.Timers ?? []];
 
@@ -19,12 +21,22 @@ internal sealed class ReplayContext(ContextAnswers? answers, PayloadCodec codec)
     /// </summary>
     public List<string> Requests { get; } = [];
 
-    public static ReplayContext GiveTo(IStateMachine machine, ContextAnswers? answers, PayloadCodec codec)
+    /// <summary>Prepares an instance for a step. Its tables get only the rows that the server has read in that step.</summary>
+    public static ReplayContext GiveTo(IStateMachine machine, TableState tables, ContextAnswers? answers, PayloadCodec codec)
     {
-        var context = new ReplayContext(answers, codec);
+        // If a row was read twice, the first read counts: a migration may have written it since.
+        var rows = new MemoryRows();
+        rows.Write(answers?.Rows.Reverse() ?? []);
+        tables.Replace(rows, totals: default);
+        tables.Begin(TableAccess.Migration);
+        var context = new ReplayContext(answers, codec, tables);
         (machine as IWithContext)?.Context = context;
         return context;
     }
+
+    public TableRows<TKey, TValue> Open<TKey, TValue>(Table<TKey, TValue> table)
+        where TKey : notnull
+        where TValue : notnull => new(table, tables);
 
     public void Publish(object @event) => Requests.Add($"publish {DigestOf(@event)}");
 

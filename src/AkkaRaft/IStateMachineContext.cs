@@ -1,20 +1,21 @@
 namespace AkkaRaft;
 
 /// <summary>
-/// A state machine that uses the time, timers or events. <see cref="StateMachine{TState, TCommand, TQuery}"/> implements this interface.
+/// A state machine that uses the time, timers, events or tables. <see cref="StateMachine{TState, TCommand, TQuery}"/> implements this
+/// interface.
 /// </summary>
 public interface IWithContext : IStateMachine
 {
     /// <summary>
-    /// The time, timers and events. The server sets this property before the first command. To test <c>Apply</c> without a server, set your
-    /// own.
+    /// The time, timers, events and tables. The server sets this property before the first command. To test <c>Apply</c> without a server,
+    /// set your own.
     /// </summary>
     IStateMachineContext Context { get; set; }
 }
 
 /// <summary>
-/// The part of the replicated state that the server keeps for a state machine. It is in snapshots, backups and digests. Timers and events
-/// take effect when <c>Apply</c> returns, and are discarded if it throws.
+/// The part of the replicated state that the server keeps for a state machine. It is in snapshots, backups and digests. Timers, events and
+/// rows take effect when <c>Apply</c> returns, and are discarded if it throws.
 /// </summary>
 public interface IStateMachineContext
 {
@@ -34,6 +35,13 @@ public interface IStateMachineContext
     /// <exception cref="System.Runtime.Serialization.SerializationException">The event cannot be serialized, or is too large.</exception>
     /// <exception cref="InvalidOperationException">No command is being applied.</exception>
     void Publish(object @event);
+
+    /// <summary>Returns the rows of a table. This costs next to nothing, so call it in each command and query.</summary>
+    /// <exception cref="NotSupportedException">The state machine runs in a region, or this is your own context.</exception>
+    TableRows<TKey, TValue> Open<TKey, TValue>(Table<TKey, TValue> table)
+        where TKey : notnull
+        where TValue : notnull =>
+        throw new NotSupportedException($"{GetType().Name} has no tables. Test a state machine with tables in a RaftTestKit.");
 }
 
 /// <summary>

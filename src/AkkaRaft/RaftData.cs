@@ -74,6 +74,7 @@ public static class RaftData
         StateMachine = file.Header?.StateMachine ?? "",
         Index = file.Header?.LastIncludedIndex ?? LogIndex.Zero,
         Term = file.Header?.LastIncludedTerm ?? Term.Zero,
+        Rows = file.Header?.Rows.Count ?? 0,
         Fault = file.Fault,
     };
 }

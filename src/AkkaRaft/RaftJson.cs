@@ -7,7 +7,7 @@ using AkkaRaft.Wire.Json;
 namespace AkkaRaft;
 
 /// <summary>
-/// Configures System.Text.Json for commands, queries, results and states. You need this class only if you use source generation.
+/// Configures System.Text.Json for commands, queries, results, states and rows. You need this class only if you use source generation.
 /// </summary>
 public static class RaftJson
 {
@@ -36,8 +36,11 @@ public static class RaftJson
         MaxDepth = Commands.MaxDepth,
     };
 
+    /// <summary>The options for the rows of tables. Their depth has the usual limit, so they need no <see cref="DeepStack"/>.</summary>
+    internal static JsonSerializerOptions Rows { get; } = new(States) { MaxDepth = Commands.MaxDepth };
+
     /// <summary>Uses generated metadata instead of reflection. Call it before the process starts a server or a client.</summary>
-    /// <param name="context">A context with your commands, queries, results and state. Its own options are not used.</param>
+    /// <param name="context">A context with your commands, queries, results, state and rows. Its own options are not used.</param>
     public static void AddContext(JsonSerializerContext context)
     {
         ArgumentNullException.ThrowIfNull(context);

@@ -26,6 +26,9 @@ public sealed record SnapshotReport
     /// <summary>The term of the last entry that the state includes.</summary>
     public required Term Term { get; init; }
 
+    /// <summary>The number of rows in the state's tables.</summary>
+    public long Rows { get; init; }
+
     /// <summary>Why the file cannot be used, or null if it is intact.</summary>
     public string? Fault { get; init; }
 }

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.ExceptionServices;
 using System.Runtime.Serialization;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
@@ -12,7 +14,7 @@ public interface IReturns<TResult>;
 
 /// <summary>
 /// A state machine written as a function: it takes a state and a command, and returns the next state and a result. AkkaRaft handles
-/// serialization, snapshots and digests. Keep all data in the state: fields of your class are not replicated.
+/// serialization, snapshots and digests. Keep all data in the state or in tables: fields of your class are not replicated.
 /// </summary>
 /// <typeparam name="TState">
 /// The state. Snapshots are written in the background, but commands wait while the mutable parts of the state are copied.
@@ -30,8 +32,8 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     /// <param name="initial">The initial state. It is copied.</param>
     /// <exception cref="SerializationException">The state would not survive a JSON round trip.</exception>
     protected StateMachine(TState initial)
+        : this()
     {
-        JsonShape.Check(typeof(TState));
         if (StateCheck.ProblemOf(initial, typeof(TState)) is { } problem)
         {
             throw new SerializationException($"The initial state cannot be stored as JSON: {problem}");
@@ -44,7 +46,11 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     /// Creates the state machine without a state, for a <see cref="MigratedStateMachine{TOldState, TState, TCommand, TQuery}"/>, which gets
     /// its state later.
     /// </summary>
-    private protected StateMachine() => JsonShape.Check(typeof(TState));
+    private protected StateMachine()
+    {
+        JsonShape.Check(typeof(TState));
+        InitializeStaticFields(GetType());
+    }
 
     /// <inheritdoc />
     public virtual int LatestRulesVersion => 1;
@@ -107,7 +113,7 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     private SingleState Held => field ??= new SingleState(Rules);
 
     private IStateMachineContext Context => _context ?? throw new InvalidOperationException(
-        $"{GetType().Name} is not running in a server, so it has no time, timers or events. Test it with RaftTestKit, or set"
+        $"{GetType().Name} is not running in a server, so it has no time, timers, events or tables. Test it with RaftTestKit, or set"
         + $" {nameof(IWithContext)}.{nameof(IWithContext.Context)}.");
 
     private IEntityContext Entity => _context as IEntityContext ?? throw new InvalidOperationException(
@@ -157,6 +163,11 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     /// <inheritdoc cref="IStateMachineContext.Publish" />
     protected void Publish(object @event) => Context.Publish(@event);
 
+    /// <inheritdoc cref="IStateMachineContext.Open" />
+    protected TableRows<TKey, TValue> Open<TKey, TValue>(Table<TKey, TValue> table)
+        where TKey : notnull
+        where TValue : notnull => Context.Open(table);
+
     /// <summary>
     /// In a region, deletes the entity when <see cref="Apply"/>, <see cref="Migrate"/> or <see cref="BeginHistory"/> returns. The returned
     /// state is dropped, and all timers of the entity are canceled, also those that this command starts. The result and the events are
@@ -185,6 +196,22 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     void ISnapshotStateMachine.Restore(Stream source) => Held.Restore(source);
 
     Func<string?> ICheckedStateMachine.BeginCheck() => Held.BeginCheck();
+
+    /// <summary>
+    /// Creates the tables that the user's class declares, so that a mistake in one stops the start. .NET would wait for their first use,
+    /// and then fail each command.
+    /// </summary>
+    private static void InitializeStaticFields(Type type)
+    {
+        try
+        {
+            RuntimeHelpers.RunClassConstructor(type.TypeHandle);
+        }
+        catch (TypeInitializationException failure) when (failure.InnerException is { } cause)
+        {
+            ExceptionDispatchInfo.Throw(cause);
+        }
+    }
 
     /// <summary>Calls the user's typed methods with untyped states.</summary>
     private sealed class Adapter(StateMachine<TState, TCommand, TQuery> user) : IStateRules

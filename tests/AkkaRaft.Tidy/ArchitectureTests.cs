@@ -24,8 +24,8 @@ public sealed class ArchitectureTests
         "AkkaRaft.Core", "Membership", "Log", "Messages", "Identity", "Links", "Replicated", "Snapshots", "Leader", "Decisions", "Roles")]
     [InlineData(
         "AkkaRaft",
-        "Messages", "Settings", "Diagnostics", "Security", "Dispatch", "Storage", "Wire.Json", "Wire", "Remoting", "Client", "Data",
-        "Rules", "Server.Protocol", "Server.Persistence", "Server.Peers", "Server.Host", "Server.Snapshots", "Server.Backups",
+        "Messages", "Settings", "Diagnostics", "Security", "Dispatch", "Storage", "Wire.Json", "Wire", "Remoting", "Client", "Tables",
+        "Data", "Rules", "Server.Protocol", "Server.Persistence", "Server.Peers", "Server.Host", "Server.Snapshots", "Server.Backups",
         "Server.Events", "Server.Requests", "Server.Applying", "Server.Health", "Server")]
     [InlineData("AkkaRaft.KeyValue", "Store", "Auth", "Wire", "Client")]
     [InlineData("AkkaRaft.Etcd", "Services", "Watches", "Transport")]

@@ -56,6 +56,11 @@ internal sealed class EntityContext(string? onlyEntity) : IStateMachineContext, 
 
     public void CancelAllTimers() => ((IGroupContext)Group).CancelTimers(TimerPrefix);
 
+    public TableRows<TKey, TValue> Open<TKey, TValue>(Table<TKey, TValue> table)
+        where TKey : notnull
+        where TValue : notnull =>
+        throw new NotSupportedException("The entities of a region have no tables. Keep the data in their states, or use WithRaft.");
+
     public void Publish(object @event)
     {
         Target?.Publish(Wrap(@event));

@@ -86,7 +86,7 @@ internal sealed class ClusterSeed
         var sessions = isBackup ? new SessionsCapture<Answer>(source.Sessions.ReplicatedTime, []) : source.Sessions;
         using var folder = SnapshotFolder.Open(_settings.SnapshotDirectory);
         using var target = folder.BeginOwn(header.LastIncludedIndex);
-        SnapshotFileWriter.Write(target, header, sessions, state => CopyState(source, machine, state));
+        SnapshotFileWriter.Write(target, header, sessions, state => CopyState(source, machine, state), source.ReadRows());
         var snapshot = new SnapshotMetadata(
             header.LastIncludedIndex, header.LastIncludedTerm, header.Configuration, target.SizeBytes, target.Checksum());
 

@@ -5,6 +5,7 @@ using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Messages;
 using AkkaRaft.Storage;
+using AkkaRaft.Tables;
 using AkkaRaft.Wire;
 using static AkkaRaft.Data.SnapshotLayout;
 
@@ -21,6 +22,7 @@ internal sealed class SnapshotFileReader : ForwardStream
     private ReadOnlyMemory<byte> _unread;
     private long _blocks;
     private long _readBytes;
+    private RowTotals _readRows;
 
     public SnapshotFileReader(Stream source)
     {
@@ -68,6 +70,7 @@ internal sealed class SnapshotFileReader : ForwardStream
             Leader = new NoOp { LeaderCode = ProtoReader.Number(header.LeaderCode), LeaderMark = ProtoReader.Number(header.LeaderMark) },
             Presumed = header.Presumed.Count == 0 ? [] : header.Presumed.Select(ProtoReader.Read).ToArray(),
             Context = context with { Now = ProtoReader.Utc(header.Now) },
+            Rows = new RowTotals(ProtoReader.Number(header.Rows), header.RowsHash),
         };
         _section = SnapshotBlock.Sessions;
         Sessions = new SessionsCapture<Answer>(ProtoReader.Time(header.ReplicatedTime), ReadSessions().ToList());
@@ -88,8 +91,26 @@ internal sealed class SnapshotFileReader : ForwardStream
         ReadState(machine.Restore);
     }
 
+    /// <summary>Reads the rows of all tables lazily, in the order of their keys. Call this before the state is read.</summary>
+    public IEnumerable<StoredRow> ReadRows()
+    {
+        _section = SnapshotBlock.Rows;
+        using var reader = new BinaryReader(this);
+        while (SectionContinues())
+        {
+            var key = ReadMessage(reader);
+            var row = new StoredRow(key, ReadMessage(reader));
+            _readRows = _readRows.With(row);
+            yield return row;
+        }
+
+        Header.Rows.Require(_readRows);
+    }
+
     public void ReadState(Action<Stream> read)
     {
+        // Verify the rows that the caller has not read.
+        _ = ReadRows().Count();
         _section = SnapshotBlock.State;
         read(this);
 

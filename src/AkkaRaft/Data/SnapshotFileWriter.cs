@@ -1,7 +1,9 @@
 using System.Buffers.Binary;
+using System.Text;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Messages;
 using AkkaRaft.Storage;
+using AkkaRaft.Tables;
 using AkkaRaft.Wire;
 using Google.Protobuf;
 using static AkkaRaft.Data.SnapshotLayout;
@@ -15,7 +17,9 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
     private SnapshotBlock _kind;
     private long _blocks;
 
-    public static void Write(Stream target, SnapshotHeader header, SessionsCapture<Answer> sessions, Action<Stream> writeState)
+    public static void Write(
+        Stream target, SnapshotHeader header, SessionsCapture<Answer> sessions, Action<Stream> writeState,
+        IEnumerable<StoredRow>? rows = null)
     {
         Span<byte> number = stackalloc byte[sizeof(long)];
         BinaryPrimitives.WriteInt32LittleEndian(number, FormatVersion);
@@ -39,6 +43,8 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
             LeaderCode = header.Leader.LeaderCode,
             LeaderMark = header.Leader.LeaderMark,
             Presumed = { header.Presumed.Select(ProtoWriter.Write) },
+            Rows = header.Rows.Count,
+            RowsHash = header.Rows.Hash,
         };
         writer.WriteSection(SnapshotBlock.Header, stored.WriteTo);
         if (header.HasContextBlocks)
@@ -47,6 +53,11 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
         }
 
         writer.WriteSection(SnapshotBlock.Sessions, section => WriteSessions(sessions, section));
+        if (rows is not null)
+        {
+            writer.WriteSection(SnapshotBlock.Rows, section => WriteRows(rows, section));
+        }
+
         writer.WriteSection(SnapshotBlock.State, writeState);
         BinaryPrimitives.WriteInt64LittleEndian(number, writer._blocks);
         writer.WriteBlock(SnapshotBlock.End, number);
@@ -101,6 +112,18 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
         foreach (var stored in events.Events)
         {
             output.WriteMessage(ProtoWriter.Write(stored));
+        }
+    }
+
+    private static void WriteRows(IEnumerable<StoredRow> rows, Stream target)
+    {
+        using var output = new BinaryWriter(target, Encoding.UTF8, leaveOpen: true);
+        foreach (var (key, value) in rows)
+        {
+            output.Write7BitEncodedInt(key.Length);
+            output.Write(key);
+            output.Write7BitEncodedInt(value.Length);
+            output.Write(value);
         }
     }
 

@@ -2,6 +2,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Replicated;
+using AkkaRaft.Tables;
 
 namespace AkkaRaft.Data;
 
@@ -38,6 +39,9 @@ internal sealed record SnapshotHeader(
     /// <summary>The time, timers and events. All but the time follow the header in blocks of their own.</summary>
     public ContextCapture Context { get; init; } = ContextCapture.Empty;
 
+    /// <summary>What the tables hold. The rows follow the sessions in blocks of their own.</summary>
+    public RowTotals Rows { get; init; }
+
     public bool HasContextBlocks => Context.Timers.Count > 0 || Context.Events is not { Next: 1, Handlers.Count: 0 };
 
     /// <summary>Returns why a state machine must not take this state from a backup, or null.</summary>
@@ -61,6 +65,7 @@ internal enum SnapshotBlock : byte
     State = 3,
     End = 4,
     Context = 5,
+    Rows = 6,
 }
 
 /// <summary>The constants of the snapshot file format, which <c>snapshot.proto</c> describes.</summary>

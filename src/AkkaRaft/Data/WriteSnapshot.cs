@@ -2,20 +2,36 @@ using AkkaRaft.Core.Replicated;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Storage;
+using AkkaRaft.Tables;
 
 namespace AkkaRaft.Data;
 
-/// <summary>Asks for a captured state to be written to a file. The receiver disposes of the capture.</summary>
-internal sealed record WriteSnapshot(SnapshotHeader Header, SessionsCapture<Answer> Sessions, IStateCapture Capture)
+/// <summary>Asks for a captured state to be written to a file. The receiver disposes of this request.</summary>
+internal sealed record WriteSnapshot(SnapshotHeader Header, SessionsCapture<Answer> Sessions, IStateCapture Capture) : IDisposable
 {
     /// <summary>Reads the state as a restore would, and discards it. Null if the state machine does not verify its snapshots.</summary>
     public Action<SnapshotFileReader>? ReadBack { get; init; }
 
-    /// <summary>
-    /// Reads the written state back. Call this before the file is kept, because older snapshots and backups are deleted in its favor.
-    /// </summary>
+    /// <summary>The rows that go into the file.</summary>
+    public IRowView? Rows { get; init; }
+
+    /// <summary>Writes the file, and reads it back. Older snapshots and backups are deleted in its favor, so it must be readable.</summary>
     /// <exception cref="InvalidDataException">The user's code cannot read what it has written.</exception>
-    public void Verify(DurableFile file, StopSignal stopped)
+    public void WriteTo(DurableFile file, StopSignal stopped)
+    {
+        using var stoppable = new StoppableStream(file, stopped);
+        SnapshotFileWriter.Write(stoppable, Header, Sessions, Capture.WriteTo, Rows?.Scan(KeyRange.AllTables));
+        Verify(file, stopped);
+    }
+
+    public void Dispose()
+    {
+        // The user's capture comes last, because it may throw.
+        Rows?.Dispose();
+        Capture.Dispose();
+    }
+
+    private void Verify(DurableFile file, StopSignal stopped)
     {
         if (ReadBack is null)
         {

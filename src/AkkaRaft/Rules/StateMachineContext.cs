@@ -1,11 +1,12 @@
 using System.Runtime.Serialization;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Messages;
+using AkkaRaft.Tables;
 
 namespace AkkaRaft.Rules;
 
 /// <summary>Checks and serializes the timers and events that the user's code asks for, and passes them to the replicated state.</summary>
-internal sealed class StateMachineContext(StateMachineFactory stateMachines, ReplicatedState<Answer> state)
+internal sealed class StateMachineContext(StateMachineFactory stateMachines, ReplicatedState<Answer> state, TableState tables)
     : IStateMachineContext, IStateMachineTimers, IGroupContext
 {
     /// <summary>
@@ -22,6 +23,12 @@ internal sealed class StateMachineContext(StateMachineFactory stateMachines, Rep
 
     /// <summary>When the first timer is due, or null.</summary>
     public DateTime? FirstDue => state.Summary.FirstDue;
+
+    public TableState Tables => tables;
+
+    public TableRows<TKey, TValue> Open<TKey, TValue>(Table<TKey, TValue> table)
+        where TKey : notnull
+        where TValue : notnull => new(table, tables);
 
     public void Publish(object @event)
     {

@@ -5,15 +5,17 @@ using AkkaRaft.Core.Replicated;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
+using AkkaRaft.Tables;
 
 namespace AkkaRaft.Rules;
 
 /// <summary>Connects the current instance of the user's state machine to the core's <see cref="ReplicatedState{TAnswer}"/>.</summary>
-internal sealed class UserStateMachine : IStateMachineCode<Answer>
+internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
 {
     private readonly RaftSettings _settings;
     private readonly StateMachineFactory _stateMachines;
     private readonly IStateMachineObserver? _observer;
+    private readonly TableState _tables = new(new MemoryRows());
 
     public UserStateMachine(RaftSettings settings, StateMachineFactory stateMachines, IStateMachineObserver? observer)
     {
@@ -37,8 +39,8 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>
 
     public bool HasSnapshots => Machine is ISnapshotStateMachine;
 
-    /// <summary>The digest of the timers and events. Empty if there are neither.</summary>
-    public string ContextDigest => State.Context.Digest is not 0 and var hash ? $"{hash:x16}" : "";
+    /// <summary>The digest of the timers, events and tables. Empty if there are none.</summary>
+    public string ContextDigest => State.Context.Digest + _tables.Totals.Hash is not 0 and var hash ? $"{hash:x16}" : "";
 
     public bool ApplyIsAtomic => Machine.ApplyIsAtomic;
 
@@ -59,6 +61,7 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>
     {
         try
         {
+            using var call = _tables.Begin(TableAccess.Read);
             return (Machine as IAlarmStateMachine)?.Alarm;
         }
         catch (Exception cause)
@@ -81,8 +84,10 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>
             Leader = capture.Leader,
             Presumed = capture.Presumed,
             Context = capture.Context,
+            Rows = _tables.Totals,
         };
-        return SnapshotReadBack.Capture((ISnapshotStateMachine)Machine, _stateMachines, header, capture.Sessions);
+        var withoutRows = SnapshotReadBack.Capture((ISnapshotStateMachine)Machine, _stateMachines, header, capture.Sessions);
+        return withoutRows with { Rows = _tables.Store.TakeView() };
     }
 
     /// <summary>Switches to a restored instance, and returns the rest of its snapshot for the replicated state.</summary>
@@ -97,6 +102,7 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>
         }
 
         Machine = WithContext(restored.Machine);
+        _tables.Replace(restored.Rows, header.Rows);
         return new ReplicatedCapture<Answer>(header.LastIncludedIndex, header.LastIncludedTerm, header.Configuration, restored.Sessions)
         {
             RulesVersion = header.RulesVersion,
@@ -116,9 +122,26 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>
         return (request as ProposeRequest)?.Decoded ?? _stateMachines.Decode(command, isCommand: true);
     }
 
-    public object? Apply(LogIndex index, object command) => Machine.Apply(index, command);
+    public object? Apply(LogIndex index, object command)
+    {
+        using var call = _tables.Begin(TableAccess.Command);
+        var result = Machine.Apply(index, command);
+        call.Complete();
+        return result;
+    }
 
-    public void AdvanceTime(LogIndex index, TimeSpan now) => (Machine as ITimedStateMachine)?.AdvanceTime(index, now);
+    public object? Query(object query)
+    {
+        using var call = _tables.Begin(TableAccess.Read);
+        return Machine.Query(query);
+    }
+
+    public void AdvanceTime(LogIndex index, TimeSpan now)
+    {
+        using var call = _tables.Begin(TableAccess.Migration);
+        (Machine as ITimedStateMachine)?.AdvanceTime(index, now);
+        call.Complete();
+    }
 
     public void BeginHistory(LogIndex index, long history)
     {
@@ -129,18 +152,29 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>
             State.Context.Events.ContinueAfter(start.ContinueAfter(State.Context.Events.Last));
         }
 
+        using var call = _tables.Begin(TableAccess.Migration);
         (Machine as IHistoryStateMachine)?.BeginHistory(index, start);
+        call.Complete();
     }
 
     public void RequireRules(int version) => _stateMachines.RequireRules(version);
 
     public void UseRules(int version) => (Machine as IVersionedStateMachine)?.UseRules(version);
 
-    public void Migrate(int version) => (Machine as IVersionedStateMachine)?.Migrate(version);
+    public void Migrate(int version)
+    {
+        using var call = _tables.Begin(TableAccess.Migration);
+        (Machine as IVersionedStateMachine)?.Migrate(version);
+        call.Complete();
+    }
 
     /// <summary>Serializes the result of a command or a query as an answer.</summary>
-    public Answer AnswerOf(LogIndex index, object command, object? result) =>
-        _stateMachines.Codec.AnswerOf(index, result, command, _settings.MaxAnswerBytes);
+    public Answer AnswerOf(LogIndex index, object command, object? result)
+    {
+        // The result may be a range of a table, which is read only now.
+        using var call = _tables.Begin(TableAccess.Read);
+        return _stateMachines.Codec.AnswerOf(index, result, command, _settings.MaxAnswerBytes);
+    }
 
     /// <summary>
     /// Returns the answer for a failed command. The answer has no term, because servers apply the entry in different terms.
@@ -167,6 +201,8 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>
         };
     }
 
+    public void Dispose() => _tables.Dispose();
+
     private void OnTimerEntry(LogIndex index, ReplicatedTimer? timer)
     {
         _stateMachines.FiredTimers.Add(index, timer?.Command, FiredTimers.LimitFor(_settings.Protocol));
@@ -178,7 +214,7 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>
 
     private IStateMachine WithContext(IStateMachine machine)
     {
-        (machine as IWithContext)?.Context = new StateMachineContext(_stateMachines, State);
+        (machine as IWithContext)?.Context = new StateMachineContext(_stateMachines, State, _tables);
         return machine;
     }
 

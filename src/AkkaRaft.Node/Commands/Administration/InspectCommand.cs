@@ -174,7 +174,8 @@ internal static class InspectCommand
         var digest = snapshot.Digest is null ? "" : $"digest {snapshot.Digest}, ";
         var verdict = snapshot.Fault is { } fault ? $"{label}: {fault}" : $"{digest}SHA-256 {snapshot.Checksum}.";
         var machine = header.StateMachine.Length > 0 ? $" of {header.StateMachine}" : "";
-        return $"{snapshot.Name}: {snapshot.SizeBytes} bytes{machine}, from cluster '{header.ClusterId}', up to entry"
+        var rows = header.Rows.Count > 0 ? $", {header.Rows.Count} rows" : "";
+        return $"{snapshot.Name}: {snapshot.SizeBytes} bytes{machine}{rows}, from cluster '{header.ClusterId}', up to entry"
             + $" {header.LastIncludedIndex} of term {header.LastIncludedTerm}, {header.Configuration}, {verdict}";
     }
 

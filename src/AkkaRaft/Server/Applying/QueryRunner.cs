@@ -106,7 +106,7 @@ internal sealed class QueryRunner(
             {
                 BackupQuery backup => backups.Answer(backup),
                 ReadEvents read => events.Answer(read),
-                _ => user.Machine.Query(query),
+                _ => user.Query(query),
             };
         }
         catch (Exception cause)

@@ -7,6 +7,7 @@ using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Rules;
 using AkkaRaft.Storage;
+using AkkaRaft.Tables;
 
 namespace AkkaRaft.Server.Applying;
 
@@ -28,7 +29,7 @@ internal sealed class SnapshotRestorer(RaftSettings settings, StateMachineFactor
         if (snapshot.LastIncludedIndex == LogIndex.Zero)
         {
             var header = new SnapshotHeader(settings.ClusterId, LogIndex.Zero, Term.Zero, snapshot.Configuration);
-            return new StateRestored(header, stateMachines.Create(), new SessionTable<Answer>().Capture());
+            return new StateRestored(header, stateMachines.Create(), new SessionTable<Answer>().Capture(), new MemoryRows());
         }
 
         var path = Path.Combine(settings.SnapshotDirectory, SnapshotFolder.NameOf(snapshot));
@@ -50,7 +51,9 @@ internal sealed class SnapshotRestorer(RaftSettings settings, StateMachineFactor
         stateMachines.RequireRules(reader.Header.RulesVersion);
         var machine = stateMachines.Create() as ISnapshotStateMachine
             ?? throw new NotSupportedException("the state machine does not support snapshots");
+        var rows = new MemoryRows();
+        TableState.Load(rows, reader.ReadRows());
         reader.Restore(machine);
-        return new StateRestored(reader.Header, machine, reader.Sessions);
+        return new StateRestored(reader.Header, machine, reader.Sessions, rows);
     }
 }

@@ -24,7 +24,9 @@ namespace AkkaRaft.Server.Applying;
 /// Runs the user's state machine on its own mailbox and replies to clients directly. The core's <see cref="Applier{TAnswer}"/> decides what
 /// runs when. A query is queued after the entries that it must see.
 /// </summary>
+#pragma warning disable CA1001 // An actor disposes of its fields in PostStop.
 internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboundedStash, IApplierShell<Answer>
+#pragma warning restore CA1001
 {
     private readonly ServerDiagnostics _diagnostics;
     private readonly ITimeProvider _clock;
@@ -108,6 +110,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     {
         _restorer.Stop();
         _queries.Stop();
+        _user.Dispose();
         base.PostStop();
     }
 

@@ -43,11 +43,9 @@ internal sealed class BackupFile : IDisposable
 
     private BackupTaken Write(WriteSnapshot content)
     {
-        using var capture = content.Capture;
+        using var captured = content;
         using var file = new DurableFile(Path.ChangeExtension(_path, ".unfinished"));
-        using var stoppable = new StoppableStream(file, _stopped);
-        SnapshotFileWriter.Write(stoppable, content.Header, content.Sessions, capture.WriteTo);
-        content.Verify(file, _stopped);
+        content.WriteTo(file, _stopped);
         var taken = new BackupTaken(content.Header.LastIncludedIndex, content.Header.LastIncludedTerm, file.SizeBytes, file.Checksum());
         file.Keep(_path);
         return taken;

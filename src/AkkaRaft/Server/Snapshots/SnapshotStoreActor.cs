@@ -123,12 +123,10 @@ internal sealed class SnapshotStoreActor : ReceiveActor
         var watch = Stopwatch.StartNew();
         try
         {
-            using var capture = request.Capture;
+            using var captured = request;
             using var file = Folder.BeginOwn(request.Header.LastIncludedIndex);
-            using var stoppable = new StoppableStream(file, _stopped);
             _onWriting(file);
-            SnapshotFileWriter.Write(stoppable, request.Header, request.Sessions, capture.WriteTo);
-            request.Verify(file, _stopped);
+            request.WriteTo(file, _stopped);
             var (_, index, term, configuration) = request.Header;
             var snapshot = new SnapshotMetadata(index, term, configuration, file.SizeBytes, file.Checksum());
             file.Keep(Folder.PathOf(snapshot));

@@ -35,6 +35,10 @@ internal sealed class StateCheck
         }
     }
 
+    /// <summary>Checks a value on this thread, which is much quicker. The caller must know that the value is not nested deeply.</summary>
+    public static string? ProblemOfShallow(object value, Type declared) =>
+        new StateCheck().Visit(value, declared, new MemberPath(null, JsonShape.NameOf(declared), isItem: false));
+
     /// <summary>Whether a value is known to be fine without a closer look. Most values are, so this avoids creating their paths.</summary>
     private static bool IsPlain(object? value) => value is null or (IConvertible and not DateTime) or Guid or DateTimeOffset or TimeSpan;
 

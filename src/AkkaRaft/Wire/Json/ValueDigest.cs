@@ -22,6 +22,9 @@ internal static class ValueDigest
 
     public static UInt128 Of(object? value, Type declared) => DeepStack.Run(() => Of(value, declared, 0));
 
+    /// <summary>Hashes a value on this thread, which is much quicker. The caller must know that the value is not nested deeply.</summary>
+    public static UInt128 OfShallow(object value, Type declared) => Of(value, declared, 0);
+
     public static UInt128 Combine(UInt128 first, UInt128 second) => XxHash128.HashToUInt128(MemoryMarshal.AsBytes([first, second]));
 
     public static UInt128 Of(string text) => text.Length == 0 ? 0 : XxHash128.HashToUInt128(MemoryMarshal.AsBytes(text.AsSpan()));

@@ -1,0 +1,90 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.Serialization;
+using AkkaRaft.Tables;
+
+namespace AkkaRaft;
+
+/// <summary>
+/// The rows of a <see cref="Table{TKey, TValue}"/>. A command sees its own writes, and leaves no row changed if it throws. Each read returns
+/// a new object, so call <see cref="Set"/> to store a change.
+/// </summary>
+/// <remarks>
+/// Use the rows only while the server calls the state machine, and on that thread. Otherwise each method throws
+/// <see cref="InvalidOperationException"/>. A key that cannot be stored causes an <see cref="ArgumentException"/>, and a row that does not
+/// match the table's types causes a <see cref="SerializationException"/>.
+/// </remarks>
+/// <typeparam name="TKey">The type of the keys.</typeparam>
+/// <typeparam name="TValue">The type of the values.</typeparam>
+public sealed class TableRows<TKey, TValue>
+    where TKey : notnull
+    where TValue : notnull
+{
+    private readonly Table<TKey, TValue> _table;
+    private readonly TableState _state;
+
+    internal TableRows(Table<TKey, TValue> table, TableState state)
+    {
+        ArgumentNullException.ThrowIfNull(table);
+        _table = table;
+        _state = state;
+    }
+
+    /// <summary>Returns a row's value, or the default of its type if there is no such row.</summary>
+    public TValue? Get(TKey key) => TryGet(key, out var value) ? value : default;
+
+    /// <summary>Reads a row's value. Returns false if there is no such row.</summary>
+    public bool TryGet(TKey key, [MaybeNullWhen(false)] out TValue value)
+    {
+        if (_state.Find(_table.Keys.Encode(key)) is not { } row)
+        {
+            value = default;
+            return false;
+        }
+
+        value = (TValue)_table.Values.Decode(row);
+        return true;
+    }
+
+    /// <summary>Adds or replaces a row.</summary>
+    /// <exception cref="SerializationException">The value is too large, or would not come back as it is.</exception>
+    /// <exception cref="InvalidOperationException">This is a query, or the command would write more than 16 MiB in all.</exception>
+    public void Set(TKey key, TValue value)
+    {
+        ArgumentNullException.ThrowIfNull(value);
+        _state.Set(_table.Values.Encode(_table.Keys.Encode(key), value));
+    }
+
+    /// <summary>Removes a row. Returns false if there is no such row.</summary>
+    /// <exception cref="InvalidOperationException">This is a query, or the command would write more than 16 MiB in all.</exception>
+    public bool Remove(TKey key) => _state.Remove(_table.Keys.Encode(key));
+
+    /// <summary>
+    /// Returns rows in the order of their keys. They are read as you enumerate them, so you can stop early. You may write meanwhile: each
+    /// step returns the next row as of that moment.
+    /// </summary>
+    /// <param name="limit">The highest number of rows to return.</param>
+    /// <param name="backward">Whether to go from higher keys to lower ones.</param>
+    public IEnumerable<KeyValuePair<TKey, TValue>> Range(int limit, bool backward = false) => Read(_table.Keys.All(backward), limit);
+
+    /// <inheritdoc cref="Range(int, bool)" />
+    /// <param name="from">The first key to return, if it has a row. With <paramref name="backward"/>, this is the highest key.</param>
+    /// <param name="limit">The highest number of rows to return.</param>
+    /// <param name="backward">Whether to go from higher keys to lower ones.</param>
+    public IEnumerable<KeyValuePair<TKey, TValue>> Range(TKey from, int limit, bool backward = false) =>
+        Read(_table.Keys.All(backward).From(_table.Keys.Encode(from)), limit);
+
+    /// <inheritdoc cref="Range(int, bool)" />
+    /// <param name="from">The first key to return, if it has a row. With <paramref name="backward"/>, this is the highest key.</param>
+    /// <param name="to">The key at which to stop. Its row is not returned.</param>
+    /// <param name="limit">The highest number of rows to return.</param>
+    /// <param name="backward">Whether to go from higher keys to lower ones.</param>
+    public IEnumerable<KeyValuePair<TKey, TValue>> Range(TKey from, TKey to, int limit, bool backward = false) =>
+        Read(_table.Keys.All(backward).From(_table.Keys.Encode(from)).Before(_table.Keys.Encode(to)), limit);
+
+    private IEnumerable<KeyValuePair<TKey, TValue>> Read(KeyRange range, int limit)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(limit);
+        return _state.Scan(range, limit)
+            .Select(row => KeyValuePair.Create((TKey)_table.Keys.Decode(row.Key), (TValue)_table.Values.Decode(row)));
+    }
+}

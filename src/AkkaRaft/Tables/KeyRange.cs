@@ -1,0 +1,27 @@
+namespace AkkaRaft.Tables;
+
+/// <summary>The stored keys from <c>Low</c> up to, but without, <c>High</c>, and the direction in which they are visited.</summary>
+internal readonly record struct KeyRange(byte[] Low, byte[] High, bool IsBackward = false)
+{
+    /// <summary>The rows of all tables. Their keys begin with an ASCII name.</summary>
+    public static readonly KeyRange AllTables = new([0x01], [0x80]);
+
+    public bool IsEmpty => Compare(Low, High) >= 0;
+
+    public static int Compare(byte[] left, byte[] right) => left.AsSpan().SequenceCompareTo(right);
+
+    /// <summary>Returns the lowest key above the given one.</summary>
+    public static byte[] Successor(byte[] key) => [.. key, 0];
+
+    /// <summary>The part that begins with a key.</summary>
+    public KeyRange From(byte[] key) => IsBackward ? this with { High = Successor(key) } : this with { Low = key };
+
+    /// <summary>The part that is visited after a key.</summary>
+    public KeyRange After(byte[] key) => IsBackward ? this with { High = key } : this with { Low = Successor(key) };
+
+    /// <summary>The part that is visited before a key.</summary>
+    public KeyRange Before(byte[] key) => IsBackward ? this with { Low = Successor(key) } : this with { High = key };
+
+    /// <summary>Whether a scan visits the first key before the second.</summary>
+    public bool Precedes(byte[] first, byte[] second) => IsBackward ? Compare(first, second) > 0 : Compare(first, second) < 0;
+}

@@ -1,0 +1,86 @@
+using System.IO.Hashing;
+using System.Runtime.Serialization;
+using System.Text.Json;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Wire.Json;
+
+namespace AkkaRaft.Tables;
+
+/// <summary>
+/// Converts the values of one table to rows. Nothing may cache the objects: a value can come back changed from JSON, so results would
+/// depend on what each server has in its cache.
+/// </summary>
+internal sealed class ValueCodec
+{
+    /// <summary>This is not a setting, because all servers must fail the same commands.</summary>
+    private const int MaxValueBytes = 4 << 20;
+
+    private readonly string _table;
+    private readonly Type _type;
+
+    /// <exception cref="SerializationException">A value would not survive a JSON round trip.</exception>
+    public ValueCodec(string table, Type type)
+    {
+        _table = table;
+        _type = type;
+        if (!IsBinary)
+        {
+            JsonShape.Check(type);
+        }
+    }
+
+    private bool IsBinary => _type == typeof(byte[]);
+
+    /// <exception cref="SerializationException">The value is too large, or would not come back as it is.</exception>
+    public StoredRow Encode(byte[] key, object value)
+    {
+        var content = IsBinary ? (byte[])value : ToJson(value);
+        if (content.Length > MaxValueBytes)
+        {
+            throw Refusal($"It has {content.Length} bytes, and the limit is {MaxValueBytes}. Split it into several rows.");
+        }
+
+        // Equal values can have different JSON on two servers, if they contain a dictionary or a set.
+        var ofValue = IsBinary ? XxHash128.HashToUInt128(content) : ValueDigest.OfShallow(value, _type);
+        return StoredRow.Of(key, (ulong)ValueDigest.Combine(XxHash128.HashToUInt128(key), ofValue), content);
+    }
+
+    /// <exception cref="SerializationException">The row was written with another type.</exception>
+    public object Decode(StoredRow row)
+    {
+        try
+        {
+            return IsBinary ? row.Content.ToArray() : FromJson(row.Content);
+        }
+        catch (Exception cause)
+        {
+            // The user's constructors and converters can throw anything.
+            throw new SerializationException(
+                $"A row of the table '{_table}' cannot be read as {JsonShape.NameOf(_type)}: {FailureText.MessageOf(cause)}", cause);
+        }
+    }
+
+    private byte[] ToJson(object value)
+    {
+        byte[] json;
+        try
+        {
+            json = JsonSerializer.SerializeToUtf8Bytes(value, _type, RaftJson.Rows);
+
+            // A row that cannot be read must fail this command, and not each later one.
+            FromJson(json);
+        }
+        catch (Exception cause)
+        {
+            throw Refusal(FailureText.MessageOf(cause), cause);
+        }
+
+        return StateCheck.ProblemOfShallow(value, _type) is { } problem ? throw Refusal(problem) : json;
+    }
+
+    private object FromJson(ReadOnlySpan<byte> json) =>
+        JsonSerializer.Deserialize(json, _type, RaftJson.Rows) ?? throw new JsonException("It is null.");
+
+    private SerializationException Refusal(string why, Exception? cause = null) =>
+        new($"The table '{_table}' cannot store this {JsonShape.NameOf(_type)}. {why}", cause);
+}

@@ -1,0 +1,99 @@
+using AkkaRaft.TestKit;
+
+namespace AkkaRaft.Tests.Tables;
+
+/// <summary>The kit's checks and the comparison of states cover tables.</summary>
+public sealed class TableDeterminismTests
+{
+    private static readonly Table<string, int> Counts = new("counts");
+
+    [Fact]
+    public Task A_state_machine_that_reads_its_rows_passes() =>
+        Spec.Run(() => new Writer((rows, word) => rows.Set(word, rows.Get(word) + rows.Range(limit: 2).Sum(row => row.Value) + 1)));
+
+    [Fact]
+    public async Task A_random_row_fails_the_spec()
+    {
+        var failure = await Assert.ThrowsAsync<RaftTestException>(
+            () => Spec.Run(() => new Writer((rows, word) => rows.Set(word, Random.Shared.Next()))));
+
+        Assert.Contains("led to a different change of its tables", failure.Message);
+    }
+
+    [Fact]
+    public async Task Servers_with_different_rows_report_a_divergence()
+    {
+        using var spec = new Spec(() => new Writer((rows, word) => rows.Set(word, Random.Shared.Next())), comparesStates: false);
+
+        await spec.AwaitDivergence();
+    }
+
+    [Fact]
+    public async Task Accepts_cannot_read_a_table()
+    {
+        using var spec = new Spec(() => new Reader(), comparesStates: true);
+
+        Assert.Contains("Accepts and RulesFor cannot read them", await spec.RejectionOf("a"));
+    }
+
+    [Fact]
+    public void A_mistake_in_a_declaration_is_reported_when_the_state_machine_is_created()
+    {
+        var failure = Assert.Throws<ArgumentException>(() => new Misdeclared());
+
+        Assert.Equal(
+            "Double cannot be the key of the table 'prices'. Use a string, an integer, a Guid, or a tuple of these.", failure.Message);
+    }
+
+    private sealed class Spec(Func<IStateMachine> code, bool comparesStates) : RaftTestKit(stateMachine: code)
+    {
+        protected override bool ComparesStates => comparesStates;
+
+        public static async Task Run(Func<IStateMachine> code)
+        {
+            using var spec = new Spec(code, comparesStates: true);
+            foreach (var word in new[] { "a", "b", "a", "c", "b" })
+            {
+                await spec.AwaitAnswer(spec.Propose(await spec.AwaitLeader(), word));
+            }
+        }
+
+        public async Task AwaitDivergence()
+        {
+            var client = CreateClient();
+            await Await(client.ProposeAsync("a"));
+            await Await(client.CompareStatesAsync());
+            await Await(() => Servers.All(server => Status(server).Divergence is not null), "a divergence");
+        }
+
+        public async Task<string> RejectionOf(string command) =>
+            (await Assert.ThrowsAsync<ProposalRejectedException>(() => Await(CreateClient().ProposeAsync(command)))).Message;
+    }
+
+    /// <summary>Keeps its opened table in a field, which users will do.</summary>
+    private class Writer(Action<TableRows<string, int>, string> write) : StateMachine<int, string, string>(0)
+    {
+        private TableRows<string, int>? _rows;
+
+        public override (int State, object? Result) Apply(int state, string command)
+        {
+            _rows ??= Open(Counts);
+            write(_rows, command);
+            return (state, null);
+        }
+
+        public override object? Query(int state, string query) => null;
+    }
+
+    private sealed class Reader() : Writer((_, _) => { })
+    {
+        public override Acceptance Accepts(string command) => Open(Counts).Get(command) > 0 ? Acceptance.No("known") : Acceptance.Yes;
+    }
+
+    private sealed class Misdeclared() : Writer((_, _) => { })
+    {
+        private static readonly Table<double, int> Prices = new("prices");
+
+        public override object? Query(int state, string query) => Open(Prices).Get(1.5);
+    }
+}
