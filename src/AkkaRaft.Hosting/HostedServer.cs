@@ -62,7 +62,11 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
     private async Task StartAsync(HostedStart start, ActorSystem system, IActorRegistry registry, IServiceProvider services)
     {
         var servers = HostedServers.Of(system);
-        var settings = SettingsOf(system) with { EventHandlers = [.. servers.HandlersOf(this).Select(each => each.Create(services))] };
+        var settings = SettingsOf(system) with
+        {
+            EventHandlers = [.. servers.HandlersOf(this).Select(each => each.Create(services))],
+            StorageEngine = options.StorageEngine,
+        };
         var first = CreateFirst(system, services);
         RequireSnapshots(settings, first);
         StopWithSystem(system, settings);

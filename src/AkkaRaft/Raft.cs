@@ -224,6 +224,7 @@ public sealed class Raft
         Akka.Persistence.Persistence.Instance.Apply(system);
         var stateMachines = new StateMachineFactory(stateMachine, new PayloadCodec(system, settings.AllowJsonPayloads));
         stateMachines.Attached?.CheckSettings(system.Settings.Config);
+        PrepareStateOnDisk(settings, stateMachines);
         var supervisor = system.ActorOf(RaftSupervisor.PropsOf(host, stateMachines), name);
         ClientRights.Of(system).Open(supervisor);
         return supervisor;
@@ -262,6 +263,36 @@ public sealed class Raft
             var serializer = new PrimitiveSerializers((ExtendedActorSystem)system, settings);
             Bind(system, "primitive", serializer, typeof(string), typeof(int), typeof(long));
         }
+    }
+
+    /// <summary>Loads the storage engine, if there is one, and refuses the settings with which it cannot work.</summary>
+    private static void PrepareStateOnDisk(RaftSettings settings, StateMachineFactory stateMachines)
+    {
+        if (settings.StorageEngine is not { } engine)
+        {
+            return;
+        }
+
+        if (!stateMachines.UsesContext || stateMachines.Attached is not null)
+        {
+            throw new RaftConfigurationException(
+                "UseStateOnDisk", "called", $"only tables can be on disk, and {stateMachines.Name} has none. Remove the call");
+        }
+
+        if (settings.SnapshotDirectory.Length == 0)
+        {
+            throw new RaftConfigurationException(
+                "akka-raft.snapshot-directory", "empty", "UseStateOnDisk keeps the rows there. Choose a folder, and turn snapshots on");
+        }
+
+        if (settings.StateMachineDispatcher == "akka.remote.default-remote-dispatcher")
+        {
+            throw new RaftConfigurationException(
+                "akka-raft.state-machine-dispatcher", $"'{settings.StateMachineDispatcher}'",
+                "with UseStateOnDisk the state machine waits for the disk, which would delay heartbeats. Remove the setting");
+        }
+
+        engine.Load();
     }
 
     /// <summary>Warns if Akka.Remote's reconnect delay is so long that the first request after a server restart could time out.</summary>

@@ -1,10 +1,12 @@
 using AkkaRaft.Settings;
+using AkkaRaft.Tables;
 
 namespace AkkaRaft;
 
 /// <summary>
 /// The options of a server, for <c>WithRaft</c> in AkkaRaft.Hosting. A property that is set takes precedence over HOCON; one that is null
-/// is read from HOCON. The journal packages add <c>UseSqlite</c>, <c>UsePostgreSql</c> and <c>UseRaftLog</c>.
+/// is read from HOCON. The journal packages add <c>UseSqlite</c>, <c>UsePostgreSql</c> and <c>UseRaftLog</c>, and
+/// AkkaRaft.Storage.RocksDb adds <c>UseStateOnDisk</c>.
 /// </summary>
 public sealed record RaftServerOptions : IJournalOptions
 {
@@ -106,6 +108,8 @@ public sealed record RaftServerOptions : IJournalOptions
     internal RaftJournal? Journal { get; private set; }
 
     internal string? DataDirectory { get; private set; }
+
+    internal IStorageEngine? StorageEngine { get; set; }
 
     internal IEnumerable<RaftMember> MemberList => Members.SelectMany(MembersIn);
 

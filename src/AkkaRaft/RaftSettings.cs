@@ -1,6 +1,7 @@
 using Akka.Configuration;
 using AkkaRaft.Core;
 using AkkaRaft.Settings;
+using AkkaRaft.Tables;
 
 namespace AkkaRaft;
 
@@ -125,6 +126,9 @@ public sealed record RaftSettings
     internal string SnapshotDispatcher { get; init; } = "akka-raft.default-snapshot-dispatcher";
 
     internal string SnapshotPluginId { get; } = "akka-raft.no-snapshot-store";
+
+    /// <summary>The engine that keeps the rows of tables on disk; null if they are in memory.</summary>
+    internal IStorageEngine? StorageEngine { get; init; }
 
     /// <summary>The state machine's name in its host; null for the default one.</summary>
     internal string? Name { get; init; }

@@ -4,6 +4,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Storage;
+using AkkaRaft.Tables;
 using Google.Protobuf;
 
 namespace AkkaRaft.Data;
@@ -76,8 +77,14 @@ internal sealed class SnapshotFolder(string directory, FileStream lockFile) : ID
         return null;
     }
 
-    public void DeleteOrphans(IReadOnlyList<SnapshotMetadata> known) =>
+    public void DeleteOrphans(IReadOnlyList<SnapshotMetadata> known)
+    {
         FilesExcept(known, Ending, UnfinishedEnding, ReceivedEnding).ForEach(Delete);
+        foreach (var folder in WorkFolder.AllIn(directory))
+        {
+            Directory.Delete(folder, recursive: true);
+        }
+    }
 
     /// <summary>Deletes old snapshots except <c>needed</c>. Newer snapshots are kept, because the journal may not list them yet.</summary>
     public void DeleteAllBut(IReadOnlyList<SnapshotMetadata> needed)

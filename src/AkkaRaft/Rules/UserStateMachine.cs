@@ -15,13 +15,14 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
     private readonly RaftSettings _settings;
     private readonly StateMachineFactory _stateMachines;
     private readonly IStateMachineObserver? _observer;
-    private readonly TableState _tables = new(new MemoryRows());
+    private readonly TableState _tables;
 
     public UserStateMachine(RaftSettings settings, StateMachineFactory stateMachines, IStateMachineObserver? observer)
     {
         _settings = settings;
         _stateMachines = stateMachines;
         _observer = observer;
+        _tables = new TableState(NewRows(settings));
         observer?.OnStarting(stateMachines);
         State = new ReplicatedState<Answer>(this, settings.EventRetentionBytes)
         {
@@ -46,6 +47,16 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
 
     public bool NeedsTime => Machine is ITimedStateMachine { NeedsTime: true };
 
+    /// <summary>Creates an empty store for the rows of a state.</summary>
+    public static IRowStore NewRows(RaftSettings settings) =>
+        settings.StorageEngine is { } engine ? new WorkingCopy(engine, settings.SnapshotDirectory) : new MemoryRows();
+
+    /// <summary>
+    /// Stops the server if the rows on disk have failed. Call this before an exception is blamed on the user's code, which may have caught
+    /// the engine's exception and thrown another.
+    /// </summary>
+    public void ThrowIfEngineFailed() => _tables.Store.ThrowIfFailed();
+
     /// <summary>Lets other threads read this instance. Call it only when the state may be read.</summary>
     public void Attach(LocalServer server)
     {
@@ -62,10 +73,13 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
         try
         {
             using var call = _tables.Begin(TableAccess.Read);
-            return (Machine as IAlarmStateMachine)?.Alarm;
+            var alarm = (Machine as IAlarmStateMachine)?.Alarm;
+            call.Complete();
+            return alarm;
         }
         catch (Exception cause)
         {
+            ThrowIfEngineFailed();
             return $"the state machine cannot tell whether it has an alarm: {cause.GetType().Name}: {FailureText.MessageOf(cause)}";
         }
     }
@@ -133,7 +147,9 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
     public object? Query(object query)
     {
         using var call = _tables.Begin(TableAccess.Read);
-        return Machine.Query(query);
+        var result = Machine.Query(query);
+        call.Complete();
+        return result;
     }
 
     public void AdvanceTime(LogIndex index, TimeSpan now)
@@ -173,7 +189,9 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
     {
         // The result may be a range of a table, which is read only now.
         using var call = _tables.Begin(TableAccess.Read);
-        return _stateMachines.Codec.AnswerOf(index, result, command, _settings.MaxAnswerBytes);
+        var answer = _stateMachines.Codec.AnswerOf(index, result, command, _settings.MaxAnswerBytes);
+        call.Complete();
+        return answer;
     }
 
     /// <summary>
@@ -184,6 +202,8 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
 
     public EntryFailure Describe(LogEntry entry, object? command, Exception cause)
     {
+        // Otherwise three servers with full disks would agree to skip a valid command.
+        ThrowIfEngineFailed();
         _observer?.OnThrew(entry, command, cause);
 
         // A restart frees memory, and is often enough. If it is not, the state machine halts, so that an operator can skip the entry.

@@ -198,8 +198,8 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            // After a failed write, the journal would fail again if the disk is still full.
-            case StartServer when _failure is { OfJournal: true } && MeasureDiskAsync() is { } measuring:
+            // After a failed write, the journal or the engine would fail again if the disk is still full.
+            case StartServer when _failure is { OfJournal: true } or { OfEngine: true } && MeasureDiskAsync() is { } measuring:
                 measuring.PipeTo(Self);
                 break;
             case StartServer or DiskMeasured { IsFull: false }:

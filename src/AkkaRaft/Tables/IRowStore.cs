@@ -17,4 +17,10 @@ internal interface IRowStore : IRowView
 
     /// <summary>Returns the rows as they are now. Another thread may read them, while this store is written.</summary>
     IRowView TakeView();
+
+    /// <summary>Repeats an earlier error of this store or of one of its views.</summary>
+    /// <exception cref="StorageEngineException">The store has failed.</exception>
+    void ThrowIfFailed()
+    {
+    }
 }

@@ -258,7 +258,12 @@ internal sealed class TableState(IRowStore store) : IDisposable
     /// <summary>One call of the user's code. Its writes are discarded unless it completes.</summary>
     internal readonly struct Call(TableState tables) : IDisposable
     {
-        public void Complete() => tables.WriteToStore();
+        /// <exception cref="StorageEngineException">The store has failed, so the call's result and its writes may be wrong.</exception>
+        public void Complete()
+        {
+            tables.Store.ThrowIfFailed();
+            tables.WriteToStore();
+        }
 
         public void Dispose() => tables.End();
     }

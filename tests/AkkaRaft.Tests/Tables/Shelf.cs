@@ -38,10 +38,10 @@ public sealed record Scribble : ShelfQuery;
 
 public sealed record Item(string Text);
 
-/// <summary>Keeps texts in a table. Its state counts the commands, and the second version of its rules adds 12,000 rows.</summary>
+/// <summary>Keeps texts in a table. Its state counts the commands, and the second version of its rules adds 3 MB of rows.</summary>
 public sealed class Shelf(int latestRules = 1) : StateMachine<int, ShelfCommand, ShelfQuery>(0)
 {
-    public const int MigratedRows = 12_000;
+    public const int MigratedRows = 30;
 
     private static readonly Table<int, Item> Items = new("items");
 
@@ -79,7 +79,11 @@ public sealed class Shelf(int latestRules = 1) : StateMachine<int, ShelfCommand,
 
     public override int Migrate(int commands, int version)
     {
-        FillRows(from: 1000, MigratedRows);
+        foreach (var key in Enumerable.Range(1000, MigratedRows))
+        {
+            Open(Items).Set(key, new Item(new string('m', 100_000)));
+        }
+
         return commands;
     }
 

@@ -121,3 +121,8 @@ public abstract class TableSpecs : ShelfKit
 }
 
 public sealed class TablesInMemorySpecs : TableSpecs;
+
+public sealed class TablesOnDiskSpecs : TableSpecs
+{
+    private protected override RaftSettings Adjust(RaftSettings settings) => settings.WithStateOnDisk();
+}

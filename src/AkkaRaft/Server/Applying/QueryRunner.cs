@@ -111,6 +111,8 @@ internal sealed class QueryRunner(
         }
         catch (Exception cause)
         {
+            user.ThrowIfEngineFailed();
+
             // A query changes nothing, so only its client is affected.
             var why = $"the state machine threw {cause.GetType().Name}: {FailureText.MessageOf(cause)}";
             return new NoResultAnswer(0, user.LastApplied, why);

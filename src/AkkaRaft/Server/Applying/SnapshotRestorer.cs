@@ -16,42 +16,64 @@ internal sealed class SnapshotRestorer(RaftSettings settings, StateMachineFactor
 {
     private readonly StopSignal _stopped = new();
 
+    /// <summary>The restore whose result the actor has not taken yet, and the store that it fills.</summary>
+    private (Task Task, IRowStore Rows)? _pending;
+
     public Task<StateRestored> RestoreAsync(SnapshotMetadata snapshot)
     {
         CrashPoint.Reached(CrashPoint.BeforeRestore);
-        return Task.Factory.StartNew(() => Restore(snapshot), CancellationToken.None, TaskCreationOptions.LongRunning, background);
+        var rows = UserStateMachine.NewRows(settings);
+        var task = Task.Factory.StartNew(() => Restore(snapshot, rows), CancellationToken.None, TaskCreationOptions.LongRunning, background);
+        _pending = (task, rows);
+        return task;
     }
 
-    public void Stop() => _stopped.Stop();
+    /// <summary>Returns the result of a restore that has ended, or throws its exception. The caller owns the rows from now on.</summary>
+    public StateRestored Take(Task<StateRestored> ended)
+    {
+        var restored = ended.GetAwaiter().GetResult();
+        _pending = null;
+        return restored;
+    }
 
-    private StateRestored Restore(SnapshotMetadata snapshot)
+    public void Stop()
+    {
+        _stopped.Stop();
+        if (_pending is (var task, WorkingCopy rows))
+        {
+            // The next server deletes the working copy, so nothing may still write to it. Nobody needs the outcome of the restore.
+            task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
+            rows.Dispose();
+        }
+    }
+
+    private StateRestored Restore(SnapshotMetadata snapshot, IRowStore rows)
     {
         if (snapshot.LastIncludedIndex == LogIndex.Zero)
         {
             var header = new SnapshotHeader(settings.ClusterId, LogIndex.Zero, Term.Zero, snapshot.Configuration);
-            return new StateRestored(header, stateMachines.Create(), new SessionTable<Answer>().Capture(), new MemoryRows());
+            return new StateRestored(header, stateMachines.Create(), new SessionTable<Answer>().Capture(), rows);
         }
 
         var path = Path.Combine(settings.SnapshotDirectory, SnapshotFolder.NameOf(snapshot));
         try
         {
             using var file = SnapshotFolder.OpenToRead(path);
-            return Read(file);
+            return Read(file, rows);
         }
-        catch (Exception cause) when (cause is not RulesUnsupportedException)
+        catch (Exception cause) when (cause is not (RulesUnsupportedException or StorageEngineException))
         {
             throw new InvalidDataException($"The snapshot {path} cannot be restored: {FailureText.MessageOf(cause)}", cause);
         }
     }
 
-    private StateRestored Read(Stream file)
+    private StateRestored Read(Stream file, IRowStore rows)
     {
         using var stoppable = new StoppableStream(file, _stopped);
         var reader = new SnapshotFileReader(stoppable);
         stateMachines.RequireRules(reader.Header.RulesVersion);
         var machine = stateMachines.Create() as ISnapshotStateMachine
             ?? throw new NotSupportedException("the state machine does not support snapshots");
-        var rows = new MemoryRows();
         TableState.Load(rows, reader.ReadRows());
         reader.Restore(machine);
         return new StateRestored(reader.Header, machine, reader.Sessions, rows);

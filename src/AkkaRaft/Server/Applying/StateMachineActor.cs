@@ -358,6 +358,8 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         }
         catch (Exception cause)
         {
+            _user.ThrowIfEngineFailed();
+
             // The state did not change, so commands can still be applied. The server tries again later.
             var why = $"the state cannot be captured: {cause.GetType().Name}: {FailureText.MessageOf(cause)}";
             Context.Parent.Tell(new SnapshotNotWritten(why));
@@ -390,7 +392,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         {
             Receive<Task<StateRestored>>(done =>
             {
-                then(_user.Replace(done.GetAwaiter().GetResult()));
+                then(_user.Replace(_restorer.Take(done)));
 
                 // A rebuild's replay reports no progress, so it must count as part of the restore. A long one would look like a hang.
                 Context.Parent.Tell(new StateReplaced());

@@ -6,6 +6,7 @@ using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Storage;
+using AkkaRaft.Tables;
 
 namespace AkkaRaft.Server.Protocol;
 
@@ -98,7 +99,7 @@ internal sealed class ServerContext(IActorContext context, ServerId id, ITimerSc
         Logger.Stops(CurrentTerm, why, cause);
         var isFinal = cause is InvariantViolationException or DataDamagedException or FileGoneException or SerializationException
             or RulesUnsupportedException;
-        _supervisor.Tell(isFinal ? new ServerRefused(cause) : new ServerFailed(why, ofJournal));
+        _supervisor.Tell(isFinal ? new ServerRefused(cause) : new ServerFailed(why, ofJournal, cause is StorageEngineException));
     }
 
     public void Refuse(string key, string value, string expected) => Refuse(new RaftConfigurationException(key, value, expected));
@@ -117,7 +118,7 @@ internal sealed class ServerContext(IActorContext context, ServerId id, ITimerSc
 internal sealed record ServerRefused(Exception Cause);
 
 /// <summary>The server failed and can be restarted.</summary>
-internal sealed record ServerFailed(string Why, bool OfJournal);
+internal sealed record ServerFailed(string Why, bool OfJournal, bool OfEngine = false);
 
 /// <summary>Runs a function on the protocol between two inputs, and replies with its result.</summary>
 internal sealed record ReadCore(Func<RaftServer, object> Read) : INoSerializationVerificationNeeded;

@@ -1,0 +1,95 @@
+using System.Runtime.InteropServices;
+using AkkaRaft.Tables;
+using RocksDbSharp;
+
+namespace AkkaRaft.Storage.RocksDb;
+
+/// <summary>Opens RocksDB's databases, with settings that keep their memory independent of the number of rows.</summary>
+internal sealed class RocksDbEngine : IStorageEngine
+{
+    private const long MinCacheBytes = 1 << 20;
+
+    private readonly string[] _settings;
+
+    public RocksDbEngine(long cacheBytes)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(cacheBytes, MinCacheBytes);
+        string[] ofTableFiles =
+        [
+            // Members send each other these files, so a newer RocksDB must not change their format.
+            "format_version=6",
+
+            // Indexes and filters grow with the rows. So they are split into blocks, which share the cache with the rows.
+            $"block_cache={{capacity={cacheBytes};num_shard_bits=2}}",
+            "cache_index_and_filter_blocks=true",
+            "index_type=kTwoLevelIndexSearch",
+            "filter_policy=bloomfilter:10",
+            "partition_filters=true",
+            "pin_l0_filter_and_index_blocks_in_cache=true",
+        ];
+        _settings =
+        [
+            $"block_based_table_factory={{{string.Join(';', ofTableFiles)}}}",
+            "compression=kLZ4Compression",
+            "max_open_files=256",
+
+            // Commands wait while a snapshot writes the buffer. That takes about 10 ms for each MiB.
+            "write_buffer_size=4M",
+            "max_write_buffer_number=3",
+            "memtable_whole_key_filtering=true",
+            "memtable_prefix_bloom_size_ratio=0.02",
+            "max_bytes_for_level_base=64M",
+            "target_file_size_base=16M",
+
+            // A working copy is deleted when it is closed, and should take no more space than its rows.
+            "avoid_flush_during_shutdown=true",
+            "allow_fallocate=false",
+            "max_manifest_file_size=1M",
+            "info_log_level=WARN_LEVEL",
+            "max_log_file_size=1M",
+            "keep_log_file_num=2",
+            "stats_dump_period_sec=0",
+            "stats_persist_period_sec=0",
+        ];
+    }
+
+    public void Load()
+    {
+        try
+        {
+            _ = Native.Instance;
+        }
+        catch (TypeInitializationException cause)
+        {
+            throw new RaftConfigurationException(
+                nameof(StateOnDiskExtensions.UseStateOnDisk), "called",
+                $"RocksDB cannot be loaded on {RuntimeInformation.RuntimeIdentifier}. It needs Linux or macOS on x64 or Arm64, or Windows"
+                + " on x64, and its native library must be deployed with the application",
+                cause);
+        }
+    }
+
+    public IRowStore Create(string folder) => new RocksDbRows(Open(options => RocksDbSharp.RocksDb.Open(options.SetCreateIfMissing(), folder)));
+
+    private RocksDbSharp.RocksDb Open(Func<DbOptions, RocksDbSharp.RocksDb> open)
+    {
+        var options = new DbOptions();
+        var text = Marshal.StringToCoTaskMemUTF8(string.Join(';', _settings));
+        try
+        {
+            Native.Instance.rocksdb_get_options_from_string(options.Handle, text, options.Handle);
+            return open(options);
+        }
+        catch (RocksDbException cause)
+        {
+            throw RocksDbRows.FailureOf(cause);
+        }
+        finally
+        {
+            Marshal.FreeCoTaskMem(text);
+
+            // The finalizer of the options must not free them during the call.
+            GC.KeepAlive(options);
+        }
+    }
+}

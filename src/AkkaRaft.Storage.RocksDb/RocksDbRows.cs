@@ -1,0 +1,109 @@
+using AkkaRaft.Tables;
+using RocksDbSharp;
+
+namespace AkkaRaft.Storage.RocksDb;
+
+/// <summary>Rows in one column family of RocksDB. It has no write-ahead log, because the Raft log repeats what a crash has lost.</summary>
+internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowStore
+{
+    private static readonly WriteOptions WithoutLog = new WriteOptions().DisableWal(1);
+
+    private readonly EmptyRanges _empty = new();
+
+    public static StorageEngineException FailureOf(RocksDbException cause) => new($"RocksDB reports: {cause.Message}", cause);
+
+    public StoredRow? Find(byte[] key)
+    {
+        try
+        {
+            return database.Get(key) is { } value ? new StoredRow(key, value) : null;
+        }
+        catch (RocksDbException cause)
+        {
+            throw FailureOf(cause);
+        }
+    }
+
+    public IEnumerable<StoredRow> Scan(KeyRange range)
+    {
+        if (range.IsEmpty)
+        {
+            yield break;
+        }
+
+        using var cursor = new Cursor(database, range, new ReadOptions());
+        for (var rest = range; NextRow(cursor, rest) is { } row; rest = rest.After(row.Key))
+        {
+            yield return row;
+        }
+    }
+
+    public void Write(IEnumerable<StoredRow> batch)
+    {
+        using var writes = new WriteBatch();
+        foreach (var row in batch)
+        {
+            if (row.IsRemoval)
+            {
+                writes.Delete(row.Key);
+                _empty.OnRemoved(row.Key);
+            }
+            else
+            {
+                writes.Put(row.Key, row.Value);
+                _empty.OnAdded(row.Key);
+            }
+        }
+
+        try
+        {
+            database.Write(writes, WithoutLog);
+        }
+        catch (RocksDbException cause)
+        {
+            throw FailureOf(cause);
+        }
+    }
+
+    public IRowView TakeView() => new View(database, database.CreateSnapshot());
+
+    public void Dispose() => database.Dispose();
+
+    /// <summary>Returns the first row of a range. If many removed rows lie before it, later scans will jump over them.</summary>
+    private StoredRow? NextRow(Cursor cursor, KeyRange range)
+    {
+        var unknown = _empty.Skip(range);
+        var removedBefore = RemovedRowsPassed();
+        var row = unknown.IsEmpty ? null : cursor.Next(unknown, jumps: unknown != range);
+        if (unknown != range || RemovedRowsPassed() - removedBefore >= EmptyRanges.MinRemovedRows)
+        {
+            _empty.Add(row is { } found ? range.Before(found.Key) : range);
+        }
+
+        return row;
+    }
+
+    /// <summary>Returns how many removed rows the iterators of this thread have passed.</summary>
+    internal static ulong RemovedRowsPassed()
+    {
+        var counters = Native.Instance.rocksdb_perfcontext_create();
+        var passed = Native.Instance.rocksdb_perfcontext_metric(counters, PerfMetric.InternalDeleteSkippedCount);
+        Native.Instance.rocksdb_perfcontext_destroy(counters);
+        return passed;
+    }
+
+    private sealed class View(RocksDbSharp.RocksDb database, Snapshot snapshot) : IRowView
+    {
+        public IEnumerable<StoredRow> Scan(KeyRange range)
+        {
+            // A view is read once and in full. It must not push the rows of commands out of the cache.
+            using var cursor = new Cursor(database, range, new ReadOptions().SetSnapshot(snapshot).SetFillCache(false));
+            while (cursor.Next(range, jumps: false) is { } row)
+            {
+                yield return row;
+            }
+        }
+
+        public void Dispose() => snapshot.Dispose();
+    }
+}

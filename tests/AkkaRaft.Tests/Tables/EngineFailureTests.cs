@@ -1,0 +1,77 @@
+using AkkaRaft.Tables;
+
+namespace AkkaRaft.Tests.Tables;
+
+/// <summary>An error of the engine stops the server. It never fails a command, even if all servers have it, and never gives an answer.</summary>
+public sealed class EngineFailureTests : ShelfKit
+{
+    private readonly FailingEngine _engine = new();
+
+    [Theory]
+    [InlineData(nameof(IStorageEngine.Create))]
+    [InlineData(nameof(IRowStore.Find))]
+    [InlineData(nameof(IRowStore.Write))]
+    public async Task A_command_waits_until_the_engine_works_again(string operation)
+    {
+        _engine.Failing = operation;
+
+        Assert.Equal(1, await ThroughFailures(Client.ProposeAsync(new Put(1, "one"))));
+
+        await AssertRowsEverywhere(1);
+    }
+
+    [Fact]
+    public async Task A_command_that_catches_the_error_does_not_take_effect_with_it()
+    {
+        await Fill(0, 10);
+        _engine.Failing = nameof(IRowStore.Scan);
+
+        Assert.Equal(10, await ThroughFailures(Client.ProposeAsync(new CountCarelessly())));
+    }
+
+    [Fact]
+    public async Task A_query_that_catches_the_error_is_not_answered_with_it()
+    {
+        await Fill(0, 10);
+        _engine.Failing = nameof(IRowStore.Scan);
+
+        Assert.Equal(10, await ThroughFailures(Client.QueryAsync(new CountRows())));
+    }
+
+    [Fact]
+    public async Task A_range_that_fails_while_its_answer_is_written_is_not_answered()
+    {
+        await Fill(0, 10);
+        _engine.Failing = nameof(IRowStore.Scan);
+
+        Assert.Equal(10, (await ThroughFailures(Client.QueryAsync(new Page(0, 100)))).Count());
+    }
+
+    [Fact]
+    public async Task A_migration_waits_until_the_engine_works_again()
+    {
+        await AwaitLeader();
+        _engine.Failing = nameof(IRowStore.Write);
+        foreach (var server in Servers)
+        {
+            await Upgrade(server, () => new Shelf(latestRules: 2));
+        }
+
+        await Await(() => _engine.Failures >= Servers.Count, "the migration to fail");
+        _engine.Failing = null;
+
+        await Await(() => Servers.All(server => Status(server).RulesVersion == 2), "the activation");
+        await AssertRowsEverywhere(Shelf.MigratedRows);
+    }
+
+    private protected override RaftSettings Adjust(RaftSettings settings) => settings with { StorageEngine = _engine };
+
+    private async Task<T> ThroughFailures<T>(Task<T> request)
+    {
+        await Await(() => Servers.Any(server => Status(server).Down?.Contains("No space left on device") == true), "a server to say why");
+        await Await(() => _engine.Failures >= Servers.Count, "more failures");
+        Assert.False(request.IsCompleted);
+        _engine.Failing = null;
+        return await Await(request);
+    }
+}
