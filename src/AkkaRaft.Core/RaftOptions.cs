@@ -99,6 +99,13 @@ public sealed record RaftOptions
     /// </summary>
     public int SnapshotCatchUpEntries { get; init; } = 5000;
 
+    /// <summary>
+    /// How many bytes of new entries the leader keeps for a follower that is getting a snapshot with
+    /// <see cref="Log.SnapshotMetadata.LinkedBytes"/>. From half of this on, it rejects the commands that come faster than the snapshot
+    /// advances.
+    /// </summary>
+    public long MaxTransferLogBytes { get; init; } = 256L << 20;
+
     /// <summary>The size of the chunks in which a snapshot is sent.</summary>
     public int SnapshotChunkBytes { get; init; } = 64 * 1024;
 
@@ -156,6 +163,7 @@ public sealed record RaftOptions
         ArgumentOutOfRangeException.ThrowIfNegative(SnapshotBytes);
         ArgumentOutOfRangeException.ThrowIfNegative(SnapshotGrowth);
         ArgumentOutOfRangeException.ThrowIfNegative(SnapshotCatchUpEntries);
+        ArgumentOutOfRangeException.ThrowIfLessThan(MaxTransferLogBytes, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(SnapshotChunkBytes, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxSnapshotChunksInFlight, 1);
         ArgumentOutOfRangeException.ThrowIfNegative(MaxClockDrift);

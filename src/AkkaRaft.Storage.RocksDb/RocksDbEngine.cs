@@ -69,16 +69,21 @@ internal sealed class RocksDbEngine : IStorageEngine
         }
     }
 
-    public IRowStore Create(string folder) => new RocksDbRows(Open(options => RocksDbSharp.RocksDb.Open(options.SetCreateIfMissing(), folder)));
+    public bool IsImmutable(string fileName) => Path.GetExtension(fileName) == ".sst";
 
-    private RocksDbSharp.RocksDb Open(Func<DbOptions, RocksDbSharp.RocksDb> open)
+    public IRowDatabase Open(string folder, OpenMode mode)
     {
         var options = new DbOptions();
         var text = Marshal.StringToCoTaskMemUTF8(string.Join(';', _settings));
         try
         {
             Native.Instance.rocksdb_get_options_from_string(options.Handle, text, options.Handle);
-            return open(options);
+
+            // With create_if_missing, a copy without the file CURRENT would open as an empty database.
+            options.SetCreateIfMissing(mode == OpenMode.Create);
+            return new RocksDbRows(mode == OpenMode.Read
+                ? RocksDbSharp.RocksDb.OpenReadOnly(options, folder, errorIfLogFileExists: false)
+                : RocksDbSharp.RocksDb.Open(options, folder));
         }
         catch (RocksDbException cause)
         {

@@ -4,13 +4,17 @@ using RocksDbSharp;
 namespace AkkaRaft.Storage.RocksDb;
 
 /// <summary>Rows in one column family of RocksDB. It has no write-ahead log, because the Raft log repeats what a crash has lost.</summary>
-internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowStore
+internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowDatabase
 {
     private static readonly WriteOptions WithoutLog = new WriteOptions().DisableWal(1);
 
     private readonly EmptyRanges _empty = new();
 
-    public static StorageEngineException FailureOf(RocksDbException cause) => new($"RocksDB reports: {cause.Message}", cause);
+    public static StorageEngineException FailureOf(RocksDbException cause) => new($"RocksDB reports: {cause.Message}", cause)
+    {
+        // The exception has no status code.
+        IsDamage = cause.Message.StartsWith("Corruption", StringComparison.Ordinal),
+    };
 
     public StoredRow? Find(byte[] key)
     {
@@ -65,6 +69,20 @@ internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowStore
         }
     }
 
+    public void Save(string folder)
+    {
+        try
+        {
+            // This flushes the buffer. With a logSizeForFlush above 0, it would rely on the log and lose the latest writes.
+            using var checkpoint = database.Checkpoint();
+            checkpoint.Save(folder, logSizeForFlush: 0);
+        }
+        catch (RocksDbException cause)
+        {
+            throw FailureOf(cause);
+        }
+    }
+
     public IRowView TakeView() => new View(database, database.CreateSnapshot());
 
     public void Dispose() => database.Dispose();
@@ -94,7 +112,11 @@ internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowStore
 
     private sealed class View(RocksDbSharp.RocksDb database, Snapshot snapshot) : IRowView
     {
-        public IEnumerable<StoredRow> Scan(KeyRange range)
+        public IEnumerable<StoredRow> ReadAll(RowTotals totals) => RowCheck.Counted(Scan(KeyRange.AllTables), totals);
+
+        public void Dispose() => snapshot.Dispose();
+
+        private IEnumerable<StoredRow> Scan(KeyRange range)
         {
             // A view is read once and in full. It must not push the rows of commands out of the cache.
             using var cursor = new Cursor(database, range, new ReadOptions().SetSnapshot(snapshot).SetFillCache(false));
@@ -103,7 +125,5 @@ internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowStore
                 yield return row;
             }
         }
-
-        public void Dispose() => snapshot.Dispose();
     }
 }

@@ -204,6 +204,7 @@ public sealed record RaftSettings
         SnapshotEntries = reader.Number("akka-raft.snapshot-entries", min: 0),
         SnapshotBytes = SnapshotBytes(reader),
         SnapshotGrowth = SnapshotGrowthOf(reader.Number("akka-raft.snapshot-entries", min: 0)),
+        MaxTransferLogBytes = TransferLogBytes(reader),
         SnapshotChunkBytes = SettingsChecks.BatchBytes(reader),
         MaxWriteStall = SettingsChecks.AtLeastElectionTimeout(reader, TimeSpan.FromSeconds(3)),
         MaxApplyDelay = reader.Time("akka-raft.max-apply-delay"),
@@ -234,6 +235,10 @@ public sealed record RaftSettings
     private static long SnapshotBytes(SettingsReader reader) => reader.Text("akka-raft.snapshot-size") == "auto"
         ? Math.Min(64L << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16)
         : reader.Size("akka-raft.snapshot-size", min: 0, what: "auto or a size");
+
+    private static long TransferLogBytes(SettingsReader reader) => reader.Text("akka-raft.max-transfer-log") == "auto"
+        ? Math.Min(256L << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8)
+        : reader.Size("akka-raft.max-transfer-log", what: "auto or a size");
 
     /// <summary>The limit on uncommitted bytes. It must exceed the largest command, or that command would always be rejected.</summary>
     private static long BacklogBytes(SettingsReader reader) => Math.Max(16L << 20, 2L * SettingsChecks.CommandBytes(reader));

@@ -8,7 +8,7 @@ public sealed record SnapshotReport
     /// <summary>The path of the file.</summary>
     public required string Path { get; init; }
 
-    /// <summary>The size of the file.</summary>
+    /// <summary>The size of the file. For a snapshot of state on disk, this includes the files with its rows.</summary>
     public required long SizeBytes { get; init; }
 
     /// <summary>The file's SHA-256, in lowercase hexadecimal.</summary>

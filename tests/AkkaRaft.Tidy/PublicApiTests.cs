@@ -15,7 +15,7 @@ public class PublicApiTests
     [
         "AkkaRaft.Core", "AkkaRaft", "AkkaRaft.Coordination", "AkkaRaft.Dashboard", "AkkaRaft.Etcd", "AkkaRaft.Hosting",
         "AkkaRaft.Journal.Files", "AkkaRaft.Journal.PostgreSql", "AkkaRaft.Journal.Sqlite", "AkkaRaft.KeyValue", "AkkaRaft.Remote",
-        "AkkaRaft.Sharding", "AkkaRaft.TestKit", "AkkaRaft.TestKit.Xunit2",
+        "AkkaRaft.Sharding", "AkkaRaft.Storage.RocksDb", "AkkaRaft.TestKit", "AkkaRaft.TestKit.Xunit2",
     ];
 
     [Theory]

@@ -30,6 +30,9 @@ internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex
 
     public SnapshotMetadata? Installing => Install?.Snapshot;
 
+    /// <summary>Null unless the follower is getting a linked snapshot, or the entries that were written meanwhile.</summary>
+    public LinkedTransfer? Transfer { get; set; }
+
     public CatchUpRound CatchUp { get; set; }
 
     public bool IsIdle => State == ProgressState.Replicate && _inFlight.Count == 0;

@@ -91,6 +91,12 @@ internal sealed class ProgressTracker : ISnapshotInstalls
     public IEnumerable<SnapshotMetadata> Installing(bool onlyResponsive) =>
         Peers.Where(peer => !onlyResponsive || IsResponsive(peer)).Select(peer => peer.Installing).OfType<SnapshotMetadata>();
 
+    public IEnumerable<LogIndex> HeldForTransfers() =>
+        Peers.Select(peer => peer.Transfer).OfType<LinkedTransfer>().Where(each => each.HoldsLog).Select(each => each.Position);
+
+    /// <summary>Returns the follower for whose snapshot the leader cannot keep more entries at the moment, or null.</summary>
+    public Progress? WithFullTransfer() => Array.Find(Peers, static peer => peer is { Install: not null, Transfer.IsFull: true });
+
     private Progress ProgressOf(ServerId member) =>
         new(member, _state.IncarnationOf(member), _state.Log.LastIndex.Next, Sequence, _state.Now);
 

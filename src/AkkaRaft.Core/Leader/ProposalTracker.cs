@@ -4,7 +4,7 @@ using AkkaRaft.Core.Log;
 namespace AkkaRaft.Core.Leader;
 
 /// <summary>Limits a leader's pending proposals, and matches committed entries to their requests.</summary>
-internal sealed class ProposalTracker(ServerState state) : IProposers
+internal sealed class ProposalTracker(ServerState state, ProgressTracker progress) : IProposers
 {
     private readonly Queue<WaitingRequest> _requests = new();
     private long _uncommittedBytes;
@@ -18,6 +18,7 @@ internal sealed class ProposalTracker(ServerState state) : IProposers
     {
         List<LogEntry> entries = new(propose.Proposals.Count);
         var unappliedBytes = state.Commits.UnappliedBytes(state.Log.LastIndex);
+        var receiver = progress.WithFullTransfer();
         foreach (var proposal in propose.Proposals)
         {
             if (proposal.Payload.SizeBytes > state.Options.MaxCommandBytes)
@@ -36,6 +37,14 @@ internal sealed class ProposalTracker(ServerState state) : IProposers
             if (state.Fitness.HasDiverged && proposal.Payload is Command or SessionCommand)
             {
                 state.Fitness.Refuse(proposal.Request);
+                continue;
+            }
+
+            // Other entries are small, and an operator needs one to remove that follower.
+            if (receiver is not null && proposal.Payload is Command or SessionCommand)
+            {
+                var detail = $"commands must slow down until {receiver.Id} has its snapshot. Try again, or raise akka-raft.max-transfer-log";
+                state.Reject(proposal.Request, RejectionReason.Overloaded, detail);
                 continue;
             }
 

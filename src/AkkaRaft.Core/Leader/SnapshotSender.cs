@@ -1,4 +1,5 @@
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Snapshots;
 
 namespace AkkaRaft.Core.Leader;
@@ -8,7 +9,7 @@ internal sealed class SnapshotSender(ServerState state, SnapshotKeeper keeper, P
 {
     public void Begin(Progress peer)
     {
-        peer.BeginInstall(keeper.LastReadable!, state.Now);
+        BeginInstall(peer, keeper.LastReadable!);
         SendChunks(peer);
     }
 
@@ -16,7 +17,7 @@ internal sealed class SnapshotSender(ServerState state, SnapshotKeeper keeper, P
     {
         if (peer.Install is { } install && state.Now - install.LastProgress >= state.Options.ElectionTimeoutMin)
         {
-            if (!progress.IsResponsive(peer))
+            if (!progress.IsResponsive(peer) || peer.Transfer is { IsOutdated: true })
             {
                 // After a long outage, the follower would need the newest snapshot anyway.
                 BeginWithNewest(peer);
@@ -30,17 +31,40 @@ internal sealed class SnapshotSender(ServerState state, SnapshotKeeper keeper, P
     public void OnStored(Progress peer, long nextOffset)
     {
         peer.Install!.Stored(nextOffset, state.Now);
+        peer.Transfer?.OnStored(nextOffset);
 
         // If the follower has to start over, switch to the newest snapshot: our copy of the older one may be damaged.
         BeginWithNewest(peer);
         SendChunks(peer);
     }
 
+    /// <summary>Ends a linked transfer once the follower is close enough for the entries that compaction always keeps.</summary>
+    public void OnMatch(Progress peer)
+    {
+        if (peer is not { Transfer: { } transfer, Install: null })
+        {
+            return;
+        }
+
+        transfer.OnMatch(peer.MatchIndex);
+        if (state.Commits.CommitIndex - peer.MatchIndex <= state.Options.SnapshotCatchUpEntries)
+        {
+            peer.Transfer = null;
+        }
+    }
+
+    private void BeginInstall(Progress peer, SnapshotMetadata snapshot)
+    {
+        peer.BeginInstall(snapshot, state.Now);
+        peer.Transfer = snapshot.LinkedBytes > 0 ? new LinkedTransfer(state, snapshot) : null;
+    }
+
     private void BeginWithNewest(Progress peer)
     {
-        if (peer.Install!.StoredBytes == 0 && keeper.LastReadable is { } newest && newest != peer.Installing && !keeper.IsRecordPending)
+        var losesNothing = peer.Install!.StoredBytes == 0 || peer.Transfer is { IsOutdated: true };
+        if (losesNothing && keeper.LastReadable is { } newest && newest != peer.Installing && !keeper.IsRecordPending)
         {
-            peer.BeginInstall(newest, state.Now);
+            BeginInstall(peer, newest);
         }
     }
 

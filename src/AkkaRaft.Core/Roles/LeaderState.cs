@@ -35,7 +35,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         Followers = new ProgressTracker(state, lastSequence);
         _snapshots = new SnapshotSender(state, keeper, Followers);
         _replicator = new Replicator(state, Followers, keeper, _snapshots);
-        _proposals = new ProposalTracker(state);
+        _proposals = new ProposalTracker(state, Followers);
         _transfers = new LeadershipTransfers(state, Followers, _replicator, _proposals);
         _reads = new LeaderReads(state, Followers, _replicator, _proposals);
         _membership = new MembershipChanges(state, Followers, _transfers, _proposals);
@@ -337,6 +337,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
     private void OnMatch(Progress peer, long sequence, LogIndex match)
     {
         var hasRisen = peer.Accepted(sequence, match);
+        _snapshots.OnMatch(peer);
         var hasCommitted = hasRisen && AdvanceCommit();
         if (hasCommitted && IsRemoved)
         {

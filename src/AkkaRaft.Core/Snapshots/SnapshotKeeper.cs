@@ -57,11 +57,12 @@ internal sealed class SnapshotKeeper(ServerState state, PersistentState persiste
 
     /// <summary>
     /// The index at which compaction must stop, because a follower that is installing a snapshot needs the entries after it. Followers that
-    /// are unresponsive or too far behind are ignored.
+    /// are unresponsive or too far behind are ignored, unless they are getting a linked snapshot (<see cref="LinkedTransfer"/>).
     /// </summary>
     private LogIndex FirstIndexNeeded => (Followers?.Installing(onlyResponsive: true) ?? [])
         .Select(snapshot => snapshot.LastIncludedIndex)
         .Where(index => !IsEnoughFor(snapshotCount: 4, index, state.Log.LastIndex))
+        .Concat(Followers?.HeldForTransfers() ?? [])
         .Aggregate(state.Log.LastIndex, LogIndex.Min);
 
     public void OnWanted()
@@ -80,7 +81,7 @@ internal sealed class SnapshotKeeper(ServerState state, PersistentState persiste
     {
         var applied = state.Commits.LastApplied;
         var isLong = applied - LogIndex.Max(LastIndex, _lastAttempt) >= EntriesWorthASnapshot
-            && state.Log.BytesBetween(LastIndex, applied) >= (Last?.SizeBytes ?? 0);
+            && state.Log.BytesBetween(LastIndex, applied) >= (Last?.OwnBytes ?? 0);
         if (isLong && MayTake && (state.Options.SnapshotEntries > 0 || state.Options.SnapshotBytes > 0))
         {
             RequestSnapshot();
@@ -199,7 +200,7 @@ internal sealed class SnapshotKeeper(ServerState state, PersistentState persiste
             return false;
         }
 
-        return state.Log.BytesBetween(last.LastIncludedIndex, applied) >= state.Options.SnapshotGrowth * last.SizeBytes;
+        return state.Log.BytesBetween(last.LastIncludedIndex, applied) >= state.Options.SnapshotGrowth * last.OwnBytes;
     }
 
     private void RequestSnapshot()
@@ -222,4 +223,7 @@ internal sealed class SnapshotKeeper(ServerState state, PersistentState persiste
 internal interface ISnapshotInstalls
 {
     IEnumerable<SnapshotMetadata> Installing(bool onlyResponsive);
+
+    /// <summary>For each transfer of a linked snapshot that advances, the index after which its follower needs the log.</summary>
+    IEnumerable<LogIndex> HeldForTransfers();
 }

@@ -86,10 +86,10 @@ internal sealed class DataRecovery(NodeSettings node, WorkProgress progress)
 
     private SnapshotMetadata WriteSnapshot(ClusterSeed seed, InspectedSnapshot source)
     {
-        using var file = SnapshotFolder.OpenToRead(source.Path);
+        using var file = KnownFile.OpenToRead(source.Path);
         var reader = new SnapshotFileReader(progress.Watch(file, "writing the state"));
 
         // This program can read only the store's state. Any other is copied as it is.
-        return seed.WriteSnapshot(reader, isBackup: true, source.IsOfStore() ? new KeyValueStore() : null);
+        return seed.WriteSnapshot(reader, source.Path, isBackup: true, source.IsOfStore() ? new KeyValueStore() : null);
     }
 }

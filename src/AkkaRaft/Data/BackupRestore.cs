@@ -35,7 +35,7 @@ internal static class BackupRestore
     {
         try
         {
-            using var source = SnapshotFolder.OpenToRead(file);
+            using var source = KnownFile.OpenToRead(file);
             var reader = new SnapshotFileReader(source);
             if (reader.Header.WhyNotFor(machine.StateMachineName) is { } why)
             {
@@ -48,7 +48,7 @@ internal static class BackupRestore
                 throw new RulesUnsupportedException(reader.Header.RulesVersion, supported);
             }
 
-            return seed.WriteSnapshot(reader, isBackup: true, machine);
+            return seed.WriteSnapshot(reader, file, isBackup: true, machine);
         }
         catch (Exception cause) when (cause is not (RaftConfigurationException or RulesUnsupportedException))
         {

@@ -75,20 +75,25 @@ internal sealed class ClusterSeed
 
     /// <summary>Writes a backup or a survivor's snapshot into the server's folder, with the new cluster's id.</summary>
     /// <param name="source">The file to copy.</param>
+    /// <param name="sourcePath">Its path. The files that a linked snapshot lists are copied too.</param>
     /// <param name="isBackup">A backup loses its sessions, because they lack the results of the commands that ran after it.</param>
     /// <param name="machine">
     /// An empty state machine that reads the state and writes it again, which proves that it can. Null copies the bytes.
     /// </param>
     /// <exception cref="RaftConfigurationException">The folder holds other snapshots, which the server would delete.</exception>
-    public SnapshotMetadata WriteSnapshot(SnapshotFileReader source, bool isBackup, ISnapshotStateMachine? machine)
+    public SnapshotMetadata WriteSnapshot(SnapshotFileReader source, string sourcePath, bool isBackup, ISnapshotStateMachine? machine)
     {
         var header = source.Header with { ClusterId = _settings.ClusterId, IsRestored = isBackup };
         var sessions = isBackup ? new SessionsCapture<Answer>(source.Sessions.ReplicatedTime, []) : source.Sessions;
         using var folder = SnapshotFolder.Open(_settings.SnapshotDirectory);
         using var target = folder.BeginOwn(header.LastIncludedIndex);
         SnapshotFileWriter.Write(target, header, sessions, state => CopyState(source, machine, state), source.ReadRows());
-        var snapshot = new SnapshotMetadata(
-            header.LastIncludedIndex, header.LastIncludedTerm, header.Configuration, target.SizeBytes, target.Checksum());
+        var snapshot = SnapshotFolder.MetadataOf(header, target);
+        using var rows = snapshot.LinkedBytes > 0 ? folder.BeginRows() : null;
+        foreach (var file in header.LinkedFiles)
+        {
+            file.In(SnapshotFolder.RowsOf(sourcePath)).CopyTo(file.In(rows!.Path).Path);
+        }
 
         // This check comes last, so that the file of an interrupted attempt does not count.
         if (folder.WhyForeign(_settings.ClusterId, [snapshot], journalIsEmpty: true) is { } why)
@@ -96,7 +101,7 @@ internal sealed class ClusterSeed
             throw new RaftConfigurationException("akka-raft.snapshot-directory", $"'{_settings.SnapshotDirectory}'", why);
         }
 
-        target.Keep(folder.PathOf(snapshot));
+        folder.Keep(snapshot, target, rows);
         return snapshot;
     }
 

@@ -1,6 +1,7 @@
 using System.Runtime.Serialization;
 using System.Security.Cryptography;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Storage;
 using Google.Protobuf;
 
 namespace AkkaRaft.Data;
@@ -27,15 +28,17 @@ internal sealed record InspectedSnapshot(
         var checksum = "";
         try
         {
-            using (var file = SnapshotFolder.OpenToRead(path))
+            using (var file = KnownFile.OpenToRead(path))
             {
                 sizeBytes = file.Length;
                 checksum = Convert.ToHexStringLower(SHA256.HashData(progress?.Watch(file, "checking the file") ?? file));
             }
 
-            using var source = SnapshotFolder.OpenToRead(path);
+            using var source = KnownFile.OpenToRead(path);
             var reader = new SnapshotFileReader(progress?.Watch(source, "reading the state") ?? source);
             header = reader.Header;
+            sizeBytes += header.LinkedBytes;
+            RequireLinkedFiles(path, header);
             var machine = machineFor(header);
 
             // The reader verifies all blocks, also those that nobody reads.
@@ -60,13 +63,23 @@ internal sealed record InspectedSnapshot(
         }
     }
 
+    private static void RequireLinkedFiles(string path, SnapshotHeader header)
+    {
+        foreach (var file in header.LinkedFiles)
+        {
+            file.In(SnapshotFolder.RowsOf(path)).Require();
+        }
+    }
+
     /// <summary>Reads the file again without a state machine, whose exceptions look the same as those about damage.</summary>
     private static bool IsDamagedOrMissing(string path)
     {
         try
         {
-            using var source = SnapshotFolder.OpenToRead(path);
-            new SnapshotFileReader(source).ReadState(_ => { });
+            using var source = KnownFile.OpenToRead(path);
+            var reader = new SnapshotFileReader(source);
+            RequireLinkedFiles(path, reader.Header);
+            reader.ReadState(_ => { });
             return false;
         }
         catch (Exception fault)

@@ -2,6 +2,7 @@ using System.IO.Compression;
 using System.Runtime.Serialization;
 using System.Security.Cryptography;
 using System.Text.Json;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Data;
 
@@ -44,7 +45,7 @@ internal sealed class RegionBackupFile : IDisposable
     /// <summary>Whether a file is the backup of regions. Only the first bytes are checked, so a damaged file counts too.</summary>
     public static bool IsOne(string path)
     {
-        using var file = SnapshotFolder.OpenToRead(path);
+        using var file = KnownFile.OpenToRead(path);
         return file.ReadByte() == 'P' && file.ReadByte() == 'K';
     }
 
@@ -54,7 +55,7 @@ internal sealed class RegionBackupFile : IDisposable
     /// <exception cref="IOException">It cannot be read.</exception>
     public static RegionBackupFile Open(string path)
     {
-        var file = SnapshotFolder.OpenToRead(path);
+        var file = KnownFile.OpenToRead(path);
         try
         {
             var backup = new RegionBackupFile(file);

@@ -3,6 +3,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Remoting;
 using AkkaRaft.Settings;
 using AkkaRaft.Storage;
+using AkkaRaft.Tables;
 
 namespace AkkaRaft.Data;
 
@@ -55,8 +56,10 @@ internal sealed class ServerRepair(DataDirectory directory, RaftSettings setting
             return [];
         }
 
-        var isShared = Directory.GetDirectories(folder).Length > 0 || Path.GetRelativePath(Data.Path, folder) == ".";
-        return isShared ? Directory.GetFiles(folder, $"*{SnapshotFolder.Ending}") : [folder];
+        var rows = Directory.GetDirectories(folder, $"*{SnapshotFolder.RowsEnding}");
+        var others = Directory.GetDirectories(folder).Except(rows).Except(WorkFolder.AllIn(folder));
+        var isShared = others.Any() || Path.GetRelativePath(Data.Path, folder) == ".";
+        return isShared ? [.. Directory.GetFiles(folder, $"*{SnapshotFolder.Ending}"), .. rows] : [folder];
     }
 
     private static Address AddressOf(ActorSystem system) => ((ExtendedActorSystem)system).Provider.DefaultAddress;

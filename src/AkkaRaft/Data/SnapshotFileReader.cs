@@ -71,6 +71,7 @@ internal sealed class SnapshotFileReader : ForwardStream
             Presumed = header.Presumed.Count == 0 ? [] : header.Presumed.Select(ProtoReader.Read).ToArray(),
             Context = context with { Now = ProtoReader.Utc(header.Now) },
             Rows = new RowTotals(ProtoReader.Number(header.Rows), header.RowsHash),
+            LinkedFiles = header.LinkedFiles.Count == 0 ? [] : header.LinkedFiles.Select(FromProto).ToArray(),
         };
         _section = SnapshotBlock.Sessions;
         Sessions = new SessionsCapture<Answer>(ProtoReader.Time(header.ReplicatedTime), ReadSessions().ToList());
@@ -91,7 +92,7 @@ internal sealed class SnapshotFileReader : ForwardStream
         ReadState(machine.Restore);
     }
 
-    /// <summary>Reads the rows of all tables lazily, in the order of their keys. Call this before the state is read.</summary>
+    /// <summary>Reads the rows of a plain snapshot lazily, in the order of their keys. Call this before the state is read.</summary>
     public IEnumerable<StoredRow> ReadRows()
     {
         _section = SnapshotBlock.Rows;
@@ -104,7 +105,10 @@ internal sealed class SnapshotFileReader : ForwardStream
             yield return row;
         }
 
-        Header.Rows.Require(_readRows);
+        if (Header.LinkedFiles.Count == 0)
+        {
+            Header.Rows.Require(_readRows);
+        }
     }
 
     public void ReadState(Action<Stream> read)
@@ -130,6 +134,10 @@ internal sealed class SnapshotFileReader : ForwardStream
         _unread = _unread[length..];
         return length;
     }
+
+    private static LinkedFile FromProto(Wire.Proto.LinkedFile file) => LinkedFile.IsValidName(file.Name)
+        ? new LinkedFile(file.Name, ProtoReader.Number(file.SizeBytes), Convert.ToHexStringLower(file.Checksum.Span), file.IsShared)
+        : throw new InvalidDataException("The snapshot lists a file whose name is not valid.");
 
     private bool IsAtEnd()
     {

@@ -45,6 +45,7 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
             Presumed = { header.Presumed.Select(ProtoWriter.Write) },
             Rows = header.Rows.Count,
             RowsHash = header.Rows.Hash,
+            LinkedFiles = { header.LinkedFiles.Select(ToProto) },
         };
         writer.WriteSection(SnapshotBlock.Header, stored.WriteTo);
         if (header.HasContextBlocks)
@@ -114,6 +115,14 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
             output.WriteMessage(ProtoWriter.Write(stored));
         }
     }
+
+    private static Wire.Proto.LinkedFile ToProto(LinkedFile file) => new()
+    {
+        Name = file.Name,
+        SizeBytes = file.SizeBytes,
+        Checksum = ByteString.CopyFrom(Convert.FromHexString(file.Checksum)),
+        IsShared = file.IsShared,
+    };
 
     private static void WriteRows(IEnumerable<StoredRow> rows, Stream target)
     {

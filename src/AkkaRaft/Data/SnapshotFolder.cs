@@ -1,5 +1,4 @@
 using System.Runtime.Serialization;
-using System.Security.Cryptography;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Diagnostics;
@@ -9,19 +8,17 @@ using Google.Protobuf;
 
 namespace AkkaRaft.Data;
 
-/// <summary>Holds one file per snapshot, named after its content. A lock file keeps other servers out.</summary>
+/// <summary>
+/// Holds one file per snapshot, named after its content. A linked snapshot also has a folder, which exists before its file and is deleted
+/// after it. A lock file keeps other servers out.
+/// </summary>
 internal sealed class SnapshotFolder(string directory, FileStream lockFile) : IDisposable
 {
     public const string Ending = ".snapshot";
+    public const string RowsEnding = ".rows";
     private const string UnfinishedEnding = ".unfinished";
     private const string ReceivedEnding = ".part";
     private const string LockName = "lock";
-
-    /// <summary>
-    /// The size of the buffer for hashing a file. SHA256.HashData reads only 4 KiB at a time. Without a buffer, the system calls take
-    /// longer than the hashing.
-    /// </summary>
-    private const int HashBufferBytes = 64 * 1024;
 
     public static SnapshotFolder Open(string path)
     {
@@ -45,6 +42,16 @@ internal sealed class SnapshotFolder(string directory, FileStream lockFile) : ID
     public static string NameOf(SnapshotMetadata snapshot) =>
         $"{snapshot.LastIncludedIndex.Value:d19}-{snapshot.LastIncludedTerm}-{snapshot.Checksum[..8]}{Ending}";
 
+    /// <summary>Returns the folder with the files that a snapshot lists.</summary>
+    public static string RowsOf(string snapshotFile) => Path.ChangeExtension(snapshotFile, RowsEnding);
+
+    /// <summary>Describes a snapshot whose file has been written.</summary>
+    public static SnapshotMetadata MetadataOf(SnapshotHeader header, DurableFile file) =>
+        new(header.LastIncludedIndex, header.LastIncludedTerm, header.Configuration, file.SizeBytes + header.LinkedBytes, file.Checksum())
+        {
+            LinkedBytes = header.LinkedBytes,
+        };
+
     public string PathOf(SnapshotMetadata snapshot) => Path.Combine(directory, NameOf(snapshot));
 
     public DurableFile BeginOwn(LogIndex index) => new(Path.Combine(directory, $"{index.Value:d19}{UnfinishedEnding}"));
@@ -52,13 +59,48 @@ internal sealed class SnapshotFolder(string directory, FileStream lockFile) : ID
     public DurableFile BeginReceived(SnapshotMetadata snapshot) =>
         new(Path.Combine(directory, Path.ChangeExtension(NameOf(snapshot), ReceivedEnding)));
 
-    public static FileStream OpenToRead(string path) =>
-        new(path, FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete, bufferSize: 0);
+    public WorkFolder BeginRows()
+    {
+        var rows = new WorkFolder(directory);
+        rows.Create();
+        return rows;
+    }
+
+    /// <summary>Makes a snapshot durable under its name. <c>rows</c> is null unless it is linked.</summary>
+    public void Keep(SnapshotMetadata snapshot, DurableFile file, WorkFolder? rows)
+    {
+        rows?.Keep(RowsOf(PathOf(snapshot)));
+        file.Keep(PathOf(snapshot));
+    }
+
+    public KnownFile OwnFileOf(SnapshotMetadata snapshot) => new(PathOf(snapshot), snapshot.OwnBytes, snapshot.Checksum);
+
+    /// <summary>
+    /// Reads the header of a file that has the checksum that the journal recorded. So a failure is not damage, and a repair would not help.
+    /// </summary>
+    public SnapshotHeader HeaderOf(SnapshotMetadata snapshot)
+    {
+        var path = PathOf(snapshot);
+        using var file = KnownFile.OpenToRead(path);
+        try
+        {
+            return new SnapshotFileReader(file).Header;
+        }
+        catch (Exception cause) when (cause
+            is InvalidDataException or SerializationException or InvalidProtocolBufferException or ArgumentException)
+        {
+            throw new InvalidDataException(
+                $"this version of AkkaRaft cannot read {path}, although its checksum is valid: {FailureText.Of(cause)}. Keep the files of"
+                + " all members, and run a version that can read them",
+                cause);
+        }
+    }
 
     /// <summary>Returns an error if the folder has snapshots from another cluster or from a missing journal; otherwise null.</summary>
     public string? WhyForeign(string clusterId, IReadOnlyList<SnapshotMetadata> known, bool journalIsEmpty)
     {
-        foreach (var file in FilesExcept(known, Ending))
+        // An operator may have moved only the files aside. Their folders would be deleted as orphans.
+        foreach (var file in FilesExcept(known, Ending).Concat(journalIsEmpty ? RowsExcept(known) : []))
         {
             if (journalIsEmpty)
             {
@@ -80,49 +122,45 @@ internal sealed class SnapshotFolder(string directory, FileStream lockFile) : ID
     public void DeleteOrphans(IReadOnlyList<SnapshotMetadata> known)
     {
         FilesExcept(known, Ending, UnfinishedEnding, ReceivedEnding).ForEach(Delete);
-        foreach (var folder in WorkFolder.AllIn(directory))
-        {
-            Directory.Delete(folder, recursive: true);
-        }
+        DeleteFolders([.. RowsExcept(known), .. WorkFolder.AllIn(directory)]);
     }
 
     /// <summary>Deletes old snapshots except <c>needed</c>. Newer snapshots are kept, because the journal may not list them yet.</summary>
     public void DeleteAllBut(IReadOnlyList<SnapshotMetadata> needed)
     {
         var newest = needed.Select(snapshot => snapshot.LastIncludedIndex.Value).DefaultIfEmpty().Max().ToString("d19");
-        FilesExcept(needed, Ending).FindAll(file => string.CompareOrdinal(Path.GetFileName(file), newest) < 0).ForEach(Delete);
+        FilesExcept(needed, Ending).FindAll(IsOlder).ForEach(Delete);
+        DeleteFolders(RowsExcept(needed).FindAll(IsOlder));
+
+        bool IsOlder(string path) => string.CompareOrdinal(Path.GetFileName(path), newest) < 0;
     }
 
-    public string? WhatIsWrongWith(SnapshotMetadata snapshot)
+    /// <summary>Returns what is wrong with a snapshot, or null.</summary>
+    /// <param name="snapshot">The snapshot.</param>
+    /// <param name="rowReader">
+    /// The engine that reads every row. If null, shared files are checked only by their size, so that a start does not take longer with
+    /// more rows. The engine checks them as it reads them.
+    /// </param>
+    public string? WhatIsWrongWith(SnapshotMetadata snapshot, IStorageEngine? rowReader)
     {
-        var path = PathOf(snapshot);
-        try
+        var fault = OwnFileOf(snapshot).Fault();
+        if (fault is not null || snapshot.LinkedBytes == 0)
         {
-            using var file = OpenToRead(path);
-            if (file.Length != snapshot.SizeBytes)
-            {
-                return $"{path} has {file.Length} bytes instead of {snapshot.SizeBytes}";
-            }
+            return fault;
+        }
 
-            using var buffered = new BufferedStream(file, HashBufferBytes);
-            var checksum = Convert.ToHexStringLower(SHA256.HashData(buffered));
-            return checksum == snapshot.Checksum ? null : $"{path} is damaged: its SHA-256 is {checksum} instead of {snapshot.Checksum}";
-        }
-        catch (FileNotFoundException)
-        {
-            return $"{path} is missing";
-        }
-        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
-        {
-            return $"{path} cannot be read: {cause.Message}";
-        }
+        var header = HeaderOf(snapshot);
+        var rows = RowsOf(PathOf(snapshot));
+        fault = header.LinkedFiles.Select(file => file.In(rows).Fault(checksOnlySize: file.IsShared && rowReader is null))
+            .FirstOrDefault(found => found is not null);
+        return fault is not null || rowReader is null ? fault : RowCheck.FaultOf(rowReader, rows, header.Rows);
     }
 
     public void Dispose() => lockFile.Dispose();
 
     private static string? ClusterOf(string path)
     {
-        using var file = OpenToRead(path);
+        using var file = KnownFile.OpenToRead(path);
         try
         {
             return new SnapshotFileReader(file).Header.ClusterId;
@@ -138,6 +176,19 @@ internal sealed class SnapshotFolder(string directory, FileStream lockFile) : ID
         .. Directory.EnumerateFiles(directory)
             .Where(file => endings.Contains(Path.GetExtension(file)) && !snapshots.Select(NameOf).Contains(Path.GetFileName(file))),
     ];
+
+    private List<string> RowsExcept(IReadOnlyList<SnapshotMetadata> snapshots) =>
+        [.. Directory.GetDirectories(directory, $"*{RowsEnding}").Except(snapshots.Select(snapshot => RowsOf(PathOf(snapshot))))];
+
+    private void DeleteFolders(List<string> folders)
+    {
+        if (folders.Count > 0)
+        {
+            // A power cut must not bring a snapshot's file back without its folder. That would look like damage.
+            DiskSync.SyncDirectory(directory);
+            folders.ForEach(folder => Directory.Delete(folder, recursive: true));
+        }
+    }
 
     private static void Delete(string file)
     {

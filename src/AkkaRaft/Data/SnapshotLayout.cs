@@ -39,8 +39,13 @@ internal sealed record SnapshotHeader(
     /// <summary>The time, timers and events. All but the time follow the header in blocks of their own.</summary>
     public ContextCapture Context { get; init; } = ContextCapture.Empty;
 
-    /// <summary>What the tables hold. The rows follow the sessions in blocks of their own.</summary>
+    /// <summary>What the tables hold. The rows follow the sessions in blocks of their own, unless they are in linked files.</summary>
     public RowTotals Rows { get; init; }
+
+    /// <summary>The engine's files, in the folder next to this file. Empty in a plain snapshot, and in each backup.</summary>
+    public IReadOnlyList<LinkedFile> LinkedFiles { get; init; } = [];
+
+    public long LinkedBytes => LinkedFiles.Sum(file => file.SizeBytes);
 
     public bool HasContextBlocks => Context.Timers.Count > 0 || Context.Events is not { Next: 1, Handlers.Count: 0 };
 

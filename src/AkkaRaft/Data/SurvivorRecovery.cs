@@ -133,9 +133,9 @@ internal static class SurvivorRecovery
 
     private static SnapshotMetadata CopySnapshot(ClusterSeed seed, InspectedSnapshot source, IWorkProgress? progress)
     {
-        using var file = SnapshotFolder.OpenToRead(source.Path);
+        using var file = KnownFile.OpenToRead(source.Path);
         var reader = new SnapshotFileReader(progress?.Watch(file, "writing the state") ?? file);
-        return seed.WriteSnapshot(reader, isBackup: false, machine: null);
+        return seed.WriteSnapshot(reader, source.Path, isBackup: false, machine: null);
     }
 
     private static RaftConfigurationException Refusal(string path, string why) => new("The survivor's directory", $"'{path}'", why);

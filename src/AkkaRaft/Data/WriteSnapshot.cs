@@ -12,22 +12,29 @@ internal sealed record WriteSnapshot(SnapshotHeader Header, SessionsCapture<Answ
     /// <summary>Reads the state as a restore would, and discards it. Null if the state machine does not verify its snapshots.</summary>
     public Action<SnapshotFileReader>? ReadBack { get; init; }
 
-    /// <summary>The rows that go into the file.</summary>
+    /// <summary>The rows that go into the file; null for a linked snapshot.</summary>
     public IRowView? Rows { get; init; }
 
+    /// <summary>The rows of a linked snapshot; otherwise null.</summary>
+    public SavedRows? Saved { get; init; }
+
     /// <summary>Writes the file, and reads it back. Older snapshots and backups are deleted in its favor, so it must be readable.</summary>
+    /// <returns>The header that was written.</returns>
     /// <exception cref="InvalidDataException">The user's code cannot read what it has written.</exception>
-    public void WriteTo(DurableFile file, StopSignal stopped)
+    public SnapshotHeader WriteTo(DurableFile file, StopSignal stopped)
     {
+        var header = Header with { LinkedFiles = Saved?.ListFiles(stopped) ?? [] };
         using var stoppable = new StoppableStream(file, stopped);
-        SnapshotFileWriter.Write(stoppable, Header, Sessions, Capture.WriteTo, Rows?.Scan(KeyRange.AllTables));
+        SnapshotFileWriter.Write(stoppable, header, Sessions, Capture.WriteTo, Rows?.ReadAll(header.Rows));
         Verify(file, stopped);
+        return header;
     }
 
     public void Dispose()
     {
         // The user's capture comes last, because it may throw.
         Rows?.Dispose();
+        Saved?.Folder.Dispose();
         Capture.Dispose();
     }
 

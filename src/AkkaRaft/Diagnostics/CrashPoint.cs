@@ -24,6 +24,9 @@ internal static class CrashPoint
     public const string BeforeSnapshotRename = "before-snapshot-rename";
     public const string AfterSnapshotRename = "after-snapshot-rename";
     public const string AfterSnapshotSync = "after-snapshot-sync";
+    public const string AfterRowsSave = "after-rows-save";
+    public const string BeforeRowsRename = "before-rows-rename";
+    public const string AfterRowsRename = "after-rows-rename";
     public const string BeforeSnapshotDelete = "before-snapshot-delete";
     public const string AfterSnapshotDelete = "after-snapshot-delete";
     public const string BeforeJournalTrim = "before-journal-trim";

@@ -84,7 +84,8 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
         }
     }
 
-    public WriteSnapshot Capture()
+    /// <summary>Captures the state. A backup is one file, so it is never linked.</summary>
+    public WriteSnapshot Capture(bool isBackup)
     {
         var capture = State.Capture();
         var header = new SnapshotHeader(_settings.ClusterId, capture.LastIncludedIndex, capture.LastIncludedTerm, capture.Configuration)
@@ -101,7 +102,9 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
             Rows = _tables.Totals,
         };
         var withoutRows = SnapshotReadBack.Capture((ISnapshotStateMachine)Machine, _stateMachines, header, capture.Sessions);
-        return withoutRows with { Rows = _tables.Store.TakeView() };
+        return _tables.Store is WorkingCopy onDisk && !isBackup
+            ? withoutRows with { Saved = onDisk.Save(header.Rows) }
+            : withoutRows with { Rows = _tables.Store.TakeView() };
     }
 
     /// <summary>Switches to a restored instance, and returns the rest of its snapshot for the replicated state.</summary>

@@ -405,6 +405,11 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private void OnMonitorMessage(IMonitorMessage message)
     {
         Step(_stateMachine.OnMessage(message));
+        if (!_isFinishing)
+        {
+            Step(_snapshots.OnTick());
+        }
+
         _hostLink.OnProblems(_problems.LogChanges());
         _stateMachine.EndRestIfNeeded();
     }

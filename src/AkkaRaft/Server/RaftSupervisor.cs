@@ -47,10 +47,15 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
     private readonly RaftSettings _settings;
 
     /// <summary>
-    /// The repair for damaged data. It becomes null once the repair has begun or the server has run, so that a failing disk cannot cause a
-    /// loop of repairs.
+    /// The repair for damaged data. It becomes null once the repair has begun, so that a failing disk cannot cause a loop of repairs.
     /// </summary>
     private DataRepair? _repair;
+
+    /// <summary>
+    /// Whether the next start may repair damage. A journal that has been read once is not expected to be damaged, so that is left to the
+    /// next process. But rows on disk are checked only when they are read, so the engine finds their damage at any time.
+    /// </summary>
+    private bool _expectsDamage = true;
 
     /// <summary>
     /// How the start has ended: <see cref="ServerStarted"/> or <see cref="ServerRefused"/>. Null until the first start has ended.
@@ -149,11 +154,11 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         switch (message)
         {
             case ServerStarted:
-                _repair = null;
+                _expectsDamage = false;
                 Announce(message);
                 Become(next => Running(server, next));
                 break;
-            case ServerRefused { Cause: DataDamagedException damage } when _repair is not null:
+            case ServerRefused { Cause: DataDamagedException damage } when _repair is not null && _expectsDamage:
                 Context.Stop(server);
                 SetDown(DataRepair.WhyWaiting(damage));
                 Become(next => Closing(damage, next));
@@ -405,6 +410,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
             // From the children.
             case ServerFailed failed:
                 _failure = failed;
+                _expectsDamage |= failed.OfEngine;
                 break;
             case ReviewMembers or BackupEnded or HandlerFailed:
                 // There is no server that could use them, and each of them is sent again.

@@ -49,6 +49,13 @@ internal sealed class ServerStart(
     {
         replay.Complete(lastSequenceNr);
         RefuseIfFails(() => host.Data?.OnReplayed(replay.LastRecord));
+        if (replay.State.Snapshot is { LinkedBytes: > 0 } && settings.StorageEngine is null)
+        {
+            server.Refuse(
+                "UseStateOnDisk", "not called",
+                "this server has its rows on disk. Call it again. To move the rows into memory, take a backup and restore it");
+        }
+
         if (snapshots is not null)
         {
             snapshots.Tell(new OpenSnapshots([.. replay.State.Snapshots], JournalIsEmpty: replay.LastRecord == 0));

@@ -1,15 +1,43 @@
 namespace AkkaRaft.Tables;
 
-/// <summary>Keeps rows on disk. Its databases report each error as a <see cref="StorageEngineException"/>. Thread-safe.</summary>
+/// <summary>Keeps rows on disk. It and its databases report each error as a <see cref="StorageEngineException"/>. Thread-safe.</summary>
 internal interface IStorageEngine
 {
     /// <summary>Loads the engine's library, so that a machine without it is refused at the start.</summary>
     /// <exception cref="RaftConfigurationException">The engine cannot run here.</exception>
     void Load();
 
-    /// <summary>Creates a database in an empty folder. Its writes need not be durable, and it is never opened again.</summary>
-    IRowStore Create(string folder);
+    /// <summary>Opens the database in a folder. Its writes need not be durable, because it is never opened again.</summary>
+    IRowDatabase Open(string folder, OpenMode mode);
+
+    /// <summary>
+    /// Whether a file never changes, and the engine checks each part of it that it reads. No database has two such files with one name.
+    /// </summary>
+    bool IsImmutable(string fileName);
+}
+
+internal enum OpenMode
+{
+    /// <summary>The folder is empty.</summary>
+    Create,
+
+    /// <summary>The folder has a copy of what <see cref="IRowDatabase.Save"/> has written.</summary>
+    Write,
+
+    /// <summary>The same, but the folder must not be changed.</summary>
+    Read,
+}
+
+/// <summary>Rows on disk.</summary>
+internal interface IRowDatabase : IRowStore
+{
+    /// <summary>Creates a folder with all rows, and syncs its files. Those that are immutable are hard links.</summary>
+    void Save(string folder);
 }
 
 /// <summary>The rows on disk cannot be read or written. That is the fault of this server, and never that of a command.</summary>
-internal sealed class StorageEngineException(string message, Exception cause) : Exception(message, cause);
+internal sealed class StorageEngineException(string message, Exception? cause = null) : Exception(message, cause)
+{
+    /// <summary>Whether the engine has found wrong bytes. If not, the cause may pass, as a full disk does.</summary>
+    public bool IsDamage { get; init; }
+}

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace AkkaRaft.Tables;
 
 /// <summary>Rows in a balanced tree. A view shares the nodes of the tree, so it costs next to nothing.</summary>
-internal sealed class MemoryRows : IRowStore
+internal sealed class MemoryRows : IRowStore, IRowView
 {
     private readonly ImmutableList<StoredRow>.Builder _rows;
 
@@ -60,6 +60,8 @@ internal sealed class MemoryRows : IRowStore
     public void Clear() => _rows.Clear();
 
     public IRowView TakeView() => new MemoryRows(_rows.ToImmutable());
+
+    public IEnumerable<StoredRow> ReadAll(RowTotals totals) => RowCheck.Counted(Scan(KeyRange.AllTables), totals);
 
     public void Dispose()
     {

@@ -1,4 +1,5 @@
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Tables;
 
@@ -9,15 +10,18 @@ namespace AkkaRaft.Tables;
 internal sealed class WorkingCopy(IStorageEngine engine, string snapshotDirectory) : IRowStore
 {
     private readonly WorkFolder _folder = new(snapshotDirectory);
-    private IRowStore? _database;
+    private IRowDatabase? _database;
     private volatile StorageEngineException? _failure;
+
+    /// <summary>The shared files of the last snapshot, by name. The next one hashes only the files that are new.</summary>
+    private volatile Dictionary<string, LinkedFile> _hashed = [];
 
     /// <summary>The owner and the open views. The last of them closes the database, because the engine would crash under a reader.</summary>
     private int _users = 1;
     private bool _isDisposed;
 
     /// <summary>The database. It is created at its first use, because a new state exists before the server has locked its folder.</summary>
-    private IRowStore Database
+    private IRowDatabase Database
     {
         get
         {
@@ -25,11 +29,47 @@ internal sealed class WorkingCopy(IStorageEngine engine, string snapshotDirector
             if (_database is null)
             {
                 _folder.Create();
-                _database = engine.Create(_folder.Path);
+                _database = engine.Open(_folder.Path, OpenMode.Create);
             }
 
             return _database;
         }
+    }
+
+    /// <summary>Fills this new working copy from a linked snapshot. That reads none of the shared files.</summary>
+    public void Restore(string source, IReadOnlyList<LinkedFile> files, RowTotals totals) => Guarded(() =>
+    {
+        _folder.Create();
+        foreach (var file in files)
+        {
+            var target = file.In(_folder.Path).Path;
+            if (file.IsShared)
+            {
+                file.In(source).Require(checksOnlySize: true);
+                HardLink.Create(file.In(source).Path, target);
+            }
+            else
+            {
+                file.In(source).CopyTo(target);
+            }
+        }
+
+        _database = engine.Open(_folder.Path, OpenMode.Write);
+        RowCheck.RequireTotals(_database, totals);
+        RememberShared(files);
+    });
+
+    /// <summary>Begins a linked snapshot. Commands wait while the engine writes its buffer.</summary>
+    public SavedRows Save(RowTotals totals)
+    {
+        var saved = new WorkFolder(snapshotDirectory);
+        Guarded(() =>
+        {
+            Database.Write([RowCheck.RowOf(totals)]);
+            Database.Save(saved.Path);
+        });
+        CrashPoint.Reached(CrashPoint.AfterRowsSave);
+        return new SavedRows(saved, stopped => Guarded(() => ListFiles(saved.Path, totals, stopped)));
     }
 
     public StoredRow? Find(byte[] key) => Guarded(() => Database.Find(key));
@@ -50,7 +90,7 @@ internal sealed class WorkingCopy(IStorageEngine engine, string snapshotDirector
         if (_failure is { } failure)
         {
             // Several threads may throw at once, and each exception records a stack of its own.
-            throw new StorageEngineException(failure.Message, failure.InnerException!);
+            throw new StorageEngineException(failure.Message, failure.InnerException);
         }
     }
 
@@ -71,6 +111,33 @@ internal sealed class WorkingCopy(IStorageEngine engine, string snapshotDirector
             _folder.Dispose();
         }
     }
+
+    private List<LinkedFile> ListFiles(string saved, RowTotals totals, StopSignal stopped)
+    {
+        List<LinkedFile> files = [];
+        foreach (var path in Directory.GetFiles(saved).Order(StringComparer.Ordinal))
+        {
+            stopped.ThrowIfStopped();
+            var name = Path.GetFileName(path);
+            if (_hashed.TryGetValue(name, out var known))
+            {
+                known.In(saved).Require(checksOnlySize: true);
+                files.Add(known);
+                continue;
+            }
+
+            using var file = KnownFile.OpenToRead(path);
+            files.Add(new LinkedFile(name, file.Length, KnownFile.ChecksumOf(file), engine.IsImmutable(name)));
+        }
+
+        // The checksums would also vouch for a file that was damaged before it was hashed. Older snapshots go in favor of this one.
+        using var readBack = engine.Open(saved, OpenMode.Read);
+        RowCheck.RequireTotals(readBack, totals);
+        RememberShared(files);
+        return files;
+    }
+
+    private void RememberShared(IEnumerable<LinkedFile> files) => _hashed = files.Where(file => file.IsShared).ToDictionary(file => file.Name);
 
     private IEnumerable<StoredRow> GuardedRows(IEnumerable<StoredRow> scan)
     {
@@ -96,9 +163,10 @@ internal sealed class WorkingCopy(IStorageEngine engine, string snapshotDirector
         {
             return operation();
         }
-        catch (Exception cause) when (cause is StorageEngineException or IOException or UnauthorizedAccessException)
+        catch (Exception cause) when (cause is StorageEngineException or IOException or InvalidDataException or UnauthorizedAccessException)
         {
-            var failure = new StorageEngineException($"the rows on disk cannot be used: {FailureText.MessageOf(cause)}", cause);
+            var next = RowCheck.RequestIn(snapshotDirectory);
+            var failure = new StorageEngineException($"the rows on disk cannot be used: {FailureText.Of(cause)}. {next}", cause);
             _failure ??= failure;
             throw failure;
         }
@@ -106,7 +174,7 @@ internal sealed class WorkingCopy(IStorageEngine engine, string snapshotDirector
 
     private sealed class View(WorkingCopy copy, IRowView view) : IRowView
     {
-        public IEnumerable<StoredRow> Scan(KeyRange range) => copy.GuardedRows(view.Scan(range));
+        public IEnumerable<StoredRow> ReadAll(RowTotals totals) => copy.GuardedRows(view.ReadAll(totals));
 
         public void Dispose()
         {

@@ -23,6 +23,9 @@ internal sealed partial class SimulatedServer
     /// <summary>The next snapshot that is taken cannot be written.</summary>
     public bool NextSnapshotFails { get; set; }
 
+    /// <summary>Whether the server stands for one with state on disk. A run asks for that by lowering the limit for such transfers.</summary>
+    private bool LinksSnapshots => Options.MaxTransferLogBytes < 1 << 20;
+
     private void Capture(TakeSnapshot asked)
     {
         History.Invariants.Snapshots.OnTake(this, asked);
@@ -34,6 +37,11 @@ internal sealed partial class SimulatedServer
         }
 
         var (snapshot, content) = StateMachine.Capture();
+        if (LinksSnapshots)
+        {
+            snapshot = snapshot with { LinkedBytes = snapshot.SizeBytes / 2 };
+        }
+
         History.Invariants.Snapshots.OnTaken(this, snapshot);
         _world.Acting?.Shown.OnShown(this, snapshot.LastIncludedIndex, "a snapshot");
         Disk.BeginSnapshot(snapshot, content);

@@ -155,6 +155,7 @@ internal sealed class Run
             CommitNoticeDelay = IsSet(60) ? TimeSpan.FromMilliseconds(10) : TimeSpan.Zero,
             SnapshotCatchUpEntries = IsSet(61) ? int.MaxValue : IsSet(62) ? 10 : 0,
             SnapshotGrowth = IsSet(59) && coreFaults == RaftFault.None ? 0.25 : 0,
+            MaxTransferLogBytes = IsSet(58) && coreFaults == RaftFault.None ? (IsSet(57) ? 2000 : 50_000) : common.MaxTransferLogBytes,
             PreVote = common.PreVote ^ (mixed && IsSet(index)),
             SnapshotEntries = haveDifferentSnapshots && IsSet(index + 40) ? 0 : common.SnapshotEntries,
             Priority = hasPriorities ? (int)(differing >> (2 * index) & 3) : 0,

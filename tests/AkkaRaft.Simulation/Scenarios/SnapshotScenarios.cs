@@ -1,5 +1,6 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Messages;
+using AkkaRaft.Testing.Linearizability;
 
 namespace AkkaRaft.Simulation;
 
@@ -11,7 +12,91 @@ internal static class SnapshotScenarios
         new("learner-without-the-cut-log-is-promoted", LearnerWithoutTheCutLogIsPromoted),
         new("install-while-the-log-is-cut-converges", InstallWhileTheLogIsCutConverges),
         new("damaged-snapshots-of-a-leader-are-replaced-at-once", DamagedSnapshotsOfALeaderAreReplacedAtOnce),
+        new("slow-linked-transfer-under-load-catches-up", script => SlowLinkedTransfer(script, maxLogBytes: 500_000, slowsDown: false)),
+        new("slow-linked-transfer-slows-commands-down", script => SlowLinkedTransfer(script, maxLogBytes: 8000, slowsDown: true)),
+        new("stalled-linked-transfer-releases-the-log", StalledLinkedTransferReleasesTheLog),
     ];
+
+    /// <summary>A follower has missed more than the log holds. Each chunk of a snapshot will take it about 40 ms.</summary>
+    private static (Stage Stage, SimulatedServer Leader, SimulatedServer Follower) WithSlowFollower(Script script, long maxLogBytes)
+    {
+        var stage = script.Stage(3, new RaftOptions
+        {
+            SnapshotEntries = 10,
+            SnapshotCatchUpEntries = 0,
+            SnapshotChunkBytes = 8,
+            MaxSnapshotChunksInFlight = 1,
+            MaxTransferLogBytes = maxLogBytes,
+        });
+        var leader = stage.StartWithLeader();
+        var follower = stage.Others(leader).First();
+        stage.CutOff(follower);
+        stage.RunFor(3 * stage.ElectionTimeout);
+        for (var i = 0; i < 50; i++)
+        {
+            stage.Write(leader, $"key {i}", $"{i}");
+        }
+
+        stage.Await(() => leader.Log.LastIncludedIndex > 20, 2 * Duration.Second, "the log is cut");
+        follower.MeanSnapshotTime = 400 * Duration.Millisecond;
+        stage.Rejoin(follower);
+        return (stage, leader, follower);
+    }
+
+    /// <summary>Writes once, and returns false if the leader is overloaded.</summary>
+    private static bool TryWrite(Stage stage, SimulatedServer leader)
+    {
+        var attempt = stage.Ask(leader, new WriteRegister("key 0", "again"));
+        stage.Await(() => attempt.Answer is not null, 2 * Duration.Second, $"{attempt} is answered");
+        var failure = attempt.Answer!.Failure;
+        stage.Check(failure is null or Rejection { Reason: RejectionReason.Overloaded }, $"{attempt} failed: {failure}");
+        stage.RunFor(5 * Duration.Millisecond);
+        return failure is null;
+    }
+
+    private static void SlowLinkedTransfer(Script script, long maxLogBytes, bool slowsDown)
+    {
+        var (stage, leader, follower) = WithSlowFollower(script, maxLogBytes);
+        var before = leader.Log.LastIndex;
+        var deadline = stage.World.Now + (60 * Duration.Second);
+        List<bool> accepted = [];
+        while (follower.Log.LastIndex + 5 < leader.Log.LastIndex)
+        {
+            stage.Check(stage.World.Now < deadline, "the follower catches up under load");
+            accepted.Add(TryWrite(stage, leader));
+        }
+
+        stage.Check(leader.Log.LastIndex - before > 80, "the leader has taken more than eight snapshots meanwhile");
+        stage.Check(stage.World.Statistics.SnapshotsReceived == 1, "one transfer was enough");
+        stage.Check(accepted.Contains(false) == slowsDown, "commands were rejected only at the limit");
+        stage.Check(!slowsDown || accepted.SkipWhile(each => each).Count(each => each) > 5, "commands went on after the first rejection");
+        stage.End();
+    }
+
+    private static void StalledLinkedTransferReleasesTheLog(Script script)
+    {
+        var (stage, leader, follower) = WithSlowFollower(script, maxLogBytes: 8000);
+        while (TryWrite(stage, leader))
+        {
+            stage.Check(stage.World.Statistics.SnapshotsReceived == 0, "the limit is reached before the transfer ends");
+        }
+
+        // The follower still answers heartbeats.
+        stage.World.Network.Drops = message => message is InstallSnapshot;
+        var held = leader.Log.LastIncludedIndex;
+        var oldest = leader.Disk.Snapshots.Min(file => file.Snapshot.LastIncludedIndex);
+        stage.RunFor(11 * stage.ElectionTimeout);
+        for (var i = 0; i < 400; i++)
+        {
+            stage.Check(TryWrite(stage, leader), "a stalled transfer rejects no commands");
+        }
+
+        stage.Check(leader.Log.LastIncludedIndex > held + 300, "the log is cut again");
+        stage.Check(leader.Disk.Snapshots.All(file => file.Snapshot.LastIncludedIndex > oldest), "the transfer's snapshot is deleted");
+        stage.World.Network.Drops = null;
+        stage.Await(() => follower.Log.LastIndex == leader.Log.LastIndex, 60 * Duration.Second, "the follower catches up");
+        stage.End();
+    }
 
     /// <summary>A learner was added while it was cut off, and the leader has cut its log since.</summary>
     private static (Stage Stage, SimulatedServer Leader, SimulatedServer Learner) WithLearnerThatLacksACutLog(Script script)

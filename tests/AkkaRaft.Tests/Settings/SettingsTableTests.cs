@@ -71,6 +71,7 @@ public sealed class SettingsTableTests
         new("snapshot-directory", "\"\"", "\"some/folder\"", []),
         new("snapshot-entries", "0", "2147483647", ["-1", "2147483648", "never", "\"\""]),
         new("snapshot-size", "0", "1TiB", ["-1", "1025TiB", "much", "\"\""]),
+        new("max-transfer-log", "1KiB", "1TiB", ["0", "1025TiB", "much", "\"\""]),
         new("allow-volatile-journal", "off", "on", Switches),
         new("allow-json-payloads", "off", "on", Switches),
         new("allow-plaintext", "off", "on", Switches),

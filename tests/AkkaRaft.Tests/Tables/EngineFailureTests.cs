@@ -8,7 +8,7 @@ public sealed class EngineFailureTests : ShelfKit
     private readonly FailingEngine _engine = new();
 
     [Theory]
-    [InlineData(nameof(IStorageEngine.Create))]
+    [InlineData(nameof(IStorageEngine.Open))]
     [InlineData(nameof(IRowStore.Find))]
     [InlineData(nameof(IRowStore.Write))]
     public async Task A_command_waits_until_the_engine_works_again(string operation)
@@ -62,6 +62,28 @@ public sealed class EngineFailureTests : ShelfKit
 
         await Await(() => Servers.All(server => Status(server).RulesVersion == 2), "the activation");
         await AssertRowsEverywhere(Shelf.MigratedRows);
+    }
+
+    [Fact]
+    public async Task A_full_disk_during_a_snapshot_is_not_taken_for_damage()
+    {
+        await Fill(0, 10);
+        await Snapshot(Servers);
+        await Fill(10, 10);
+        await AwaitConvergence();
+        _engine.Failing = nameof(IRowDatabase.Save);
+
+        _ = Client.TakeSnapshotAsync(AddressOf(Node2));
+        await Await(() => _engine.Failures > 0, "the snapshot to fail");
+
+        // The check of the rows fails too, and must be repeated.
+        _engine.Failing = nameof(IStorageEngine.Open);
+        await Await(() => _engine.Failures > 2, "the check to fail");
+        _engine.Failing = null;
+
+        await Await(() => Status(Node2).Down is null, "node2 to run again");
+        await AssertRowsEverywhere(20);
+        Assert.False(RowCheck.IsRequestedIn(SnapshotFolder(Node2)));
     }
 
     private protected override RaftSettings Adjust(RaftSettings settings) => settings with { StorageEngine = _engine };

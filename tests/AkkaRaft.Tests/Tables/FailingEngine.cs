@@ -15,10 +15,12 @@ internal sealed class FailingEngine : IStorageEngine
 
     public void Load() => _real.Load();
 
-    public IRowStore Create(string folder)
+    public bool IsImmutable(string fileName) => _real.IsImmutable(fileName);
+
+    public IRowDatabase Open(string folder, OpenMode mode)
     {
-        Before(nameof(Create));
-        return new Rows(this, _real.Create(folder));
+        Before(nameof(Open));
+        return new Rows(this, _real.Open(folder, mode));
     }
 
     private void Before(string operation)
@@ -26,11 +28,11 @@ internal sealed class FailingEngine : IStorageEngine
         if (operation == Failing)
         {
             Failures++;
-            throw new StorageEngineException("IO error: No space left on device", new IOException());
+            throw new StorageEngineException("IO error: No space left on device");
         }
     }
 
-    private sealed class Rows(FailingEngine engine, IRowStore real) : IRowStore
+    private sealed class Rows(FailingEngine engine, IRowDatabase real) : IRowDatabase
     {
         public StoredRow? Find(byte[] key)
         {
@@ -51,6 +53,12 @@ internal sealed class FailingEngine : IStorageEngine
         {
             engine.Before(nameof(Write));
             real.Write(batch);
+        }
+
+        public void Save(string folder)
+        {
+            engine.Before(nameof(Save));
+            real.Save(folder);
         }
 
         public IRowView TakeView() => real.TakeView();

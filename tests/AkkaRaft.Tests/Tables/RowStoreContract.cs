@@ -69,12 +69,14 @@ public abstract class RowStoreContract
     {
         var store = CreateStore();
         store.Write([Row(1, "old"), Row(2, "removed")]);
+        var totals = default(RowTotals).With(Row(1, "old")).With(Row(2, "removed"));
         using var view = store.TakeView();
 
         store.Write([Row(1, "new"), StoredRow.RemovalOf(Row(2, "").Key), Row(3, "added")]);
         store.Dispose();
 
-        Assert.Equal(["old", "removed"], view.Scan(KeyRange.AllTables).Select(Texts.Values.Decode));
+        Assert.Equal(["old", "removed"], view.ReadAll(totals).Select(Texts.Values.Decode));
+        Assert.Contains("should have 3 rows", Assert.ThrowsAny<Exception>(() => view.ReadAll(totals with { Count = 3 }).ToList()).Message);
     }
 
     private protected abstract IRowStore CreateStore();

@@ -104,7 +104,7 @@ public sealed class StoredFormatTests : IDisposable
             using var folder = new TemporaryFolder();
             var seed = new ClusterSeed(StoredValues.Settings with { SnapshotDirectory = folder.Path }, stateFormat: 0);
 
-            var snapshot = seed.WriteSnapshot(Written(header, sessions, state), isBackup: true, machine: null);
+            var snapshot = seed.WriteSnapshot(Written(header, sessions, state), sourcePath: "", isBackup: true, machine: null);
 
             using var file = File.OpenRead(Path.Combine(folder.Path, SnapshotFolder.NameOf(snapshot)));
             var reader = new SnapshotFileReader(file);

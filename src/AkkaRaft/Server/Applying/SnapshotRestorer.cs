@@ -58,8 +58,8 @@ internal sealed class SnapshotRestorer(RaftSettings settings, StateMachineFactor
         var path = Path.Combine(settings.SnapshotDirectory, SnapshotFolder.NameOf(snapshot));
         try
         {
-            using var file = SnapshotFolder.OpenToRead(path);
-            return Read(file, rows);
+            using var file = KnownFile.OpenToRead(path);
+            return Read(file, path, rows);
         }
         catch (Exception cause) when (cause is not (RulesUnsupportedException or StorageEngineException))
         {
@@ -67,14 +67,23 @@ internal sealed class SnapshotRestorer(RaftSettings settings, StateMachineFactor
         }
     }
 
-    private StateRestored Read(Stream file, IRowStore rows)
+    private StateRestored Read(Stream file, string path, IRowStore rows)
     {
         using var stoppable = new StoppableStream(file, _stopped);
         var reader = new SnapshotFileReader(stoppable);
         stateMachines.RequireRules(reader.Header.RulesVersion);
         var machine = stateMachines.Create() as ISnapshotStateMachine
             ?? throw new NotSupportedException("the state machine does not support snapshots");
-        TableState.Load(rows, reader.ReadRows());
+        if (reader.Header.LinkedFiles.Count == 0)
+        {
+            TableState.Load(rows, reader.ReadRows());
+        }
+        else
+        {
+            // A server in memory has refused such a snapshot, at its start or when it arrived.
+            ((WorkingCopy)rows).Restore(SnapshotFolder.RowsOf(path), reader.Header.LinkedFiles, reader.Header.Rows);
+        }
+
         reader.Restore(machine);
         return new StateRestored(reader.Header, machine, reader.Sessions, rows);
     }

@@ -354,7 +354,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
                 _checks.Begin(_user.Machine);
             }
 
-            request.Store.Tell(_user.Capture(), Context.Parent);
+            request.Store.Tell(_user.Capture(isBackup: false), Context.Parent);
         }
         catch (Exception cause)
         {

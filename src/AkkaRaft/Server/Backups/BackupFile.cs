@@ -24,7 +24,7 @@ internal sealed class BackupFile : IDisposable
 
     public BackupPart Read(long offset, int length)
     {
-        _file ??= SnapshotFolder.OpenToRead(_path);
+        _file ??= KnownFile.OpenToRead(_path);
         _file.Position = offset;
         var data = new byte[Math.Min(length, Math.Max(0, _file.Length - offset))];
         _file.ReadExactly(data);

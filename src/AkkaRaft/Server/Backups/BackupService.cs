@@ -59,7 +59,7 @@ internal sealed class BackupService(RaftSettings settings, UserStateMachine user
         }
 
         var path = Path.Combine(Path.GetFullPath(settings.SnapshotDirectory), $"backup-{token:x16}.part");
-        var backup = new BackupFile(path, user.Capture(), tasks);
+        var backup = new BackupFile(path, user.Capture(isBackup: true), tasks);
         backup.Taken.ContinueWith(_ => written(), tasks);
         _backups[token] = backup;
         return backup;

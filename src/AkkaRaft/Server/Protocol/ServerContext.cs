@@ -75,7 +75,7 @@ internal sealed class ServerContext(IActorContext context, ServerId id, ITimerSc
     /// The least time between two digests of the whole state, and between two checks of it: a second for each 2 MiB of the last snapshot.
     /// Their cost grows with the state, so this keeps their share of the CPU time constant.
     /// </summary>
-    public TimeSpan StateScanInterval => TimeSpan.FromSeconds((Protocol.Snapshot?.SizeBytes ?? 0) / (2 * 1024 * 1024));
+    public TimeSpan StateScanInterval => TimeSpan.FromSeconds((Protocol.Snapshot?.OwnBytes ?? 0) / (2 * 1024 * 1024));
 
     public long History => Protocol.History;
 

@@ -12,7 +12,11 @@ internal sealed record SnapshotNotWritten(string Why) : ISnapshotOutcome;
 
 internal sealed record ChunkRead(SendSnapshotChunk Chunk, byte[] Data) : ISnapshotOutcome;
 
-internal sealed record ChunkNotRead(SendSnapshotChunk Chunk, string Why) : ISnapshotOutcome;
+internal sealed record ChunkNotRead(SendSnapshotChunk Chunk, string Why) : ISnapshotOutcome
+{
+    /// <summary>Whether the damaged file is also in the working copy, so that a new snapshot would not help.</summary>
+    public bool IsOfSharedFile { get; init; }
+}
 
 internal sealed record ChunkStored(SnapshotMetadata Snapshot, long UpTo) : ISnapshotOutcome;
 

@@ -6,6 +6,7 @@ using AkkaRaft.Server.Host;
 using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Protocol;
 using AkkaRaft.Storage;
+using AkkaRaft.Tables;
 
 namespace AkkaRaft.Server.Snapshots;
 
@@ -22,6 +23,9 @@ internal sealed class SnapshotCoordinator
     private long _failedChunks;
     private bool _isUnsupported;
     private TimeSpan? _checkedAt;
+
+    /// <summary>The damage that a transfer has found in the rows on disk, or null.</summary>
+    private string? _damage;
 
     public SnapshotCoordinator(
         IActorContext context, IServerHost host, ServerContext server, PeerTransport peers, IActorRef stateMachine)
@@ -71,15 +75,36 @@ internal sealed class SnapshotCoordinator
 
     public void Store(StoreSnapshotChunk chunk)
     {
-        if (StoreActor is not null)
+        if (StoreActor is null)
+        {
+            Ask(_server.Self, new SnapshotNotStored(chunk.Snapshot, "akka-raft.snapshot-directory is not set"));
+        }
+        else if (chunk.Snapshot.LinkedBytes > 0 && _host.Settings.StorageEngine is null)
+        {
+            Ask(_server.Self, new SnapshotNotStored(chunk.Snapshot, "the leader has its rows on disk. Call UseStateOnDisk on all members"));
+        }
+        else
         {
             _server.Diagnostics.SnapshotPartReceived(chunk.Snapshot, _server.Now);
             Ask(StoreActor, chunk);
         }
-        else
+    }
+
+    /// <summary>Does what state on disk needs from time to time.</summary>
+    public IReadOnlyList<RaftInput> OnTick()
+    {
+        // A server whose damage is only in rows that nobody reads is still of use. The others may need its vote to fill an empty member.
+        var members = _server.Configuration;
+        if (_damage is not null && !members.Promotable.Any() && members.Voters.Count(voter => voter != _server.Id) >= 2)
         {
-            Ask(_server.Self, new SnapshotNotStored(chunk.Snapshot, "akka-raft.snapshot-directory is not set"));
+            var failure = new StorageEngineException(_damage);
+            _server.ReportFailure(_damage, failure);
+            throw failure;
         }
+
+        // Each start would have to load all rows of a plain snapshot again.
+        var needsLinked = _host.Settings.StorageEngine is not null && _server.Protocol.Snapshot is { LinkedBytes: 0 };
+        return needsLinked ? [new SnapshotWanted(_server.Now)] : [];
     }
 
     public void Free(Compact compact)
@@ -98,7 +123,7 @@ internal sealed class SnapshotCoordinator
             case SnapshotWritten written:
                 _server.Diagnostics.SnapshotTaken(written.Snapshot, written.Took);
                 _server.Logger.SnapshotTaken(_server.CurrentTerm, written.Snapshot, written.Took);
-                _server.Problems.Clear(ProblemKind.SnapshotsFail);
+                _server.Problems.Update(ProblemKind.SnapshotsFail, _damage);
                 return [new SnapshotTaken(_server.Now, written.Snapshot)];
             case SnapshotNotWritten unwritten:
                 _server.Logger.SnapshotFailed(_server.CurrentTerm, unwritten.Why);
@@ -113,6 +138,15 @@ internal sealed class SnapshotCoordinator
                 var (to, snapshot, offset, _, term, round) = read.Chunk;
                 _peers.Send(new InstallSnapshot(_server.Id, to, term, snapshot, offset, read.Data, round));
                 break;
+            case ChunkNotRead { IsOfSharedFile: true } unread:
+                _damage = $"the rows of {_server.Id} are damaged: {unread.Why}";
+                _server.Problems.Report(ProblemKind.SnapshotsFail, _damage);
+                CountFailedChunk($"cannot send a chunk of a {unread.Chunk.Snapshot}: {unread.Why}");
+                return
+                [
+                    new SnapshotUnreadable(_server.Now, unread.Chunk.Snapshot),
+                    new TransferLeadership(_server.Now, Request: null, Target: null, Forwarded: true),
+                ];
             case ChunkNotRead unread:
                 CountFailedChunk($"cannot send a chunk of a {unread.Chunk.Snapshot}: {unread.Why}");
                 return [new SnapshotUnreadable(_server.Now, unread.Chunk.Snapshot)];

@@ -1,41 +1,38 @@
 using System.Diagnostics;
-using System.Runtime.Serialization;
 using Akka.Actor;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
-using AkkaRaft.Messages;
 using AkkaRaft.Storage;
-using Google.Protobuf;
+using AkkaRaft.Tables;
 
 namespace AkkaRaft.Server.Snapshots;
 
 /// <summary>Handles snapshot files on a dedicated thread. Writing a new snapshot is slow, so it runs on a second thread.</summary>
+#pragma warning disable CA1001 // An actor disposes of its fields in PostStop.
 internal sealed class SnapshotStoreActor : ReceiveActor
+#pragma warning restore CA1001
 {
     private readonly Action<DurableFile?> _onWriting;
     private readonly TaskScheduler _background;
     private readonly StopSignal _stopped = new();
-    private readonly Dictionary<SnapshotMetadata, FileStream> _sent = [];
-
-    /// <summary>Snapshots that were sent in full. If one is requested again, its file may be damaged and is verified again.</summary>
-    private readonly HashSet<SnapshotMetadata> _sentToEnd = [];
-
+    private readonly Dictionary<SnapshotMetadata, OutgoingSnapshot> _sent = [];
     private SnapshotFolder? _folder;
     private Task _writing = Task.CompletedTask;
-    private PartialSnapshot? _received;
+    private IncomingSnapshot? _received;
 
-    public SnapshotStoreActor(string path, string clusterId, TaskScheduler background, Action<DurableFile?> onWriting)
+    public SnapshotStoreActor(
+        string path, string clusterId, TaskScheduler background, Action<DurableFile?> onWriting, IStorageEngine? engine)
     {
         _background = background;
         _onWriting = onWriting;
         Receive<WriteSnapshot>(request => StartWriting(request, Context.Parent));
-        Reply<OpenSnapshots>(open => Open(path, clusterId, open), (_, why) => new SnapshotsOpened(why, []));
-        Reply<SendSnapshotChunk>(ReadChunk, (chunk, why) =>
+        Reply<OpenSnapshots>(open => Open(path, clusterId, engine, open), (_, why) => new SnapshotsOpened(why, []));
+        Reply<SendSnapshotChunk>(chunk => ReadChunk(path, chunk), (chunk, why) =>
         {
-            CloseSent(chunk.Snapshot);
+            _sent.Remove(chunk.Snapshot);
             return new ChunkNotRead(chunk, why);
         });
         Reply<StoreSnapshotChunk>(StoreChunk, (chunk, why) =>
@@ -53,7 +50,8 @@ internal sealed class SnapshotStoreActor : ReceiveActor
         // Props.Create compiles code for each argument that is not a plain variable. That slows down a node with a thousand servers.
         var path = settings.SnapshotDirectory;
         var clusterId = settings.ClusterId;
-        return Props.Create(() => new SnapshotStoreActor(path, clusterId, background, onWriting))
+        var engine = settings.StorageEngine;
+        return Props.Create(() => new SnapshotStoreActor(path, clusterId, background, onWriting, engine))
             .WithDispatcher(settings.SnapshotDispatcher).WithMailbox(GuardedMailbox.Id);
     }
 
@@ -63,7 +61,6 @@ internal sealed class SnapshotStoreActor : ReceiveActor
         _stopped.Stop();
         _writing.Wait();
         ForgetReceived();
-        CloseSentBut([]);
         _folder?.Dispose();
     }
 
@@ -79,7 +76,7 @@ internal sealed class SnapshotStoreActor : ReceiveActor
         }
     });
 
-    private SnapshotsOpened Open(string path, string clusterId, OpenSnapshots open)
+    private SnapshotsOpened Open(string path, string clusterId, IStorageEngine? engine, OpenSnapshots open)
     {
         _folder = SnapshotFolder.Open(path);
         if (_folder.WhyForeign(clusterId, open.Known, open.JournalIsEmpty) is { } refusal)
@@ -88,29 +85,16 @@ internal sealed class SnapshotStoreActor : ReceiveActor
         }
 
         _folder.DeleteOrphans(open.Known);
-        var faults = open.Known.Reverse().Select(_folder.WhatIsWrongWith).TakeWhile(why => why is not null).OfType<string>().ToList();
-        var latest = open.Known.SkipLast(faults.Count).LastOrDefault();
-        return new SnapshotsOpened(null, faults, latest is null ? null : HeaderOf(_folder.PathOf(latest)));
-    }
+        var rowReader = RowCheck.IsRequestedIn(path) ? engine : null;
+        var faults = open.Known.Reverse().Select(snapshot => _folder.WhatIsWrongWith(snapshot, rowReader))
+            .TakeWhile(why => why is not null).OfType<string>().ToList();
+        if (rowReader is not null && faults.Count == 0)
+        {
+            RowCheck.OnPassed(path);
+        }
 
-    /// <summary>
-    /// Reads the header of a file that has the checksum that the journal recorded. So a failure is not damage, and a repair would not help.
-    /// </summary>
-    private static SnapshotHeader HeaderOf(string path)
-    {
-        using var file = SnapshotFolder.OpenToRead(path);
-        try
-        {
-            return new SnapshotFileReader(file).Header;
-        }
-        catch (Exception cause) when (cause
-            is InvalidDataException or SerializationException or InvalidProtocolBufferException or ArgumentException)
-        {
-            throw new InvalidDataException(
-                $"this version of AkkaRaft cannot read {path}, although its checksum is valid: {FailureText.Of(cause)}. Keep the files of"
-                + " all members, and run a version that can read them",
-                cause);
-        }
+        var latest = open.Known.SkipLast(faults.Count).LastOrDefault();
+        return new SnapshotsOpened(null, faults, latest is null ? null : _folder.HeaderOf(latest));
     }
 
     private void StartWriting(WriteSnapshot request, IActorRef server) => _writing = Task.Factory.StartNew(
@@ -126,10 +110,8 @@ internal sealed class SnapshotStoreActor : ReceiveActor
             using var captured = request;
             using var file = Folder.BeginOwn(request.Header.LastIncludedIndex);
             _onWriting(file);
-            request.WriteTo(file, _stopped);
-            var (_, index, term, configuration) = request.Header;
-            var snapshot = new SnapshotMetadata(index, term, configuration, file.SizeBytes, file.Checksum());
-            file.Keep(Folder.PathOf(snapshot));
+            var snapshot = SnapshotFolder.MetadataOf(request.WriteTo(file, _stopped), file);
+            Folder.Keep(snapshot, file, request.Saved?.Folder);
             return new SnapshotWritten(snapshot, watch.Elapsed);
         }
         catch (Exception cause)
@@ -143,34 +125,22 @@ internal sealed class SnapshotStoreActor : ReceiveActor
         }
     }
 
-    private ChunkRead ReadChunk(SendSnapshotChunk chunk)
+    private ISnapshotOutcome ReadChunk(string path, SendSnapshotChunk chunk)
     {
-        var snapshot = chunk.Snapshot;
-        if (chunk.Offset == 0 && _sentToEnd.Contains(snapshot))
+        if (!_sent.TryGetValue(chunk.Snapshot, out var outgoing))
         {
-            CloseSent(snapshot);
+            outgoing = new OutgoingSnapshot(Folder, chunk.Snapshot);
+            _sent[chunk.Snapshot] = outgoing;
         }
 
-        if (!_sent.TryGetValue(snapshot, out var file))
+        try
         {
-            if (Folder.WhatIsWrongWith(snapshot) is { } fault)
-            {
-                throw new InvalidDataException(fault);
-            }
-
-            file = SnapshotFolder.OpenToRead(Folder.PathOf(snapshot));
-            _sent[snapshot] = file;
+            return new ChunkRead(chunk, outgoing.Read(chunk.Offset, chunk.Length));
         }
-
-        var data = new byte[chunk.Length];
-        file.Position = chunk.Offset;
-        file.ReadExactly(data);
-        if (file.Position == snapshot.SizeBytes)
+        catch (StorageEngineException damage)
         {
-            _sentToEnd.Add(snapshot);
+            return new ChunkNotRead(chunk, $"{damage.Message}. {RowCheck.RequestIn(path)}") { IsOfSharedFile = true };
         }
-
-        return new ChunkRead(chunk, data);
     }
 
     private ISnapshotOutcome StoreChunk(StoreSnapshotChunk chunk)
@@ -178,56 +148,40 @@ internal sealed class SnapshotStoreActor : ReceiveActor
         if (chunk.Offset == 0)
         {
             ForgetReceived();
-            _received = new PartialSnapshot(chunk.Snapshot, Folder.BeginReceived(chunk.Snapshot));
+            _received = new IncomingSnapshot(Folder, chunk.Snapshot);
         }
 
-        if (_received is null || _received.Snapshot != chunk.Snapshot || _received.File.SizeBytes != chunk.Offset)
+        if (_received is null || _received.Snapshot != chunk.Snapshot || _received.StoredBytes != chunk.Offset)
         {
             throw new InvalidDataException($"the data before byte {chunk.Offset} has not arrived");
         }
 
-        var file = _received.File;
-        file.Write(chunk.Data.Span);
+        _received.Write(chunk.Data.Span);
         if (!chunk.IsLast)
         {
-            return new ChunkStored(chunk.Snapshot, file.SizeBytes);
+            return new ChunkStored(chunk.Snapshot, _received.StoredBytes);
         }
 
-        var checksum = file.Checksum();
-        if (checksum != chunk.Snapshot.Checksum)
-        {
-            throw new InvalidDataException($"its SHA-256 is {checksum} instead of {chunk.Snapshot.Checksum}");
-        }
-
-        file.Keep(Folder.PathOf(chunk.Snapshot));
         ForgetReceived();
         return new SnapshotStored(chunk.Snapshot);
     }
 
     private UnneededDeleted DeleteUnneeded(Compact compact)
     {
-        CloseSentBut(compact.Keep);
+        foreach (var snapshot in _sent.Keys.Except(compact.Keep).ToList())
+        {
+            _sent.Remove(snapshot);
+        }
+
         Folder.DeleteAllBut(compact.Keep);
         return new UnneededDeleted(Failure: null);
     }
 
     private void ForgetReceived()
     {
-        _received?.File.Dispose();
+        _received?.Dispose();
         _received = null;
     }
-
-    private void CloseSentBut(IReadOnlyList<SnapshotMetadata> needed) => _sent.Keys.Except(needed).ToList().ForEach(CloseSent);
-
-    private void CloseSent(SnapshotMetadata snapshot)
-    {
-        _sentToEnd.Remove(snapshot);
-        _sent.Remove(snapshot, out var file);
-        file?.Dispose();
-    }
-
-    /// <summary>A snapshot that is arriving from the leader.</summary>
-    private sealed record PartialSnapshot(SnapshotMetadata Snapshot, DurableFile File);
 }
 
 /// <summary>Opens the snapshot folder. <c>Known</c> lists the snapshots recorded in the journal, oldest first.</summary>

@@ -29,7 +29,7 @@ public sealed class UnreadableDataTests() : Akka.TestKit.Xunit2.TestKit(Raft.Def
             Header.LastIncludedIndex, new Term(1), Header.Configuration, bytes.Length, Convert.ToHexStringLower(SHA256.HashData(bytes)));
         File.WriteAllBytes(Path.Combine(_folder.Path, SnapshotFolder.NameOf(snapshot)), bytes);
         Action<DurableFile?> ignore = _ => { };
-        var store = Sys.ActorOf(Props.Create(() => new SnapshotStoreActor(_folder.Path, "spec", TaskScheduler.Default, ignore)));
+        var store = Sys.ActorOf(Props.Create(() => new SnapshotStoreActor(_folder.Path, "spec", TaskScheduler.Default, ignore, null)));
 
         store.Tell(new OpenSnapshots([snapshot], JournalIsEmpty: false), TestActor);
 
