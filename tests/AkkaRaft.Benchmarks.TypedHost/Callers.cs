@@ -30,6 +30,9 @@ internal sealed class Callers(Func<Reserve, Task> propose)
         return RunAsync(callers, () => watch.Elapsed < duration ? Random.Shared.Next(records) : null);
     }
 
+    public Task<HostResult> ReplaceAsync(int records, int callers, int commands) =>
+        RunAsync(callers, () => Interlocked.Decrement(ref commands) >= 0 ? Random.Shared.Next(records) : null);
+
     private async Task<HostResult> RunAsync(int callers, Func<int?> nextSeat)
     {
         var allocated = GC.GetTotalAllocatedBytes();

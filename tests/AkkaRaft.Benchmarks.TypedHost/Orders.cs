@@ -5,7 +5,8 @@ namespace AkkaRaft.Benchmarks.TypedHost;
 /// <param name="Records">The number of seats.</param>
 /// <param name="Callers">How many commands are in progress at once.</param>
 /// <param name="Seconds">How long a load runs.</param>
-internal sealed record HostOrder(OrderKind Kind, int Records = 0, int Callers = 0, double Seconds = 0);
+/// <param name="Commands">How many seats are replaced.</param>
+internal sealed record HostOrder(OrderKind Kind, int Records = 0, int Callers = 0, double Seconds = 0, int Commands = 0);
 
 internal enum OrderKind
 {
@@ -23,6 +24,12 @@ internal enum OrderKind
 
     /// <summary>Count the seats.</summary>
     Count,
+
+    /// <summary>Reserve a number of random seats.</summary>
+    Replace,
+
+    /// <summary>Take a snapshot on this host.</summary>
+    Snapshot,
 }
 
 internal sealed record HostResult

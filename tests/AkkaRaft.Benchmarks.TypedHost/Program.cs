@@ -1,4 +1,4 @@
-// Arguments: immutable|mutable FOLDER NODE PORT1 PORT2 PORT3, where NODE is 1, 2 or 3. The host ends when its standard input does.
+// Arguments: immutable|mutable|disk FOLDER NODE PORT1 PORT2 PORT3, where NODE is 1, 2 or 3. The host ends with its standard input.
 using System.Globalization;
 using Akka.Hosting;
 using AkkaRaft;
@@ -24,6 +24,12 @@ builder.Services.AddRaftClient().AddAkka("seats", akka =>
     {
         akka.WithRaft<MutableSeats>(Configure);
     }
+#if TABLES
+    else if (args[0] == "disk")
+    {
+        akka.WithRaft<TableSeats>(raft => Configure(raft.UseStateOnDisk()));
+    }
+#endif
     else
     {
         akka.WithRaft<ImmutableSeats>(Configure);
@@ -39,7 +45,9 @@ await desk.ServeAsync(async order => order.Kind switch
     OrderKind.FirstWrite => await callers.FirstWriteAsync(),
     OrderKind.Fill => await callers.FillAsync(order.Records, order.Callers),
     OrderKind.Load => await callers.LoadAsync(order.Records, order.Callers, TimeSpan.FromSeconds(order.Seconds)),
+    OrderKind.Replace => await callers.ReplaceAsync(order.Records, order.Callers, order.Commands),
     OrderKind.Count => new HostResult { Records = await client.QueryAsync(new CountSeats()) },
+    OrderKind.Snapshot => await TakeSnapshotAsync(),
     _ => new HostResult { IsLeader = await IsLeaderAsync() },
 });
 await host.StopAsync();
@@ -49,6 +57,12 @@ void Configure(RaftServerOptions raft)
     raft.ServerId = $"node{node}";
     raft.AddMembers(addresses.Select((address, place) => $"node{place + 1}={address}"));
     raft.UseSqlite(Path.Combine(args[1], raft.ServerId));
+}
+
+async Task<HostResult> TakeSnapshotAsync()
+{
+    await client.TakeSnapshotAsync($"akka.tcp://seats@{addresses[node - 1]}");
+    return new HostResult();
 }
 
 async Task<bool> IsLeaderAsync()

@@ -40,3 +40,22 @@ internal sealed class MutableSeats() : StateMachine<Dictionary<int, Seat>, SeatC
 
     public override object? Query(Dictionary<int, Seat> state, SeatQuery query) => state.Count;
 }
+
+#if TABLES
+/// <summary>The seats in a table. The state counts them.</summary>
+internal sealed class TableSeats() : StateMachine<int, SeatCommand, SeatQuery>(0)
+{
+    private static readonly Table<int, Seat> Seats = new("seats");
+
+    public override (int State, object? Result) Apply(int count, SeatCommand command)
+    {
+        var (number, holder) = (Reserve)command;
+        var seats = Open(Seats);
+        var version = (seats.Get(number)?.Version ?? 0) + 1;
+        seats.Set(number, new Seat(holder, version));
+        return (version == 1 ? count + 1 : count, version);
+    }
+
+    public override object? Query(int count, SeatQuery query) => count;
+}
+#endif

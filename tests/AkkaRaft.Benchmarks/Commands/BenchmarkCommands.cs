@@ -24,6 +24,7 @@ internal static class BenchmarkCommands
             ShardingCommand.Create(),
             RegionsCommand.Create(),
             LargeStateCommand.Create(),
+            StateOnDiskCommand.Create(),
             RestartCommand.Create(),
             LoadCommand.Create(),
             ShardingHostCommand.Create(),

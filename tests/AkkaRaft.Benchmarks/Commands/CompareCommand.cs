@@ -76,10 +76,10 @@ internal static class CompareCommand
 
         await measured.CountSyncsAsync(cancellation);
         var report = CompareReport.Of(machine, systems, measured.Runs, measured.Syncs);
-        Tables.Print(report);
+        Layout.Print(report);
         if (report.Syncs.Count > 0)
         {
-            Tables.Print(report.Syncs);
+            Layout.Print(report.Syncs);
         }
 
         var picture = output.FileOf(Name, "png");

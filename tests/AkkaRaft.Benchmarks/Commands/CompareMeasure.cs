@@ -142,11 +142,11 @@ internal sealed class CompareMeasure(ClusterSettings settings, ComparePlan plan)
     private static void Tell(CompareRun run)
     {
         Console.WriteLine(
-            $"repeat {run.Repeat} {run.System,-10} {run.Workload,-5} {run.Clients,5} clients {Tables.Round(run.Result.Throughput),7} ops/s"
-            + $"  p50 {Tables.Fine(run.Result.Latency.P50)}  p99 {Tables.Fine(run.Result.Latency.P99)} ms"
-            + $"  others {Tables.Percent(run.Usage.OtherShare)}  stolen {Tables.Percent(run.Usage.StolenShare)}"
-            + $"  JIT {Tables.Percent(run.JitShare)}"
-            + $"  {Tables.Note(run.Result.Errors, run.Usage.OtherShare, run.Usage.StolenShare, run.Elections)}");
+            $"repeat {run.Repeat} {run.System,-10} {run.Workload,-5} {run.Clients,5} clients {Layout.Round(run.Result.Throughput),7} ops/s"
+            + $"  p50 {Layout.Fine(run.Result.Latency.P50)}  p99 {Layout.Fine(run.Result.Latency.P99)} ms"
+            + $"  others {Layout.Percent(run.Usage.OtherShare)}  stolen {Layout.Percent(run.Usage.StolenShare)}"
+            + $"  JIT {Layout.Percent(run.JitShare)}"
+            + $"  {Layout.Note(run.Result.Errors, run.Usage.OtherShare, run.Usage.StolenShare, run.Elections)}");
         foreach (var error in run.Result.FirstErrors)
         {
             Console.WriteLine($"  error: {error}");

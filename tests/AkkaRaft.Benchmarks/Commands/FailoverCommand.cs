@@ -60,13 +60,13 @@ internal static class FailoverCommand
         }
 
         var report = ReportOf(machine, systems, all);
-        Tables.Print(
+        Layout.Print(
             "Failover: from kill -9 of the leader to the next acknowledged write",
             ["system", "rounds", "median ms", "p90 ms", "worst ms", "return median ms", "note"],
             report.Summary.Select(line => (IReadOnlyList<string>)
             [
-                line.System, Tables.Round(line.Rounds), Tables.Round(line.Median), Tables.Round(line.P90), Tables.Round(line.Worst),
-                Tables.Round(line.ReturnMedian), Tables.Note(0, line.OtherShare, 0),
+                line.System, Layout.Round(line.Rounds), Layout.Round(line.Median), Layout.Round(line.P90), Layout.Round(line.Worst),
+                Layout.Round(line.ReturnMedian), Layout.Note(0, line.OtherShare, 0),
             ]));
         Console.WriteLine($"Written to {output.Write(Name, report)}");
         return 0;
@@ -120,9 +120,9 @@ internal static class FailoverCommand
                 system.Label, took.TotalMilliseconds, returned.TotalMilliseconds, observation.Usage().OtherShare);
             add(result);
             Console.WriteLine(
-                $"{system.Label,-10} round {round + 1,2}: {Tables.Round(result.Milliseconds),6} ms until the next acknowledged write,"
-                + $" {Tables.Round(result.ReturnMilliseconds),6} ms until the node was back; {writes.Done} writes acknowledged,"
-                + $" {writes.Failed} not; {Tables.Note(0, result.OtherShare, 0)}");
+                $"{system.Label,-10} round {round + 1,2}: {Layout.Round(result.Milliseconds),6} ms until the next acknowledged write,"
+                + $" {Layout.Round(result.ReturnMilliseconds),6} ms until the node was back; {writes.Done} writes acknowledged,"
+                + $" {writes.Failed} not; {Layout.Note(0, result.OtherShare, 0)}");
         }
     }
 }

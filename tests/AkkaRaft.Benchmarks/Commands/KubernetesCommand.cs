@@ -73,13 +73,13 @@ internal static class KubernetesCommand
 
         var medians = all.GroupBy(round => round.System).Select(MedianOf).ToList();
         var last = medians[^1];
-        Tables.Print(
+        Layout.Print(
             "kube-apiserver: medians of the rounds",
             ["system", "creates/s", $"x {last.System}", "pause ms", $"x {last.System}"],
             medians.Select(line => (IReadOnlyList<string>)
             [
-                line.System, Tables.Round(line.CreatesPerSecond), Tables.Fine(line.CreatesPerSecond / last.CreatesPerSecond),
-                Tables.Round(line.PauseMilliseconds), Tables.Fine(line.PauseMilliseconds / last.PauseMilliseconds),
+                line.System, Layout.Round(line.CreatesPerSecond), Layout.Fine(line.CreatesPerSecond / last.CreatesPerSecond),
+                Layout.Round(line.PauseMilliseconds), Layout.Fine(line.PauseMilliseconds / last.PauseMilliseconds),
             ]));
         Console.WriteLine($"Written to {output.Write(Name, new KubernetesReport(MachineFacts.Of(systems), all))}");
         return 0;

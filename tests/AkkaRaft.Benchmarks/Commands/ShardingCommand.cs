@@ -34,7 +34,7 @@ internal static class ShardingCommand
             }
         }
 
-        Tables.Print(
+        Layout.Print(
             "Seconds from kill -9 of the host with the Raft leader and the entity to the first answer",
             ["killed host", "Raft median", "Raft worst", "entity median", "entity best"],
             results.GroupBy(CaseOf).Select(RowOf));
@@ -47,7 +47,7 @@ internal static class ShardingCommand
         var raft = rounds.Select(round => round.Raft.TotalSeconds).ToList();
         var entity = rounds.Select(round => round.Entity.TotalSeconds).ToList();
         double[] figures = [Statistics.Median(raft), raft.Max(), Statistics.Median(entity), entity.Min()];
-        return [rounds.Key, .. figures.Select(Tables.Fine)];
+        return [rounds.Key, .. figures.Select(Layout.Fine)];
     }
 
     /// <summary>Starts a new cluster, and lets its last host kill the host with the given index.</summary>

@@ -23,14 +23,14 @@ internal sealed record ApiSample(Figure Figure, string System, double Value, dou
 
     public override string ToString() =>
         $"{System,-8} {Figure.Name,-50} {Value,9:n1}  p99 {P99:n1} ms  CPU us/op: nodes {NodeCpu:n0} (busiest {BusiestNodeCpu:n0}),"
-        + $" client {ClientCpu:n0}  {Usage.NodeResidentBytes.Max() / 1e6:n0} MB  stolen {Tables.Percent(Usage.StolenShare)}"
+        + $" client {ClientCpu:n0}  {Usage.NodeResidentBytes.Max() / 1e6:n0} MB  stolen {Layout.Percent(Usage.StolenShare)}"
         + (IsBusy ? "  BUSY" : "") + (Failure is null ? "" : $"  FAILED: {Failure}");
 }
 
 /// <summary>All figures of <c>etcd-api</c>. A figure is the median of its samples, and a ratio divides two medians.</summary>
 internal sealed record ApiReport(MachineFacts Machine, ApiPlan Plan, IReadOnlyList<ApiSample> Samples)
 {
-    public void Print() => Tables.Print(
+    public void Print() => Layout.Print(
         "The etcd API: medians",
         ["", "system", "value", "p99 ms", "nodes CPU us/op", "client CPU us/op", "ratio", "target", "note"],
         from figure in Samples.GroupBy(sample => sample.Figure)

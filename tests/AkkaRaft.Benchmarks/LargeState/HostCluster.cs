@@ -11,14 +11,46 @@ namespace AkkaRaft.Benchmarks.LargeState;
 /// <summary>A load in the leader's process. <c>LeaderBytes</c> is the median of its resident memory, sampled each second.</summary>
 internal sealed record HostLoad(HostResult Result, double LeaderBytes, double CpuMicrosecondsPerCommand);
 
+/// <summary>Where the typed host keeps its records. The names are its first argument.</summary>
+internal enum StateKind
+{
+    Immutable,
+    Mutable,
+    Disk,
+}
+
 /// <summary>Three processes of the typed host, with their data in a temporary folder.</summary>
-internal sealed class HostCluster(string program, int records, bool isMutable = false) : IDisposable
+internal sealed class HostCluster(string program, int records, StateKind kind = StateKind.Immutable) : IDisposable
 {
     private const int FillingCallers = 1024;
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("akkaraft-benchmark-");
-    private readonly IReadOnlyList<int> _ports = Ports.Free(ClusterSettings.Nodes);
     private readonly List<Worker> _hosts = [];
+
+    private IReadOnlyList<int> MemberPorts { get; set; } = Ports.Free(ClusterSettings.Nodes);
+
+    private string DataFolder => Path.Combine(_folder.FullName, "data");
+
+    /// <summary>Keeps the data of killed hosts in a folder, with the ports, because the members' addresses are part of the data.</summary>
+    public void SaveTo(string folder)
+    {
+        Folders.Copy(DataFolder, folder);
+
+        // This file comes last, so that an interrupted copy does not count.
+        File.WriteAllText(PortsFileIn(folder), JsonSerializer.Serialize(MemberPorts));
+    }
+
+    public static bool IsSavedIn(string folder) => File.Exists(PortsFileIn(folder));
+
+    /// <summary>Takes a copy of saved data. Call this before the first start.</summary>
+    public void LoadFrom(string folder)
+    {
+        MemberPorts = JsonSerializer.Deserialize<int[]>(File.ReadAllText(PortsFileIn(folder)))!;
+        Folders.Copy(folder, DataFolder);
+
+        // Otherwise the first syncs of the hosts would wait for the copy to reach the disk.
+        Build.Run("sync", folder, ["--file-system", DataFolder]);
+    }
 
     /// <summary>Starts all hosts on the data that they have, and returns the time until the first write.</summary>
     public async Task<TimeSpan> StartAsync(CancellationToken cancellation)
@@ -28,7 +60,7 @@ internal sealed class HostCluster(string program, int records, bool isMutable = 
         var watch = Stopwatch.StartNew();
         for (var node = 1; node <= ClusterSettings.Nodes; node++)
         {
-            string[] arguments = [isMutable ? "mutable" : "immutable", _folder.FullName, $"{node}", .. _ports.Select(port => $"{port}")];
+            string[] arguments = [$"{kind}".ToLowerInvariant(), DataFolder, $"{node}", .. MemberPorts.Select(port => $"{port}")];
             _hosts.Add(new Worker(directory, [program, .. arguments], ClusterSettings.NodeEnvironment));
         }
 
@@ -55,6 +87,14 @@ internal sealed class HostCluster(string program, int records, bool isMutable = 
         return new HostLoad(result, Statistics.Median(memory), 1e6 * (CpuSeconds() - cpuBefore) / result.Commands);
     }
 
+    /// <summary>Has each host take a snapshot, and then writes that many commands. The next start must replay them.</summary>
+    public async Task LeaveLogAsync(int commands, CancellationToken cancellation)
+    {
+        await Task.WhenAll(_hosts.Select(host => AskAsync(host, new HostOrder(OrderKind.Snapshot), cancellation)));
+        var order = new HostOrder(OrderKind.Replace, records, FillingCallers, Commands: commands);
+        await AskAsync(await LeaderAsync(cancellation), order, cancellation);
+    }
+
     /// <summary>A fast restart that loses records must not count.</summary>
     public async Task RequireAllRecordsAsync(CancellationToken cancellation)
     {
@@ -77,6 +117,8 @@ internal sealed class HostCluster(string program, int records, bool isMutable = 
         Kill();
         _folder.Delete(recursive: true);
     }
+
+    private static string PortsFileIn(string folder) => Path.Combine(folder, "ports.json");
 
     private static async Task<HostResult> AskAsync(Worker host, HostOrder order, CancellationToken cancellation)
     {

@@ -18,8 +18,8 @@ internal sealed class SizePlot(string program, Figures figures)
     {
         foreach (var records in Sizes)
         {
-            await MeasureAsync(records, isMutable: false, cancellation);
-            await MeasureAsync(records, isMutable: true, cancellation);
+            await MeasureAsync(records, StateKind.Immutable, cancellation);
+            await MeasureAsync(records, StateKind.Mutable, cancellation);
         }
     }
 
@@ -33,16 +33,16 @@ internal sealed class SizePlot(string program, Figures figures)
         Console.WriteLine($"The plot is in {file}");
     }
 
-    private async Task MeasureAsync(int records, bool isMutable, CancellationToken cancellation)
+    private async Task MeasureAsync(int records, StateKind state, CancellationToken cancellation)
     {
-        using var cluster = new HostCluster(program, records, isMutable);
+        using var cluster = new HostCluster(program, records, state);
         await cluster.StartAsync(cancellation);
         await cluster.FillAsync(cancellation);
         await cluster.LoadAsync(Callers, WarmUpSeconds, cancellation);
 
         // Snapshots of a larger state are rarer, so its measurement takes longer.
         var load = await cluster.LoadAsync(Callers, seconds: 15 + (records / 50_000), cancellation);
-        var kind = isMutable ? "Dictionary" : "ImmutableDictionary";
+        var kind = state == StateKind.Mutable ? "Dictionary" : "ImmutableDictionary";
         _points.Add(new Point(kind, records, load.Result));
         figures.Add(new Row($"{records} records: commands/s"), kind, load.Result.CommandsPerSecond);
         figures.Add(new Row($"{records} records: longest command, ms"), kind, load.Result.LongestMilliseconds);

@@ -18,7 +18,7 @@ internal sealed class Figures(ReportFolder output, string reportName)
     }
 
     /// <summary>Prints the medians. The first system is compared with the row's reference, or else with the second system.</summary>
-    public void Print(string title, IEnumerable<Row> rows, IReadOnlyList<string> systems) => Tables.Print(
+    public void Print(string title, IEnumerable<Row> rows, IReadOnlyList<string> systems) => Layout.Print(
         title,
         ["", .. systems, "ratio", "target", ""],
         rows.Select(row => (IReadOnlyList<string>)
@@ -27,6 +27,12 @@ internal sealed class Figures(ReportFolder output, string reportName)
             .. systems.Select(system => TextOf(MedianOf(row, system))),
             .. Verdict(row, MedianOf(row, systems[0]) / MedianOf(row, row.Reference ?? systems[1])),
         ]));
+
+    public double? MedianOf(Row row, string system)
+    {
+        var values = _figures.Where(figure => figure.Row == row.Name && figure.System == system).Select(figure => figure.Value).ToList();
+        return values.Count == 0 ? null : Statistics.Median(values);
+    }
 
     private static string[] Verdict(Row row, double? ratio)
     {
@@ -37,26 +43,20 @@ internal sealed class Figures(ReportFolder output, string reportName)
 
         if (row.Target is not { } target)
         {
-            return [Tables.Fine(measured), "", ""];
+            return [Layout.Fine(measured), "", ""];
         }
 
         var isMet = row.IsHigherBetter ? measured >= target : measured <= target;
         var reference = row.Reference is null ? "" : $" of {row.Reference}";
-        return [Tables.Fine(measured), $"{Tables.Fine(target)}{reference}", isMet ? "met" : "MISSED"];
+        return [Layout.Fine(measured), $"{Layout.Fine(target)}{reference}", isMet ? "met" : "MISSED"];
     }
 
     private static string TextOf(double? value) => value switch
     {
         null => "",
-        0 or >= 100 => Tables.Round(value.Value),
-        _ => Tables.Fine(value.Value),
+        0 or >= 100 => Layout.Round(value.Value),
+        _ => Layout.Fine(value.Value),
     };
-
-    private double? MedianOf(Row row, string system)
-    {
-        var values = _figures.Where(figure => figure.Row == row.Name && figure.System == system).Select(figure => figure.Value).ToList();
-        return values.Count == 0 ? null : Statistics.Median(values);
-    }
 
     private sealed record Figure(string Row, string System, double Value);
 }

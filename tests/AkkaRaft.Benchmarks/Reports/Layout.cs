@@ -5,7 +5,7 @@ using Spectre.Console;
 namespace AkkaRaft.Benchmarks.Reports;
 
 /// <summary>Figures as tables for people.</summary>
-internal static class Tables
+internal static class Layout
 {
     private const int Width = 220;
 

@@ -1,0 +1,143 @@
+using AkkaRaft.Benchmarks.Reports;
+using ScottPlot;
+
+namespace AkkaRaft.Benchmarks.LargeState;
+
+/// <summary>Measures the typed host with its rows on disk, next to one with an <c>ImmutableDictionary</c>.</summary>
+/// <param name="program">The typed host.</param>
+/// <param name="states">The folder in which each state is kept once it is filled.</param>
+/// <param name="figures">Collects the results.</param>
+/// <param name="seconds">How long each load takes.</param>
+internal sealed class DiskTables(string program, string states, Figures figures, double seconds)
+{
+    private const int Million = 1_000_000;
+    private const int Callers = 64;
+
+    /// <summary>The JIT needs about this long to optimize the path of a command.</summary>
+    private const double WarmUpSeconds = 15;
+
+    /// <summary>
+    /// The commands between the last snapshot and the kill. It is half of <c>snapshot-entries</c>, which is the average on disk. A large
+    /// dictionary takes its snapshots less often, so this favors it.
+    /// </summary>
+    private const int ReplayedCommands = 50_000;
+
+    private static readonly Subject Disk = new(StateKind.Disk, Million);
+    private static readonly Subject Dictionary = new(StateKind.Immutable, Million);
+    private static readonly Subject LargeDisk = new(StateKind.Disk, 5 * Million);
+
+    private static readonly Row Restart = new("kill -9 of all, until the next write, s");
+    private static readonly Row Memory = new("resident memory of the leader, MB");
+    private static readonly Row Rate = new("commands/s, 64 callers", IsHigherBetter: true);
+    private static readonly Row Longest = new("longest command, ms");
+    private static readonly Row Cpu = new("CPU of all hosts per command, us");
+    private static readonly Row Failures = new("commands that had to be repeated");
+
+    private readonly List<Subject> _measured = [];
+
+    /// <summary>The two states of a million rows take turns, so that they share the noise. The others are measured once.</summary>
+    public async Task MeasureAsync(int repeats, bool withPlot, CancellationToken cancellation)
+    {
+        Subject[] forPlot = [new(StateKind.Disk, 100_000), new(StateKind.Immutable, 100_000), new(StateKind.Immutable, 2 * Million)];
+        Subject[] turns = [.. Enumerable.Repeat<Subject[]>([Disk, Dictionary], repeats).SelectMany(pair => pair), LargeDisk];
+        _measured.AddRange(withPlot ? [.. turns, .. forPlot] : turns);
+        foreach (var subject in _measured.Distinct())
+        {
+            await FillIfMissingAsync(subject, cancellation);
+        }
+
+        foreach (var subject in _measured)
+        {
+            await MeasureAsync(subject, cancellation);
+        }
+    }
+
+    public void Print()
+    {
+        figures.Print(
+            "A million rows on disk, relative to an ImmutableDictionary",
+            [Restart with { Target = 0.45 }, Memory with { Target = 0.5 }, Rate with { Target = 0.7 }, Longest, Cpu, Failures],
+            [Disk.Label, Dictionary.Label]);
+        figures.Print(
+            "Five million rows on disk, relative to one million",
+            [Restart with { Target = 1.3 }, Memory with { Target = 1.3 }, Rate, Longest, Cpu, Failures],
+            [LargeDisk.Label, Disk.Label]);
+    }
+
+    public void SavePlot(string file)
+    {
+        var plots = new Multiplot { Layout = new ScottPlot.MultiplotLayouts.Columns() };
+        plots.AddPlots(2);
+        Draw(plots.GetPlot(0), "Resident memory of the leader, MB", Memory);
+        Draw(plots.GetPlot(1), "kill -9 of all, until the next write, s", Restart);
+        plots.SavePng(file, 1040, 380);
+        Console.WriteLine($"The plot is in {file}");
+    }
+
+    private string FolderOf(Subject subject) => Path.Combine(states, $"{subject.Kind}-{subject.Rows}");
+
+    private async Task FillIfMissingAsync(Subject subject, CancellationToken cancellation)
+    {
+        var folder = FolderOf(subject);
+        if (HostCluster.IsSavedIn(folder))
+        {
+            return;
+        }
+
+        Console.WriteLine($"Filling {folder} ...");
+        if (Directory.Exists(folder))
+        {
+            Directory.Delete(folder, recursive: true);
+        }
+
+        using var cluster = new HostCluster(program, subject.Rows, subject.Kind);
+        await cluster.StartAsync(cancellation);
+        await cluster.FillAsync(cancellation);
+        await cluster.LeaveLogAsync(commands: 0, cancellation);
+        cluster.Kill();
+        cluster.SaveTo(folder);
+    }
+
+    private async Task MeasureAsync(Subject subject, CancellationToken cancellation)
+    {
+        using var cluster = new HostCluster(program, subject.Rows, subject.Kind);
+        cluster.LoadFrom(FolderOf(subject));
+        await cluster.StartAsync(cancellation);
+        await cluster.LoadAsync(Callers, WarmUpSeconds, cancellation);
+        var load = await cluster.LoadAsync(Callers, seconds, cancellation);
+        figures.Add(Rate, subject.Label, load.Result.CommandsPerSecond);
+        figures.Add(Memory, subject.Label, load.LeaderBytes / Figures.Megabyte);
+        figures.Add(Longest, subject.Label, load.Result.LongestMilliseconds);
+        figures.Add(Cpu, subject.Label, load.CpuMicrosecondsPerCommand);
+        figures.Add(Failures, subject.Label, load.Result.Failures);
+
+        await cluster.LeaveLogAsync(ReplayedCommands, cancellation);
+        cluster.Kill();
+        var restart = await cluster.StartAsync(cancellation);
+        await cluster.RequireAllRecordsAsync(cancellation);
+        figures.Add(Restart, subject.Label, restart.TotalSeconds);
+    }
+
+    private void Draw(Plot plot, string title, Row row)
+    {
+        var subjects = _measured.Distinct().OrderBy(subject => subject.Rows).ToList();
+        foreach (var kind in subjects.GroupBy(subject => subject.Kind))
+        {
+            var line = plot.Add.Scatter(kind.Select(each => (double)each.Rows / Million).ToArray(), kind.Select(MedianOf).ToArray());
+            line.LegendText = kind.Key == StateKind.Disk ? "Table on disk" : "ImmutableDictionary";
+            line.LineWidth = 2;
+        }
+
+        plot.Title(title);
+        plot.XLabel("million rows");
+        plot.Axes.SetLimits(0, 5.2, 0, 1.1 * subjects.Max(MedianOf));
+        plot.ShowLegend(Alignment.UpperRight);
+
+        double MedianOf(Subject subject) => figures.MedianOf(row, subject.Label)!.Value;
+    }
+
+    private sealed record Subject(StateKind Kind, int Rows)
+    {
+        public string Label => FormattableString.Invariant($"{(Kind == StateKind.Disk ? "disk" : "memory")} {(double)Rows / Million}M");
+    }
+}
