@@ -62,10 +62,9 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
     private async Task StartAsync(HostedStart start, ActorSystem system, IActorRegistry registry, IServiceProvider services)
     {
         var servers = HostedServers.Of(system);
-        var settings = SettingsOf(system) with
+        var settings = SettingsOf(system).WithStorageEngine(options.StorageEngine) with
         {
             EventHandlers = [.. servers.HandlersOf(this).Select(each => each.Create(services))],
-            StorageEngine = options.StorageEngine,
         };
         var first = CreateFirst(system, services);
         RequireSnapshots(settings, first);

@@ -38,6 +38,9 @@ internal sealed class RocksDbEngine : IStorageEngine
             "max_write_buffer_number=3",
             "memtable_whole_key_filtering=true",
             "memtable_prefix_bloom_size_ratio=0.02",
+
+            // The files from such a buffer are small. Compacting more of them at once rewrites the other rows less often.
+            "level0_file_num_compaction_trigger=8",
             "max_bytes_for_level_base=64M",
             "target_file_size_base=16M",
 

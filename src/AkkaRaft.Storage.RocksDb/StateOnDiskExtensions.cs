@@ -28,6 +28,6 @@ public static class StateOnDiskExtensions
     public static RaftSettings WithStateOnDisk(this RaftSettings settings, long cacheBytes = DefaultCacheBytes)
     {
         ArgumentNullException.ThrowIfNull(settings);
-        return settings with { StorageEngine = new RocksDbEngine(cacheBytes) };
+        return settings.WithStorageEngine(new RocksDbEngine(cacheBytes));
     }
 }

@@ -8,6 +8,12 @@ namespace AkkaRaft;
 /// <summary>The settings of a server, from <c>akka-raft</c>; each is described in <c>reference.conf</c>.</summary>
 public sealed record RaftSettings
 {
+    /// <summary>
+    /// The default of <c>snapshot-entries</c> with state on disk. The replay after a start is then most of its cost. That many small rows
+    /// about fill the engine's buffer, which it would write anyway.
+    /// </summary>
+    private const long SnapshotEntriesOnDisk = 20_000;
+
     /// <summary>The cluster's name.</summary>
     public required string ClusterId { get; init; }
 
@@ -130,6 +136,9 @@ public sealed record RaftSettings
     /// <summary>The engine that keeps the rows of tables on disk; null if they are in memory.</summary>
     internal IStorageEngine? StorageEngine { get; init; }
 
+    /// <summary>Whether the application has left <c>snapshot-entries</c> at its default.</summary>
+    internal bool HasDefaultSnapshotEntries { get; init; }
+
     /// <summary>The state machine's name in its host; null for the default one.</summary>
     internal string? Name { get; init; }
 
@@ -171,6 +180,7 @@ public sealed record RaftSettings
             MinFreeDiskBytes = reader.Size("akka-raft.min-free-disk", min: 0, max: 1024 * SettingsReader.TiB),
             KeepBackgroundGcAlive = reader.Switch("akka-raft.keep-background-gc-alive"),
             Protocol = ReadProtocol(reader),
+            HasDefaultSnapshotEntries = !DefaultValue.IsOverridden(config, "akka-raft.snapshot-entries"),
             JournalPluginId = reader.Text("akka-raft.journal-plugin-id"),
             SnapshotDirectory = reader.Text("akka-raft.snapshot-directory"),
             AllowJsonPayloads = reader.Switch("akka-raft.allow-json-payloads"),
@@ -188,6 +198,18 @@ public sealed record RaftSettings
         };
         SettingsChecks.Check(reader, settings, hasJournal);
         return settings;
+    }
+
+    /// <summary>Returns these settings with the rows of tables on disk, or unchanged if the engine is null.</summary>
+    internal RaftSettings WithStorageEngine(IStorageEngine? engine)
+    {
+        if (engine is null)
+        {
+            return this;
+        }
+
+        var entries = HasDefaultSnapshotEntries ? Math.Min(Protocol.SnapshotEntries, SnapshotEntriesOnDisk) : Protocol.SnapshotEntries;
+        return this with { StorageEngine = engine, Protocol = Protocol with { SnapshotEntries = entries } };
     }
 
     private static RaftOptions ReadProtocol(SettingsReader reader) => new()

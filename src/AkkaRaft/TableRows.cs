@@ -5,8 +5,8 @@ using AkkaRaft.Tables;
 namespace AkkaRaft;
 
 /// <summary>
-/// The rows of a <see cref="Table{TKey, TValue}"/>. A command sees its own writes, and leaves no row changed if it throws. Each read returns
-/// a new object, so call <see cref="Set"/> to store a change.
+/// The rows of a <see cref="Table{TKey, TValue}"/>. A command sees its own writes, and leaves no row changed if it throws. Each read
+/// returns a new object, so call <see cref="Set"/> to store a change.
 /// </summary>
 /// <remarks>
 /// Use the rows only while the server calls the state machine, and on that thread. Otherwise each method throws

@@ -43,7 +43,7 @@ internal sealed class ProposalTracker(ServerState state, ProgressTracker progres
             // Other entries are small, and an operator needs one to remove that follower.
             if (receiver is not null && proposal.Payload is Command or SessionCommand)
             {
-                var detail = $"commands must slow down until {receiver.Id} has its snapshot. Try again, or raise akka-raft.max-transfer-log";
+                var detail = $"it keeps its log until {receiver.Id} has its snapshot. Try again, or raise akka-raft.max-transfer-log";
                 state.Reject(proposal.Request, RejectionReason.Overloaded, detail);
                 continue;
             }

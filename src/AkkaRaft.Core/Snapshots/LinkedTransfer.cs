@@ -13,7 +13,7 @@ internal sealed class LinkedTransfer(ServerState state, SnapshotMetadata snapsho
     /// <summary>How many election timeouts may pass without an advance. A connection that breaks and comes back takes a few.</summary>
     private const int TimeoutsUntilStalled = 10;
 
-    /// <summary>The end of the log when the transfer began. The limit counts the later entries, because the others were there anyway.</summary>
+    /// <summary>The end of the log when the transfer began. The limit counts only the entries after it.</summary>
     private readonly LogIndex _lastIndexAtStart = state.Log.LastIndex;
 
     private long _furthestBytes;

@@ -16,7 +16,7 @@ internal sealed class KeyCodec
 
     private const int GuidBytes = 16;
 
-    /// <summary>Ends a table's name or a string. It is the lowest byte, so a string sorts before the longer ones that begin with it.</summary>
+    /// <summary>Ends a table's name or a string. It is the lowest byte, so that "a" sorts before "ab".</summary>
     private const byte End = 0x00;
 
     /// <summary>Follows a zero that is part of a string. It sorts after each <see cref="Part"/>, which may follow the end.</summary>
@@ -35,7 +35,8 @@ internal sealed class KeyCodec
         if (!IsSupported(type))
         {
             throw new ArgumentException(
-                $"{JsonShape.NameOf(type)} cannot be the key of the table '{table}'. Use a string, an integer, a Guid, or a tuple of these.");
+                $"{JsonShape.NameOf(type)} cannot be the key of the table '{table}'."
+                + " Use a string, an integer, a Guid, or a tuple of these.");
         }
 
         var name = Encoding.ASCII.GetBytes(table);

@@ -6,7 +6,7 @@ namespace AkkaRaft.Tables;
 /// <param name="Name">Its name in the snapshot's folder.</param>
 /// <param name="SizeBytes">Its size.</param>
 /// <param name="Checksum">Its SHA-256, in lowercase hexadecimal.</param>
-/// <param name="IsShared">See <see cref="IStorageEngine.IsImmutable"/>. Snapshots and working copies have hard links to such a file.</param>
+/// <param name="IsShared">Whether snapshots and working copies have hard links to it (<see cref="IStorageEngine.IsImmutable"/>).</param>
 internal sealed record LinkedFile(string Name, long SizeBytes, string Checksum, bool IsShared)
 {
     /// <summary>Whether a name from a peer or from a file stays inside its folder.</summary>

@@ -43,7 +43,7 @@ internal sealed class MemoryRows : IRowStore, IRowView
         }
     }
 
-    /// <summary>Adds or replaces a row. Unlike <see cref="Write"/>, this keeps a removal as a row, which a buffer of writes needs.</summary>
+    /// <summary>Adds or replaces a row. Unlike <see cref="Write"/>, this keeps a removal, which a buffer of writes needs.</summary>
     public void Put(StoredRow row)
     {
         var position = Search(row.Key);

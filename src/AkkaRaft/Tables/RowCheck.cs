@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace AkkaRaft.Tables;
 
 /// <summary>
-/// Checks that a saved database has the rows that its snapshot names. Snapshots share files with the working copy, so an error of the engine
-/// may mean that they are damaged too. Each such error leaves a mark, which makes the next start read every row.
+/// Checks that a saved database has the rows that its snapshot names. Snapshots share files with the working copy, so an error of the
+/// engine may mean that they are damaged too. Each such error leaves a mark, which makes the next start read every row.
 /// </summary>
 internal static class RowCheck
 {

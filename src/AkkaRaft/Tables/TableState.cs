@@ -31,7 +31,7 @@ internal sealed class TableState(IRowStore store) : IDisposable
     /// <summary>Counts the changes of the store. A scan that sees a change reads its page again.</summary>
     private long _storeVersion;
 
-    /// <summary>The last key that was looked up in the store. Most writes follow a read of their row, and need the old row's hash.</summary>
+    /// <summary>The last lookup in the store. Most writes follow a read of their row, and need the old row's hash.</summary>
     private Lookup? _lastLookup;
 
     private TableAccess _access;

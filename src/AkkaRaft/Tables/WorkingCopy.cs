@@ -16,7 +16,7 @@ internal sealed class WorkingCopy(IStorageEngine engine, string snapshotDirector
     /// <summary>The shared files of the last snapshot, by name. The next one hashes only the files that are new.</summary>
     private volatile Dictionary<string, LinkedFile> _hashed = [];
 
-    /// <summary>The owner and the open views. The last of them closes the database, because the engine would crash under a reader.</summary>
+    /// <summary>The owner and the open views. The last one closes the database, because closing it under a reader would crash.</summary>
     private int _users = 1;
     private bool _isDisposed;
 
@@ -67,6 +67,7 @@ internal sealed class WorkingCopy(IStorageEngine engine, string snapshotDirector
         {
             Database.Write([RowCheck.RowOf(totals)]);
             Database.Save(saved.Path);
+            PrivateFiles.Restrict([saved.Path]);
         });
         CrashPoint.Reached(CrashPoint.AfterRowsSave);
         return new SavedRows(saved, stopped => Guarded(() => ListFiles(saved.Path, totals, stopped)));
@@ -137,7 +138,8 @@ internal sealed class WorkingCopy(IStorageEngine engine, string snapshotDirector
         return files;
     }
 
-    private void RememberShared(IEnumerable<LinkedFile> files) => _hashed = files.Where(file => file.IsShared).ToDictionary(file => file.Name);
+    private void RememberShared(IEnumerable<LinkedFile> files) =>
+        _hashed = files.Where(file => file.IsShared).ToDictionary(file => file.Name);
 
     private IEnumerable<StoredRow> GuardedRows(IEnumerable<StoredRow> scan)
     {

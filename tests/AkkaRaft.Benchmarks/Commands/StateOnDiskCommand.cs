@@ -9,7 +9,7 @@ internal sealed class StateOnDiskCommand
 {
     private readonly Option<int> _repeats = Measures.Number("--repeats", "How many times a million rows are measured.", 3, 1);
     private readonly Option<double> _seconds = Measures.Number("--seconds", "How many seconds each load takes.", 45.0, 1);
-    private readonly Option<bool> _plot = new("--plot") { Description = "Measure three more states, and draw the guide's plot." };
+    private readonly Option<bool> _plot = new("--plot") { Description = "Measure two more states, and draw the guide's plot." };
 
     public static Command Create()
     {

@@ -13,14 +13,8 @@ internal sealed class DiskTables(string program, string states, Figures figures,
     private const int Million = 1_000_000;
     private const int Callers = 64;
 
-    /// <summary>The JIT needs about this long to optimize the path of a command.</summary>
-    private const double WarmUpSeconds = 15;
-
-    /// <summary>
-    /// The commands between the last snapshot and the kill. It is half of <c>snapshot-entries</c>, which is the average on disk. A large
-    /// dictionary takes its snapshots less often, so this favors it.
-    /// </summary>
-    private const int ReplayedCommands = 50_000;
+    /// <summary>On two cores, the JIT of three hosts needs about this long to optimize the path of a command.</summary>
+    private const double WarmUpSeconds = 60;
 
     private static readonly Subject Disk = new(StateKind.Disk, Million);
     private static readonly Subject Dictionary = new(StateKind.Immutable, Million);
@@ -38,7 +32,7 @@ internal sealed class DiskTables(string program, string states, Figures figures,
     /// <summary>The two states of a million rows take turns, so that they share the noise. The others are measured once.</summary>
     public async Task MeasureAsync(int repeats, bool withPlot, CancellationToken cancellation)
     {
-        Subject[] forPlot = [new(StateKind.Disk, 100_000), new(StateKind.Immutable, 100_000), new(StateKind.Immutable, 2 * Million)];
+        Subject[] forPlot = [new(StateKind.Disk, 100_000), new(StateKind.Immutable, 100_000)];
         Subject[] turns = [.. Enumerable.Repeat<Subject[]>([Disk, Dictionary], repeats).SelectMany(pair => pair), LargeDisk];
         _measured.AddRange(withPlot ? [.. turns, .. forPlot] : turns);
         foreach (var subject in _measured.Distinct())
@@ -103,7 +97,13 @@ internal sealed class DiskTables(string program, string states, Figures figures,
         using var cluster = new HostCluster(program, subject.Rows, subject.Kind);
         cluster.LoadFrom(FolderOf(subject));
         await cluster.StartAsync(cancellation);
-        await cluster.LoadAsync(Callers, WarmUpSeconds, cancellation);
+
+        // The plot does not show the speed, so its small states need no warm-up.
+        if (subject.Rows >= Million)
+        {
+            await cluster.LoadAsync(Callers, WarmUpSeconds, cancellation);
+        }
+
         var load = await cluster.LoadAsync(Callers, seconds, cancellation);
         figures.Add(Rate, subject.Label, load.Result.CommandsPerSecond);
         figures.Add(Memory, subject.Label, load.LeaderBytes / Figures.Megabyte);
@@ -111,7 +111,7 @@ internal sealed class DiskTables(string program, string states, Figures figures,
         figures.Add(Cpu, subject.Label, load.CpuMicrosecondsPerCommand);
         figures.Add(Failures, subject.Label, load.Result.Failures);
 
-        await cluster.LeaveLogAsync(ReplayedCommands, cancellation);
+        await cluster.LeaveLogAsync(subject.ReplayedCommands, cancellation);
         cluster.Kill();
         var restart = await cluster.StartAsync(cancellation);
         await cluster.RequireAllRecordsAsync(cancellation);
@@ -138,6 +138,9 @@ internal sealed class DiskTables(string program, string states, Figures figures,
 
     private sealed record Subject(StateKind Kind, int Rows)
     {
+        /// <summary>The commands since the last snapshot at the kill. On average, that is half of <c>snapshot-entries</c>.</summary>
+        public int ReplayedCommands => Kind == StateKind.Disk ? 10_000 : 50_000;
+
         public string Label => FormattableString.Invariant($"{(Kind == StateKind.Disk ? "disk" : "memory")} {(double)Rows / Million}M");
     }
 }

@@ -23,7 +23,7 @@ internal sealed partial class SimulatedServer
     /// <summary>The next snapshot that is taken cannot be written.</summary>
     public bool NextSnapshotFails { get; set; }
 
-    /// <summary>Whether the server stands for one with state on disk. A run asks for that by lowering the limit for such transfers.</summary>
+    /// <summary>Whether the server stands for one with state on disk. A run asks for that with a low limit for transfers.</summary>
     private bool LinksSnapshots => Options.MaxTransferLogBytes < 1 << 20;
 
     private void Capture(TakeSnapshot asked)

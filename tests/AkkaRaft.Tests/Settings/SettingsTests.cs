@@ -37,6 +37,13 @@ public sealed class SettingsTests
         Assert.Equal(128_000 - 4096, settings.MaxAnswerBytes);
     }
 
+    [Theory]
+    [InlineData("", 20_000)]
+    [InlineData("akka-raft.snapshot-entries = 100000", 100_000)]
+    [InlineData("akka-raft.snapshot-entries = 0", 0)]
+    public void State_on_disk_takes_more_snapshots_unless_the_application_has_chosen(string hocon, long entries) =>
+        Assert.Equal(entries, Read(hocon).WithStateOnDisk().Protocol.SnapshotEntries);
+
     [Fact]
     public void The_defaults_of_the_protocol_are_those_of_the_core_with_longer_timeouts_and_snapshots()
     {

@@ -2,7 +2,7 @@ using AkkaRaft.Tables;
 
 namespace AkkaRaft.Tests.Tables;
 
-/// <summary>An error of the engine stops the server. It never fails a command, even if all servers have it, and never gives an answer.</summary>
+/// <summary>An error of the engine stops the server. It fails no command, even if all servers have it, and gives no answer.</summary>
 public sealed class EngineFailureTests : ShelfKit
 {
     private readonly FailingEngine _engine = new();

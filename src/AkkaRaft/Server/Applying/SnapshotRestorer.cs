@@ -23,7 +23,8 @@ internal sealed class SnapshotRestorer(RaftSettings settings, StateMachineFactor
     {
         CrashPoint.Reached(CrashPoint.BeforeRestore);
         var rows = UserStateMachine.NewRows(settings);
-        var task = Task.Factory.StartNew(() => Restore(snapshot, rows), CancellationToken.None, TaskCreationOptions.LongRunning, background);
+        var task = Task.Factory.StartNew(
+            () => Restore(snapshot, rows), CancellationToken.None, TaskCreationOptions.LongRunning, background);
         _pending = (task, rows);
         return task;
     }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Server.Host;
 using AkkaRaft.Server.Peers;
@@ -23,6 +24,9 @@ internal sealed class SnapshotCoordinator
     private long _failedChunks;
     private bool _isUnsupported;
     private TimeSpan? _checkedAt;
+
+    /// <summary>The latest snapshot at the time when the server last began to take one.</summary>
+    private SnapshotMetadata? _latestAtCapture;
 
     /// <summary>The damage that a transfer has found in the rows on disk, or null.</summary>
     private string? _damage;
@@ -62,6 +66,7 @@ internal sealed class SnapshotCoordinator
             _checkedAt = _server.Now;
         }
 
+        _latestAtCapture = _server.Protocol.Snapshot;
         Ask(_stateMachine, new CaptureState(take.AtLeast, StoreActor!, withCheck));
     }
 
@@ -102,8 +107,9 @@ internal sealed class SnapshotCoordinator
             throw failure;
         }
 
-        // Each start would have to load all rows of a plain snapshot again.
-        var needsLinked = _host.Settings.StorageEngine is not null && _server.Protocol.Snapshot is { LinkedBytes: 0 };
+        // Each start would have to load all rows of a plain snapshot again. If this attempt fails, the next snapshot is due as usual.
+        var needsLinked = _host.Settings.StorageEngine is not null
+            && _server.Protocol.Snapshot is { LinkedBytes: 0 } plain && plain != _latestAtCapture;
         return needsLinked ? [new SnapshotWanted(_server.Now)] : [];
     }
 

@@ -18,10 +18,10 @@ internal sealed class SnapshotStoreActor : ReceiveActor
     private readonly Action<DurableFile?> _onWriting;
     private readonly TaskScheduler _background;
     private readonly StopSignal _stopped = new();
-    private readonly Dictionary<SnapshotMetadata, OutgoingSnapshot> _sent = [];
+    private readonly Dictionary<SnapshotMetadata, SentFiles> _sent = [];
     private SnapshotFolder? _folder;
     private Task _writing = Task.CompletedTask;
-    private IncomingSnapshot? _received;
+    private ReceivedFiles? _received;
 
     public SnapshotStoreActor(
         string path, string clusterId, TaskScheduler background, Action<DurableFile?> onWriting, IStorageEngine? engine)
@@ -129,7 +129,7 @@ internal sealed class SnapshotStoreActor : ReceiveActor
     {
         if (!_sent.TryGetValue(chunk.Snapshot, out var outgoing))
         {
-            outgoing = new OutgoingSnapshot(Folder, chunk.Snapshot);
+            outgoing = new SentFiles(Folder, chunk.Snapshot);
             _sent[chunk.Snapshot] = outgoing;
         }
 
@@ -148,7 +148,7 @@ internal sealed class SnapshotStoreActor : ReceiveActor
         if (chunk.Offset == 0)
         {
             ForgetReceived();
-            _received = new IncomingSnapshot(Folder, chunk.Snapshot);
+            _received = new ReceivedFiles(Folder, chunk.Snapshot);
         }
 
         if (_received is null || _received.Snapshot != chunk.Snapshot || _received.StoredBytes != chunk.Offset)

@@ -5,8 +5,8 @@ using AkkaRaft.Tables;
 
 namespace AkkaRaft.Server.Snapshots;
 
-/// <summary>Splits the bytes of an <see cref="OutgoingSnapshot"/> into its files, and verifies each.</summary>
-internal sealed class IncomingSnapshot(SnapshotFolder folder, SnapshotMetadata snapshot) : IDisposable
+/// <summary>Splits the bytes of a snapshot into its files, and verifies each.</summary>
+internal sealed class ReceivedFiles(SnapshotFolder folder, SnapshotMetadata snapshot) : IDisposable
 {
     private readonly DurableFile _own = folder.BeginReceived(snapshot);
 
@@ -75,7 +75,8 @@ internal sealed class IncomingSnapshot(SnapshotFolder folder, SnapshotMetadata s
         var checksum = target.Checksum();
         if (checksum != expected.Checksum)
         {
-            throw new InvalidDataException($"the SHA-256 of {Path.GetFileName(expected.Path)} is {checksum} instead of {expected.Checksum}");
+            var name = Path.GetFileName(expected.Path);
+            throw new InvalidDataException($"the SHA-256 of {name} is {checksum} instead of {expected.Checksum}");
         }
 
         return true;

@@ -9,12 +9,12 @@ namespace AkkaRaft.Server.Snapshots;
 /// Reads a snapshot for followers, as one sequence of bytes: its own file, and then the files that it lists. Each file is verified before
 /// its first chunk. Verifying all at once would stall the transfer of a large state.
 /// </summary>
-internal sealed class OutgoingSnapshot
+internal sealed class SentFiles
 {
     private readonly List<Part> _parts = [];
 
     /// <exception cref="InvalidDataException">The snapshot's own file is damaged or missing.</exception>
-    public OutgoingSnapshot(SnapshotFolder folder, SnapshotMetadata snapshot)
+    public SentFiles(SnapshotFolder folder, SnapshotMetadata snapshot)
     {
         var own = new Part(folder.OwnFileOf(snapshot), start: 0, isShared: false);
         own.Verify();
