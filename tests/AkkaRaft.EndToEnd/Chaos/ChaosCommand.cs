@@ -6,6 +6,7 @@ using AkkaRaft.EndToEnd.Links;
 using AkkaRaft.EndToEnd.PowerLoss;
 using AkkaRaft.EndToEnd.Regions;
 using AkkaRaft.EndToEnd.Replacement;
+using AkkaRaft.EndToEnd.Tables;
 using AkkaRaft.EndToEnd.Throwing;
 using AkkaRaft.Node.Configuration;
 
@@ -41,7 +42,7 @@ internal static class ChaosCommand
         {
             minutes, seed, nodes, clients, journal, folder, ReplaceCommand.Create(), LinksCommand.Create(),
             PowerLossCommand.Create(), RecordCommand.Create(), AlarmHostCommand.Create(), ThrowingCommand.Create(),
-            LedgerHostCommand.Create(), WebHostCommand.Create(),
+            LedgerHostCommand.Create(), WebHostCommand.Create(), WarehouseHostCommand.Create(),
         };
         command.SetAction(async parsed => await RunAsync(new ChaosOptions
         {

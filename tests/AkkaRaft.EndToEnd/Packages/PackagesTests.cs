@@ -82,12 +82,12 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
     }
 
     [Fact]
-    public void A_host_on_SQLite_ships_no_other_journal()
+    public void A_host_on_SQLite_ships_no_other_storage()
     {
         var files = Directory.GetFiles(Path.GetDirectoryName(UserHost)!).Select(Path.GetFileName).ToList();
 
         Assert.Contains("Microsoft.Data.Sqlite.dll", files);
-        Assert.Empty(files.Intersect(["Npgsql.dll", "AkkaRaft.Journal.PostgreSql.dll", "AkkaRaft.Journal.Files.dll"]));
+        Assert.Empty(files.Intersect(["Npgsql.dll", "AkkaRaft.Journal.PostgreSql.dll", "AkkaRaft.Journal.Files.dll", "RocksDbSharp.dll"]));
     }
 
     [Fact]

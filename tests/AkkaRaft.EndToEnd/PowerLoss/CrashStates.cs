@@ -52,53 +52,47 @@ internal sealed class CrashStates(IReadOnlyList<FileOperation> operations, SyncF
     /// <param name="folder">The directory, which is not there yet.</param>
     public void Write(DateTime moment, Random random, string folder)
     {
-        var (files, names) = Replay(moment);
+        var root = Replay(moment);
         var keep = random.Next(4) switch { 0 => 0, 1 => 1, _ => random.NextDouble() };
-        Directory.CreateDirectory(folder);
-        var present = new SortedDictionary<string, int?>(StringComparer.Ordinal);
-        foreach (var inFolder in names.GroupBy(name => name.Operation.Folder))
-        {
-            var synced = inFolder.TakeWhile(name => name.IsDurable).Count();
-            foreach (var name in inFolder.Take(synced + random.Next(inFolder.Count() - synced + 1)))
-            {
-                Apply(name, present);
-            }
-        }
+        WriteFolder(root, folder);
 
-        foreach (var (path, file) in present)
+        void WriteFolder(Node directory, string path)
         {
-            var target = Path.Combine(folder, path);
-            if (!Directory.Exists(Path.GetDirectoryName(target)))
+            Directory.CreateDirectory(path);
+            var synced = directory.Changes.TakeWhile(change => change.IsDurable).Count();
+            var present = new SortedDictionary<string, Node>(StringComparer.Ordinal);
+            foreach (var change in directory.Changes.Take(synced + random.Next(directory.Changes.Count - synced + 1)))
             {
-                continue;
+                ApplyName(change, present);
             }
 
-            if (file is null)
+            foreach (var (name, node) in present)
             {
-                Directory.CreateDirectory(target);
-            }
-            else
-            {
-                File.WriteAllBytes(target, Content(files[file.Value], keep, random));
+                if (node.IsFolder)
+                {
+                    WriteFolder(node, Path.Combine(path, name));
+                }
+                else
+                {
+                    // All hard links to a file have the same bytes.
+                    node.Content ??= Content(node.Changes, keep, random);
+                    File.WriteAllBytes(Path.Combine(path, name), node.Content);
+                }
             }
         }
     }
 
-    private static void Apply(Name name, SortedDictionary<string, int?> present)
+    private static void ApplyName(Change change, SortedDictionary<string, Node> present)
     {
-        var operation = name.Operation;
-        switch (operation.Kind)
+        var operation = change.Operation;
+        if (operation.Kind is FileOperationKind.Delete or FileOperationKind.Rename)
         {
-            case FileOperationKind.Delete:
-                present.Remove(operation.Path);
-                break;
-            case FileOperationKind.Rename:
-                present.Remove(operation.Path);
-                present[operation.Target] = name.File;
-                break;
-            default:
-                present[operation.Path] = name.File;
-                break;
+            present.Remove(Path.GetFileName(operation.Path));
+        }
+
+        if (change.Named is { } node)
+        {
+            present[Path.GetFileName(operation.Target.Length > 0 ? operation.Target : operation.Path)] = node;
         }
     }
 
@@ -152,66 +146,56 @@ internal sealed class CrashStates(IReadOnlyList<FileOperation> operations, SyncF
         }
     }
 
-    /// <summary>Each file's changes and all changes of names up to a moment, with whether a sync covers them.</summary>
-    private (List<List<Change>> Files, List<Name> Names) Replay(DateTime moment)
+    /// <summary>Returns the data directory with all changes up to a moment, and with whether a sync covers each.</summary>
+    private Node Replay(DateTime moment)
     {
-        var (files, names) = (new List<List<Change>>(), new List<Name>());
-        var current = new Dictionary<string, int>();
+        var root = new Node(isFolder: true);
+        var current = new Dictionary<string, Node> { [""] = root };
         var ignored = fault == SyncFault.LastSyncIsLate ? LastJournalSync(moment) : null;
         foreach (var operation in operations.Where(operation => operation.Began <= moment))
         {
+            var node = current.GetValueOrDefault(operation.Path);
             switch (operation.Kind)
             {
-                case FileOperationKind.Create when !current.ContainsKey(operation.Path):
-                    current[operation.Path] = files.Count;
-                    names.Add(new Name(operation, files.Count));
-                    files.Add([]);
+                case FileOperationKind.Create or FileOperationKind.MakeDirectory when node is null:
+                    AddName(operation, operation.Path, new Node(isFolder: operation.Kind == FileOperationKind.MakeDirectory));
                     break;
                 case FileOperationKind.Create when operation.Offset < 0:
                     break;
                 case FileOperationKind.Create or FileOperationKind.Write or FileOperationKind.Truncate:
-                    if (current.TryGetValue(operation.Path, out var changed))
-                    {
-                        files[changed].Add(new Change(operation));
-                    }
-
+                    node?.AddWrite(operation);
+                    break;
+                case FileOperationKind.Link:
+                    AddName(operation, operation.Target, node!);
                     break;
                 case FileOperationKind.Rename:
-                    current.Remove(operation.Path, out var moved);
-                    current[operation.Target] = moved;
-                    names.Add(new Name(operation, moved));
+                    current.Remove(operation.Path);
+                    AddName(operation, operation.Target, node!);
+                    MoveContents(operation);
                     break;
-                case FileOperationKind.Delete:
-                    if (current.Remove(operation.Path))
-                    {
-                        names.Add(new Name(operation, null));
-                    }
-
-                    break;
-                case FileOperationKind.MakeDirectory when operation.Path.Length > 0:
-                    names.Add(new Name(operation, null));
+                case FileOperationKind.Delete when current.Remove(operation.Path):
+                    current[Path.GetDirectoryName(operation.Path)!].Changes.Add(new Change(operation));
                     break;
                 case FileOperationKind.Sync when operation.Ended <= moment && operation != ignored && fault != SyncFault.NoSyncs:
-                    Sync(operation, current.TryGetValue(operation.Path, out var synced) ? files[synced] : null, names);
+                    node?.Changes.FindAll(change => change.Operation.Ended <= operation.Began).ForEach(change => change.IsDurable = true);
                     break;
             }
         }
 
-        return (files, names);
-    }
+        return root;
 
-    private static void Sync(FileOperation sync, List<Change>? file, List<Name> names)
-    {
-        foreach (var change in (file ?? []).Where(change => change.Operation.Ended <= sync.Began))
+        void AddName(FileOperation operation, string path, Node node)
         {
-            change.IsDurable = true;
+            current[path] = node;
+            current[Path.GetDirectoryName(path)!].Changes.Add(new Change(operation) { Named = node });
         }
 
-        if (file is null)
+        void MoveContents(FileOperation rename)
         {
-            foreach (var name in names.Where(name => name.Operation.Folder == sync.Path && name.Operation.Ended <= sync.Began))
+            foreach (var path in current.Keys.Where(path => path.StartsWith($"{rename.Path}/", StringComparison.Ordinal)).ToList())
             {
-                name.IsDurable = true;
+                current.Remove(path, out var moved);
+                current[rename.Target + path[rename.Path.Length..]] = moved!;
             }
         }
     }
@@ -225,16 +209,29 @@ internal sealed class CrashStates(IReadOnlyList<FileOperation> operations, SyncF
     {
         public FileOperation Operation { get; } = operation;
 
+        /// <summary>In a folder: the file or folder that gets a name.</summary>
+        public Node? Named { get; init; }
+
         public bool IsDurable { get; set; }
     }
 
-    private sealed class Name(FileOperation operation, int? file)
+    /// <summary>A file with its writes, or a folder with the changes of its names. A rename stays within one folder.</summary>
+    private sealed class Node(bool isFolder)
     {
-        public FileOperation Operation { get; } = operation;
+        private long _length;
 
-        /// <summary>The file that has the name; null for a folder.</summary>
-        public int? File { get; } = file;
+        public bool IsFolder => isFolder;
 
-        public bool IsDurable { get; set; }
+        public List<Change> Changes { get; } = [];
+
+        /// <summary>What the file has after the loss of power; null until that is drawn.</summary>
+        public byte[]? Content { get; set; }
+
+        public void AddWrite(FileOperation operation)
+        {
+            var placed = operation.Offset < 0 ? operation with { Offset = _length } : operation;
+            _length = placed.Kind == FileOperationKind.Write ? Math.Max(_length, placed.Offset + placed.Data.Length) : placed.Offset;
+            Changes.Add(new Change(placed));
+        }
     }
 }

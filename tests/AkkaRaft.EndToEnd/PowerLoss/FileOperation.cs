@@ -6,6 +6,7 @@ internal enum FileOperationKind
     Write,
     Truncate,
     Rename,
+    Link,
     Delete,
     MakeDirectory,
     Sync,
@@ -18,15 +19,12 @@ internal enum FileOperationKind
 /// <param name="Ended">When the process was told that it is done.</param>
 internal sealed record FileOperation(FileOperationKind Kind, string Path, DateTime Began, DateTime Ended)
 {
-    /// <summary>The new name, of a rename.</summary>
+    /// <summary>The new name, of a rename or a hard link.</summary>
     public string Target { get; init; } = "";
 
-    /// <summary>Where in the file it writes, or the file's new size.</summary>
+    /// <summary>Where in the file it writes, or the file's new size. A write at -1 appends.</summary>
     public long Offset { get; init; }
 
     /// <summary>The bytes of a write.</summary>
     public byte[] Data { get; init; } = [];
-
-    /// <summary>The directory that the name is in.</summary>
-    public string Folder => System.IO.Path.GetDirectoryName(Path) ?? "";
 }

@@ -12,7 +12,8 @@ internal static partial class FileTrace
 {
     /// <summary>The calls that are to be traced.</summary>
     public const string Calls =
-        "openat,write,pwrite64,writev,pwritev,ftruncate,rename,renameat,renameat2,unlink,unlinkat,fsync,fdatasync,mkdir,mkdirat";
+        "openat,write,pwrite64,writev,pwritev,ftruncate,rename,renameat,renameat2,unlink,unlinkat,fsync,fdatasync,mkdir,mkdirat"
+        + ",link,linkat,rmdir";
 
     /// <summary>The operations below a folder, in the order in which they ended.</summary>
     /// <exception cref="InvalidDataException">A call is in the trace that this does not know how to play again.</exception>
@@ -48,7 +49,8 @@ internal static partial class FileTrace
         var (name, arguments) = (call.Groups["name"].Value, call.Groups["arguments"].Value);
         var texts = Text().Matches(arguments).Select(match => Bytes(match.Groups["hex"].Value)).ToList();
         var handle = Handle().Match(arguments) is { Success: true } match ? Encoding.UTF8.GetString(Bytes(match.Groups["hex"].Value)) : "";
-        var byName = name is "openat" or "rename" or "renameat" or "renameat2" or "unlink" or "unlinkat" or "mkdir" or "mkdirat";
+        var byName = name is "openat" or "rename" or "renameat" or "renameat2" or "unlink" or "unlinkat" or "mkdir" or "mkdirat"
+            or "link" or "linkat" or "rmdir";
         var path = byName ? Encoding.UTF8.GetString(texts[0]) : handle;
         if (Below(path, folder) is not { } relative || relative.EndsWith("-shm", StringComparison.Ordinal))
         {
@@ -67,9 +69,11 @@ internal static partial class FileTrace
                 Offset = arguments.Contains("O_TRUNC", StringComparison.Ordinal) ? 0 : -1,
             },
             "openat" => null,
-            "pwrite64" => Of(FileOperationKind.Write) with
+
+            // RocksDB writes each of its files from the beginning to the end, without an offset.
+            "pwrite64" or "write" => Of(FileOperationKind.Write) with
             {
-                Offset = numbers.Last(),
+                Offset = name == "write" ? -1 : numbers.Last(),
                 Data = texts[0][..int.Parse(call.Groups["result"].Value, CultureInfo.InvariantCulture)],
             },
             "ftruncate" => Of(FileOperationKind.Truncate) with { Offset = numbers.Last() },
@@ -78,7 +82,8 @@ internal static partial class FileTrace
                 Target = Below(Encoding.UTF8.GetString(texts[^1]), folder)
                     ?? throw new InvalidDataException($"A file is moved out: {call}"),
             },
-            "unlink" or "unlinkat" => Of(FileOperationKind.Delete),
+            "link" or "linkat" => Of(FileOperationKind.Link) with { Target = Below(Encoding.UTF8.GetString(texts[^1]), folder)! },
+            "unlink" or "unlinkat" or "rmdir" => Of(FileOperationKind.Delete),
             "mkdir" or "mkdirat" => Of(FileOperationKind.MakeDirectory),
             "fsync" or "fdatasync" => Of(FileOperationKind.Sync),
             _ => throw new InvalidDataException($"The trace has a call that cannot be played again: {call}"),
