@@ -9,7 +9,7 @@ public sealed class SlowestFirst : ITestCollectionOrderer
 {
     private static readonly string[] Slowest =
     [
-        "LargeTablesTests", "ThrowingTests", "PatroniTests", "PackagesTests", "KilledLeadersTests",
+        "ThrowingTests", "PatroniTests", "PackagesTests", "KilledLeadersTests",
         "CrashPointTests", nameof(KillNineTests), nameof(SnapshotTests), nameof(TlsTests), "PowerLossTests", nameof(DisasterTests),
         nameof(SessionTests), nameof(MembershipTests), nameof(ReplacementTests), nameof(PeerReturnTests), nameof(PostgresTests),
     ];

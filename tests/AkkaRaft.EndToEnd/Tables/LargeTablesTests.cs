@@ -6,7 +6,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.Tables;
 
 /// <summary>Transfers, backups and restores of more rows than the heap of a host can hold (CockroachDB #8973).</summary>
-[Trait("Lane", "nightly-tables")]
+[Trait("Lane", "nightly-large-tables")]
 public sealed class LargeTablesTests
 {
     private const int HeapBytes = 128 << 20;
