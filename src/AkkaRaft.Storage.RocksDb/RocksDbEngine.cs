@@ -32,6 +32,7 @@ internal sealed class RocksDbEngine : IStorageEngine
             $"block_based_table_factory={{{string.Join(';', ofTableFiles)}}}",
             "compression=kLZ4Compression",
             "max_open_files=256",
+            "file_checksum_gen_factory=FileChecksumGenCrc32cFactory",
 
             // Commands wait while a snapshot writes the buffer. That takes about 10 ms for each MiB.
             "write_buffer_size=4M",

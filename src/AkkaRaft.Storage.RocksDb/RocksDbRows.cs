@@ -83,6 +83,19 @@ internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowDatabase
         }
     }
 
+    public void Verify(IEnumerable<string> fileNames)
+    {
+        var written = FileChecksums.Of(database);
+        foreach (var name in fileNames)
+        {
+            using var file = KnownFile.OpenToRead(Path.Combine(database.Path, name));
+            if (!written.TryGetValue(name, out var checksum) || Crc32C.Of(file) != checksum)
+            {
+                throw new StorageEngineException($"{name} has changed since RocksDB wrote it") { IsDamage = true };
+            }
+        }
+    }
+
     public IRowView TakeView() => new View(database, database.CreateSnapshot());
 
     public void Dispose() => database.Dispose();

@@ -10,6 +10,18 @@ internal static class Crc32C
 
     public static uint Of(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second) => ~Continue(Continue(uint.MaxValue, first), second);
 
+    public static uint Of(Stream source)
+    {
+        var buffer = new byte[64 * 1024];
+        var crc = uint.MaxValue;
+        while (source.Read(buffer) is > 0 and var length)
+        {
+            crc = Continue(crc, buffer.AsSpan(0, length));
+        }
+
+        return ~crc;
+    }
+
     private static uint Continue(uint crc, ReadOnlySpan<byte> bytes)
     {
         var words = MemoryMarshal.Cast<byte, ulong>(bytes);

@@ -33,6 +33,9 @@ internal interface IRowDatabase : IRowStore
 {
     /// <summary>Creates a folder with all rows, and syncs its files. Those that are immutable are hard links.</summary>
     void Save(string folder);
+
+    /// <summary>Checks that these immutable files still have the bytes that the engine has written.</summary>
+    void Verify(IEnumerable<string> fileNames);
 }
 
 /// <summary>The rows on disk cannot be read or written. That is the fault of this server, and never that of a command.</summary>

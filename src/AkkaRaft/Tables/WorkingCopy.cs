@@ -131,8 +131,9 @@ internal sealed class WorkingCopy(IStorageEngine engine, string snapshotDirector
             files.Add(new LinkedFile(name, file.Length, KnownFile.ChecksumOf(file), engine.IsImmutable(name)));
         }
 
-        // The checksums would also vouch for a file that was damaged before it was hashed. Older snapshots go in favor of this one.
+        // A file may have been damaged before it was hashed. Its checksum would vouch for it, and followers would accept the damage.
         using var readBack = engine.Open(saved, OpenMode.Read);
+        readBack.Verify(files.Where(file => file.IsShared && !_hashed.ContainsKey(file.Name)).Select(file => file.Name));
         RowCheck.RequireTotals(readBack, totals);
         RememberShared(files);
         return files;

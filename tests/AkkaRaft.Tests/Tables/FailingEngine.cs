@@ -61,6 +61,8 @@ internal sealed class FailingEngine : IStorageEngine
             real.Save(folder);
         }
 
+        public void Verify(IEnumerable<string> fileNames) => real.Verify(fileNames);
+
         public IRowView TakeView() => real.TakeView();
 
         public void Dispose() => real.Dispose();

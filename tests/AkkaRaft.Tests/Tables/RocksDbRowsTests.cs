@@ -1,3 +1,4 @@
+using AkkaRaft.Storage;
 using AkkaRaft.Storage.RocksDb;
 using AkkaRaft.Tables;
 using AkkaRaft.Testing;
@@ -69,6 +70,28 @@ public sealed class RocksDbRowsTests : RowStoreContract, IDisposable
             empty.OnAdded(keys.Encode(key));
             Assert.InRange(empty.Count, 1, 4096);
         }
+    }
+
+    /// <summary>The snapshot once got the checksum of the damaged file, so a follower accepted it, and two servers were damaged.</summary>
+    [Fact]
+    public void A_file_that_is_damaged_before_its_first_snapshot_fails_that_snapshot()
+    {
+        using var tables = new TableState(CreateStore());
+        var rows = new TableRows<int, string>(new Table<int, string>("texts"), tables);
+        using var call = tables.Begin(TableAccess.Migration);
+        Array.ForEach([.. Enumerable.Range(0, 1000)], key => rows.Set(key, Shelf.TextOf(key)));
+        call.Complete();
+        var saved = ((WorkingCopy)tables.Store).Save(tables.Totals);
+        using (var file = new FileStream(Directory.GetFiles(saved.Folder.Path, "*.sst").Single(), FileMode.Open, FileAccess.Write))
+        {
+            file.Position = file.Length / 2;
+            file.Write("####"u8);
+        }
+
+        var failure = Assert.Throws<StorageEngineException>(() => saved.ListFiles(new StopSignal()));
+
+        Assert.Contains("has changed since RocksDB wrote it", failure.Message);
+        Assert.Throws<StorageEngineException>(tables.Store.ThrowIfFailed);
     }
 
     [Fact]
