@@ -8,7 +8,7 @@ public static class StateOnDiskExtensions
     private const long DefaultCacheBytes = 32L << 20;
 
     /// <summary>
-    /// Keeps the rows of tables on disk, in the folder of the snapshots. Its file system must support hard links. The state itself, the
+    /// Keeps the rows of tables on disk, in the folder of the snapshots. Its file system should have hard links. The state itself, the
     /// sessions, the timers and the events stay in memory. Call this on all members: a server without it cannot read their snapshots.
     /// </summary>
     /// <param name="options">The server's options.</param>

@@ -25,6 +25,10 @@ public sealed class CommandFailedException : RaftRequestException
     public string ExceptionMessage { get; }
 
     /// <summary>Returns the text in which the log and the wire carry an exception.</summary>
-    internal static string ErrorOf(Exception cause) =>
-        FailureText.Shortened($"{cause.GetType().FullName}") + Separator + FailureText.MessageOf(cause);
+    internal static string ErrorOf(Exception cause)
+    {
+        // A static field, such as a table, may have failed. The exception that .NET wraps around that one does not say why.
+        cause = cause is TypeInitializationException { InnerException: { } inner } ? inner : cause;
+        return FailureText.Shortened($"{cause.GetType().FullName}") + Separator + FailureText.MessageOf(cause);
+    }
 }

@@ -56,7 +56,7 @@ internal sealed class ServerRepair(DataDirectory directory, RaftSettings setting
             return [];
         }
 
-        var rows = Directory.GetDirectories(folder, $"*{SnapshotFolder.RowsEnding}");
+        var rows = SnapshotFolder.AllRowsIn(folder);
         var others = Directory.GetDirectories(folder).Except(rows).Except(WorkFolder.AllIn(folder));
         var isShared = others.Any() || Path.GetRelativePath(Data.Path, folder) == ".";
         return isShared ? [.. Directory.GetFiles(folder, $"*{SnapshotFolder.Ending}"), .. rows] : [folder];

@@ -1,4 +1,5 @@
 using System.Runtime.Serialization;
+using System.Text.RegularExpressions;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Diagnostics;
@@ -12,10 +13,10 @@ namespace AkkaRaft.Data;
 /// Holds one file per snapshot, named after its content. A linked snapshot also has a folder, which exists before its file and is deleted
 /// after it. A lock file keeps other servers out.
 /// </summary>
-internal sealed class SnapshotFolder(string directory, FileStream lockFile) : IDisposable
+internal sealed partial class SnapshotFolder(string directory, FileStream lockFile) : IDisposable
 {
     public const string Ending = ".snapshot";
-    public const string RowsEnding = ".rows";
+    private const string RowsEnding = ".rows";
     private const string UnfinishedEnding = ".unfinished";
     private const string ReceivedEnding = ".part";
     private const string LockName = "lock";
@@ -44,6 +45,10 @@ internal sealed class SnapshotFolder(string directory, FileStream lockFile) : ID
 
     /// <summary>Returns the folder with the files that a snapshot lists.</summary>
     public static string RowsOf(string snapshotFile) => Path.ChangeExtension(snapshotFile, RowsEnding);
+
+    /// <summary>Returns the folders of all linked snapshots in a directory. The user may have other folders there.</summary>
+    public static string[] AllRowsIn(string path) =>
+        [.. Directory.GetDirectories(path).Where(folder => RowsName().IsMatch(Path.GetFileName(folder)))];
 
     /// <summary>Describes a snapshot whose file has been written.</summary>
     public static SnapshotMetadata MetadataOf(SnapshotHeader header, DurableFile file) =>
@@ -158,6 +163,9 @@ internal sealed class SnapshotFolder(string directory, FileStream lockFile) : ID
 
     public void Dispose() => lockFile.Dispose();
 
+    [GeneratedRegex(@"^\d{19}-\d+-[0-9a-f]{8}\.rows$")]
+    private static partial Regex RowsName();
+
     private static string? ClusterOf(string path)
     {
         using var file = KnownFile.OpenToRead(path);
@@ -178,7 +186,7 @@ internal sealed class SnapshotFolder(string directory, FileStream lockFile) : ID
     ];
 
     private List<string> RowsExcept(IReadOnlyList<SnapshotMetadata> snapshots) =>
-        [.. Directory.GetDirectories(directory, $"*{RowsEnding}").Except(snapshots.Select(snapshot => RowsOf(PathOf(snapshot))))];
+        [.. AllRowsIn(directory).Except(snapshots.Select(snapshot => RowsOf(PathOf(snapshot))))];
 
     private void DeleteFolders(List<string> folders)
     {

@@ -43,14 +43,13 @@ internal sealed class WorkingCopy(IStorageEngine engine, string snapshotDirector
         foreach (var file in files)
         {
             var target = file.In(_folder.Path).Path;
-            if (file.IsShared)
+            var stored = file.In(source);
+            stored.Require(checksOnlySize: true);
+
+            // RocksDB's snapshots copy the files if there are no hard links. A server that has run that way must be able to start again.
+            if (!file.IsShared || !HardLink.TryCreate(stored.Path, target))
             {
-                file.In(source).Require(checksOnlySize: true);
-                HardLink.Create(file.In(source).Path, target);
-            }
-            else
-            {
-                file.In(source).CopyTo(target);
+                stored.CopyTo(target);
             }
         }
 

@@ -68,9 +68,9 @@ public sealed class TableDamageTests
     public async Task Three_full_disks_skip_no_command()
     {
         using var disk = new SmallDisk();
-        await using var cluster = new WarehouseCluster(size: 3, "snapshot-entries = 0");
+        await using var cluster = new WarehouseCluster(size: 3, "snapshot-entries = 0, min-free-disk = 0");
 
-        // The journals are on another disk, so only the engine meets the full one.
+        // The journals are on another disk, and the servers do not watch the free space. So the engine meets the full disk.
         cluster.Adjust = options => options with { SnapshotDirectory = Path.Combine(disk.Path, options.Id) };
         await FillAsync(cluster);
         disk.Fill(leaveBytes: 0);
@@ -82,6 +82,37 @@ public sealed class TableDamageTests
         await steps;
         await cluster.AssertRowsAsync(0, 1, 2);
         Assert.Empty(Directory.GetFileSystemEntries(disk.Path, SetAside));
+    }
+
+    [FactWith(SystemPackage.Mount)]
+    public async Task A_server_watches_the_disk_of_its_rows_too()
+    {
+        using var disk = new SmallDisk();
+        await using var cluster = new WarehouseCluster(size: 1, $"min-free-disk = {disk.MinFreeBytes}");
+        cluster.Adjust = options => options with { SnapshotDirectory = disk.Path };
+        await cluster.StartAllAsync();
+
+        disk.Fill(leaveBytes: disk.MinFreeBytes / 2);
+
+        await cluster.UntilAsync(0, "to report its full disk", status => status.IsDiskFull);
+    }
+
+    [FactWith(SystemPackage.Strace)]
+    public async Task A_server_starts_again_on_a_file_system_without_hard_links()
+    {
+        string[] withoutLinks =
+        [
+            "strace", "-D", "-f", "-qq", "--seccomp-bpf", "-o", "/dev/null", "-e", "trace=link,linkat",
+            "-e", "inject=link,linkat:error=EOPNOTSUPP",
+        ];
+        await using var cluster = new WarehouseCluster(size: 1, "snapshot-entries = 10");
+        cluster.Start(0, withoutLinks);
+        await cluster.StartAllAsync();
+        await cluster.StepUntilAsync("two snapshots", async () => await cluster.StatusAsync(0) is { LastIncludedIndex.Value: > 0 });
+
+        cluster.Start(0, withoutLinks);
+
+        await cluster.AssertRowsAsync(0);
     }
 
     private static async Task FillAsync(WarehouseCluster cluster)

@@ -119,6 +119,20 @@ public sealed class LinkedSnapshotTests : ShelfKit
     }
 
     [Fact]
+    public async Task A_start_deletes_only_its_own_folders()
+    {
+        await Fill(0, 10);
+        await Crash(Node3);
+        string[] names = ["customer.rows", "home.work", $"{7:d19}-1-0123abcd.rows", $"{Guid.NewGuid():n}.work.tmp"];
+        var folders = names.Select(name => Directory.CreateDirectory(Path.Combine(SnapshotFolder(Node3), name)).FullName).ToList();
+
+        await Restart(Node3);
+
+        await AssertRowsEverywhere(10);
+        Assert.Equal([true, true, false, false], folders.Select(Directory.Exists));
+    }
+
+    [Fact]
     public async Task A_server_that_has_its_rows_on_disk_refuses_to_start_in_memory()
     {
         await Fill(0, 10);

@@ -45,6 +45,19 @@ public sealed class TableDeterminismTests
             "Double cannot be the key of the table 'prices'. Use a string, an integer, a Guid, or a tuple of these.", failure.Message);
     }
 
+    [Fact]
+    public void A_mistake_in_a_declaration_in_another_class_reaches_the_client()
+    {
+        var wrapped = Assert.Throws<TypeInitializationException>(() => Elsewhere.Prices.Name);
+
+        Assert.StartsWith("System.ArgumentException: Double cannot be the key", CommandFailedException.ErrorOf(wrapped));
+    }
+
+    private static class Elsewhere
+    {
+        public static readonly Table<double, int> Prices = new("prices");
+    }
+
     private sealed class Spec(Func<IStateMachine> code, bool comparesStates) : RaftTestKit(stateMachine: code)
     {
         protected override bool ComparesStates => comparesStates;

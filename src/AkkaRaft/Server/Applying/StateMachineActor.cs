@@ -109,8 +109,10 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     protected override void PostStop()
     {
         _restorer.Stop();
-        _queries.Stop();
+
+        // The rows come first, because deleting a backup's file may throw. They stay open until each backup has closed its view.
         _user.Dispose();
+        _queries.Stop();
         base.PostStop();
     }
 

@@ -31,7 +31,11 @@ internal sealed class DiskMonitor(ActorSystem system, RaftSettings settings, Dat
         DiskMeasured MaintainAndMeasure()
         {
             var problems = Maintain(data);
-            return Measure(settings.DiskDirectory, settings.MinFreeDiskBytes, wasFull) with { Problems = problems };
+            var disk = Measure(settings.DiskDirectory, settings.MinFreeDiskBytes, wasFull);
+
+            // Commands also write to the rows on disk, which may be on another volume.
+            var ofRows = settings.StorageEngine is null ? disk : Measure(settings.SnapshotDirectory, settings.MinFreeDiskBytes, wasFull);
+            return (ofRows.FreeBytes < disk.FreeBytes ? ofRows : disk) with { Problems = problems };
         }
     }
 
