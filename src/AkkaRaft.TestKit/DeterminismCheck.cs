@@ -48,7 +48,7 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
 
         // An instance may keep an opened table in a field, so its tables must be the same object in each step.
         using var tables = new TableState(new MemoryRows());
-        using var tablesOfCopy = new TableState(new MemoryRows());
+        using var tablesOfCopy = new TableState(new MemoryRows()) { Reorder = HashOrder.ReverseOwn };
         foreach (var step in _steps)
         {
             switch (step)
@@ -137,7 +137,9 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
             return payload switch
             {
                 null => result,
-                { SerializerId: PayloadCodec.TypedJsonId } => ValueDigest.Of(result, result!.GetType()),
+
+                // The result may be a range of a table, which only this thread can read.
+                { SerializerId: PayloadCodec.TypedJsonId } => ValueDigest.OfShallow(result!, result!.GetType()),
                 _ => BytesDigest.Of(digest => digest.Write(payload.Data.Span)),
             };
         }

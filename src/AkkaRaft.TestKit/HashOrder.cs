@@ -36,6 +36,9 @@ internal sealed class HashOrder
     /// <param name="shared">Objects of another instance, such as a price list. Tests that run in parallel may be reading them.</param>
     public static void Reverse(IStateMachine machine, IReadOnlySet<object> shared) => new HashOrder(shared).Visit(machine, 0);
 
+    /// <summary>Reverses a value that nobody else refers to. Returns it, or its replacement if it is immutable.</summary>
+    public static object ReverseOwn(object value) => new HashOrder(shared: new HashSet<object>()).Visit(value, 0)!;
+
     /// <returns>The value, or its replacement if it is immutable.</returns>
     private object? Visit(object? value, int depth)
     {

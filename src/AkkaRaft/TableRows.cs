@@ -41,7 +41,7 @@ public sealed class TableRows<TKey, TValue>
             return false;
         }
 
-        value = (TValue)_table.Values.Decode(row);
+        value = ValueOf(row);
         return true;
     }
 
@@ -84,7 +84,12 @@ public sealed class TableRows<TKey, TValue>
     private IEnumerable<KeyValuePair<TKey, TValue>> Read(KeyRange range, int limit)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(limit);
-        return _state.Scan(range, limit)
-            .Select(row => KeyValuePair.Create((TKey)_table.Keys.Decode(row.Key), (TValue)_table.Values.Decode(row)));
+        return _state.Scan(range, limit).Select(row => KeyValuePair.Create((TKey)_table.Keys.Decode(row.Key), ValueOf(row)));
+    }
+
+    private TValue ValueOf(StoredRow row)
+    {
+        var value = _table.Values.Decode(row);
+        return (TValue)(_state.Reorder?.Invoke(value) ?? value);
     }
 }

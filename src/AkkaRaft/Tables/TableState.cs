@@ -42,8 +42,11 @@ internal sealed class TableState(IRowStore store) : IDisposable
     /// <summary>The totals with the writes of the current call.</summary>
     public RowTotals Totals { get; private set; }
 
-    /// <summary>Receives the rows that are read from the store, so that the TestKit can repeat a call.</summary>
+    /// <summary>Receives what is read from the store, so that the TestKit can repeat a call. A missing row comes as a removal.</summary>
     public Action<StoredRow>? OnRead { get; set; }
+
+    /// <summary>Lets the TestKit reorder the dictionaries and sets in each value that is read.</summary>
+    public Func<object, object>? Reorder { get; init; }
 
     /// <summary>Writes any number of rows into a store, and never holds more than a batch of them.</summary>
     public static void Load(IRowStore store, IEnumerable<StoredRow> rows)
@@ -96,11 +99,7 @@ internal sealed class TableState(IRowStore store) : IDisposable
             _lastLookup = lookup;
         }
 
-        if (lookup.Row is { } stored)
-        {
-            OnRead?.Invoke(stored);
-        }
-
+        OnRead?.Invoke(lookup.Row ?? StoredRow.RemovalOf(key));
         return lookup.Row;
     }
 

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.Tables;
@@ -18,6 +19,22 @@ public sealed class TableDeterminismTests
             () => Spec.Run(() => new Writer((rows, word) => rows.Set(word, Random.Shared.Next()))));
 
         Assert.Contains("led to a different change of its tables", failure.Message);
+    }
+
+    [Fact]
+    public async Task A_dependence_on_the_order_of_a_set_in_a_row_fails_the_spec()
+    {
+        await Spec.Run(() => new Picker(words => words.Min()!));
+
+        await Assert.ThrowsAsync<RaftTestException>(() => Spec.Run(() => new Picker(words => words.First())));
+    }
+
+    [Fact]
+    public async Task A_migration_that_reads_its_own_writes_and_a_command_that_returns_a_range_pass()
+    {
+        using var spec = new Spec(() => new Lister(), comparesStates: true);
+
+        Assert.Equal([0, 1], await spec.ResultOf(new ListKeys()));
     }
 
     [Fact]
@@ -79,6 +96,12 @@ public sealed class TableDeterminismTests
             await Await(() => Servers.All(server => Status(server).Divergence is not null), "a divergence");
         }
 
+        public async Task<T> ResultOf<T>(IReturns<T> command)
+        {
+            await Await(() => Servers.All(server => Status(server).RulesVersion == 2), "the activation");
+            return await Await(CreateClient().ProposeAsync(command));
+        }
+
         public async Task<string> RejectionOf(string command) =>
             (await Assert.ThrowsAsync<ProposalRejectedException>(() => Await(CreateClient().ProposeAsync(command)))).Message;
     }
@@ -96,6 +119,47 @@ public sealed class TableDeterminismTests
         }
 
         public override object? Query(int state, string query) => null;
+    }
+
+    private sealed class Picker(Func<HashSet<string>, string> pick) : StateMachine<int, string, string>(0)
+    {
+        private static readonly Table<int, HashSet<string>> Words = new("words");
+
+        public override (int State, object? Result) Apply(int state, string command)
+        {
+            var words = Open(Words).Get(0) ?? [];
+            words.Add(command);
+            Open(Words).Set(0, words);
+            return (state, pick(words));
+        }
+
+        public override object? Query(int state, string query) => null;
+    }
+
+    [JsonDerivedType(typeof(ListKeys), "list")]
+    private record ListKeys : IReturns<IEnumerable<int>>;
+
+    private sealed class Lister() : StateMachine<int, ListKeys, string>(0)
+    {
+        private static readonly Table<int, byte[]> Blobs = new("blobs");
+
+        public override int LatestRulesVersion => 2;
+
+        public override (int State, object? Result) Apply(int state, ListKeys command) =>
+            (state, Open(Blobs).Range(limit: 2).Select(row => row.Key));
+
+        public override object? Query(int state, string query) => null;
+
+        public override int Migrate(int state, int version)
+        {
+            for (var key = 0; key < 3; key++)
+            {
+                Assert.Null(Open(Blobs).Get(key));
+                Open(Blobs).Set(key, new byte[1 << 20]);
+            }
+
+            return Open(Blobs).Range(limit: 10).Count();
+        }
     }
 
     private sealed class Reader() : Writer((_, _) => { })
