@@ -158,6 +158,16 @@ public sealed class TableRowsTests : IDisposable
     }
 
     [Fact]
+    public void A_new_member_with_a_default_in_the_constructor_changes_no_row_until_it_is_set()
+    {
+        var before = new Table<int, Item>("items").Values.Encode([1], new Item("x"));
+
+        var after = new Table<int, RatedItem>("items").Values.Encode([1], new RatedItem("x"));
+
+        Assert.Equal(before.Value, after.Value);
+    }
+
+    [Fact]
     public void A_range_cannot_be_read_after_its_call()
     {
         var range = Open<int, int>().Range(limit: 1);
@@ -184,6 +194,8 @@ public sealed class TableRowsTests : IDisposable
 
         Assert.True(sorted.SequenceEqual(rows.Range(limit: 1000).Select(row => row.Key)), string.Join(", ", rows.Range(limit: 1000)));
     }
+
+    private sealed record RatedItem(string Text, int Stars = 3);
 
     private sealed class Link
     {
