@@ -4,7 +4,7 @@ using RocksDbSharp;
 namespace AkkaRaft.Storage.RocksDb;
 
 /// <summary>Visits the rows in a range. Unlike RocksDB's iterator, it does not take an error for the end of the rows.</summary>
-internal sealed class Cursor(RocksDbSharp.RocksDb database, KeyRange range, ReadOptions options) : IDisposable
+internal sealed class Cursor(RocksDbSharp.RocksDb database, RowRange range, ReadOptions options) : IDisposable
 {
     private readonly Iterator _iterator =
         database.NewIterator(readOptions: options.SetIterateLowerBound(range.Low).SetIterateUpperBound(range.High));
@@ -14,7 +14,7 @@ internal sealed class Cursor(RocksDbSharp.RocksDb database, KeyRange range, Read
     /// <summary>Returns the next row, or null at the end.</summary>
     /// <param name="rest">The part of the range that is left.</param>
     /// <param name="jumps">Whether that part begins later than right after the last row.</param>
-    public StoredRow? Next(KeyRange rest, bool jumps)
+    public StoredRow? Next(RowRange rest, bool jumps)
     {
         if (jumps || !_hasBegun)
         {
@@ -43,7 +43,7 @@ internal sealed class Cursor(RocksDbSharp.RocksDb database, KeyRange range, Read
         GC.KeepAlive(options);
     }
 
-    private void Seek(KeyRange rest)
+    private void Seek(RowRange rest)
     {
         if (!range.IsBackward)
         {

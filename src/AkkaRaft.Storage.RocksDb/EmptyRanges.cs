@@ -14,15 +14,15 @@ internal sealed class EmptyRanges
 
     private const int MaxRanges = 4096;
 
-    private static readonly Comparer<KeyRange> ByLow = Comparer<KeyRange>.Create((left, right) => KeyRange.Compare(left.Low, right.Low));
+    private static readonly Comparer<RowRange> ByLow = Comparer<RowRange>.Create((left, right) => RowRange.Compare(left.Low, right.Low));
 
     /// <summary>The ranges in ascending order. They neither overlap nor touch.</summary>
-    private readonly List<KeyRange> _ranges = [];
+    private readonly List<RowRange> _ranges = [];
 
     public int Count => _ranges.Count;
 
     /// <summary>Returns a scan's range without the keys at its beginning that are known to be empty.</summary>
-    public KeyRange Skip(KeyRange scan)
+    public RowRange Skip(RowRange scan)
     {
         if (Touching(scan.IsBackward ? scan.High : scan.Low) is not { } position)
         {
@@ -34,7 +34,7 @@ internal sealed class EmptyRanges
     }
 
     /// <summary>Adds a range that has no rows, and merges it with those that it overlaps or touches.</summary>
-    public void Add(KeyRange range)
+    public void Add(RowRange range)
     {
         if (range.IsEmpty)
         {
@@ -49,7 +49,7 @@ internal sealed class EmptyRanges
 
         var below = Touching(range.Low);
         var above = Touching(range.High);
-        var merged = new KeyRange(
+        var merged = new RowRange(
             below is null ? range.Low : _ranges[below.Value].Low, above is null ? range.High : _ranges[above.Value].High);
         var first = below ?? CountUpTo(range.Low);
         _ranges.RemoveRange(first, CountUpTo(range.High) - first);
@@ -58,7 +58,7 @@ internal sealed class EmptyRanges
 
     public void OnAdded(byte[] key)
     {
-        if (Touching(key) is not { } position || KeyRange.Compare(key, _ranges[position].High) == 0)
+        if (Touching(key) is not { } position || RowRange.Compare(key, _ranges[position].High) == 0)
         {
             return;
         }
@@ -72,10 +72,10 @@ internal sealed class EmptyRanges
     /// <summary>Joins the ranges that a row has split.</summary>
     public void OnRemoved(byte[] key)
     {
-        var successor = KeyRange.Successor(key);
+        var successor = RowRange.Successor(key);
         if (Touching(key) is not null || Touching(successor) is not null)
         {
-            Add(new KeyRange(key, successor));
+            Add(new RowRange(key, successor));
         }
     }
 
@@ -83,13 +83,13 @@ internal sealed class EmptyRanges
     private int? Touching(byte[] key)
     {
         var last = CountUpTo(key) - 1;
-        return last >= 0 && KeyRange.Compare(key, _ranges[last].High) <= 0 ? last : null;
+        return last >= 0 && RowRange.Compare(key, _ranges[last].High) <= 0 ? last : null;
     }
 
     /// <summary>Returns the number of ranges that begin at or before a key.</summary>
     private int CountUpTo(byte[] key)
     {
-        var position = _ranges.BinarySearch(new KeyRange(key, key), ByLow);
+        var position = _ranges.BinarySearch(new RowRange(key, key), ByLow);
         return position >= 0 ? position + 1 : ~position;
     }
 }

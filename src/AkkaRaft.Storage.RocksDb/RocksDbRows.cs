@@ -28,7 +28,7 @@ internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowDatabase
         }
     }
 
-    public IEnumerable<StoredRow> Scan(KeyRange range)
+    public IEnumerable<StoredRow> Scan(RowRange range)
     {
         if (range.IsEmpty)
         {
@@ -101,7 +101,7 @@ internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowDatabase
     public void Dispose() => database.Dispose();
 
     /// <summary>Returns the first row of a range. If many removed rows lie before it, later scans will jump over them.</summary>
-    private StoredRow? NextRow(Cursor cursor, KeyRange range)
+    private StoredRow? NextRow(Cursor cursor, RowRange range)
     {
         var unknown = _empty.Skip(range);
         var removedBefore = RemovedRowsPassed();
@@ -125,11 +125,11 @@ internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowDatabase
 
     private sealed class View(RocksDbSharp.RocksDb database, Snapshot snapshot) : IRowView
     {
-        public IEnumerable<StoredRow> ReadAll(RowTotals totals) => RowCheck.Counted(Scan(KeyRange.AllTables), totals);
+        public IEnumerable<StoredRow> ReadAll(RowTotals totals) => RowCheck.Counted(Scan(RowRange.AllTables), totals);
 
         public void Dispose() => snapshot.Dispose();
 
-        private IEnumerable<StoredRow> Scan(KeyRange range)
+        private IEnumerable<StoredRow> Scan(RowRange range)
         {
             // A view is read once and in full. It must not push the rows of commands out of the cache.
             using var cursor = new Cursor(database, range, new ReadOptions().SetSnapshot(snapshot).SetFillCache(false));

@@ -81,7 +81,7 @@ public sealed class TableRows<TKey, TValue>
     public IEnumerable<KeyValuePair<TKey, TValue>> Range(TKey from, TKey to, int limit, bool backward = false) =>
         Read(_table.Keys.All(backward).From(_table.Keys.Encode(from)).Before(_table.Keys.Encode(to)), limit);
 
-    private IEnumerable<KeyValuePair<TKey, TValue>> Read(KeyRange range, int limit)
+    private IEnumerable<KeyValuePair<TKey, TValue>> Read(RowRange range, int limit)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(limit);
         return _state.Scan(range, limit).Select(row => KeyValuePair.Create((TKey)_table.Keys.Decode(row.Key), ValueOf(row)));

@@ -6,7 +6,7 @@ internal interface IRowStore : IDisposable
     StoredRow? Find(byte[] key);
 
     /// <summary>Reads rows lazily. Dispose of the enumerator before this store is written or disposed of.</summary>
-    IEnumerable<StoredRow> Scan(KeyRange range);
+    IEnumerable<StoredRow> Scan(RowRange range);
 
     /// <summary>Adds, replaces and removes rows.</summary>
     void Write(IEnumerable<StoredRow> batch);

@@ -27,7 +27,7 @@ internal sealed class KeyCodec
 
     private readonly string _table;
     private readonly Type _type;
-    private readonly KeyRange _all;
+    private readonly RowRange _all;
 
     /// <exception cref="ArgumentException">The type cannot be a key.</exception>
     public KeyCodec(string table, Type type)
@@ -42,7 +42,7 @@ internal sealed class KeyCodec
         var name = Encoding.ASCII.GetBytes(table);
         _table = table;
         _type = type;
-        _all = new KeyRange([.. name, End], [.. name, End + 1]);
+        _all = new RowRange([.. name, End], [.. name, End + 1]);
     }
 
     /// <summary>The byte before each part of a key. Do not change the values: they are stored on disk.</summary>
@@ -54,7 +54,7 @@ internal sealed class KeyCodec
         Guid = 4,
     }
 
-    public KeyRange All(bool isBackward) => _all with { IsBackward = isBackward };
+    public RowRange All(bool isBackward) => _all with { IsBackward = isBackward };
 
     /// <exception cref="ArgumentException">The key cannot be stored.</exception>
     public byte[] Encode(object? key)

@@ -18,7 +18,7 @@ internal sealed class MemoryRows : IRowStore, IRowView
 
     public StoredRow? Find(byte[] key) => Search(key) is >= 0 and var position ? _rows[position] : null;
 
-    public IEnumerable<StoredRow> Scan(KeyRange range)
+    public IEnumerable<StoredRow> Scan(RowRange range)
     {
         var low = FirstFrom(range.Low);
         var high = FirstFrom(range.High);
@@ -61,7 +61,7 @@ internal sealed class MemoryRows : IRowStore, IRowView
 
     public IRowView TakeView() => new MemoryRows(_rows.ToImmutable());
 
-    public IEnumerable<StoredRow> ReadAll(RowTotals totals) => RowCheck.Counted(Scan(KeyRange.AllTables), totals);
+    public IEnumerable<StoredRow> ReadAll(RowTotals totals) => RowCheck.Counted(Scan(RowRange.AllTables), totals);
 
     public void Dispose()
     {

@@ -66,7 +66,7 @@ internal static class RowCheck
         {
             using var database = engine.Open(folder, OpenMode.Read);
             RequireTotals(database, expected);
-            _ = Counted(database.Scan(KeyRange.AllTables), expected).LongCount();
+            _ = Counted(database.Scan(RowRange.AllTables), expected).LongCount();
             return null;
         }
         catch (Exception cause) when (cause is InvalidDataException or StorageEngineException { IsDamage: true })

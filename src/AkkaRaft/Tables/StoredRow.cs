@@ -7,7 +7,7 @@ namespace AkkaRaft.Tables;
 /// <param name="Value">The row's hash, followed by its content. In a batch of writes, an empty array removes the row.</param>
 internal readonly record struct StoredRow(byte[] Key, byte[] Value)
 {
-    public static readonly Comparer<StoredRow> ByKey = Comparer<StoredRow>.Create((left, right) => KeyRange.Compare(left.Key, right.Key));
+    public static readonly Comparer<StoredRow> ByKey = Comparer<StoredRow>.Create((left, right) => RowRange.Compare(left.Key, right.Key));
 
     public bool IsRemoval => Value.Length == 0;
 

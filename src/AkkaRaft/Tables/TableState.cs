@@ -93,7 +93,7 @@ internal sealed class TableState(IRowStore store) : IDisposable
             return written.IsRemoval ? null : written;
         }
 
-        if (_lastLookup is not { } lookup || KeyRange.Compare(lookup.Key, key) != 0)
+        if (_lastLookup is not { } lookup || RowRange.Compare(lookup.Key, key) != 0)
         {
             lookup = new Lookup(key, Store.Find(key));
             _lastLookup = lookup;
@@ -126,7 +126,7 @@ internal sealed class TableState(IRowStore store) : IDisposable
     /// <remarks>
     /// It reads the store in pages, and keeps no iterator open. The user's code may abandon this sequence, or keep it after the call.
     /// </remarks>
-    public IEnumerable<StoredRow> Scan(KeyRange range, int limit)
+    public IEnumerable<StoredRow> Scan(RowRange range, int limit)
     {
         Page? page = null;
         var pageRows = Math.Min(limit, MaxPageRows);
@@ -159,7 +159,7 @@ internal sealed class TableState(IRowStore store) : IDisposable
     public void Dispose() => Store.Dispose();
 
     /// <summary>Returns the first row of a range, from the writes or from the store. A write hides the stored row with its key.</summary>
-    private StoredRow? TakeNext(KeyRange range, Queue<StoredRow> stored)
+    private StoredRow? TakeNext(RowRange range, Queue<StoredRow> stored)
     {
         var written = _written.IsEmpty ? null : _written.Scan(range).Cast<StoredRow?>().FirstOrDefault();
         if (!stored.TryPeek(out var next) || (written is { } first && range.Precedes(first.Key, next.Key)))
@@ -171,7 +171,7 @@ internal sealed class TableState(IRowStore store) : IDisposable
         return _written.Find(next.Key) ?? next;
     }
 
-    private Page ReadPage(KeyRange range, int maxRows)
+    private Page ReadPage(RowRange range, int maxRows)
     {
         Queue<StoredRow> rows = [];
         var sizeBytes = 0;
@@ -210,7 +210,7 @@ internal sealed class TableState(IRowStore store) : IDisposable
     {
         if (!_written.IsEmpty)
         {
-            Store.Write(_written.Scan(KeyRange.AllTables));
+            Store.Write(_written.Scan(RowRange.AllTables));
             OnStoreChanged();
         }
     }

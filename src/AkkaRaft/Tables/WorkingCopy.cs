@@ -74,7 +74,7 @@ internal sealed class WorkingCopy(IStorageEngine engine, string snapshotDirector
 
     public StoredRow? Find(byte[] key) => Guarded(() => Database.Find(key));
 
-    public IEnumerable<StoredRow> Scan(KeyRange range) => GuardedRows(Guarded(() => Database.Scan(range)));
+    public IEnumerable<StoredRow> Scan(RowRange range) => GuardedRows(Guarded(() => Database.Scan(range)));
 
     public void Write(IEnumerable<StoredRow> batch) => Guarded(() => Database.Write(batch));
 

@@ -40,7 +40,7 @@ internal sealed class FailingEngine : IStorageEngine
             return real.Find(key);
         }
 
-        public IEnumerable<StoredRow> Scan(KeyRange range)
+        public IEnumerable<StoredRow> Scan(RowRange range)
         {
             foreach (var row in real.Scan(range))
             {

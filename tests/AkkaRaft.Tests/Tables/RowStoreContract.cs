@@ -34,7 +34,7 @@ public abstract class RowStoreContract
         }
 
         Assert.Equal(committed.Count, tables.Totals.Count);
-        Assert.Equal(tables.Totals, tables.Store.Scan(KeyRange.AllTables).Aggregate(default(RowTotals), (sum, row) => sum.With(row)));
+        Assert.Equal(tables.Totals, tables.Store.Scan(RowRange.AllTables).Aggregate(default(RowTotals), (sum, row) => sum.With(row)));
     }
 
     [Fact]

@@ -133,7 +133,7 @@ public sealed class TableRowsTests : IDisposable
 
         _tables.Begin(TableAccess.Migration);
         rows.Set(4, value);
-        Assert.Equal(5, _tables.Store.Scan(KeyRange.AllTables).Count());
+        Assert.Equal(5, _tables.Store.Scan(RowRange.AllTables).Count());
     }
 
     [Fact]

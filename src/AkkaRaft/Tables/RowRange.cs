@@ -1,10 +1,10 @@
 namespace AkkaRaft.Tables;
 
 /// <summary>The stored keys from <c>Low</c> up to, but without, <c>High</c>, and the direction in which they are visited.</summary>
-internal readonly record struct KeyRange(byte[] Low, byte[] High, bool IsBackward = false)
+internal readonly record struct RowRange(byte[] Low, byte[] High, bool IsBackward = false)
 {
     /// <summary>The rows of all tables. Their keys begin with an ASCII name.</summary>
-    public static readonly KeyRange AllTables = new([0x01], [0x80]);
+    public static readonly RowRange AllTables = new([0x01], [0x80]);
 
     public bool IsEmpty => Compare(Low, High) >= 0;
 
@@ -14,13 +14,13 @@ internal readonly record struct KeyRange(byte[] Low, byte[] High, bool IsBackwar
     public static byte[] Successor(byte[] key) => [.. key, 0];
 
     /// <summary>The part that begins with a key.</summary>
-    public KeyRange From(byte[] key) => IsBackward ? this with { High = Successor(key) } : this with { Low = key };
+    public RowRange From(byte[] key) => IsBackward ? this with { High = Successor(key) } : this with { Low = key };
 
     /// <summary>The part that is visited after a key.</summary>
-    public KeyRange After(byte[] key) => IsBackward ? this with { High = key } : this with { Low = Successor(key) };
+    public RowRange After(byte[] key) => IsBackward ? this with { High = key } : this with { Low = Successor(key) };
 
     /// <summary>The part that is visited before a key.</summary>
-    public KeyRange Before(byte[] key) => IsBackward ? this with { Low = Successor(key) } : this with { High = key };
+    public RowRange Before(byte[] key) => IsBackward ? this with { Low = Successor(key) } : this with { High = key };
 
     /// <summary>Whether a scan visits the first key before the second.</summary>
     public bool Precedes(byte[] first, byte[] second) => IsBackward ? Compare(first, second) > 0 : Compare(first, second) < 0;
