@@ -23,6 +23,9 @@ internal static class FrontEnd
         builder.Logging.SetMinimumLevel(LogLevel.Warning);
         builder.Services.AddAkka("front-end", akka => akka
             .WithRaftLogging()
+
+            // Four processes have just started on this machine, so the first call can take longer than the default of 5 seconds.
+            .AddHocon("akka-raft.client.timeout = 30s", HoconAddMode.Prepend)
             .WithRemoting("127.0.0.1", port: 0)
             .WithRaftRegionProxy<Account>(Bank.Region, Bank.Extractor, proxy => Array.ForEach(bank.Seeds, proxy.ContactPoints.Add)));
         builder.Services.AddRaftRegion();
