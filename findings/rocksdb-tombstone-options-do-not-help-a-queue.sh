@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # RocksDB 11.12.0.7641 (the NuGet package): its two options against slow scans over deleted keys do not help a queue.
 #
-# Guess: with min_tombstones_for_range_conversion or memtable_op_scan_flush_trigger, a seek to the head of a queue stops visiting all the
-# keys that were deleted before.
-# Seen: over 2,000 jobs, the seeks visit about two million deleted keys with either option, as without them. A seek from the last deleted
-# key visits 1,999.
+# Guess: with min_tombstones_for_range_conversion or memtable_op_scan_flush_trigger, a seek to the head of a queue no longer slows down
+# with the keys that were deleted before.
+# Seen, over 2,000 jobs: by default and with the flush trigger, the seeks visit 1,999,000 deleted keys. With the conversion, the counter
+# falls to 16,984, but the jobs take about as long (0.8 s). Seeking from the last deleted key visits 1,999, and takes 0.03 s.
 # Why it matters: the cost of each job grows with the number of jobs since the last compaction. The application must remember the head.
 # Source: facebook/rocksdb#5265 describes the slow seeks.
 set -euo pipefail
@@ -37,6 +37,7 @@ static void Run(string name, string setting, bool remembersHead)
     var counters = Native.Instance.rocksdb_perfcontext_create();
     Native.Instance.rocksdb_perfcontext_reset(counters);
     var head = "job";
+    var before = Environment.CpuUsage.TotalTime;
     for (var job = 0; job < 2050; job++)
     {
         database.Put($"job{job:d6}", "work", writeOptions: withoutLog);
@@ -48,11 +49,13 @@ static void Run(string name, string setting, bool remembersHead)
         }
     }
 
-    Console.WriteLine($"{name} {Native.Instance.rocksdb_perfcontext_metric(counters, PerfMetric.InternalDeleteSkippedCount)}");
+    var visited = Native.Instance.rocksdb_perfcontext_metric(counters, PerfMetric.InternalDeleteSkippedCount);
+    Console.WriteLine($"{name} {visited} keys, {(Environment.CpuUsage.TotalTime - before).TotalMilliseconds:0} ms of CPU");
     GC.KeepAlive(options);
 }
 CSHARP
 dotnet build -o program -nologo -v quiet >/dev/null
 seen=$(program/finding)
 echo "$seen"
-awk '($1 == "remembered") != ($2 < 1500000) { changed = 1 } END { exit changed || NR != 4 }' <<<"$seen"
+awk '{ keys[$1] = $2; cpu[$1] = $4 }
+     END { exit !(keys["flush"] > 1500000 && keys["conversion"] < 100000 && cpu["conversion"] > 4 * cpu["remembered"]) }' <<<"$seen"
