@@ -4,7 +4,8 @@
 # Guess: with min_tombstones_for_range_conversion or memtable_op_scan_flush_trigger, a seek to the head of a queue no longer slows down
 # with the keys that were deleted before.
 # Seen, over 2,000 jobs: by default and with the flush trigger, the seeks visit 1,999,000 deleted keys. With the conversion, the counter
-# falls to 16,984, but the CPU time only from 1.2 s to 0.8 s. Seeking from the last deleted key visits 1,999, and takes 0.04 s.
+# falls to 16,984, but the CPU time only from 1.2 s to 0.8 s.
+# Seeking from the last deleted key visits 1,999, and takes 0.04 s.
 # Why it matters: the cost of each job grows with the number of jobs since the last compaction. The application must remember the head.
 # Source: facebook/rocksdb#5265 describes the slow seeks.
 set -euo pipefail

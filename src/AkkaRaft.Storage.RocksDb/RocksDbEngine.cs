@@ -45,7 +45,7 @@ internal sealed class RocksDbEngine : IStorageEngine
             "max_bytes_for_level_base=64M",
             "target_file_size_base=16M",
 
-            // A working copy is deleted when it is closed, and should take no more space than its rows.
+            // A working copy is deleted when it is closed, so it needs no last flush. Its other files should stay small.
             "avoid_flush_during_shutdown=true",
             "allow_fallocate=false",
             "max_manifest_file_size=1M",

@@ -138,7 +138,7 @@ internal sealed class TableState(IRowStore store) : IDisposable
             {
                 page = ReadPage(rest, pageRows);
 
-                // The first page has no more rows than the limit. That is too few if this call has removed them.
+                // The first page stops at the limit. Later pages are larger, because this call may have removed many of the rows.
                 pageRows = MaxPageRows;
             }
 
