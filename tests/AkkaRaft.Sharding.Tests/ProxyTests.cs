@@ -1,8 +1,10 @@
 using Akka.Actor;
+using Akka.Actor.Dsl;
 using Akka.Cluster;
 using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;
 using Akka.Hosting;
+using Akka.Remote;
 using AkkaRaft.Hosting;
 using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
@@ -45,6 +47,23 @@ public sealed class ProxyTests
 
         static async Task AssertNeedsNodeAsync(Func<Task> call) =>
             Assert.Contains("proxy", (await Assert.ThrowsAsync<InvalidOperationException>(call)).Message);
+    }
+
+    [Fact]
+    public async Task A_proxy_that_starts_before_the_nodes_does_not_warn_of_refused_connections()
+    {
+        await using var cluster = new RegionCluster();
+        await cluster.LaunchProxyAsync(Proxy, 1);
+        var refused = new TaskCompletionSource();
+        var system = cluster.SystemOf(Proxy);
+        var listener = system.ActorOf(actor => actor.Receive<AssociationErrorEvent>((_, _) => refused.TrySetResult()));
+        system.EventStream.Subscribe(listener, typeof(AssociationErrorEvent));
+        await refused.Task.WaitAsync(Eventually.Patience);
+
+        await cluster.StartAsync(1, 2, 3);
+
+        await cluster.Hosts[Proxy].PrintsAsync("this is a proxy of a region");
+        Assert.DoesNotContain(cluster.Hosts[Proxy].Warnings, line => line.Contains("Connection refused"));
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using Akka.Event;
 using Akka.Remote;
 using AkkaRaft.Client;
 using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
 using AkkaRaft.Security;
 using AkkaRaft.Server.Health;
 using AkkaRaft.Sharding.Links;
@@ -53,6 +54,12 @@ internal sealed class ProxyActor : LinkActor
     {
         base.PreStart();
         Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));
+
+        // A front end may start before the nodes. Its log should not warn of each refused connection.
+        foreach (var contact in _contacts)
+        {
+            Context.System.EventStream.Publish(new ServerExpected(contact));
+        }
     }
 
     protected override void OnEnvelope(Proto.Envelope envelope)
