@@ -71,6 +71,6 @@ internal static class HostSettings
             .Add($"{tcp}.port", address.Port)
             // With Akka's default, a second process could listen on the same port.
             .Add($"{tcp}.tcp-reuse-addr", false);
-        akka.AddDefaults(remoting.ToConfig());
+        akka.WithRaftDefaults(remoting.ToConfig());
     }
 }

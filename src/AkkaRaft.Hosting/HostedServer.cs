@@ -49,7 +49,7 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
     {
         try
         {
-            return Raft.SettingsOf(system, options.Name);
+            return RaftSettings.Of(system, options.Name);
         }
         catch (RaftConfigurationException cause)
         {

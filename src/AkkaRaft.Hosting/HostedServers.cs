@@ -103,7 +103,7 @@ internal sealed class HostedServers : Setup
     public void AddGuards(IEnumerable<string> ownPaths, AkkaConfigurationBuilder akka)
     {
         _hasGuards = true;
-        akka.AddDefaults(RemoteGuards.NoJson);
+        akka.WithRaftDefaults(RemoteGuards.NoJson);
         Trust([.. RemoteGuards.PathsOf(name: null), .. StateMachineList.AnyHostPaths, .. ClusterPaths, .. ownPaths], akka);
     }
 

@@ -18,7 +18,7 @@ internal static class HostedTls
         }
 
         var setup = new TlsTransportSetup(Load(files), mutual: true);
-        return akka.AddDefaults(TlsTransportSetup.Settings)
+        return akka.WithRaftDefaults(TlsTransportSetup.Settings)
             .AddSetup(setup)
             .AddSetup(setup.Certificates)
             .WithActors((system, _) => Check(system, isServer: false));

@@ -156,12 +156,12 @@ public static class RaftHostingExtensions
 
         if (typeof(TStateMachine).GetCustomAttribute<DefaultConfigAttribute>() is { } needed)
         {
-            akka.AddDefaults(needed.Config);
+            akka.WithRaftDefaults(needed.Config);
             new HoconLines().Add(NamedSettings.NameKeyOf(typeof(TStateMachine)), name).PutInto(akka);
         }
 
         options.PutInto(akka);
-        akka.AddDefaults(Reference.Value);
+        akka.WithRaftDefaults(Reference.Value);
         return akka.WithActors(new ActorStarterWithResolver(server.StartAsync));
     }
 
@@ -173,6 +173,6 @@ public static class RaftHostingExtensions
         configure(options);
         options.ToHocon().PutInto(akka, name);
         HostedServers.Of(akka).AddClient(name, options, akka);
-        return akka.AddDefaults(Reference.Value);
+        return akka.WithRaftDefaults(Reference.Value);
     }
 }

@@ -96,7 +96,7 @@ public static class RaftRegionExtensions
         // A front end needs the serializers too.
         RegionsOf(akka);
         HostedServers.Of(akka).Trust([$"/user/{DowningWatch.Name}"], akka);
-        return akka.AddDefaults(DowningSettings.Of(role)).WithActors((system, _) => StartDowningWatch(system, role));
+        return akka.WithRaftDefaults(DowningSettings.Of(role)).WithActors((system, _) => StartDowningWatch(system, role));
     }
 
     /// <summary>
@@ -155,7 +155,7 @@ public static class RaftRegionExtensions
         var regions = new HostedRegions();
         akka.AddSetup(regions);
         akka.AddHocon(Reference.Value, HoconAddMode.Append).AddHocon(ClusterSharding.DefaultConfig(), HoconAddMode.Append);
-        akka.AddDefaults(RaftHostingExtensions.Reference.Value);
+        akka.WithRaftDefaults(RaftHostingExtensions.Reference.Value);
         return regions;
     }
 

@@ -66,19 +66,26 @@ public sealed class Raft
     /// <returns>The actor that receives client requests and restarts the server if it fails.</returns>
     /// <exception cref="RaftConfigurationException">The configuration is invalid.</exception>
     public static IActorRef Start(ActorSystem system, Func<IStateMachine> stateMachine) =>
-        Start(system, stateMachine, SettingsOf(system));
+        Start(system, stateMachine, RaftSettings.Of(system));
 
     /// <summary>Starts a server with the given settings. One system can run several servers under different names.</summary>
     /// <param name="system">The actor system. Its address must match this server's member address.</param>
     /// <param name="stateMachine">Creates an empty state machine each time the server starts.</param>
     /// <param name="settings">The server's settings.</param>
-    /// <param name="name">The actor's name under <c>/user</c>. Member addresses must include it unless it is <c>raft</c>.</param>
+    /// <param name="name">
+    /// The actor's name under <c>/user</c>. The default is <c>raft</c>, or <c>raft-NAME</c> for the settings of a named state machine.
+    /// Member addresses must include any other name.
+    /// </param>
     /// <returns>The actor that receives client requests and restarts the server if it fails.</returns>
     /// <exception cref="RaftConfigurationException">
     /// The system's address differs from the settings, or a journal package is missing.
     /// </exception>
-    public static IActorRef Start(ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, string name = "raft") =>
-        Start(system, stateMachine, new SingleServerHost(settings), name);
+    public static IActorRef Start(ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, string? name = null)
+    {
+        var actorName = name ?? NamedSettings.ActorNameOf(settings.Name);
+        var listed = new StateMachineList(settings.Name is { } own ? [new ListedStateMachine(own, $"/user/{actorName}")] : []);
+        return Start(system, stateMachine, new SingleServerHost(settings) { StateMachines = listed }, actorName);
+    }
 
     /// <summary>
     /// Restores a backup into a server's empty journal. Call it on one member, before <c>Start</c>. The other members start empty, and
@@ -228,14 +235,6 @@ public sealed class Raft
         var supervisor = system.ActorOf(RaftSupervisor.PropsOf(host, stateMachines), name);
         ClientRights.Of(system).Open(supervisor);
         return supervisor;
-    }
-
-    internal static RaftSettings SettingsOf(ActorSystem system, string? name = null)
-    {
-        // The system has started, but Akka reads some of its settings only later.
-        var config = SystemConfig.Of(system, name);
-        AkkaChecks.Check(config);
-        return RaftSettings.From(config) with { Name = name };
     }
 
     /// <summary>Adds AkkaRaft's defaults and serializers to a system that was created without them.</summary>

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.Core;
 using AkkaRaft.Settings;
@@ -153,6 +154,30 @@ public sealed record RaftSettings
     /// <param name="config">The system's whole configuration. Remoting and persistence settings are checked too.</param>
     /// <exception cref="RaftConfigurationException">A value is invalid or a key is unknown; the message names the key.</exception>
     public static RaftSettings From(Config config) => From(config, hasJournal: true);
+
+    /// <summary>
+    /// Reads and checks the settings of a running actor system. Unlike <see cref="From(Config)"/>, this takes the default cluster id from
+    /// the system, and completes addresses of the form <c>host:port</c>.
+    /// </summary>
+    /// <param name="system">The actor system in which the server will run.</param>
+    /// <param name="name">
+    /// The name of a state machine, whose section <c>akka-raft.state-machines.NAME</c> overrides <c>akka-raft</c>; null for the default.
+    /// </param>
+    /// <exception cref="RaftConfigurationException">A value is invalid or a key is unknown; the message names the key.</exception>
+    /// <exception cref="ArgumentException">The name is invalid.</exception>
+    public static RaftSettings Of(ActorSystem system, string? name = null)
+    {
+        ArgumentNullException.ThrowIfNull(system);
+        if (name is not null)
+        {
+            NamedSettings.CheckName(name);
+        }
+
+        // The system has started, but Akka reads some of its settings only later.
+        var config = SystemConfig.Of(system, name);
+        AkkaChecks.Check(config);
+        return From(config) with { Name = name };
+    }
 
     /// <summary>Reads the settings. The proxy of a region has the timeouts and limits of a server, but no journal.</summary>
     internal static RaftSettings From(Config config, bool hasJournal)

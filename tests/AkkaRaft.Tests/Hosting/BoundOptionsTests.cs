@@ -24,7 +24,7 @@ public sealed class BoundOptionsTests : IDisposable
 
         await host.StartAsync();
 
-        var member = Assert.Single(Raft.SettingsOf(host.System).Members);
+        var member = Assert.Single(RaftSettings.Of(host.System).Members);
         Assert.Equal(new RaftMember(new("a"), $"akka.tcp://app@127.0.0.1:{_port}"), member);
     }
 

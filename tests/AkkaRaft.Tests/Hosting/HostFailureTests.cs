@@ -49,7 +49,7 @@ public sealed class HostFailureTests : IDisposable
         await using var node = NodeWith(raft => raft.ElectionTimeoutMax = TimeSpan.FromSeconds(4));
         await node.StartAsync();
 
-        Assert.Equal(TimeSpan.FromSeconds(4), Raft.SettingsOf(node.Services.GetRequiredService<ActorSystem>()).ReconnectAfter);
+        Assert.Equal(TimeSpan.FromSeconds(4), RaftSettings.Of(node.Services.GetRequiredService<ActorSystem>()).ReconnectAfter);
     }
 
     [Fact]

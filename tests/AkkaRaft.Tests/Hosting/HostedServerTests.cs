@@ -58,7 +58,7 @@ public sealed class HostedServerTests : IDisposable
         Assert.Equal(("of-the-code", "only"), (status.ClusterId, status.Server.Value));
         Assert.Equal([new RaftMember(new ServerId("only"), "akka://app")], status.Members);
         Assert.True(status.TakesSnapshots);
-        var settings = Raft.SettingsOf(node.Services.GetRequiredService<ActorSystem>());
+        var settings = RaftSettings.Of(node.Services.GetRequiredService<ActorSystem>());
         Assert.Equal(TimeSpan.FromMilliseconds(40), settings.Protocol.HeartbeatInterval);
         Assert.Equal(TimeSpan.FromMilliseconds(200), settings.Protocol.ElectionTimeoutMin);
         Assert.Equal(_folder, settings.DiskDirectory);

@@ -116,11 +116,11 @@ public sealed class SeveralStateMachinesTests : IDisposable
         await node.StartAsync();
 
         var system = node.Services.GetRequiredService<ActorSystem>();
-        var settings = Raft.SettingsOf(system, "payments");
+        var settings = RaftSettings.Of(system, "payments");
 
         Assert.Equal((7, 4, "only"), (settings.Protocol.SnapshotEntries, settings.Protocol.Priority, settings.ServerId.Value));
         Assert.Equal(Path.Combine(_folder, "b", "snapshots"), settings.SnapshotDirectory);
-        Assert.Equal(3, Raft.SettingsOf(system).Protocol.Priority);
+        Assert.Equal(3, RaftSettings.Of(system).Protocol.Priority);
     }
 
     [Fact]

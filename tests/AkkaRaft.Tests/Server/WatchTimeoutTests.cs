@@ -28,7 +28,7 @@ public sealed class WatchTimeoutTests : IAsyncLifetime
         """).WithKeyValue().WithFallback(Raft.DefaultConfig));
 
     public Task InitializeAsync() =>
-        Raft.WhenStarted(Raft.Start(_system, () => new SlowStore(), Raft.SettingsOf(_system) with { QueryWaitMax = WaitMax }))
+        Raft.WhenStarted(Raft.Start(_system, () => new SlowStore(), RaftSettings.Of(_system) with { QueryWaitMax = WaitMax }))
             .WaitAsync(TimeSpan.FromSeconds(30));
 
     public Task DisposeAsync() => _system.Terminate();
