@@ -53,6 +53,13 @@ internal static class PluginChecks
         var className = Text("class").Split(',')[0].Trim();
         const string addDefaults = "Add its package's default configuration as a fallback";
         reader.Require(className.Length > 0, $"{plugin}.class", $"it must name the journal's class. {addDefaults}");
+        if (className.StartsWith("AkkaRaft.Persistence.", StringComparison.Ordinal))
+        {
+            const string advice = "a server cannot keep its own log there: each write would wait for itself."
+                + " Specify a journal on SQLite, on PostgreSQL or in files";
+            throw new RaftConfigurationException(JournalKey, $"'{plugin}', the journal that stores events in Raft", advice);
+        }
+
         var mustBeDurable = !reader.Switch("akka-raft.allow-volatile-journal");
         if (mustBeDurable && className.Split('.')[^1] is "MemoryJournal" or "SharedMemoryJournal")
         {

@@ -1,0 +1,118 @@
+using AkkaRaft.Persistence.Store;
+using Google.Protobuf;
+
+namespace AkkaRaft.Persistence.Client;
+
+/// <summary>A snapshot with its bytes.</summary>
+/// <param name="SequenceNr">The last event in it.</param>
+/// <param name="Timestamp">Its time in ticks.</param>
+/// <param name="Payload">What its serializer has written.</param>
+internal sealed record WholeSnapshot(long SequenceNr, long Timestamp, Proto.Payload Payload);
+
+/// <summary>Saves, loads and deletes snapshots. Each can take several requests.</summary>
+internal static class SnapshotTransfer
+{
+    /// <summary>Returns criteria that match all snapshots of an id.</summary>
+    public static Proto.SnapshotCriteria AllOf(string persistenceId) =>
+        new() { PersistenceId = persistenceId, MaxSequenceNr = long.MaxValue, MaxTimestamp = long.MaxValue };
+
+    public static string? WhyInvalid(string persistenceId, WholeSnapshot whole) => whole.Payload.Data.Length > StoreLimits.MaxSnapshotBytes
+        ? $"it has {whole.Payload.Data.Length} bytes, and the limit is {StoreLimits.MaxSnapshotBytes}"
+        : StoreLimits.WhyInvalid(persistenceId, RowOf(whole));
+
+    /// <exception cref="ArgumentException">The snapshot is too large.</exception>
+    public static async Task SaveSnapshotAsync(this StoreClient store, string id, WholeSnapshot whole, CancellationToken cancellation)
+    {
+        if (WhyInvalid(id, whole) is { } why)
+        {
+            throw new ArgumentException($"The snapshot {whole.SequenceNr} of '{id}' cannot be stored: {why}.");
+        }
+
+        var rest = whole.Payload.Data.Memory;
+        var snapshot = RowOf(whole);
+        snapshot.Upload = $"{Guid.NewGuid():N}";
+        snapshot.Parts = Math.Max(1, (rest.Length + store.PageBytes - 1) / store.PageBytes);
+        for (var part = 0; part < snapshot.Parts; part++)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            var data = UnsafeByteOperations.UnsafeWrap(rest[..Math.Min(rest.Length, store.PageBytes)]);
+            rest = rest[data.Length..];
+            var save = new Proto.SavePart { PersistenceId = id, Snapshot = snapshot, Part = part, Data = data };
+            await store.ProposeAsync(new Proto.Command { SavePart = save }).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Returns the newest snapshot that matches, or null.</summary>
+    public static async Task<WholeSnapshot?> LoadSnapshotAsync(
+        this StoreClient store, Proto.SnapshotCriteria criteria, CancellationToken cancellation)
+    {
+        var search = criteria;
+        while (true)
+        {
+            var reply = await store.QueryAsync(new Proto.Query { SelectSnapshot = search }, cancellation).ConfigureAwait(false);
+            if (reply.HasContinueAt)
+            {
+                search = new Proto.SnapshotCriteria(criteria) { MaxSequenceNr = reply.ContinueAt };
+                continue;
+            }
+
+            if (reply.Snapshot is not { } found)
+            {
+                return null;
+            }
+
+            if (await DownloadAsync(store, found, reply.Part, cancellation).ConfigureAwait(false) is { } data)
+            {
+                var payload = new Proto.Payload { SerializerId = found.SerializerId, Manifest = found.Manifest, Data = data };
+                return new WholeSnapshot(found.SequenceNr, found.Timestamp, payload);
+            }
+
+            // The snapshot was deleted meanwhile, probably because there is a newer one.
+            search = criteria;
+        }
+    }
+
+    public static async Task DeleteSnapshotsAsync(this StoreClient store, Proto.SnapshotCriteria criteria, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            var reply = await store.ProposeAsync(new Proto.Command { DeleteSnapshots = criteria }).ConfigureAwait(false);
+            if (!reply.HasContinueAt)
+            {
+                return;
+            }
+
+            criteria = new Proto.SnapshotCriteria(criteria) { MaxSequenceNr = reply.ContinueAt };
+        }
+    }
+
+    /// <summary>Returns the bytes of a snapshot, or null if a part is gone.</summary>
+    private static async Task<ByteString?> DownloadAsync(
+        StoreClient store, Proto.Snapshot snapshot, ByteString firstPart, CancellationToken cancellation)
+    {
+        using var data = new MemoryStream(firstPart.Length * snapshot.Parts);
+        firstPart.WriteTo(data);
+        for (var part = 1; part < snapshot.Parts; part++)
+        {
+            var query = new Proto.Query { ReadPart = new Proto.PartKey { Upload = snapshot.Upload, Part = part } };
+            var reply = await store.QueryAsync(query, cancellation).ConfigureAwait(false);
+            if (!reply.HasPart)
+            {
+                return null;
+            }
+
+            reply.Part.WriteTo(data);
+        }
+
+        return UnsafeByteOperations.UnsafeWrap(data.GetBuffer().AsMemory(0, (int)data.Length));
+    }
+
+    private static Proto.Snapshot RowOf(WholeSnapshot whole) => new()
+    {
+        SequenceNr = whole.SequenceNr,
+        Timestamp = whole.Timestamp,
+        SerializerId = whole.Payload.SerializerId,
+        Manifest = whole.Payload.Manifest,
+    };
+}

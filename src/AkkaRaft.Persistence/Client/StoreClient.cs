@@ -1,0 +1,77 @@
+using AkkaRaft.Persistence.Store;
+
+namespace AkkaRaft.Persistence.Client;
+
+/// <summary>Sends the store's commands and queries, and knows how large they may be. Thread-safe.</summary>
+/// <param name="Raft">The client, whose session applies each command once.</param>
+/// <param name="Settings">Its settings.</param>
+internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
+{
+    /// <summary>The room in a message for everything but its payloads, such as a persistence id, a writer and a manifest.</summary>
+    public const int HeaderBytes = 8 * 1024;
+
+    /// <summary>Whether the requests are those of an import.</summary>
+    public bool IsImport { get; init; }
+
+    /// <summary>The limit of an atomic write. A command is never larger than an answer, so each stored event can be read.</summary>
+    public int MaxWriteBytes => Math.Min(Settings.MaxCommandBytes - HeaderBytes, StoreLimits.MaxWriteBytes);
+
+    /// <summary>The size up to which writes are combined, and the size of pages and parts.</summary>
+    public int PageBytes => Math.Min(MaxWriteBytes, StoreLimits.PageBytes);
+
+    /// <exception cref="ArgumentException">The store cannot have this id.</exception>
+    public static void CheckId(string persistenceId)
+    {
+        if (StoreLimits.WhyInvalidId(persistenceId) is { } why)
+        {
+            throw new ArgumentException($"Raft cannot store this actor's data: {why}.", nameof(persistenceId));
+        }
+    }
+
+    /// <summary>Says why a write of this size does not fit into a command, or returns null.</summary>
+    public string? WhyTooLarge(int bytes)
+    {
+        if (bytes <= MaxWriteBytes)
+        {
+            return null;
+        }
+
+        const string advice = ". To raise it, set akka.remote.dot-netty.tcp.maximum-frame-size and akka-raft.max-command-size on all nodes";
+        return $"it has {bytes} bytes, and the limit is {MaxWriteBytes}{(MaxWriteBytes < StoreLimits.MaxWriteBytes ? advice : "")}";
+    }
+
+    /// <remarks>It cannot be canceled, because later requests for the same id must wait for its outcome.</remarks>
+    /// <exception cref="RaftRequestException">The command was rejected, or is in doubt.</exception>
+    /// <exception cref="InvalidOperationException">The store has refused the command.</exception>
+    public async Task<Proto.Reply> ProposeAsync(Proto.Command command)
+    {
+        command.IsImport = IsImport;
+        var committed = await Raft.ProposeAsync<Proto.Reply>(command).ConfigureAwait(false);
+        return Checked(committed.Result);
+    }
+
+    /// <summary>Runs a linearizable query.</summary>
+    /// <exception cref="QueryFailedException">There was no answer in time.</exception>
+    /// <exception cref="InvalidOperationException">The store has refused the query.</exception>
+    public async Task<Proto.Reply> QueryAsync(Proto.Query query, CancellationToken cancellation)
+    {
+        query.IsImport = IsImport;
+        return Checked(await Raft.QueryAsync<Proto.Reply>(query, cancellation).ConfigureAwait(false));
+    }
+
+    public async Task<Proto.Page> ReadAsync(Proto.Read read, CancellationToken cancellation)
+    {
+        var query = new Proto.Query { Read = new Proto.Read(read) { MaxBytes = PageBytes } };
+        var reply = await QueryAsync(query, cancellation).ConfigureAwait(false);
+        return reply.Page;
+    }
+
+    public async Task<long> HighestOfAsync(string persistenceId, CancellationToken cancellation)
+    {
+        var empty = await ReadAsync(new Proto.Read { PersistenceId = persistenceId }, cancellation).ConfigureAwait(false);
+        return empty.End;
+    }
+
+    private static Proto.Reply Checked(Proto.Reply reply) =>
+        reply.Refusal.Length == 0 ? reply : throw new InvalidOperationException($"The store refused the request: {reply.Refusal}.");
+}

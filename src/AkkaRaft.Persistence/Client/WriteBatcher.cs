@@ -1,0 +1,100 @@
+using AkkaRaft.Core;
+using AkkaRaft.Persistence.Store;
+
+namespace AkkaRaft.Persistence.Client;
+
+/// <summary>
+/// Sends one command at a time, with all the writes that have arrived meanwhile. A command costs far more than an event in it. Thread-safe.
+/// </summary>
+/// <remarks>The queue has at most one write for each persistence id, and an outage empties it after the client's timeout.</remarks>
+internal sealed class WriteBatcher(StoreClient store)
+{
+    private readonly Lock _gate = new();
+    private readonly Queue<Waiting> _waiting = [];
+    private bool _isSending;
+
+    /// <exception cref="WriteConflictException">The write does not continue its history.</exception>
+    public Task WriteAsync(Proto.Write write)
+    {
+        var waiting = new Waiting(write, StoreLimits.StoredBytesOf(write));
+        if (Enqueue(waiting))
+        {
+            _ = SendAllAsync();
+        }
+
+        return waiting.Outcome.Task;
+    }
+
+    /// <summary>Returns whether the caller must begin to send.</summary>
+    private bool Enqueue(Waiting waiting)
+    {
+        using var scope = _gate.EnterScope();
+        _waiting.Enqueue(waiting);
+        var wasSending = _isSending;
+        _isSending = true;
+        return !wasSending;
+    }
+
+    private async Task SendAllAsync()
+    {
+        while (TakeBatch() is [_, ..] batch)
+        {
+            try
+            {
+                await SendAsync(batch).ConfigureAwait(false);
+            }
+            catch (Exception failure)
+            {
+                // If the client has given up on the cluster, the other writes would only wait for Akka's timeout, which explains nothing.
+                if (failure is not ProposalRejectedException { Reason: RejectionReason.TooLarge or RejectionReason.InvalidCommand })
+                {
+                    batch.AddRange(TakeAll());
+                }
+
+                batch.ForEach(waiting => waiting.Outcome.TrySetException(failure));
+            }
+        }
+    }
+
+    private async Task SendAsync(List<Waiting> batch)
+    {
+        var writes = new Proto.Writes { Items = { batch.Select(waiting => waiting.Write) } };
+        var reply = await store.ProposeAsync(new Proto.Command { Writes = writes }).ConfigureAwait(false);
+        foreach (var conflict in reply.Conflicts)
+        {
+            var loser = batch[conflict.Position];
+            loser.Outcome.SetException(new WriteConflictException(loser.Write, conflict.History));
+        }
+
+        batch.ForEach(waiting => waiting.Outcome.TrySetResult());
+    }
+
+    /// <summary>Takes the writes for the next command. A large write is sent alone. If there are none, sending ends.</summary>
+    private List<Waiting> TakeBatch()
+    {
+        using var scope = _gate.EnterScope();
+        List<Waiting> batch = [];
+        long bytes = 0;
+        while (_waiting.TryPeek(out var next) && (batch.Count == 0 || bytes + next.StoredBytes <= store.PageBytes))
+        {
+            batch.Add(_waiting.Dequeue());
+            bytes += next.StoredBytes;
+        }
+
+        _isSending = batch.Count > 0;
+        return batch;
+    }
+
+    private List<Waiting> TakeAll()
+    {
+        using var scope = _gate.EnterScope();
+        List<Waiting> all = [.. _waiting];
+        _waiting.Clear();
+        return all;
+    }
+
+    private sealed record Waiting(Proto.Write Write, long StoredBytes)
+    {
+        public TaskCompletionSource Outcome { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+}

@@ -1,0 +1,36 @@
+using Akka.Actor;
+using Akka.Persistence;
+using AkkaRaft.Persistence.Store;
+
+namespace AkkaRaft.Persistence.Plugins;
+
+/// <summary>
+/// Answers Akka's health checks with a read. Akka's own answer comes from the circuit breaker, which never opens here, so it would always
+/// be Healthy.
+/// </summary>
+internal static class PluginHealth
+{
+    /// <summary>This outlasts an election, and ends before the 3 seconds of the recommended probe.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+
+    public static async Task<PersistenceHealthCheckResult> CheckAsync(ActorSystem system, CancellationToken cancellation)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        deadline.CancelAfter(Patience);
+        try
+        {
+            await RaftPersistence.Get(system).Store.ReadAsync(new Proto.Read { Stream = Streams.AllEvents }, deadline.Token)
+                .ConfigureAwait(false);
+            return new PersistenceHealthCheckResult(PersistenceHealthStatus.Healthy, "The store has answered a read.");
+        }
+        catch (OperationCanceledException)
+        {
+            var why = $"The store has not answered within {Patience.TotalSeconds} seconds. Check that a majority of its servers runs.";
+            return new PersistenceHealthCheckResult(PersistenceHealthStatus.Unhealthy, why);
+        }
+        catch (Exception failure) when (failure is RaftRequestException or RaftConfigurationException or InvalidOperationException)
+        {
+            return new PersistenceHealthCheckResult(PersistenceHealthStatus.Unhealthy, failure.Message, failure);
+        }
+    }
+}

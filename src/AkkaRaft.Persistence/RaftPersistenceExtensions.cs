@@ -1,0 +1,85 @@
+using Akka.Configuration;
+using Akka.Hosting;
+using Akka.Persistence.Hosting;
+using AkkaRaft.Hosting;
+using AkkaRaft.Persistence.Plugins;
+using AkkaRaft.Persistence.Store;
+
+namespace AkkaRaft.Persistence;
+
+/// <summary>Adds Akka.Persistence on Raft to Akka.Hosting.</summary>
+public static class RaftPersistenceExtensions
+{
+    /// <summary>
+    /// Runs a server of the store in this host, and adds the journal, the snapshot store and <see cref="RaftReadJournal"/>. Call it on
+    /// three or five nodes. The server is a state machine named <c>persistence</c>, with its rows on disk.
+    /// </summary>
+    /// <param name="akka">The system's builder.</param>
+    /// <param name="configure">Sets the server's options. It must choose where the log is kept, preferably with <c>UseRaftLog</c>.</param>
+    /// <param name="journalBuilder">Adds event adapters, or Akka's health check of the journal.</param>
+    /// <param name="isDefaultPlugin">Whether actors that name no plugins use these.</param>
+    /// <remarks>If a setting is invalid, starting the host throws <see cref="RaftStartException"/>.</remarks>
+    public static AkkaConfigurationBuilder WithRaftPersistence(
+        this AkkaConfigurationBuilder akka,
+        Action<RaftServerOptions> configure,
+        Action<AkkaPersistenceJournalBuilder>? journalBuilder = null,
+        bool isDefaultPlugin = true)
+    {
+        ArgumentNullException.ThrowIfNull(akka);
+        ArgumentNullException.ThrowIfNull(configure);
+
+        // A journal only grows, so its rows would fill the memory. The application can call this again, with a larger cache.
+        akka.WithRaft(RaftPersistence.Name, _ => new PersistenceStore(), raft => configure(raft.UseStateOnDisk()));
+        return AddPlugins(akka, journalBuilder, isDefaultPlugin);
+    }
+
+    /// <summary>
+    /// Adds the journal, the snapshot store and <see cref="RaftReadJournal"/> to a host without a server. The host needs remoting.
+    /// </summary>
+    /// <param name="akka">The system's builder.</param>
+    /// <param name="configure">Sets the contact points, unless the servers are found through Akka.Cluster.</param>
+    /// <param name="journalBuilder">Adds event adapters, or Akka's health check of the journal.</param>
+    /// <param name="isDefaultPlugin">Whether actors that name no plugins use these.</param>
+    /// <remarks>If a setting is invalid, starting the host throws <see cref="RaftStartException"/>.</remarks>
+    public static AkkaConfigurationBuilder WithRaftPersistenceClient(
+        this AkkaConfigurationBuilder akka,
+        Action<RaftClientOptions> configure,
+        Action<AkkaPersistenceJournalBuilder>? journalBuilder = null,
+        bool isDefaultPlugin = true)
+    {
+        ArgumentNullException.ThrowIfNull(akka);
+        ArgumentNullException.ThrowIfNull(configure);
+        akka.WithRaftClient(RaftPersistence.Name, client =>
+        {
+            configure(client);
+
+            // A plugin sees only HOCON.
+            if (client.ContactPoints.Count > 0)
+            {
+                var addresses = string.Join(", ", client.ContactPoints.Select(address => address.ToHocon()));
+                akka.AddHocon($"{RaftPersistence.ContactPointsKey} = [{addresses}]", HoconAddMode.Prepend);
+            }
+        });
+        return AddPlugins(akka, journalBuilder, isDefaultPlugin);
+    }
+
+    private static AkkaConfigurationBuilder AddPlugins(
+        AkkaConfigurationBuilder akka, Action<AkkaPersistenceJournalBuilder>? journalBuilder, bool isDefaultPlugin)
+    {
+        if (isDefaultPlugin)
+        {
+            // These are no defaults: they would give way to Akka's own, which is a journal in memory.
+            var plugins = ConfigurationFactory.ParseString(
+                $"""
+                akka.persistence.journal.plugin = "{RaftPersistence.JournalId}"
+                akka.persistence.snapshot-store.plugin = "{RaftPersistence.SnapshotStoreId}"
+                """);
+            akka.AddHocon(plugins, HoconAddMode.Prepend);
+        }
+
+        return akka
+            .WithRaftDefaults(RaftPersistence.Reference)
+            .WithJournal(new PluginOptions(), journalBuilder)
+            .WithRaftStartCheck(system => RaftPersistence.Get(system));
+    }
+}

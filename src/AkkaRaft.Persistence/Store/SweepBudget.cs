@@ -1,0 +1,16 @@
+namespace AkkaRaft.Persistence.Store;
+
+/// <summary>Limits the work of one sweep, by its rows and by their size.</summary>
+internal sealed class SweepBudget
+{
+    private int _rows;
+    private long _bytes;
+
+    public bool IsSpent => _rows >= StoreLimits.PageRows || _bytes >= StoreLimits.SweepBytes;
+
+    public void Spend(long bytes)
+    {
+        _rows++;
+        _bytes += bytes;
+    }
+}
