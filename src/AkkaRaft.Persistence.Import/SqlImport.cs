@@ -1,0 +1,218 @@
+using Akka.Actor;
+using Akka.Persistence.Sql;
+using AkkaRaft.Persistence.Client;
+using AkkaRaft.Persistence.Store;
+
+namespace AkkaRaft.Persistence.Import;
+
+/// <summary>Moves an application from Akka.Persistence.Sql to AkkaRaft.Persistence.</summary>
+public sealed class SqlImport
+{
+    /// <summary>How many ids or snapshots are handled at once. Each takes a round trip of its own, and a snapshot takes memory.</summary>
+    private const int Parallelism = 16;
+
+    private readonly SqlTables _sql;
+    private readonly StoreClient _store;
+    private readonly CancellationToken _cancellation;
+    private readonly Dictionary<string, long> _highest = [];
+    private readonly HashSet<string> _idsWithSnapshots = [];
+    private Proto.ImportedRows _batch = new();
+    private long _batchBytes;
+
+    private SqlImport(SqlTables sql, StoreClient store, CancellationToken cancellation)
+    {
+        _sql = sql;
+        _store = store;
+        _cancellation = cancellation;
+    }
+
+    private ParallelOptions InParallel => new() { MaxDegreeOfParallelism = Parallelism, CancellationToken = _cancellation };
+
+    /// <summary>
+    /// Copies all events and snapshots into an empty store, and verifies them. Events keep their offsets, tags and times, and each id keeps
+    /// its highest number. The bytes are not decoded, and the database is only read. Stop the application first.
+    /// </summary>
+    /// <remarks>
+    /// The store serves nobody else until the import is verified. If it fails after <see cref="ImportStage.Checking"/>, stop the servers,
+    /// empty their data directories, and begin again. The import keeps all persistence ids in memory.
+    /// </remarks>
+    /// <param name="system">A server or a client of the store. Its HOCON also has the settings of the SQL plugin.</param>
+    /// <param name="progress">Is called at the beginning and the end of each stage, and about once a second.</param>
+    /// <param name="journalId">The section of the SQL journal.</param>
+    /// <param name="snapshotStoreId">The section of the SQL snapshot store; null if the snapshots are not in a database.</param>
+    /// <param name="cancellationToken">Interrupts the import, and the wait for a leader before it.</param>
+    /// <exception cref="RaftConfigurationException">A setting is missing or invalid.</exception>
+    /// <exception cref="InvalidDataException">The store cannot hold an event or a snapshot, or the copy differs.</exception>
+    /// <exception cref="InvalidOperationException">The store is not empty.</exception>
+    /// <exception cref="System.Data.Common.DbException">The database cannot be read.</exception>
+    /// <exception cref="RaftRequestException">The store was unavailable for longer than the client's timeout.</exception>
+    public static async Task<ImportResult> RunAsync(
+        ActorSystem system,
+        Action<ImportProgress>? progress = null,
+        string journalId = SqlPersistence.JournalConfigPath,
+        string? snapshotStoreId = SqlPersistence.SnapshotStoreConfigPath,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(system);
+        ArgumentException.ThrowIfNullOrEmpty(journalId);
+        var sql = new SqlTables(system.Settings.Config, journalId, snapshotStoreId);
+        var store = RaftPersistence.Get(system).Store with { IsImport = true };
+        return await new SqlImport(sql, store, cancellationToken).RunStagesAsync(progress).ConfigureAwait(false);
+    }
+
+    private static void Require(string? whyInvalid, string what, string persistenceId)
+    {
+        if (whyInvalid is not null)
+        {
+            throw new InvalidDataException($"Nothing was imported, because {what} of '{persistenceId}' cannot be stored: {whyInvalid}.");
+        }
+    }
+
+    private async Task<ImportResult> RunStagesAsync(Action<ImportProgress>? report)
+    {
+        await _sql.OpenAsync(_cancellation).ConfigureAwait(false);
+        var extent = await _sql.ExtentAsync(_cancellation).ConfigureAwait(false);
+        var total = extent.Events + extent.Snapshots;
+        var expected = await CheckAsync(new ProgressReporter(report, ImportStage.Checking, total)).ConfigureAwait(false);
+
+        await _store.Raft.WhenReadyAsync(_cancellation).ConfigureAwait(false);
+        await _store.ProposeAsync(new Proto.Command { BeginImport = new() }).ConfigureAwait(false);
+        await CopyAsync(new ProgressReporter(report, ImportStage.Copying, total)).ConfigureAwait(false);
+        var found = await ReadBackAsync(new ProgressReporter(report, ImportStage.Verifying, total)).ConfigureAwait(false);
+
+        const string advice = "Stop everything that writes to the database, empty the store's data directories, and import again.";
+        if (await _sql.ExtentAsync(_cancellation).ConfigureAwait(false) != extent)
+        {
+            throw new InvalidDataException($"The database has changed during the import. {advice}");
+        }
+
+        if (found.Counts != expected.Counts || found.Hash != expected.Hash)
+        {
+            throw new InvalidDataException($"The database had {expected}, but the store has {found}. {advice}");
+        }
+
+        await _store.ProposeAsync(new Proto.Command { EndImport = new() }).ConfigureAwait(false);
+        return found.Counts;
+    }
+
+    /// <summary>Reads the whole database before anything is written, so that a refusal leaves the store empty.</summary>
+    private async Task<ContentDigest> CheckAsync(ProgressReporter progress)
+    {
+        var digest = new ContentDigest();
+        await foreach (var @event in _sql.EventsAsync(_cancellation).ConfigureAwait(false))
+        {
+            var whyInvalid = _store.WhyTooLarge(@event.CalculateSize()) ?? StoreLimits.WhyInvalid(@event);
+            Require(whyInvalid, $"the event {@event.SequenceNr}", @event.PersistenceId);
+            NoteNumber(@event.PersistenceId, @event.SequenceNr);
+            digest.AddEvent(@event);
+            progress.CountOne();
+        }
+
+        foreach (var deleted in await _sql.DeletedNumbersAsync(_cancellation).ConfigureAwait(false))
+        {
+            Require(StoreLimits.WhyInvalidId(deleted.PersistenceId), "the highest number", deleted.PersistenceId);
+            NoteNumber(deleted.PersistenceId, deleted.SequenceNr);
+        }
+
+        foreach (var (id, highest) in _highest)
+        {
+            digest.AddId(id, highest);
+        }
+
+        await foreach (var (id, snapshot) in _sql.SnapshotsAsync(_cancellation).ConfigureAwait(false))
+        {
+            Require(SnapshotTransfer.WhyInvalid(id, snapshot), $"the snapshot {snapshot.SequenceNr}", id);
+            _idsWithSnapshots.Add(id);
+            digest.AddSnapshot(id, snapshot);
+            progress.CountOne();
+        }
+
+        return digest;
+    }
+
+    private void NoteNumber(string id, long number) => _highest[id] = Math.Max(_highest.GetValueOrDefault(id), number);
+
+    private async Task CopyAsync(ProgressReporter progress)
+    {
+        foreach (var (id, highest) in _highest)
+        {
+            var key = new Proto.EventKey { PersistenceId = id, SequenceNr = highest };
+            await MakeRoomAsync(StoreLimits.StoredBytesOf(key)).ConfigureAwait(false);
+            _batch.Highest.Add(key);
+        }
+
+        await foreach (var @event in _sql.EventsAsync(_cancellation).ConfigureAwait(false))
+        {
+            await MakeRoomAsync(StoreLimits.StoredBytesOf(@event)).ConfigureAwait(false);
+            _batch.Events.Add(@event);
+            progress.CountOne();
+        }
+
+        await SendBatchAsync().ConfigureAwait(false);
+        await Parallel.ForEachAsync(_sql.SnapshotsAsync(_cancellation), InParallel, async (row, cancellation) =>
+        {
+            await _store.SaveSnapshotAsync(row.Id, row.Snapshot, cancellation).ConfigureAwait(false);
+            progress.CountOne();
+        }).ConfigureAwait(false);
+    }
+
+    /// <summary>Sends the batch if another row of this size does not fit into it.</summary>
+    private async Task MakeRoomAsync(long bytes)
+    {
+        if (_batchBytes > 0 && _batchBytes + bytes > _store.PageBytes)
+        {
+            await SendBatchAsync().ConfigureAwait(false);
+        }
+
+        _batchBytes += bytes;
+    }
+
+    private async Task SendBatchAsync()
+    {
+        _cancellation.ThrowIfCancellationRequested();
+        await _store.ProposeAsync(new Proto.Command { ImportRows = _batch }).ConfigureAwait(false);
+        _batch = new Proto.ImportedRows();
+        _batchBytes = 0;
+    }
+
+    /// <summary>Reads the store with the queries that actors and projections use.</summary>
+    private async Task<ContentDigest> ReadBackAsync(ProgressReporter progress)
+    {
+        var digest = new ContentDigest();
+        await Parallel.ForEachAsync(RowsOfAsync(Streams.PersistenceIds), InParallel, async (listed, cancellation) =>
+        {
+            var highest = await _store.HighestOfAsync(listed.PersistenceId, cancellation).ConfigureAwait(false);
+            digest.AddId(listed.PersistenceId, highest);
+        }).ConfigureAwait(false);
+
+        await foreach (var @event in RowsOfAsync(Streams.AllEvents).ConfigureAwait(false))
+        {
+            digest.AddEvent(@event);
+            progress.CountOne();
+        }
+
+        await Parallel.ForEachAsync(_idsWithSnapshots, InParallel, async (id, cancellation) =>
+        {
+            var older = SnapshotTransfer.AllOf(id);
+            while (await _store.LoadSnapshotAsync(older, cancellation).ConfigureAwait(false) is { } snapshot)
+            {
+                digest.AddSnapshot(id, snapshot);
+                progress.CountOne();
+                older.MaxSequenceNr = snapshot.SequenceNr - 1;
+            }
+        }).ConfigureAwait(false);
+        return digest;
+    }
+
+    private async IAsyncEnumerable<Proto.Event> RowsOfAsync(string stream)
+    {
+        var reader = PageReader.OfStream(_store, stream);
+        while (!reader.IsDone)
+        {
+            foreach (var row in await reader.NextAsync(_cancellation).ConfigureAwait(false))
+            {
+                yield return row;
+            }
+        }
+    }
+}

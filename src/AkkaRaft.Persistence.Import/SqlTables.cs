@@ -1,0 +1,224 @@
+using System.Data.Common;
+using System.Runtime.CompilerServices;
+using Akka.Configuration;
+using Akka.Persistence.Sql;
+using Akka.Persistence.Sql.Config;
+using Akka.Persistence.Sql.Db;
+using Akka.Persistence.Sql.Journal.Types;
+using Akka.Persistence.Sql.Snapshot;
+using AkkaRaft.Persistence.Client;
+using Google.Protobuf;
+using LinqToDB;
+using LinqToDB.Async;
+
+namespace AkkaRaft.Persistence.Import;
+
+/// <summary>A value that changes with almost any write to the database.</summary>
+internal sealed record SqlExtent(long Events, long LastOrdering, long Snapshots);
+
+/// <summary>
+/// Reads the tables of Akka.Persistence.Sql, with the plugin's own mapping. Its queries would not do: they decode the events, and leave
+/// out the ids whose events are all deleted.
+/// </summary>
+internal sealed class SqlTables
+{
+    /// <summary>A page of the largest events takes a few hundred megabytes.</summary>
+    private const int PageRows = 200;
+
+    private readonly Config _section;
+    private readonly JournalConfig _journal;
+    private readonly AkkaPersistenceDataConnectionFactory? _snapshots;
+    private AkkaPersistenceDataConnectionFactory _events;
+    private bool _hasTagTable;
+    private bool _hasMetadata;
+
+    /// <exception cref="RaftConfigurationException">A section has no connection string.</exception>
+    public SqlTables(Config config, string journalId, string? snapshotStoreId)
+    {
+        _section = SectionOf(config, journalId).WithFallback(SqlPersistence.DefaultJournalConfiguration);
+        _journal = new JournalConfig(_section);
+        _events = ConnectionsWith(TagMode.TagTable);
+        if (snapshotStoreId is not null)
+        {
+            var section = SectionOf(config, snapshotStoreId).WithFallback(SqlPersistence.DefaultSnapshotConfiguration);
+            _snapshots = new AkkaPersistenceDataConnectionFactory(new SnapshotConfig(section));
+        }
+    }
+
+    /// <summary>
+    /// Finds out where the tags and the highest numbers are. The settings may have changed during the database's life, so this also looks
+    /// in the places that they do not name. A place that they do name must exist.
+    /// </summary>
+    public async Task OpenAsync(CancellationToken cancellation)
+    {
+        var mode = _journal.PluginConfig.TagMode;
+        var withColumn = ConnectionsWith(TagMode.Both);
+        if (mode != TagMode.TagTable || await CanReadAsync<JournalRow>(withColumn, cancellation).ConfigureAwait(false))
+        {
+            _events = withColumn;
+        }
+
+        _hasTagTable = mode != TagMode.Csv || await CanReadAsync<JournalTagRow>(_events, cancellation).ConfigureAwait(false);
+        _hasMetadata = _journal.DaoConfig.SqlCommonCompatibilityMode
+            || await CanReadAsync<JournalMetaData>(_events, cancellation).ConfigureAwait(false);
+    }
+
+    public async Task<SqlExtent> ExtentAsync(CancellationToken cancellation)
+    {
+        using var database = _events.GetConnection();
+        var journal = database.GetTable<JournalRow>();
+        var events = await journal.LongCountAsync(row => !row.Deleted, cancellation).ConfigureAwait(false);
+        var last = await journal.MaxAsync(row => (long?)row.Ordering, cancellation).ConfigureAwait(false);
+        using var other = _snapshots?.GetConnection();
+        var counting = other switch
+        {
+            null => Task.FromResult(0L),
+            { UseDateTime: true } => other.GetTable<DateTimeSnapshotRow>().LongCountAsync(cancellation),
+            _ => other.GetTable<LongSnapshotRow>().LongCountAsync(cancellation),
+        };
+        return new SqlExtent(events, last ?? 0, await counting.ConfigureAwait(false));
+    }
+
+    /// <summary>Returns the numbers that the events no longer show: those of deleted rows, and those in the metadata table.</summary>
+    public async Task<List<Proto.EventKey>> DeletedNumbersAsync(CancellationToken cancellation)
+    {
+        using var database = _events.GetConnection();
+        var numbers = await database.GetTable<JournalRow>()
+            .Where(row => row.Deleted)
+            .Select(row => KeyOf(row.PersistenceId, row.SequenceNumber))
+            .ToListAsync(cancellation).ConfigureAwait(false);
+        if (_hasMetadata)
+        {
+            var metadata = database.GetTable<JournalMetaData>().Select(row => KeyOf(row.PersistenceId, row.SequenceNumber));
+            numbers.AddRange(await metadata.ToListAsync(cancellation).ConfigureAwait(false));
+        }
+
+        return numbers;
+    }
+
+    /// <summary>Returns the events that are not deleted, in the order of their offsets.</summary>
+    public async IAsyncEnumerable<Proto.Event> EventsAsync([EnumeratorCancellation] CancellationToken cancellation)
+    {
+        using var database = _events.GetConnection();
+        var after = long.MinValue;
+        while (true)
+        {
+            var rows = await database.GetTable<JournalRow>()
+                .Where(row => row.Ordering > after && !row.Deleted)
+                .OrderBy(row => row.Ordering)
+                .Take(PageRows)
+                .ToListAsync(cancellation).ConfigureAwait(false);
+            if (rows.Count == 0)
+            {
+                yield break;
+            }
+
+            var tags = await TagsAsync(database, rows[0].Ordering, rows[^1].Ordering, cancellation).ConfigureAwait(false);
+            foreach (var row in rows)
+            {
+                yield return EventOf(row, tags[row.Ordering]);
+            }
+
+            after = rows[^1].Ordering;
+        }
+    }
+
+    public async IAsyncEnumerable<(string Id, WholeSnapshot Snapshot)> SnapshotsAsync(
+        [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        using var database = _snapshots?.GetConnection();
+        if (database is null)
+        {
+            yield break;
+        }
+
+        // On SQL Server, the time is a date. Elsewhere it is in ticks.
+        var rows = database.UseDateTime
+            ? database.GetTable<DateTimeSnapshotRow>().AsAsyncEnumerable().Select(WithTicks)
+            : database.GetTable<LongSnapshotRow>().AsAsyncEnumerable();
+        await foreach (var row in rows.WithCancellation(cancellation).ConfigureAwait(false))
+        {
+            var name = $"The snapshot {row.SequenceNumber} of '{row.PersistenceId}'";
+            var payload = PayloadOf(name, row.SerializerId, row.Manifest, row.Payload);
+            yield return (row.PersistenceId, new WholeSnapshot(row.SequenceNumber, row.Created, payload));
+        }
+    }
+
+    private static Config SectionOf(Config config, string plugin)
+    {
+        foreach (var key in (string[])[$"{plugin}.connection-string", $"{plugin}.provider-name"])
+        {
+            if (string.IsNullOrEmpty(config.GetString(key)))
+            {
+                throw new RaftConfigurationException(key, "not set", "the import needs it. Keep the SQL plugin's settings in HOCON");
+            }
+        }
+
+        return config.GetConfig(plugin);
+    }
+
+    /// <summary>Whether a table exists with all its columns. The providers have no common error code for that.</summary>
+    private static async Task<bool> CanReadAsync<TRow>(AkkaPersistenceDataConnectionFactory connections, CancellationToken cancellation)
+        where TRow : class
+    {
+        using var database = connections.GetConnection();
+        try
+        {
+            await database.GetTable<TRow>().Take(1).ToListAsync(cancellation).ConfigureAwait(false);
+            return true;
+        }
+        catch (DbException missing) when (!missing.IsTransient)
+        {
+            return false;
+        }
+    }
+
+    private static Proto.EventKey KeyOf(string persistenceId, long number) => new() { PersistenceId = persistenceId, SequenceNr = number };
+
+    private static LongSnapshotRow WithTicks(DateTimeSnapshotRow row) => new()
+    {
+        PersistenceId = row.PersistenceId,
+        SequenceNumber = row.SequenceNumber,
+        Created = row.Created.Ticks,
+        Payload = row.Payload,
+        Manifest = row.Manifest,
+        SerializerId = row.SerializerId,
+    };
+
+    private static Proto.Payload PayloadOf(string what, int? serializerId, string? manifest, byte[] data) => new()
+    {
+        SerializerId = serializerId ?? throw new InvalidDataException(
+            $"{what} has no serializer id, as in the plugins before Akka.NET 1.3. Set that column to the id of its serializer."),
+        Manifest = manifest ?? "",
+        Data = UnsafeByteOperations.UnsafeWrap(data),
+    };
+
+    private async Task<ILookup<long, string>> TagsAsync(AkkaDataConnection database, long first, long last, CancellationToken cancellation)
+    {
+        var query = database.GetTable<JournalTagRow>().Where(tag => tag.OrderingId >= first && tag.OrderingId <= last);
+        var rows = _hasTagTable ? await query.ToListAsync(cancellation).ConfigureAwait(false) : [];
+        return rows.ToLookup(tag => tag.OrderingId, tag => tag.TagValue);
+    }
+
+    private Proto.Event EventOf(JournalRow row, IEnumerable<string> tagsInTable)
+    {
+        var tagsInColumn = (row.Tags ?? "").Split(_journal.PluginConfig.TagSeparator, StringSplitOptions.RemoveEmptyEntries);
+        return new Proto.Event
+        {
+            PersistenceId = row.PersistenceId,
+            SequenceNr = row.SequenceNumber,
+            Offset = row.Ordering,
+            Timestamp = row.Timestamp,
+            Writer = row.WriterUuid ?? "",
+            Payload = PayloadOf($"The event {row.SequenceNumber} of '{row.PersistenceId}'", row.Identifier, row.Manifest, row.Message),
+            Tags = { tagsInTable.Union(tagsInColumn).Order(StringComparer.Ordinal) },
+        };
+    }
+
+    /// <summary>The plugin maps the column of tags and the metadata table only with these settings. Nothing is written.</summary>
+    private AkkaPersistenceDataConnectionFactory ConnectionsWith(TagMode mode)
+    {
+        var settings = ConfigurationFactory.ParseString($"tag-write-mode = {mode}, delete-compatibility-mode = on");
+        return new AkkaPersistenceDataConnectionFactory(new JournalConfig(settings.WithFallback(_section)));
+    }
+}
