@@ -15,7 +15,7 @@ public sealed class ArchitectureTests
     private const string Engine = "AkkaRaft.Core.Engine";
 
     private static readonly string[] Packages =
-        ["AkkaRaft.Core", "AkkaRaft", "AkkaRaft.KeyValue", "AkkaRaft.Etcd", "AkkaRaft.Sharding", "AkkaRaft.Node"];
+        ["AkkaRaft.Core", "AkkaRaft", "AkkaRaft.KeyValue", "AkkaRaft.Etcd", "AkkaRaft.Sharding", "AkkaRaft.Persistence", "AkkaRaft.Node"];
 
     private static readonly Architecture Code = new ArchLoader().LoadAssemblies([.. Packages.Select(Assembly.Load)]).Build();
 
@@ -28,6 +28,7 @@ public sealed class ArchitectureTests
         "Data", "Rules", "Server.Protocol", "Server.Persistence", "Server.Peers", "Server.Host", "Server.Snapshots", "Server.Backups",
         "Server.Events", "Server.Requests", "Server.Applying", "Server.Health", "Server")]
     [InlineData("AkkaRaft.KeyValue", "Store", "Auth", "Wire", "Client")]
+    [InlineData("AkkaRaft.Persistence", "Store", "Client", "Plugins")]
     [InlineData("AkkaRaft.Etcd", "Services", "Watches", "Transport")]
     [InlineData(
         "AkkaRaft.Sharding", "Wire", "Journal", "Entities", "Placement", "Decisions", "Links", "Replicas", "Client", "Node", "Hosting")]
@@ -109,6 +110,12 @@ public sealed class ArchitectureTests
     public void A_single_group_needs_no_Sharding(string package) => Assert.DoesNotContain(
         Assembly.Load(package).GetReferencedAssemblies(),
         reference => reference.Name!.StartsWith("Akka.Cluster.", StringComparison.Ordinal));
+
+    [Fact]
+    public void The_plugins_for_Akka_Persistence_use_only_the_public_API() => Findings.AssertNone(
+        from project in Repository.Files("src", "*.csproj")
+        where !project.StartsWith("src/AkkaRaft.Persistence") && Repository.Read(project).Contains("\"AkkaRaft.Persistence")
+        select project);
 
     [Fact]
     public void The_kit_knows_no_test_framework() => Assert.DoesNotContain(

@@ -21,6 +21,7 @@ public partial class GuideCodeTests
         using AkkaRaft; using AkkaRaft.Core; using AkkaRaft.Hosting; using AkkaRaft.KeyValue; using AkkaRaft.TestKit;
         using Microsoft.Extensions.DependencyInjection; using Microsoft.Extensions.Hosting; using Microsoft.Extensions.Logging;
         using Akka.Cluster.Sharding; using AkkaRaft.Coordination; using AkkaRaft.Sharding; using MessagePack; using Xunit;
+        using AkkaRaft.Persistence; using AkkaRaft.Persistence.Import;
 
         """;
 

@@ -14,8 +14,9 @@ public class PublicApiTests
     public static TheoryData<string> Packages =>
     [
         "AkkaRaft.Core", "AkkaRaft", "AkkaRaft.Coordination", "AkkaRaft.Dashboard", "AkkaRaft.Etcd", "AkkaRaft.Hosting",
-        "AkkaRaft.Journal.Files", "AkkaRaft.Journal.PostgreSql", "AkkaRaft.Journal.Sqlite", "AkkaRaft.KeyValue", "AkkaRaft.Remote",
-        "AkkaRaft.Sharding", "AkkaRaft.Storage.RocksDb", "AkkaRaft.TestKit", "AkkaRaft.TestKit.Xunit2",
+        "AkkaRaft.Journal.Files", "AkkaRaft.Journal.PostgreSql", "AkkaRaft.Journal.Sqlite", "AkkaRaft.KeyValue", "AkkaRaft.Persistence",
+        "AkkaRaft.Persistence.Import", "AkkaRaft.Remote", "AkkaRaft.Sharding", "AkkaRaft.Storage.RocksDb", "AkkaRaft.TestKit",
+        "AkkaRaft.TestKit.Xunit2",
     ];
 
     [Theory]

@@ -1,0 +1,41 @@
+using Akka;
+using Akka.Actor;
+using Akka.Persistence.Query;
+using Akka.Streams;
+using Akka.Streams.Dsl;
+using AkkaRaft.Testing;
+
+namespace AkkaRaft.Persistence.Tests.Harness;
+
+/// <summary>Runs queries. A stream gets demand for only one element more than the test has taken.</summary>
+public static class Reader
+{
+    public static RaftReadJournal Queries(this ActorSystem system) => system.ReadJournalFor<RaftReadJournal>(RaftReadJournal.Identifier);
+
+    public static async Task<List<T>> ToListAsync<T>(this Source<T, NotUsed> source, ActorSystem system) =>
+        [.. await source.RunWith(Sink.Seq<T>(), system).WaitAsync(Eventually.Patience)];
+
+    public static async Task<List<object>> EventsAsync(this Source<EventEnvelope, NotUsed> source, ActorSystem system) =>
+        await source.Select(envelope => envelope.Event).ToListAsync(system);
+
+    public static ISinkQueue<T> Open<T>(this Source<T, NotUsed> source, ActorSystem system) =>
+        source.RunWith(Sink.Queue<T>().WithAttributes(Attributes.CreateInputBuffer(1, 1)), system);
+
+    public static async Task<T> NextAsync<T>(this ISinkQueue<T> stream)
+    {
+        var next = await stream.PullAsync().WaitAsync(Eventually.Patience);
+        Assert.True(next.HasValue, "The stream has completed.");
+        return next.Value;
+    }
+
+    public static async Task<List<T>> RestAsync<T>(this ISinkQueue<T> stream)
+    {
+        List<T> rest = [];
+        while (await stream.PullAsync().WaitAsync(Eventually.Patience) is { HasValue: true } next)
+        {
+            rest.Add(next.Value);
+        }
+
+        return rest;
+    }
+}

@@ -1,0 +1,163 @@
+using Akka.Actor;
+using Akka.Persistence.Query;
+using Akka.Persistence.Sql;
+using AkkaRaft.Persistence.Import;
+using AkkaRaft.Persistence.Tests.Harness;
+using AkkaRaft.Testing;
+using Microsoft.Data.Sqlite;
+
+namespace AkkaRaft.Persistence.Tests.Import;
+
+/// <summary>Imports of databases that Akka.Persistence.Sql has written.</summary>
+[Trait("Lane", "nightly-persistence")]
+#pragma warning disable CA1001 // xunit calls DisposeAsync.
+public sealed class SqlImportTests : IAsyncLifetime
+#pragma warning restore CA1001
+{
+    private const string Csv = "akka.persistence.journal.sql.tag-write-mode = Csv, akka.persistence.query.journal.sql.tag-read-mode = Csv";
+
+    private const string Legacy =
+        $"""
+        {Csv}
+        akka.persistence.journal.sql.table-mapping = sqlite, akka.persistence.journal.sql.delete-compatibility-mode = on
+        akka.persistence.snapshot-store.sql.table-mapping = sqlite, akka.persistence.query.journal.sql.table-mapping = sqlite
+        """;
+
+    private readonly TestHosts _hosts = new();
+
+    private string Database => _hosts.PathOf("events.db");
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public Task DisposeAsync() => _hosts.DisposeAsync().AsTask();
+
+    [Theory]
+    [InlineData("", "")]
+    [InlineData(Legacy, Legacy)]
+    [InlineData(Csv, "")]
+    public async Task Actors_and_projections_continue_where_they_were(string written, string imported)
+    {
+        var old = (await _hosts.StartAsync(1, akka => akka.WithSqlite(Database, written))).System;
+        var ann = await Writer.WithAsync(old, "ann", [.. Enumerable.Range(1, 450).Select(number => new Labeled($"{number}", ["t", "u"]))]);
+        await ann.SaveAsync("older");
+        await Assert.ThrowsAsync<RejectedException>(() => ann.PersistAsync(new Note("unwritable")));
+        await ann.PersistAsync(new Labeled("before the snapshot", ["t"]));
+        await ann.SaveAsync(new byte[600_000]);
+        await ann.PersistAsync(new Note("last"));
+        await ann.DeleteAsync(10);
+        await (await Writer.WithAsync(old, "all deleted", Events.Numbered(3))).DeleteAsync(3);
+        await (await Writer.StartAsync(old, "only a snapshot")).SaveAsync("state");
+        var sql = old.ReadJournalFor<ICurrentEventsByTagQuery>(SqlPersistence.QueryConfigPath);
+        var before = await sql.CurrentEventsByTag("t", Offset.NoOffset()).ToListAsync(old);
+        await _hosts.StopAsync(1);
+
+        // The plugin's default reader creates an empty table for tags, also in a journal that has them in a column.
+        await ExecuteAsync("CREATE TABLE IF NOT EXISTS tags (ordering_id INTEGER, tag TEXT, sequence_nr INTEGER, persistence_id TEXT)");
+        var system = await StartStoreAsync(imported);
+        List<ImportProgress> progress = [];
+        var result = await SqlImport.RunAsync(system, progress.Add);
+
+        Assert.Equal(new ImportResult(PersistenceIds: 2, Events: 442, Snapshots: 3), result);
+        Assert.All(Enum.GetValues<ImportStage>(), stage => Assert.Contains(new ImportProgress(stage, 445, 445), progress));
+        var after = await system.Queries().CurrentEventsByTag("t", Offset.NoOffset()).ToListAsync(system);
+        Assert.Equal(441, after.Count);
+        Assert.Equal(before.Select(Describe), after.Select(Describe));
+
+        ann = await Writer.StartAsync(system, "ann");
+        Assert.Equal(new byte[600_000], ann.Offered?.Snapshot);
+        Assert.Equal([new Note("last")], ann.Replayed);
+        Assert.Equal(454, await ann.PersistAsync(new Labeled("new", ["t"])));
+        Assert.Equal(["new"], await system.Queries().CurrentEventsByTag("t", before[^1].Offset).EventsAsync(system));
+        Assert.Equal(4, await (await Writer.StartAsync(system, "all deleted")).PersistAsync("four"));
+        Assert.Equal("state", (await Writer.StartAsync(system, "only a snapshot")).Offered?.Snapshot);
+
+        static string Describe(EventEnvelope envelope) => $"{envelope} {string.Join(',', envelope.Tags.Order())}";
+    }
+
+    [Fact]
+    public async Task A_number_in_the_metadata_table_and_an_offset_of_removed_rows_are_not_used_again()
+    {
+        await FillAsync("akka.persistence.journal.sql.delete-compatibility-mode = on", async ann => await ann.DeleteAsync(3));
+        await ExecuteAsync("DELETE FROM journal");
+        var system = await StartStoreAsync();
+
+        await SqlImport.RunAsync(system);
+
+        Assert.Equal(4, await (await Writer.StartAsync(system, "ann")).PersistAsync("four"));
+        Assert.Equal(["four"], await system.Queries().CurrentAllEvents(Offset.Sequence(3)).EventsAsync(system));
+    }
+
+    [Theory]
+    [InlineData("message = zeroblob(3000000)", "the event 2 of 'ann' cannot be stored: it has 3000")]
+    [InlineData("identifier = NULL", "The event 2 of 'ann' has no serializer id")]
+    public async Task An_event_that_cannot_be_stored_is_found_before_anything_is_written(string change, string words)
+    {
+        await FillAsync();
+        await ExecuteAsync($"UPDATE journal SET {change} WHERE sequence_number = 2");
+        var system = await StartStoreAsync();
+
+        Assert.Contains(words, (await Assert.ThrowsAsync<InvalidDataException>(() => SqlImport.RunAsync(system))).Message);
+
+        await ExecuteAsync("DELETE FROM journal WHERE sequence_number = 2");
+        Assert.Equal(2, (await SqlImport.RunAsync(system)).Events);
+    }
+
+    [Theory]
+    [InlineData(ImportStage.Copying, "UPDATE journal SET message = x'00' WHERE sequence_number = 2", "but the store has 1 ids, 3 events")]
+    [InlineData(ImportStage.Verifying, "UPDATE journal SET deleted = 1 WHERE sequence_number = 1", "has changed during the import")]
+    public async Task A_copy_that_differs_is_never_served(ImportStage stage, string change, string words)
+    {
+        await FillAsync();
+        var system = await StartStoreAsync();
+
+        var importing = SqlImport.RunAsync(system, progress =>
+        {
+            if (progress == new ImportProgress(stage, Done: 0, Total: 3))
+            {
+                ExecuteAsync(change).GetAwaiter().GetResult();
+            }
+        });
+
+        Assert.Contains(words, (await Assert.ThrowsAsync<InvalidDataException>(() => importing)).Message);
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => Writer.StartAsync(system, "ann"));
+        Assert.Contains("empty the data directories and import again", refusal.Message);
+
+        await _hosts.StopAsync(0);
+        Directory.Delete(_hosts.PathOf("store-0"), recursive: true);
+        Assert.Equal(1, (await SqlImport.RunAsync(await StartStoreAsync())).PersistenceIds);
+    }
+
+    [Fact]
+    public async Task A_store_with_data_and_a_missing_setting_are_refused()
+    {
+        await FillAsync();
+        var system = await StartStoreAsync();
+        await Writer.WithAsync(system, "bob", "one");
+
+        var full = await Assert.ThrowsAsync<InvalidOperationException>(() => SqlImport.RunAsync(system, snapshotStoreId: null));
+        var unset = await Assert.ThrowsAsync<RaftConfigurationException>(() => SqlImport.RunAsync(system, journalId: "other"));
+
+        Assert.Contains("an import needs an empty store", full.Message);
+        Assert.Equal("other.connection-string", unset.Key);
+        Assert.Equal(["one"], await Writer.RecoverAsync(system, "bob"));
+    }
+
+    private async Task FillAsync(string hocon = "", Func<Writer, Task>? more = null)
+    {
+        var old = await _hosts.StartAsync(1, akka => akka.WithSqlite(Database, hocon));
+        var ann = await Writer.WithAsync(old.System, "ann", Events.Numbered(3));
+        await (more?.Invoke(ann) ?? Task.CompletedTask);
+        await _hosts.StopAsync(1);
+    }
+
+    private async Task<ActorSystem> StartStoreAsync(string hocon = "") =>
+        (await _hosts.StartAsync(0, akka => akka.WithOwnStore(_hosts, $"{Stores.SqlSettings(Database)}\n{hocon}"))).System;
+
+    private async Task ExecuteAsync(string statement)
+    {
+        await using var connection = new SqliteConnection($"Data Source={Database};Pooling=false");
+        await connection.OpenAsync();
+        await using var command = new SqliteCommand(statement, connection);
+        await command.ExecuteNonQueryAsync();
+    }
+}

@@ -1,0 +1,237 @@
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Hosting;
+using Akka.Pattern;
+using Akka.Persistence;
+using Akka.Persistence.Query;
+using Akka.Remote.Hosting;
+using AkkaRaft.Hosting;
+using AkkaRaft.Persistence.Tests.Harness;
+using AkkaRaft.Testing;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Inbox = AkkaRaft.Persistence.Tests.Harness.Inbox;
+
+namespace AkkaRaft.Persistence.Tests.Plugins;
+
+/// <summary>The plugins in a host and in a plain actor system.</summary>
+[Trait("Lane", "ci")]
+#pragma warning disable CA1001 // xunit calls DisposeAsync.
+public sealed class SetupTests : IAsyncLifetime
+#pragma warning restore CA1001
+{
+    private const string AsDefault =
+        """
+        akka.persistence.journal.plugin = "akka.persistence.journal.raft"
+        akka.persistence.snapshot-store.plugin = "akka.persistence.snapshot-store.raft"
+        """;
+
+    private readonly TestHosts _hosts = new();
+
+    private string Contact => $"akka.tcp://app@127.0.0.1:{_hosts.PortOf(0)}";
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public Task DisposeAsync() => _hosts.DisposeAsync().AsTask();
+
+    [Fact]
+    public async Task A_client_has_adapters_and_health_checks_that_ask_the_store_and_its_events_outlast_a_restart()
+    {
+        var client = await _hosts.StartAsync(
+            1,
+            akka => akka
+                .WithRaftLogging()
+                .AddHocon(Stores.Quiet, HoconAddMode.Prepend)
+                .WithRemoting("127.0.0.1", 0)
+                .WithRaftPersistenceClient(
+                    options => options.ContactPoints.Add(Contact),
+                    journal => journal.AddEventAdapter<Adapter>("test", [typeof(Labeled)]).WithHealthCheck(HealthStatus.Unhealthy)),
+            Stores.AddHealthChecks);
+        Assert.Equal(HealthStatus.Unhealthy, (await client.HealthAsync("ready")).Status);
+        Assert.Contains("The store has not answered", (await client.HealthAsync("journal")).Words);
+
+        var server = await _hosts.StartAsync(0, akka => akka.WithOwnStore(_hosts), Stores.AddHealthChecks);
+        await Writer.WithAsync(client.System, "ann", new Labeled("one", ["tag"]));
+        Assert.Equal(HealthStatus.Healthy, (await client.HealthAsync("ready")).Status);
+        Assert.Equal(HealthStatus.Healthy, (await client.HealthAsync("journal")).Status);
+        Assert.Equal(HealthStatus.Healthy, (await server.HealthAsync(RaftPersistence.Name)).Status);
+        await server.PrintsAsync("maximum-frame-size = 2097152b");
+
+        await _hosts.StopAsync(0);
+        server = await _hosts.StartAsync(0, akka => akka.WithOwnStore(_hosts));
+        Assert.Equal(["one"], await server.System.Queries().CurrentEventsByTag("tag", Offset.NoOffset()).EventsAsync(server.System));
+    }
+
+    [Fact]
+    public async Task Settings_that_are_appended_later_apply_and_small_frames_work()
+    {
+        const string own =
+            """
+            akka.remote.dot-netty.tcp.maximum-frame-size = 128000b
+            akka.actor.serializers.note = "AkkaRaft.Persistence.Tests.Harness.NoteSerializer, AkkaRaft.Persistence.Tests"
+            akka.persistence.journal.raft.serializer = note
+            """;
+        var host = await _hosts.StartAsync(0, akka => akka
+            .WithRaftLogging()
+            .WithRaftPersistence(raft => Stores.OneServer(raft, _hosts))
+            .AddHocon($"{Stores.Quiet}\n{own}", HoconAddMode.Append)
+            .AddHocon(Akka.Persistence.Persistence.DefaultConfig(), HoconAddMode.Append));
+        var writer = await Writer.WithAsync(host.System, "ann", new byte[100_000], new byte[100_000]);
+
+        await Assert.ThrowsAsync<RejectedException>(() => writer.PersistAsync(new Note("unwritable")));
+        await Assert.ThrowsAsync<RejectedException>(() => writer.PersistAsync(new byte[128_000]));
+        Assert.Equal(2, (await Writer.RecoverAsync(host.System, "ann")).Count);
+        await writer.SaveAsync(new byte[1_000_000]);
+        Assert.Equal(new byte[1_000_000], (await Writer.StartAsync(host.System, "ann")).Offered?.Snapshot);
+    }
+
+    [Fact]
+    public async Task With_the_settings_of_the_guide_an_event_can_have_almost_4_MB()
+    {
+        const string larger = "akka.remote.dot-netty.tcp.maximum-frame-size = 5MiB, akka-raft.max-command-size = 4MiB";
+        await _hosts.StartAsync(0, akka => akka.WithOwnStore(_hosts, larger));
+        var client = StartClient($"{larger}, akka.persistence.raft.contact-points = [\"{Contact}\"]");
+
+        var writer = await Writer.WithAsync(client, "ann", new byte[3_999_000]);
+
+        var rejected = await Assert.ThrowsAsync<RejectedException>(() => writer.PersistAsync(new byte[4_000_000]));
+        Assert.EndsWith("the limit is 4000000.", rejected.Message);
+        Assert.Equal([new byte[3_999_000]], await Writer.RecoverAsync(client, "ann"));
+    }
+
+    [Fact]
+    public async Task A_backoff_supervisor_starts_an_actor_again_whose_recovery_has_found_no_store()
+    {
+        var client = StartClient(
+            $"akka-raft.state-machines.persistence.client.timeout = 1s, akka.persistence.raft.contact-points = [\"{Contact}\"]");
+        var outcomes = new Inbox(client);
+        var props = Props.Create(() => new Reporter(outcomes.Actor));
+
+        var supervised = BackoffSupervisor.Props(
+            Backoff.OnStop(props, "account", TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30), randomFactor: 0.2, maxNrOfRetries: -1));
+        client.ActorOf(supervised);
+
+        Assert.Contains($"no answer from {Contact}", (await outcomes.NextAsync<QueryFailedException>()).Message);
+        await _hosts.StartAsync(0, akka => akka.WithOwnStore(_hosts));
+        await Eventually.IsTrueAsync("the recovery", async () => await outcomes.NextAsync() is RecoveryCompleted);
+    }
+
+    [Fact]
+    public async Task The_plugins_can_be_added_without_becoming_the_default_and_next_to_another_state_machine()
+    {
+        var host = await _hosts.StartAsync(0, akka => akka
+            .WithTestSettings(RaftPersistence.JournalId)
+            .WithRaft<Sum>(raft => Stores.OneServer(raft, _hosts))
+            .WithRaftPersistence(raft => raft.UseSqlite(_hosts.PathOf("events")), isDefaultPlugin: false));
+
+        await Writer.WithAsync(host.System, "in memory", "one");
+
+        Assert.Empty(await host.System.Queries().CurrentPersistenceIds().ToListAsync(host.System));
+    }
+
+    [Fact]
+    public async Task A_server_whose_log_would_use_this_journal_is_refused()
+    {
+        var inHost = await RefusalAsync(akka => akka.WithRaftPersistence(raft =>
+        {
+            raft.ServerId = "a";
+            raft.AddMembers($"a=127.0.0.1:{_hosts.PortOf(0)}");
+        }));
+        var system = StartPlain(journal: "");
+        var inPlainSystem = Assert.Throws<RaftConfigurationException>(() => RaftSettings.Of(system, RaftPersistence.Name));
+
+        Assert.Contains("The server has no durable journal", inHost);
+        Assert.Contains("a server cannot keep its own log there", inPlainSystem.Message);
+    }
+
+    [Theory]
+    [InlineData("akka-raft.state-machines.persistence.client.timeout = 40s", "journal.raft.circuit-breaker.call-timeout is 25s, but")]
+    [InlineData("akka.persistence.snapshot-store.raft.circuit-breaker.call-timeout = 20s", "client.timeout, which is 20s")]
+    [InlineData("akka.persistence.journal.raft.recovery-event-timeout = 10s", "raft.recovery-event-timeout is 10s, but it must be longer")]
+    [InlineData("akka.persistence.query.journal.raft.refresh-interval = often", "refresh-interval is 'often', but a positive duration")]
+    [InlineData("akka-raft.max-command-size = 10000", "the plugins need at least 32768")]
+    [InlineData("akka.persistence.raft.contact-points = \"akka.tcp://app@127.0.0.1:1\"", "a list is expected")]
+    [InlineData("akka.loglevel = INFO", "check the ContactPoints of WithRaftPersistenceClient")]
+    public async Task A_wrong_setting_stops_the_start_and_says_what_would_be_right(string hocon, string words)
+    {
+        var refusal = await RefusalAsync(akka => akka
+            .AddHocon(hocon, HoconAddMode.Prepend)
+            .WithRemoting("127.0.0.1", 0)
+            .WithRaftPersistenceClient(_ => { }));
+
+        Assert.Contains(words, refusal);
+    }
+
+    [Fact]
+    public async Task Plain_HOCON_runs_a_server_and_a_client()
+    {
+        var system = StartPlain(journal: "akka.persistence.journal.raft-log");
+        var settings = RaftSettings.Of(system, RaftPersistence.Name).WithStateOnDisk();
+        var server = Raft.Start(system, RaftPersistence.CreateStateMachine, settings);
+        var client = StartClient($"akka.persistence.raft.contact-points = [\"{Contact}\"]");
+
+        await Writer.WithAsync(system, "ann", "one");
+
+        Assert.Equal(["one"], await Writer.RecoverAsync(client, "ann"));
+        await Raft.StopAsync(server);
+    }
+
+    [Fact]
+    public async Task Without_a_host_each_actor_gets_the_reason_for_a_wrong_setting()
+    {
+        var system = StartClient("");
+
+        foreach (var id in (string[])["ann", "bob"])
+        {
+            var failure = await Assert.ThrowsAsync<RaftConfigurationException>(() => Writer.StartAsync(system, id));
+            Assert.Equal("akka.persistence.raft.contact-points", failure.Key);
+        }
+
+        var health = await Akka.Persistence.Persistence.Instance.Apply(system).CheckSnapshotStoreHealthAsync("");
+        Assert.Equal(PersistenceHealthStatus.Unhealthy, health.Status);
+    }
+
+    private ActorSystem StartClient(string hocon) => _hosts.StartSystem(
+        ConfigurationFactory.ParseString($"{Stores.Quiet}, akka.loglevel = OFF\n{AsDefault}\n{hocon}")
+            .WithFallback(RaftPersistence.DefaultConfig).WithFallback(Raft.ClientConfig));
+
+    private ActorSystem StartPlain(string journal) => _hosts.StartSystem(ConfigurationFactory.ParseString(
+        $$"""
+        {{Stores.Quiet}}, akka.loglevel = OFF
+        {{AsDefault}}
+        akka.actor.provider = remote
+        akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{_hosts.PortOf(0)}} }
+        akka.persistence.journal.raft-log.directory = {{HoconText.Quote(_hosts.PathOf("raft-log"))}}
+        akka-raft {
+          server-id = a
+          members { a = "127.0.0.1:{{_hosts.PortOf(0)}}" }
+          state-machines.persistence {
+            journal-plugin-id = "{{journal}}"
+            snapshot-directory = {{HoconText.Quote(_hosts.PathOf("snapshots"))}}
+          }
+        }
+        """).WithFallback(RaftPersistence.DefaultConfig).WithFallback(Journal.Files.RaftLogJournal.DefaultConfig));
+
+    private async Task<string> RefusalAsync(Action<AkkaConfigurationBuilder> configure)
+    {
+        var starting = _hosts.StartAsync(0, akka => configure(akka.WithRaftLogging().AddHocon(Stores.Quiet, HoconAddMode.Prepend)));
+        return (await Assert.ThrowsAsync<RaftStartException>(() => starting)).Message;
+    }
+
+    private sealed class Reporter(IActorRef outcomes) : UntypedPersistentActor
+    {
+        public override string PersistenceId => "account";
+
+        protected override void OnRecover(object message) => outcomes.Tell(message);
+
+        protected override void OnRecoveryFailure(Exception reason, object? message = null) => outcomes.Tell(reason);
+
+        protected override void OnCommand(object message) => Unhandled(message);
+    }
+
+    private sealed class Sum() : StateMachine<long, long, string>(0)
+    {
+        public override (long State, object? Result) Apply(long state, long command) => (state + command, null);
+
+        public override object? Query(long state, string query) => state;
+    }
+}

@@ -1,0 +1,199 @@
+using AkkaRaft.Core;
+using AkkaRaft.Persistence.Client;
+using AkkaRaft.Persistence.Store;
+using AkkaRaft.TestKit;
+using Google.Protobuf;
+
+namespace AkkaRaft.Persistence.Tests.Store;
+
+/// <summary>The state machine on three servers, in virtual time. A spec fails if it throws, or is not deterministic.</summary>
+public sealed class PersistenceStoreTests() : RaftTestKit(stateMachine: RaftPersistence.CreateStateMachine, config: Settings)
+{
+    private const string Settings =
+        """
+        akka.remote.dot-netty.tcp.maximum-frame-size = 2MiB
+        akka.actor.serializers.store = "AkkaRaft.Persistence.Store.PersistenceSerializer, AkkaRaft.Persistence"
+        akka.actor.serialization-bindings {
+          "AkkaRaft.Persistence.Proto.Command, AkkaRaft.Persistence" = store
+          "AkkaRaft.Persistence.Proto.Query, AkkaRaft.Persistence" = store
+          "AkkaRaft.Persistence.Proto.Reply, AkkaRaft.Persistence" = store
+        }
+        """;
+
+    private RaftClient Client => field ??= CreateClient();
+
+    public static TheoryData<string, string> InvalidCommands => new()
+    {
+        { "{}", "do not accept this kind" },
+        { """{ "sweep": {} }""", "do not accept this kind" },
+        { """{ "abandonUpload": "u" }""", "do not accept this kind" },
+        { """{ "importRows": {} }""", "do not accept this kind" },
+        { """{ "writes": { "items": [{ "first": 0, "last": 1 }] } }""", "must ascend" },
+        { """{ "writes": { "items": [{ "first": 1, "last": "9223372036854775807" }] } }""", "must ascend" },
+        { """{ "writes": { "items": [{ "first": 1, "last": 1, "events": [{ "sequenceNr": 2 }] }] } }""", "out of order" },
+        { """{ "writes": { "items": [{ "first": 1, "last": 1, "events": [{ "sequenceNr": 1 }] }] } }""", "no payload" },
+        { """{ "savePart": {} }""", "1 to 4096 parts" },
+        { """{ "savePart": { "snapshot": { "parts": 4097 } } }""", "1 to 4096 parts" },
+        { """{ "savePart": { "snapshot": { "parts": 1, "sequenceNr": -1 } } }""", "must be from 0" },
+        { """{ "isImport": true, "importRows": { "events": [{ "sequenceNr": 1, "offset": 0 }] } }""", "its offset is 0" },
+    };
+
+    [Theory]
+    [MemberData(nameof(InvalidCommands))]
+    public async Task An_invalid_command_does_not_enter_the_log(string json, string words)
+    {
+        var rejected = await Assert.ThrowsAsync<ProposalRejectedException>(() => ProposeAsync(Proto.Command.Parser.ParseJson(json)));
+
+        Assert.Equal(RejectionReason.InvalidCommand, rejected.Reason);
+        Assert.Contains(words, rejected.Detail);
+    }
+
+    [Fact]
+    public async Task The_writes_of_one_command_conflict_by_themselves_and_share_one_counter()
+    {
+        var reply = await WriteAsync(WriteOf("ann", 1, 2), WriteOf("ann", 2, 2), WriteOf("bob", 1, 1), WriteOf("eve", 2, 2));
+
+        Assert.Equal([(1, 2L), (3, 0L)], reply.Conflicts.Select(conflict => (conflict.Position, conflict.History.Highest)));
+        var events = (await ReadAsync(Streams.AllEvents)).Events.Select(each => (each.Offset, each.PersistenceId, each.SequenceNr));
+        Assert.Equal([(1, "ann", 1), (2, "ann", 2), (3, "bob", 1)], events);
+        Assert.Equal(["ann", "bob"], (await ReadAsync(Streams.PersistenceIds)).Events.Select(each => each.PersistenceId));
+    }
+
+    [Fact]
+    public async Task A_write_whose_reply_is_lost_in_a_failover_is_stored_once_and_is_no_conflict()
+    {
+        var leader = await AwaitLeader();
+        await WriteAsync(WriteOf("ann", 1, 1));
+        var lost = Network.DropReplies(from: leader);
+        var writing = Client.ProposeAsync<Proto.Reply>(CommandOf(WriteOf("ann", 2, 2)));
+        await Await(() => lost.Hits > 0, "the lost reply");
+
+        await Crash(leader);
+
+        Assert.Empty((await Await(writing)).Result.Conflicts);
+        Assert.Equal(2, (await ReadAsync(Streams.AllEvents)).Events.Count);
+    }
+
+    [Fact]
+    public async Task The_write_with_the_most_rows_and_its_sweep_fit_into_a_command()
+    {
+        var write = WriteOf(new string('\0', 1024), 1, 1);
+        while (StoreLimits.StoredBytesOf(write) < StoreLimits.MaxStoredBytes - 300_000)
+        {
+            var tags = write.Events[0].Tags;
+            tags.AddRange([.. Enumerable.Range(tags.Count, 100).Select(number => $"{number}")]);
+        }
+
+        Assert.Empty((await WriteAsync(write)).Conflicts);
+        await ProposeAsync(new Proto.Command { DeleteEvents = new() { PersistenceId = write.PersistenceId, To = 1 } });
+        await AwaitSweepAsync();
+
+        write.Events[0].Tags.AddRange(Enumerable.Range(0, 200).Select(number => $"more {number}"));
+        await Assert.ThrowsAsync<ProposalRejectedException>(() => WriteAsync(write));
+    }
+
+    [Fact]
+    public async Task A_page_ends_after_its_rows_even_if_all_are_deleted_and_a_sweep_takes_several_commands()
+    {
+        var leader = await AwaitLeader();
+        await WriteAsync(WriteOf("ann", 1, StoreLimits.PageRows + 20));
+        await ProposeAsync(new Proto.Command { DeleteEvents = new() { PersistenceId = "ann", To = StoreLimits.PageRows + 10 } });
+
+        var hidden = await ReadAsync(Streams.AllEvents);
+        await AwaitSweepAsync();
+        var swept = await ReadAsync(Streams.AllEvents);
+
+        Assert.Equal((0, StoreLimits.PageRows), (hidden.Events.Count, hidden.Position));
+        Assert.Equal((10, StoreLimits.PageRows + 20), (swept.Events.Count, swept.Position));
+        Assert.Equal(2, Applied(leader).Count(applied => applied.Command is Proto.Command { Sweep: not null }));
+    }
+
+    [Fact]
+    public async Task An_abandoned_upload_is_never_visible_and_is_removed()
+    {
+        await ProposeAsync(PartOf("upload", part: 0));
+        Assert.Null((await QueryAsync(new Proto.Query { SelectSnapshot = SnapshotTransfer.AllOf("ann") })).Snapshot);
+        Assert.True((await QueryAsync(new Proto.Query { ReadPart = new() { Upload = "upload" } })).HasPart);
+
+        await FastForward(SnapshotTables.UploadTimeout);
+        await AwaitSweepAsync();
+
+        Assert.False((await QueryAsync(new Proto.Query { ReadPart = new() { Upload = "upload" } })).HasPart);
+        Assert.Contains("the earlier parts of the snapshot are gone", (await ProposeAsync(PartOf("upload", part: 1))).Refusal);
+    }
+
+    [Fact]
+    public async Task A_snapshot_that_is_replaced_while_it_is_read_is_selected_again()
+    {
+        await ProposeAsync(PartOf("old", part: 0));
+        await ProposeAsync(PartOf("old", part: 1));
+        var held = Network.DropRequests(when: request => request is Proto.Query { ReadPart: not null });
+        var settings = RaftClientSettings.From(Sys.Settings.Config);
+        var store = new StoreClient(CreateClient(usual => usual with { Timeout = TimeSpan.FromMinutes(1) }), settings);
+        var loading = store.LoadSnapshotAsync(SnapshotTransfer.AllOf("ann"), default);
+        await Await(() => held.Hits > 0, "the request for the second part");
+
+        await ProposeAsync(PartOf("new", part: 0));
+        await ProposeAsync(PartOf("new", part: 1));
+        await AwaitSweepAsync();
+        Network.Heal(held);
+
+        Assert.Equal("new 0new 1", (await Await(loading))!.Payload.Data.ToStringUtf8());
+    }
+
+    [Fact]
+    public async Task During_an_import_the_store_serves_nobody_else_and_says_so()
+    {
+        var leader = await AwaitLeader();
+        var begin = new Proto.Command { IsImport = true, BeginImport = new() };
+        await ProposeAsync(begin);
+
+        Assert.Contains("an import has not finished", (await WriteAsync(WriteOf("ann", 1, 1))).Refusal);
+        Assert.Contains("an import has not finished", (await QueryAsync(new Proto.Query { Read = new() })).Refusal);
+        Assert.Contains("an import has not finished", (await ProposeAsync(begin)).Refusal);
+        await Await(() => Status(leader).Problems.Any(problem => problem.Kind == ProblemKind.Alarm), "the alarm");
+
+        await ProposeAsync(new Proto.Command { IsImport = true, EndImport = new() });
+        Assert.Empty((await WriteAsync(WriteOf("ann", 1, 1))).Refusal);
+        Assert.Equal("no import is running", (await ProposeAsync(new Proto.Command { IsImport = true, ImportRows = new() })).Refusal);
+    }
+
+    private static Proto.Write WriteOf(string id, int first, int last) => new()
+    {
+        PersistenceId = id,
+        First = first,
+        Last = last,
+        Events = { Enumerable.Range(first, last - first + 1).Select(number => new Proto.Event { SequenceNr = number, Payload = new() }) },
+    };
+
+    private static Proto.Command CommandOf(params Proto.Write[] writes) => new() { Writes = new() { Items = { writes } } };
+
+    private static Proto.Command PartOf(string upload, int part) => new()
+    {
+        SavePart = new()
+        {
+            PersistenceId = "ann",
+            Snapshot = new() { SequenceNr = 1, Upload = upload, Parts = 2 },
+            Part = part,
+            Data = ByteString.CopyFromUtf8($"{upload} {part}"),
+        },
+    };
+
+    private async Task AwaitSweepAsync()
+    {
+        var leader = await AwaitLeader();
+        await Await(() => Status(leader).PendingTimers == 0, "the sweep");
+    }
+
+    private async Task<Proto.Reply> ProposeAsync(Proto.Command command) => (await Await(Client.ProposeAsync<Proto.Reply>(command))).Result;
+
+    private Task<Proto.Reply> WriteAsync(params Proto.Write[] writes) => ProposeAsync(CommandOf(writes));
+
+    private Task<Proto.Reply> QueryAsync(Proto.Query query) => Await(Client.QueryAsync<Proto.Reply>(query));
+
+    private async Task<Proto.Page> ReadAsync(string stream)
+    {
+        var read = new Proto.Read { Stream = stream, Until = long.MaxValue, MaxCount = long.MaxValue, MaxBytes = int.MaxValue };
+        return (await QueryAsync(new Proto.Query { Read = read })).Page;
+    }
+}
