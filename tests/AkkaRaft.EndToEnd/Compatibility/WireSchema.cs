@@ -1,17 +1,19 @@
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Wire;
+using AkkaRaft.Persistence;
 using AkkaRaft.Sharding;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 
 namespace AkkaRaft.EndToEnd.Compatibility;
 
-/// <summary>Lists every Protobuf field and enum value of the library, regions and the store, and the manifests of the store.</summary>
+/// <summary>Lists every Protobuf field and enum value of the packages, and the manifests of the key-value store.</summary>
 internal static class WireSchema
 {
     public static IEnumerable<string> Lines()
     {
-        var messages = new[] { typeof(Raft), typeof(KeyValueStore), typeof(RaftRegion) }.SelectMany(type => type.Assembly.GetTypes())
+        var messages = new[] { typeof(Raft), typeof(KeyValueStore), typeof(RaftRegion), typeof(RaftPersistence) }
+            .SelectMany(type => type.Assembly.GetTypes())
             .Where(type => type.IsAssignableTo(typeof(IMessage)) && !type.IsAbstract)
             .Select(type => ((IMessage)Activator.CreateInstance(type)!).Descriptor);
         var manifests = StoreMessages.All.Select(row => $"manifest {row.Manifest} = {row.Create().Descriptor.FullName}");

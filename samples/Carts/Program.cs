@@ -1,0 +1,97 @@
+// Ordinary persistent actors under Akka.Cluster.Sharding, and a projection. Each run starts three nodes, adds four items, and stops.
+//   dotnet run -- sql       stores the events in SQLite, with Akka.Persistence.Sql
+//   dotnet run -- import    copies them to the three nodes
+//   dotnet run -- raft      continues without the database
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Cluster.Sharding;
+using Akka.Hosting;
+using Akka.Persistence.Query;
+using Akka.Remote.Hosting;
+using AkkaRaft.Hosting;
+using AkkaRaft.Persistence.Import;
+using Carts;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+if (args is not [("sql" or "import" or "raft") and var mode, .. var options])
+{
+    Console.Error.WriteLine("Pass sql, import or raft.");
+    return 2;
+}
+
+int[] ports = [.. Enumerable.Range(options is ["--port", var first] ? int.Parse(first) : 6311, 3)];
+IHost[] hosts = [.. Enumerable.Range(0, ports.Length).Select(BuildNode)];
+await Task.WhenAll(hosts.Select(host => host.StartAsync()));
+try
+{
+    await (mode == "import" ? ImportAsync(hosts[0].Services) : ShopAsync(hosts[0].Services));
+}
+finally
+{
+    // One after the other, the last node would take over all carts, and have no majority to store their events.
+    await Task.WhenAll(hosts.Select(host => host.StopAsync()));
+}
+
+return 0;
+
+IHost BuildNode(int node)
+{
+    var builder = Host.CreateApplicationBuilder();
+    builder.Logging.SetMinimumLevel(LogLevel.Error);
+    builder.Services.AddAkka("shop", akka =>
+    {
+        akka.WithRaftLogging().WithRemoting("127.0.0.1", ports[node]);
+        var readJournal = mode == "sql" ? Storage.UseSql(akka) : Storage.UseRaft(akka, node, ports);
+        if (mode == "import")
+        {
+            // No actor may run before the import has finished.
+            akka.AddHocon(Storage.Sql, HoconAddMode.Prepend);
+            return;
+        }
+
+        akka.WithClustering(new ClusterOptions { SeedNodes = [$"akka.tcp://shop@127.0.0.1:{ports[0]}"], MinimumNumberOfMembers = 3 })
+            .WithShardRegion<Cart>(
+                "carts",
+                owner => Props.Create(() => new Cart(owner)),
+                HashCodeMessageExtractor.Create(maxNumberOfShards: 10, entityIdExtractor: _ => null),
+                new ShardOptions
+                {
+                    StateStoreMode = StateStoreMode.DData,
+                    RememberEntities = true,
+                    RememberEntitiesStore = RememberEntitiesStore.Eventsourced,
+                })
+            .WithSingleton<Sales>(
+                "sales", (system, _, _) => Props.Create(() => new Sales(system.ReadJournalFor<IEventsByTagQuery>(readJournal))));
+    });
+    return builder.Build();
+}
+
+static async Task ImportAsync(IServiceProvider services)
+{
+    var system = services.GetRequiredService<ActorSystem>();
+    var result = await SqlImport.RunAsync(system, progress => Console.WriteLine(progress));
+    Console.WriteLine(result);
+}
+
+static async Task ShopAsync(IServiceProvider services)
+{
+    var actors = services.GetRequiredService<ActorRegistry>();
+    var patience = TimeSpan.FromMinutes(1);
+    var items = 0;
+    foreach (var owner in (string[])["ann", "bob"])
+    {
+        await actors.Get<Cart>().Ask<int>(new ShardingEnvelope(owner, new AddItem("tea")), patience);
+        items += await actors.Get<Cart>().Ask<int>(new ShardingEnvelope(owner, new AddItem("milk")), patience);
+    }
+
+    // The projection follows a moment later.
+    int sold;
+    while ((sold = await actors.Get<Sales>().Ask<int>(new GetSales(), patience)) < items)
+    {
+        await Task.Delay(TimeSpan.FromMilliseconds(100));
+    }
+
+    Console.WriteLine($"The carts have {items} items, and the projection has counted {sold}.");
+}
