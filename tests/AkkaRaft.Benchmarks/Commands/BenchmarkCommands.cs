@@ -25,9 +25,11 @@ internal static class BenchmarkCommands
             RegionsCommand.Create(),
             LargeStateCommand.Create(),
             StateOnDiskCommand.Create(),
+            PersistenceCommand.Create(),
             RestartCommand.Create(),
             LoadCommand.Create(),
             ShardingHostCommand.Create(),
+            PersistenceHostCommand.Create(),
         };
         var parsed = root.Parse(WithCommand(arguments));
         if (parsed.Errors.Count > 0)
