@@ -5,6 +5,7 @@ using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;
 using Akka.Hosting;
 using Akka.Remote;
+using Akka.Remote.Hosting;
 using AkkaRaft.Hosting;
 using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
@@ -53,7 +54,10 @@ public sealed class ProxyTests
     public async Task A_proxy_that_starts_before_the_nodes_does_not_warn_of_refused_connections()
     {
         await using var cluster = new RegionCluster();
-        await cluster.LaunchProxyAsync(Proxy, 1);
+        await cluster.Hosts.StartAsync(Proxy, akka => akka
+            .WithRaftLogging()
+            .WithRemoting("127.0.0.1", 0)
+            .WithRaftRegionProxy<Wallet>("wallets", cluster.Extractor, proxy => proxy.ContactPoints.Add(cluster.AddressOf(1))));
         var refused = new TaskCompletionSource();
         var system = cluster.SystemOf(Proxy);
         var listener = system.ActorOf(actor => actor.Receive<AssociationErrorEvent>((_, _) => refused.TrySetResult()));
