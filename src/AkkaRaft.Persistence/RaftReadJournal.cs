@@ -34,6 +34,7 @@ public sealed class RaftReadJournal
     private readonly EventAdapters _adapters;
     private readonly TimeSpan _refreshInterval;
 
+    /// <remarks><see cref="RaftReadJournalProvider.GetReadJournal"/> calls this, once for each section.</remarks>
     internal RaftReadJournal(ActorSystem system, Config config)
     {
         _store = RaftPersistence.Get(system).Store;
