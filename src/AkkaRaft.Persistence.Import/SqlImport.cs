@@ -11,6 +11,8 @@ public sealed class SqlImport
     /// <summary>How many ids or snapshots are handled at once. Each takes a round trip of its own, and a snapshot takes memory.</summary>
     private const int Parallelism = 16;
 
+    private const string SnapshotPluginKey = "akka.persistence.snapshot-store.plugin";
+
     private readonly SqlTables _sql;
     private readonly StoreClient _store;
     private readonly CancellationToken _cancellation;
@@ -26,6 +28,9 @@ public sealed class SqlImport
         _cancellation = cancellation;
     }
 
+    /// <summary>Whether the actors will look for their snapshots in the store, although none are imported.</summary>
+    private bool LosesSnapshots { get; init; }
+
     private ParallelOptions InParallel => new() { MaxDegreeOfParallelism = Parallelism, CancellationToken = _cancellation };
 
     /// <summary>
@@ -39,7 +44,9 @@ public sealed class SqlImport
     /// <param name="system">A server or a client of the store. Its HOCON also has the settings of the SQL plugin.</param>
     /// <param name="progress">Is called at the beginning and the end of each stage, and about once a second.</param>
     /// <param name="journalId">The section of the SQL journal.</param>
-    /// <param name="snapshotStoreId">The section of the SQL snapshot store; null if the snapshots are not in a database.</param>
+    /// <param name="snapshotStoreId">
+    /// The section of the SQL snapshot store. Pass null if the snapshots are elsewhere, and keep that store as Akka's default.
+    /// </param>
     /// <param name="cancellationToken">Interrupts the import, and the wait for a leader before it.</param>
     /// <exception cref="RaftConfigurationException">A setting is missing or invalid.</exception>
     /// <exception cref="InvalidDataException">The store cannot hold an event or a snapshot, or the copy differs.</exception>
@@ -56,8 +63,10 @@ public sealed class SqlImport
         ArgumentNullException.ThrowIfNull(system);
         ArgumentException.ThrowIfNullOrEmpty(journalId);
         var sql = new SqlTables(system.Settings.Config, journalId, snapshotStoreId);
+        var snapshotsMove = system.Settings.Config.GetString(SnapshotPluginKey) == RaftPersistence.SnapshotStoreId;
         var store = RaftPersistence.Get(system).Store with { IsImport = true };
-        return await new SqlImport(sql, store, cancellationToken).RunStagesAsync(progress).ConfigureAwait(false);
+        var import = new SqlImport(sql, store, cancellationToken) { LosesSnapshots = snapshotsMove && snapshotStoreId is null };
+        return await import.RunStagesAsync(progress).ConfigureAwait(false);
     }
 
     private static void Require(string? whyInvalid, string what, string persistenceId)
@@ -111,6 +120,14 @@ public sealed class SqlImport
         foreach (var deleted in await _sql.DeletedNumbersAsync(_cancellation).ConfigureAwait(false))
         {
             Require(StoreLimits.WhyInvalidId(deleted.PersistenceId), "the highest number", deleted.PersistenceId);
+            if (LosesSnapshots)
+            {
+                throw new InvalidDataException(
+                    $"Nothing was imported. Events of '{deleted.PersistenceId}' have been deleted, and without its snapshot it would"
+                    + $" recover a wrong state. Keep your snapshot store: on all nodes, set {SnapshotPluginKey} with"
+                    + " HoconAddMode.Prepend after WithRaftPersistence.");
+            }
+
             NoteNumber(deleted.PersistenceId, deleted.SequenceNr);
         }
 

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Hosting;
 using Akka.Persistence.Query;
 using Akka.Persistence.Sql;
 using AkkaRaft.Persistence.Import;
@@ -125,6 +126,30 @@ public sealed class SqlImportTests : IAsyncLifetime
         await _hosts.StopAsync(0);
         Directory.Delete(_hosts.PathOf("store-0"), recursive: true);
         Assert.Equal(1, (await SqlImport.RunAsync(await StartStoreAsync())).PersistenceIds);
+    }
+
+    [Fact]
+    public async Task Snapshots_that_are_not_in_the_database_must_keep_their_store()
+    {
+        var folder = $"akka.persistence.snapshot-store.local.dir = {HoconText.Quote(_hosts.PathOf("local"))}";
+        const string local = "akka.persistence.snapshot-store.plugin = akka.persistence.snapshot-store.local";
+        var old = await _hosts.StartAsync(1, akka => akka.WithSqlite(Database, folder).AddHocon(local, HoconAddMode.Prepend));
+        var ann = await Writer.WithAsync(old.System, "ann", Events.Numbered(3));
+        await ann.SaveAsync("state");
+        await ann.DeleteAsync(3);
+        await _hosts.StopAsync(1);
+        var system = await StartStoreAsync();
+
+        var refusal = await Assert.ThrowsAsync<InvalidDataException>(() => SqlImport.RunAsync(system, snapshotStoreId: null));
+
+        Assert.Contains("Keep your snapshot store", refusal.Message);
+        await _hosts.StopAsync(0);
+        var host = await _hosts.StartAsync(
+            0, akka => akka.WithOwnStore(_hosts, $"{Stores.SqlSettings(Database)}\n{folder}").AddHocon(local, HoconAddMode.Prepend));
+        await SqlImport.RunAsync(host.System, snapshotStoreId: null);
+        ann = await Writer.StartAsync(host.System, "ann");
+        Assert.Equal("state", ann.Offered?.Snapshot);
+        Assert.Equal(4, await ann.PersistAsync("four"));
     }
 
     [Fact]
