@@ -28,17 +28,14 @@ internal static class SnapshotTransfer
             throw new ArgumentException($"The snapshot {whole.SequenceNr} of '{id}' cannot be stored: {why}.");
         }
 
-        var rest = whole.Payload.Data.Memory;
-        var snapshot = RowOf(whole);
-        snapshot.Upload = $"{Guid.NewGuid():N}";
-        snapshot.Parts = Math.Max(1, (rest.Length + store.PageBytes - 1) / store.PageBytes);
-        for (var part = 0; part < snapshot.Parts; part++)
+        await store.Uploads.WaitAsync(cancellation).ConfigureAwait(false);
+        try
         {
-            cancellation.ThrowIfCancellationRequested();
-            var data = UnsafeByteOperations.UnsafeWrap(rest[..Math.Min(rest.Length, store.PageBytes)]);
-            rest = rest[data.Length..];
-            var save = new Proto.SavePart { PersistenceId = id, Snapshot = snapshot, Part = part, Data = data };
-            await store.ProposeAsync(new Proto.Command { SavePart = save }).ConfigureAwait(false);
+            await UploadAsync(store, id, whole, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            store.Uploads.Release();
         }
     }
 
@@ -87,11 +84,27 @@ internal static class SnapshotTransfer
         }
     }
 
+    private static async Task UploadAsync(StoreClient store, string id, WholeSnapshot whole, CancellationToken cancellation)
+    {
+        var rest = whole.Payload.Data.Memory;
+        var snapshot = RowOf(whole);
+        snapshot.Upload = $"{Guid.NewGuid():N}";
+        snapshot.Parts = Math.Max(1, (rest.Length + store.PageBytes - 1) / store.PageBytes);
+        for (var part = 0; part < snapshot.Parts; part++)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            var data = UnsafeByteOperations.UnsafeWrap(rest[..Math.Min(rest.Length, store.PageBytes)]);
+            rest = rest[data.Length..];
+            var save = new Proto.SavePart { PersistenceId = id, Snapshot = snapshot, Part = part, Data = data };
+            await store.ProposeAsync(new Proto.Command { SavePart = save }).ConfigureAwait(false);
+        }
+    }
+
     /// <summary>Returns the bytes of a snapshot, or null if a part is gone.</summary>
     private static async Task<ByteString?> DownloadAsync(
         StoreClient store, Proto.Snapshot snapshot, ByteString firstPart, CancellationToken cancellation)
     {
-        using var data = new MemoryStream(firstPart.Length * snapshot.Parts);
+        using var data = new MemoryStream(Math.Min(firstPart.Length * snapshot.Parts, StoreLimits.MaxSnapshotBytes));
         firstPart.WriteTo(data);
         for (var part = 1; part < snapshot.Parts; part++)
         {

@@ -10,6 +10,12 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
     /// <summary>The room in a message for everything but its payloads, such as a persistence id, a writer and a manifest.</summary>
     public const int HeaderBytes = 8 * 1024;
 
+    /// <summary>Two megabytes of parts can then be on their way.</summary>
+    public const int MaxUploads = 8;
+
+    /// <summary>Limits concurrent uploads of snapshots. Events wait behind their parts, so a burst would stop other actors.</summary>
+    public SemaphoreSlim Uploads { get; } = new(MaxUploads);
+
     /// <summary>Whether the requests are those of an import.</summary>
     public bool IsImport { get; init; }
 

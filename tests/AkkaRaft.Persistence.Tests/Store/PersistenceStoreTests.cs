@@ -142,6 +142,24 @@ public sealed class PersistenceStoreTests() : RaftTestKit(stateMachine: RaftPers
     }
 
     [Fact]
+    public async Task A_burst_of_snapshots_sends_only_a_few_at_once()
+    {
+        var leader = await AwaitLeader();
+        var store = new StoreClient(Client, RaftClientSettings.From(Sys.Settings.Config));
+        Network.DropReplies(when: request => request is Proto.Command { SavePart: not null });
+        var snapshot = new WholeSnapshot(1, Timestamp: 1, new Proto.Payload());
+        using var giveUp = new CancellationTokenSource();
+        List<Task> saves = [.. Enumerable.Range(0, 30).Select(id => store.SaveSnapshotAsync($"{id}", snapshot, giveUp.Token))];
+
+        await WriteAsync(WriteOf("ann", 1, 1));
+        await AwaitConvergence();
+
+        Assert.Equal(StoreClient.MaxUploads, Applied(leader).Count(applied => applied.Command is Proto.Command { SavePart: not null }));
+        await giveUp.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => saves[^1]);
+    }
+
+    [Fact]
     public async Task During_an_import_the_store_serves_nobody_else_and_says_so()
     {
         var leader = await AwaitLeader();
