@@ -15,7 +15,10 @@ internal sealed class PageReader(StoreClient store, Proto.Read read, bool isLive
     /// <summary>Whether the last page has reached the newest event.</summary>
     public bool HasCaughtUp => read.After >= _end;
 
-    /// <summary>Whether events were deleted between two pages, before this reader had seen them.</summary>
+    /// <summary>Up to which number the caller knows that events are deleted. If it is null, the first page tells.</summary>
+    public long? KnownDeletedTo { get; set; }
+
+    /// <summary>Whether further events were deleted before this reader had seen them.</summary>
     public bool WasOvertaken { get; private set; }
 
     /// <summary>Returns a reader of a whole stream after an offset.</summary>
@@ -45,12 +48,9 @@ internal sealed class PageReader(StoreClient store, Proto.Read read, bool isLive
     public async Task<IReadOnlyList<Proto.Event>> NextAsync(CancellationToken cancellation)
     {
         var page = await store.ReadAsync(read, cancellation).ConfigureAwait(false);
-        if (_end is not null)
-        {
-            ThrowIfRewound(page);
-            WasOvertaken |= page.DeletedTo > read.After;
-        }
-
+        ThrowIfItCouldMissEvents(page);
+        KnownDeletedTo ??= page.DeletedTo;
+        WasOvertaken |= page.DeletedTo > KnownDeletedTo && page.DeletedTo > read.After;
         _end = page.End;
         _history = store.Raft.History;
         read.After = page.Position;
@@ -74,12 +74,19 @@ internal sealed class PageReader(StoreClient store, Proto.Read read, bool isLive
     }
 
     /// <summary>
-    /// Fails a reader that could miss events. A restored store uses the sequence numbers after its backup again. Its offsets jump forward,
-    /// so a stream can continue. A store that was formed again begins at 1.
+    /// A restored store uses the sequence numbers after its backup again. Its offsets jump forward, so a stream can continue. A store that
+    /// was formed again begins at 1.
     /// </summary>
-    private void ThrowIfRewound(Proto.Page page)
+    private void ThrowIfItCouldMissEvents(Proto.Page page)
     {
-        if (page.End < _end || (read.HasPersistenceId && store.Raft.History != _history))
+        if (read.HasStream && read.After > page.End)
+        {
+            throw new InvalidOperationException(
+                $"The query is at offset {read.After}, but the store's last one is {page.End}, so the query would miss new events. That"
+                + " offset is from a database that was not imported, or from before the store was emptied. Begin at Offset.NoOffset().");
+        }
+
+        if (read.HasPersistenceId && _end is not null && store.Raft.History != _history)
         {
             throw new InvalidOperationException(
                 "The store was restored or formed again during this read. It may no longer have the events that were read so far.");

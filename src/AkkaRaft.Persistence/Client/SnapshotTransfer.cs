@@ -53,6 +53,7 @@ internal static class SnapshotTransfer
                 continue;
             }
 
+            store.Deletions.Note(criteria.PersistenceId, reply.DeletedTo);
             if (reply.Snapshot is not { } found)
             {
                 return null;

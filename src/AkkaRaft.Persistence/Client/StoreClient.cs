@@ -16,6 +16,8 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
     /// <summary>Limits concurrent uploads of snapshots. Events wait behind their parts, so a burst would stop other actors.</summary>
     public SemaphoreSlim Uploads { get; } = new(MaxUploads);
 
+    public SeenDeletions Deletions { get; } = new();
+
     /// <summary>Whether the requests are those of an import.</summary>
     public bool IsImport { get; init; }
 

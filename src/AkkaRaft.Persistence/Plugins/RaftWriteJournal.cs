@@ -20,14 +20,28 @@ internal sealed class RaftWriteJournal : AsyncWriteJournal
 
     private RaftPersistence Extension => RaftPersistence.Get(_system);
 
-    public override Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken) =>
-        _calls.RunAsync(persistenceId, () => Extension.Store.HighestOfAsync(persistenceId, cancellationToken));
+    public override async Task<long> ReadHighestSequenceNrAsync(
+        string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
+    {
+        var store = Extension.Store;
+        var reading = _calls.RunAsync(persistenceId, () => store.HighestOfAsync(persistenceId, cancellationToken));
+        var highest = await reading.ConfigureAwait(false);
+        if (highest <= fromSequenceNr)
+        {
+            // Akka will not ask for a replay.
+            store.Deletions.Take(persistenceId);
+        }
+
+        return highest;
+    }
 
     public override async Task ReplayMessagesAsync(
         IActorContext context, string persistenceId, long fromSequenceNr, long toSequenceNr, long max,
         Action<IPersistentRepresentation> recoveryCallback)
     {
-        var reader = PageReader.OfId(Extension.Store, persistenceId, fromSequenceNr, toSequenceNr, max);
+        var store = Extension.Store;
+        var reader = PageReader.OfId(store, persistenceId, fromSequenceNr, toSequenceNr, max);
+        reader.KnownDeletedTo = store.Deletions.Take(persistenceId);
         while (!reader.IsDone)
         {
             var events = await reader.NextAsync(CancellationToken.None).ConfigureAwait(false);

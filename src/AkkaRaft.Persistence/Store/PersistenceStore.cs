@@ -93,7 +93,7 @@ internal sealed class PersistenceStore() : StateMachine<PersistenceState, Proto.
         return query.KindCase switch
         {
             Proto.Query.KindOneofCase.Read => new Proto.Reply { Page = Events.Read(state, query.Read) },
-            Proto.Query.KindOneofCase.SelectSnapshot => Snapshots.Select(query.SelectSnapshot),
+            Proto.Query.KindOneofCase.SelectSnapshot => Select(query.SelectSnapshot),
             Proto.Query.KindOneofCase.ReadPart => Snapshots.ReadPart(query.ReadPart),
             _ => new Proto.Reply { Refusal = "the servers do not know this kind of query. Upgrade them first" },
         };
@@ -145,6 +145,13 @@ internal sealed class PersistenceStore() : StateMachine<PersistenceState, Proto.
     {
         var previous = write.First - 1;
         return previous == highest || (previous > highest && previous == Snapshots.NewestOf(write.PersistenceId));
+    }
+
+    private Proto.Reply Select(Proto.SnapshotCriteria criteria)
+    {
+        var reply = Snapshots.Select(criteria);
+        reply.DeletedTo = Events.HistoryOf(criteria.PersistenceId)?.DeletedTo ?? 0;
+        return reply;
     }
 
     private void SweepLater()

@@ -208,6 +208,50 @@ public sealed class PluginTests(OnRaft host)
     }
 
     [Fact]
+    public async Task A_recovery_fails_if_another_writer_deletes_the_events_after_the_snapshot_that_it_has_loaded()
+    {
+        var other = await Writer.WithAsync(_system, _id, Events.Numbered(5));
+        await other.SaveAsync("five");
+        var load = new LoadSnapshot(_id, SnapshotSelectionCriteria.Latest, long.MaxValue);
+        await _system.SnapshotStore().Ask<LoadSnapshotResult>(load, Eventually.Patience);
+        await other.PersistEachAsync(Events.Numbered(5, from: 6));
+        await other.SaveAsync("ten");
+        await other.DeleteAsync(10);
+        var inbox = new Inbox(_system);
+        var replay = new ReplayMessages(6, long.MaxValue, long.MaxValue, _id, inbox.Actor);
+
+        _system.Journal().Tell(replay);
+
+        Assert.Contains("were deleted during its recovery", (await inbox.NextAsync<ReplayMessagesFailure>()).Cause.Message);
+
+        // An application may choose the older snapshot although it has deleted the later events.
+        await _system.SnapshotStore().Ask<LoadSnapshotResult>(new LoadSnapshot(_id, new(5), long.MaxValue), Eventually.Patience);
+        _system.Journal().Tell(replay);
+        await inbox.NextAsync<RecoverySuccess>();
+    }
+
+    [Fact]
+    public void The_deletions_of_ids_that_are_never_replayed_are_forgotten()
+    {
+        var seen = new SeenDeletions();
+        for (var id = 0; id <= SeenDeletions.MaxIds; id++)
+        {
+            seen.Note($"{id}", deletedTo: 7);
+        }
+
+        Assert.Null(seen.Take("0"));
+        Assert.Equal(7, seen.Take($"{SeenDeletions.MaxIds}"));
+    }
+
+    [Fact]
+    public async Task A_query_after_an_offset_that_the_store_has_not_reached_fails()
+    {
+        var reading = _system.Queries().EventsByTag("tag", Offset.Sequence(long.MaxValue - 1)).ToListAsync(_system);
+
+        Assert.Contains("would miss new events", (await Assert.ThrowsAsync<InvalidOperationException>(() => reading)).Message);
+    }
+
+    [Fact]
     public async Task A_query_reads_a_page_only_when_there_is_demand()
     {
         var writer = await Writer.WithAsync(_system, _id, Events.Numbered(3 * StoreLimits.PageRows));
