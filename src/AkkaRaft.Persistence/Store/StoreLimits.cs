@@ -30,6 +30,12 @@ internal static class StoreLimits
     /// <summary>More than a table adds to a row, with the numbers in its key and in its value.</summary>
     private const int RowOverhead = 96;
 
+    /// <summary>As many as fit into a batch. Each can conflict, and a reply has the other writer's id for each conflict.</summary>
+    private const int MaxWrites = PageBytes / (2 * RowOverhead);
+
+    /// <summary>Akka's ids of writers have 36 bytes.</summary>
+    private const int MaxWriterBytes = 128;
+
     /// <summary>Leaves room for all later numbers.</summary>
     private const long MaxNumber = long.MaxValue / 2;
 
@@ -68,7 +74,7 @@ internal static class StoreLimits
         }
 
         return WhyInvalidId(write.PersistenceId)
-            ?? WhyInvalidName("the writer's id", write.Writer)
+            ?? WhyInvalidName("the writer's id", write.Writer, MaxWriterBytes)
             ?? FirstOf(write.Events, WhyInvalidContent)
             ?? WhyTooManyRows(StoredBytesOf(write));
     }
@@ -108,8 +114,9 @@ internal static class StoreLimits
 
     private static long RowBytesOf(string name) => RowOverhead + Encoding.UTF8.GetByteCount(name) + name.AsSpan().Count('\0');
 
-    private static string? WhyInvalid(Proto.Writes writes) =>
-        FirstOf(writes.Items, WhyInvalid) ?? WhyTooManyRows(writes.Items.Sum(StoredBytesOf));
+    private static string? WhyInvalid(Proto.Writes writes) => writes.Items.Count > MaxWrites
+        ? $"a command may have {MaxWrites} writes"
+        : FirstOf(writes.Items, WhyInvalid) ?? WhyTooManyRows(writes.Items.Sum(StoredBytesOf));
 
     private static string? WhyInvalid(Proto.ImportedRows rows) => FirstOf(rows.Events, WhyInvalid)
         ?? FirstOf(rows.Highest, key => WhyInvalidId(key.PersistenceId) ?? WhyInvalidNumber("highest number", key.SequenceNr, min: 0))

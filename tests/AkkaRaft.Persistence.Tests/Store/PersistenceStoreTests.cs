@@ -60,6 +60,18 @@ public sealed class PersistenceStoreTests() : RaftTestKit(stateMachine: RaftPers
     }
 
     [Fact]
+    public async Task The_conflicts_of_one_command_cannot_make_a_large_reply()
+    {
+        var write = new Proto.Write { Writer = new string('w', 128), First = 1, Last = 1 };
+
+        var reply = await WriteAsync([.. Enumerable.Repeat(write, 1365)]);
+
+        Assert.InRange(reply.CalculateSize(), 1364 * 128, StoreLimits.PageBytes);
+        await Assert.ThrowsAsync<ProposalRejectedException>(() => WriteAsync([.. Enumerable.Repeat(write, 1366)]));
+        await Assert.ThrowsAsync<ProposalRejectedException>(() => WriteAsync(new Proto.Write(write) { Writer = new string('w', 129) }));
+    }
+
+    [Fact]
     public async Task A_write_whose_reply_is_lost_in_a_failover_is_stored_once_and_is_no_conflict()
     {
         var leader = await AwaitLeader();
