@@ -68,15 +68,17 @@ public sealed class RaftPersistence : IExtension
     /// <summary>Creates an empty store, for <c>Raft.Start</c>, <c>Raft.RestoreAsync</c> or <c>RaftData.InspectBackup</c>.</summary>
     public static ISnapshotStateMachine CreateStateMachine() => new PersistenceStore();
 
+    internal static IList<string> ContactPointsIn(Config config)
+    {
+        var contactPoints = config.GetValue(ContactPointsKey);
+        return contactPoints.GetString() is { Length: > 0 } single
+            ? throw new RaftConfigurationException(ContactPointsKey, $"'{single}'", $"a list is expected, such as [\"{single}\"]")
+            : contactPoints.GetStringList();
+    }
+
     private static RaftClient CreateClient(ActorSystem system, RaftClientSettings settings)
     {
-        var contactPoints = system.Settings.Config.GetValue(ContactPointsKey);
-        if (contactPoints.GetString() is { Length: > 0 } single)
-        {
-            throw new RaftConfigurationException(ContactPointsKey, $"'{single}'", $"a list is expected, such as [\"{single}\"]");
-        }
-
-        var addresses = contactPoints.GetStringList();
+        var addresses = ContactPointsIn(system.Settings.Config);
         try
         {
             return RaftClient.Create(system, settings, addresses);

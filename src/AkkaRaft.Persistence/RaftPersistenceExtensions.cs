@@ -37,7 +37,10 @@ public static class RaftPersistenceExtensions
     /// Adds the journal, the snapshot store and <see cref="RaftReadJournal"/> to a host without a server. The host needs remoting.
     /// </summary>
     /// <param name="akka">The system's builder.</param>
-    /// <param name="configure">Sets the contact points, unless the servers are found through Akka.Cluster.</param>
+    /// <param name="configure">
+    /// Sets the contact points, unless HOCON has them or the servers are found through Akka.Cluster. Those of the host's default client
+    /// are not inherited, because it may belong to other servers.
+    /// </param>
     /// <param name="journalBuilder">Adds event adapters, or Akka's health check of the journal.</param>
     /// <param name="isDefaultPlugin">Whether actors that name no plugins use these.</param>
     /// <remarks>If a setting is invalid, starting the host throws <see cref="RaftStartException"/>.</remarks>
@@ -52,15 +55,28 @@ public static class RaftPersistenceExtensions
         akka.WithRaftClient(RaftPersistence.Name, client =>
         {
             configure(client);
-
-            // A plugin sees only HOCON.
-            if (client.ContactPoints.Count > 0)
-            {
-                var addresses = string.Join(", ", client.ContactPoints.Select(address => address.ToHocon()));
-                akka.AddHocon($"{RaftPersistence.ContactPointsKey} = [{addresses}]", HoconAddMode.Prepend);
-            }
+            ShareContactPoints(akka, client);
         });
         return AddPlugins(akka, journalBuilder, isDefaultPlugin);
+    }
+
+    /// <summary>A plugin sees only HOCON, and the client's health check sees only the options. Both must reach the same servers.</summary>
+    private static void ShareContactPoints(AkkaConfigurationBuilder akka, RaftClientOptions client)
+    {
+        if (client.ContactPoints.Count > 0)
+        {
+            var addresses = string.Join(", ", client.ContactPoints.Select(address => address.ToHocon()));
+            akka.AddHocon($"{RaftPersistence.ContactPointsKey} = [{addresses}]", HoconAddMode.Prepend);
+            return;
+        }
+
+        akka.WithRaftStartCheck(system =>
+        {
+            foreach (var address in RaftPersistence.ContactPointsIn(system.Settings.Config))
+            {
+                client.ContactPoints.Add(address);
+            }
+        });
     }
 
     private static AkkaConfigurationBuilder AddPlugins(

@@ -13,6 +13,9 @@ internal sealed class WriteBatcher(StoreClient store)
     private readonly Queue<Waiting> _waiting = [];
     private bool _isSending;
 
+    /// <summary>Why the last command has failed, or null. A store with a full disk still answers reads.</summary>
+    public Exception? LastFailure { get; private set; }
+
     /// <exception cref="WriteConflictException">The write does not continue its history.</exception>
     public Task WriteAsync(Proto.Write write)
     {
@@ -45,6 +48,8 @@ internal sealed class WriteBatcher(StoreClient store)
             }
             catch (Exception failure)
             {
+                LastFailure = failure;
+
                 // If the client has given up on the cluster, the other writes would only wait for Akka's timeout, which explains nothing.
                 if (failure is not ProposalRejectedException { Reason: RejectionReason.TooLarge or RejectionReason.InvalidCommand })
                 {
@@ -60,6 +65,7 @@ internal sealed class WriteBatcher(StoreClient store)
     {
         var writes = new Proto.Writes { Items = { batch.Select(waiting => waiting.Write) } };
         var reply = await store.ProposeAsync(new Proto.Command { Writes = writes }).ConfigureAwait(false);
+        LastFailure = null;
         foreach (var conflict in reply.Conflicts)
         {
             var loser = batch[conflict.Position];

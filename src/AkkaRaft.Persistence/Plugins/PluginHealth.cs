@@ -19,9 +19,13 @@ internal static class PluginHealth
         deadline.CancelAfter(Patience);
         try
         {
-            await RaftPersistence.Get(system).Store.ReadAsync(new Proto.Read { Stream = Streams.AllEvents }, deadline.Token)
-                .ConfigureAwait(false);
-            return new PersistenceHealthCheckResult(PersistenceHealthStatus.Healthy, "The store has answered a read.");
+            var extension = RaftPersistence.Get(system);
+            await extension.Store.ReadAsync(new Proto.Read { Stream = Streams.AllEvents }, deadline.Token).ConfigureAwait(false);
+
+            // This is only Degraded, because an unhealthy node might never get the request whose write would clear it.
+            return extension.Writes.LastFailure is { } failure
+                ? new PersistenceHealthCheckResult(PersistenceHealthStatus.Degraded, $"The last write failed. {failure.Message}", failure)
+                : new PersistenceHealthCheckResult(PersistenceHealthStatus.Healthy, "The store has answered a read.");
         }
         catch (OperationCanceledException)
         {

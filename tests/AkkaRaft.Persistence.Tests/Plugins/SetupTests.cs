@@ -62,6 +62,34 @@ public sealed class SetupTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Contact_points_in_HOCON_reach_the_health_check_and_a_failed_write_degrades_it()
+    {
+        var hocon = $"akka.persistence.raft.contact-points = [\"{Contact}\"], akka-raft.state-machines.persistence.client.timeout = 5s";
+        await _hosts.StartAsync(0, akka => akka.WithOwnStore(_hosts));
+        var client = await _hosts.StartAsync(
+            1,
+            akka => akka
+                .WithRemoting("127.0.0.1", 0)
+                .WithRaftPersistenceClient(_ => { }, journal => journal.WithHealthCheck())
+                .WithTestSettings(RaftPersistence.JournalId, hocon),
+            Stores.AddHealthChecks);
+        await RaftPersistence.Get(client.System).Client.WhenReadyAsync().WaitAsync(Eventually.Patience);
+        var writer = await Writer.WithAsync(client.System, "ann", "one");
+        Assert.Equal(HealthStatus.Healthy, (await client.HealthAsync("ready")).Status);
+
+        await _hosts.StopAsync(0);
+        await Assert.ThrowsAnyAsync<RaftRequestException>(() => writer.PersistAsync("two"));
+        await _hosts.StartAsync(0, akka => akka.WithOwnStore(_hosts));
+        await RaftPersistence.Get(client.System).Client.WhenReadyAsync().WaitAsync(Eventually.Patience);
+
+        var (status, words) = await client.HealthAsync("journal");
+        Assert.Equal(HealthStatus.Degraded, status);
+        Assert.Contains("The last write failed", words);
+        await Writer.WithAsync(client.System, "bob", "one");
+        Assert.Equal(HealthStatus.Healthy, (await client.HealthAsync("journal")).Status);
+    }
+
+    [Fact]
     public async Task Settings_that_are_appended_later_apply_and_small_frames_work()
     {
         const string own =
