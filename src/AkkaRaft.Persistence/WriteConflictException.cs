@@ -27,9 +27,11 @@ public sealed class WriteConflictException : Exception
     {
         var stored = history.LastWriter.Length > 0 ? $"{history.Highest}, from the writer {history.LastWriter}" : $"{history.Highest}";
         var cause = write.First <= history.Highest
-            ? "Another actor has the same persistence id, or a write from before the last recovery has committed late"
-            : "The store was restored while the actor was running, or the actor has recovered from a snapshot in another store";
+            ? "Another actor has the same persistence id, or a write from before the last recovery has committed late."
+                + " Start the actor again, and make sure that only one runs."
+            : "The store has lost events that the actor knows, probably because it was restored. Start the actor again."
+                + $" If its snapshots are in another store, first delete those above number {history.Highest} there.";
         return $"The writer {write.Writer} cannot store number {write.First} of '{write.PersistenceId}', because the highest number is"
-            + $" {stored}. {cause}. Start the actor again, and make sure that only one runs.";
+            + $" {stored}. {cause}";
     }
 }

@@ -45,6 +45,7 @@ public sealed class Adapter : IEventAdapter
     public object ToJournal(object evt) => evt switch
     {
         Labeled labeled => new Tagged(labeled.Text, labeled.Tags),
+        Versioned("throws") => throw new InvalidOperationException("This adapter is broken."),
         Versioned => new Note("versioned"),
         _ => evt,
     };

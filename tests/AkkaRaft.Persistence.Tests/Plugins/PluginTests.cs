@@ -295,6 +295,16 @@ public sealed class PluginTests(OnRaft host)
     }
 
     [Fact]
+    public async Task An_adapter_that_throws_stops_its_actor_and_uses_no_number()
+    {
+        var writer = await Writer.StartAsync(_system, _id);
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => writer.PersistAsync(new Versioned("throws")));
+
+        Assert.Equal(1, await (await Writer.StartAsync(_system, _id)).PersistAsync("one"));
+    }
+
+    [Fact]
     public void Another_kind_of_offset_is_refused() => Assert.Contains(
         "Use Sequence, FromEnd or NoOffset",
         Assert.Throws<ArgumentException>(() => _system.Queries().AllEvents(Offset.TimeBasedUuid(Guid.NewGuid()))).Message);

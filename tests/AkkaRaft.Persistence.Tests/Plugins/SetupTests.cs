@@ -144,6 +144,23 @@ public sealed class SetupTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_actor_with_a_later_snapshot_in_another_store_continues_once_that_is_deleted()
+    {
+        var host = await _hosts.StartAsync(0, akka => akka
+            .WithOwnStore(_hosts)
+            .AddHocon("akka.persistence.snapshot-store.plugin = akka.persistence.snapshot-store.inmem", HoconAddMode.Prepend));
+        await Writer.WithAsync(host.System, "ann", "one");
+        var later = new SnapshotMetadata("ann", 10, DateTime.UtcNow);
+        await host.System.SnapshotStore().Ask(new SaveSnapshot(later, "state"), Eventually.Patience);
+
+        var conflict = await Assert.ThrowsAsync<WriteConflictException>(() => Writer.WithAsync(host.System, "ann", "eleven"));
+
+        Assert.Contains("first delete those above number 1 there", conflict.Message);
+        await host.System.SnapshotStore().Ask(new DeleteSnapshot(later), Eventually.Patience);
+        await Writer.WithAsync(host.System, "ann", "two");
+    }
+
+    [Fact]
     public async Task The_plugins_can_be_added_without_becoming_the_default_and_next_to_another_state_machine()
     {
         var host = await _hosts.StartAsync(0, akka => akka
