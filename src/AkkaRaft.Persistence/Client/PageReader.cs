@@ -15,10 +15,10 @@ internal sealed class PageReader(StoreClient store, Proto.Read read, bool isLive
     /// <summary>Whether the last page has reached the newest event.</summary>
     public bool HasCaughtUp => read.After >= _end;
 
-    /// <summary>Up to which number the caller knows that events are deleted. If it is null, the first page tells.</summary>
-    public long? KnownDeletedTo { get; set; }
+    /// <summary>For a recovery: up to which number events were deleted when it selected its snapshot, if that is known.</summary>
+    public long? DeletedAtSelection { get; set; }
 
-    /// <summary>Whether further events were deleted before this reader had seen them.</summary>
+    /// <summary>Whether a deletion has left a hole in a recovery.</summary>
     public bool WasOvertaken { get; private set; }
 
     /// <summary>Returns a reader of a whole stream after an offset.</summary>
@@ -49,8 +49,7 @@ internal sealed class PageReader(StoreClient store, Proto.Read read, bool isLive
     {
         var page = await store.ReadAsync(read, cancellation).ConfigureAwait(false);
         ThrowIfItCouldMissEvents(page);
-        KnownDeletedTo ??= page.DeletedTo;
-        WasOvertaken |= page.DeletedTo > KnownDeletedTo && page.DeletedTo > read.After;
+        WasOvertaken |= HasHole(page);
         _end = page.End;
         _history = store.Raft.History;
         read.After = page.Position;
@@ -71,6 +70,17 @@ internal sealed class PageReader(StoreClient store, Proto.Read read, bool isLive
         }
 
         return page.Events;
+    }
+
+    /// <summary>
+    /// Deleted events before the first page are usually no hole, because a second attempt would lack them too. They are one if the deletion
+    /// is new, and there is a later snapshot that a second attempt would load.
+    /// </summary>
+    private bool HasHole(Proto.Page page)
+    {
+        var isFirstPage = _end is null;
+        var hasMissedSnapshot = page.DeletedTo > DeletedAtSelection && page.NewestSnapshot > read.After;
+        return page.DeletedTo > read.After && (!isFirstPage || hasMissedSnapshot);
     }
 
     /// <summary>

@@ -3,8 +3,8 @@ using System.Collections.Concurrent;
 namespace AkkaRaft.Persistence.Client;
 
 /// <summary>
-/// Remembers how far an id's events were deleted when its recovery selected a snapshot. If the replay then finds more deleted, another
-/// writer has moved on, and the recovery would have a hole. Earlier deletions are the application's own decision. Thread-safe.
+/// Remembers how far an id's events were deleted when its recovery selected a snapshot. The replay can then tell whether another writer
+/// has moved on meanwhile. Earlier deletions are the application's own decision. Thread-safe.
 /// </summary>
 internal sealed class SeenDeletions
 {

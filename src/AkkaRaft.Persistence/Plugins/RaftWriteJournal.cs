@@ -41,7 +41,7 @@ internal sealed class RaftWriteJournal : AsyncWriteJournal
     {
         var store = Extension.Store;
         var reader = PageReader.OfId(store, persistenceId, fromSequenceNr, toSequenceNr, max);
-        reader.KnownDeletedTo = store.Deletions.Take(persistenceId);
+        reader.DeletedAtSelection = store.Deletions.Take(persistenceId);
         while (!reader.IsDone)
         {
             var events = await reader.NextAsync(CancellationToken.None).ConfigureAwait(false);
@@ -89,7 +89,7 @@ internal sealed class RaftWriteJournal : AsyncWriteJournal
         return _calls.RunAsync(persistenceId, () => Extension.Store.ProposeAsync(new Proto.Command { DeleteEvents = delete }));
     }
 
-    /// <summary>Sends one write after the other. After a failure, the next one could continue another writer's events, so it stops.</summary>
+    /// <summary>Sends writes one by one, and stops at a failure: the next one could continue another writer's events.</summary>
     private static async Task SendAsync(IEnumerable<Proto.Write> writes, RaftPersistence extension, CancellationToken cancellation)
     {
         foreach (var write in Combine(writes, extension.Store.PageBytes))

@@ -92,7 +92,7 @@ internal sealed class PersistenceStore() : StateMachine<PersistenceState, Proto.
 
         return query.KindCase switch
         {
-            Proto.Query.KindOneofCase.Read => new Proto.Reply { Page = Events.Read(state, query.Read) },
+            Proto.Query.KindOneofCase.Read => new Proto.Reply { Page = Read(state, query.Read) },
             Proto.Query.KindOneofCase.SelectSnapshot => Select(query.SelectSnapshot),
             Proto.Query.KindOneofCase.ReadPart => Snapshots.ReadPart(query.ReadPart),
             _ => new Proto.Reply { Refusal = "the servers do not know this kind of query. Upgrade them first" },
@@ -145,6 +145,17 @@ internal sealed class PersistenceStore() : StateMachine<PersistenceState, Proto.
     {
         var previous = write.First - 1;
         return previous == highest || (previous > highest && previous == Snapshots.NewestOf(write.PersistenceId));
+    }
+
+    private Proto.Page Read(PersistenceState state, Proto.Read read)
+    {
+        var page = Events.Read(state, read);
+        if (read.MaxCount > 0 && page.DeletedTo > read.After)
+        {
+            page.NewestSnapshot = Snapshots.NewestOf(read.PersistenceId);
+        }
+
+        return page;
     }
 
     private Proto.Reply Select(Proto.SnapshotCriteria criteria)

@@ -231,6 +231,20 @@ public sealed class PluginTests(OnRaft host)
     }
 
     [Fact]
+    public async Task A_recovery_continues_if_the_actor_before_it_has_just_deleted_events_without_a_snapshot()
+    {
+        var earlier = await Writer.WithAsync(_system, _id, Events.Numbered(5));
+        await _system.SnapshotStore().Ask(new LoadSnapshot(_id, SnapshotSelectionCriteria.Latest, long.MaxValue), Eventually.Patience);
+        await earlier.DeleteAsync(4);
+        var inbox = new Inbox(_system);
+
+        _system.Journal().Tell(new ReplayMessages(1, long.MaxValue, long.MaxValue, _id, inbox.Actor));
+
+        Assert.Equal("event 5", (await inbox.NextAsync<ReplayedMessage>()).Persistent.Payload);
+        await inbox.NextAsync<RecoverySuccess>();
+    }
+
+    [Fact]
     public void The_deletions_of_ids_that_are_never_replayed_are_forgotten()
     {
         var seen = new SeenDeletions();
@@ -249,6 +263,20 @@ public sealed class PluginTests(OnRaft host)
         var reading = _system.Queries().EventsByTag("tag", Offset.Sequence(long.MaxValue - 1)).ToListAsync(_system);
 
         Assert.Contains("would miss new events", (await Assert.ThrowsAsync<InvalidOperationException>(() => reading)).Message);
+    }
+
+    /// <summary>This is not in the contract, because Akka.Persistence.Sql 1.5.73 may fill its last page with later events.</summary>
+    [Fact]
+    public async Task A_current_query_ends_with_the_events_that_existed_at_its_start()
+    {
+        var count = 3 * StoreLimits.PageRows - 10;
+        var writer = await Writer.WithAsync(_system, _id, [.. Enumerable.Repeat(new Labeled("early", [_id]), count)]);
+        var events = _system.Queries().CurrentEventsByTag(_id, Offset.NoOffset()).Open(_system);
+        await events.NextAsync();
+
+        await writer.PersistAsync(new Labeled("late", [_id]));
+
+        Assert.Equal(count - 1, (await events.RestAsync()).Count);
     }
 
     [Fact]
