@@ -9,9 +9,22 @@ namespace AkkaRaft.Persistence.Client;
 /// <remarks>The queue has at most one write for each persistence id, and an outage empties it after the client's timeout.</remarks>
 internal sealed class WriteBatcher(StoreClient store)
 {
+    /// <summary>A batch with fewer writes means a light load, which should never wait.</summary>
+    private const int MinBusyBatch = 8;
+
+    /// <summary>A larger batch would save little, and leave the servers idle while it is gathered.</summary>
+    private const int MaxGathered = 128;
+
+    /// <summary>About the time of a command, so gathering at most doubles the time of a write.</summary>
+    private static readonly TimeSpan MaxGatherTime = TimeSpan.FromMilliseconds(4);
+
     private readonly Lock _gate = new();
     private readonly Queue<Waiting> _waiting = [];
     private bool _isSending;
+
+    /// <summary>Completes when <see cref="_expected"/> writes are waiting.</summary>
+    private TaskCompletionSource? _gathered;
+    private int _expected;
 
     /// <summary>Why the last command has failed, or null. A store with a full disk still answers reads.</summary>
     public Exception? LastFailure { get; private set; }
@@ -33,6 +46,11 @@ internal sealed class WriteBatcher(StoreClient store)
     {
         using var scope = _gate.EnterScope();
         _waiting.Enqueue(waiting);
+        if (_waiting.Count >= _expected)
+        {
+            _gathered?.TrySetResult();
+        }
+
         var wasSending = _isSending;
         _isSending = true;
         return !wasSending;
@@ -72,7 +90,22 @@ internal sealed class WriteBatcher(StoreClient store)
             loser.Outcome.SetException(new WriteConflictException(loser.Write, conflict.History));
         }
 
+        var gathered = ExpectReturnOf(batch.Count);
         batch.ForEach(waiting => waiting.Outcome.TrySetResult());
+        await gathered.WaitAsync(MaxGatherTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>
+    /// Returns a task that completes when three quarters of the busy actors have a write waiting. Actors whose events are confirmed often
+    /// write again at once. If nothing waited for them, they would come back in ever smaller batches.
+    /// </summary>
+    private Task ExpectReturnOf(int confirmed)
+    {
+        using var scope = _gate.EnterScope();
+        _expected = Math.Min((confirmed + _waiting.Count) * 3 / 4, MaxGathered);
+        var isWorthWaiting = confirmed >= MinBusyBatch && _waiting.Count < _expected;
+        _gathered = isWorthWaiting ? new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously) : null;
+        return _gathered?.Task ?? Task.CompletedTask;
     }
 
     /// <summary>Takes the writes for the next command. A large write is sent alone. If there are none, sending ends.</summary>

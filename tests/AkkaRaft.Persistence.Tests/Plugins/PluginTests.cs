@@ -91,6 +91,18 @@ public sealed class PluginTests(OnRaft host)
     }
 
     [Fact]
+    public async Task Busy_actors_share_commands_and_a_last_write_does_not_wait_for_them_to_return()
+    {
+        var writers = await Task.WhenAll(Enumerable.Range(0, 1_000).Select(number => Writer.StartAsync(_system, $"{_id} {number}")));
+        var before = (await StatusAsync()).CommitIndex.Value;
+
+        await Task.WhenAll(writers.Select(writer => writer.PersistAsync("one")));
+
+        Assert.InRange((await StatusAsync()).CommitIndex.Value - before, 2, writers.Length - 1);
+        Assert.Equal(2, await writers[0].PersistAsync("two"));
+    }
+
+    [Fact]
     public async Task The_largest_event_can_be_read_and_a_larger_one_is_rejected_with_the_setting_to_raise()
     {
         var largest = new byte[Store.MaxWriteBytes - 150];
