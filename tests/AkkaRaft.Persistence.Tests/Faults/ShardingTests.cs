@@ -81,6 +81,23 @@ public sealed class ShardingTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Remembered_entities_start_by_themselves_after_an_outage_that_has_failed_the_recoveries_of_Sharding()
+    {
+        await Task.WhenAll(StartAsync(0, after: akka => WithCounters(akka, StateStoreMode.DData)), StartAsync(1), StartAsync(2));
+        await AddAsync("ann");
+        await _hosts.KillAsync(0, 1, 2);
+        _recoveries.Clear();
+
+        const string impatient = "akka-raft.state-machines.persistence.client.timeout = 3s";
+        var alone = await StartAsync(0, after: akka => WithCounters(akka.AddHocon(impatient, HoconAddMode.Prepend), StateStoreMode.DData));
+        await alone.PrintsAsync("Persistence failure when replaying events");
+        await StartAsync(1);
+
+        await Eventually.IsTrueAsync("the entity to start", () => _recoveries.ContainsKey("ann"));
+        Assert.Equal(2, await AddAsync("ann"));
+    }
+
+    [Fact]
     public async Task A_durable_queue_delivers_its_unconfirmed_message_after_a_restart()
     {
         // The queue deletes its events after each snapshot. Its serializer is in Akka.Cluster.
