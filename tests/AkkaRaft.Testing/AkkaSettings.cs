@@ -50,7 +50,9 @@ public static class AkkaSettings
         // Actors.
         Refused("akka.actor.serialize-creators", "on"),
         Refused("akka.actor.serialize-messages", "on"),
-        new("short timeouts", "akka.actor { ask-timeout = 1ms, creation-timeout = 1s, unstarted-push-timeout = 1s }"),
+
+        // Akka.Remote 1.5.75 starts its own transport within ask-timeout. ApplicationLimitsTests has 1 ms, without remoting.
+        new("short timeouts", "akka.actor { ask-timeout = 1s, creation-timeout = 1s, unstarted-push-timeout = 1s }"),
         Refused("akka.actor.ask-timeout", "5 sec"),
         new("strict guardian and serialization", """
             akka.actor.guardian-supervisor-strategy = "Akka.Actor.StoppingSupervisorStrategy"
