@@ -84,7 +84,7 @@ public static class RaftPersistenceExtensions
     {
         if (isDefaultPlugin)
         {
-            // These are no defaults: they would give way to Akka's own, which is a journal in memory.
+            // Prepend these. As defaults, they would give way to Akka's own default, which is a journal in memory.
             var plugins = ConfigurationFactory.ParseString(
                 $"""
                 akka.persistence.journal.plugin = "{RaftPersistence.JournalId}"

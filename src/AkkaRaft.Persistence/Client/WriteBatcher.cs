@@ -15,7 +15,7 @@ internal sealed class WriteBatcher(StoreClient store)
     /// <summary>A larger batch would save little, and leave the servers idle while it is gathered.</summary>
     private const int MaxGathered = 128;
 
-    /// <summary>About the time of a command, so gathering at most doubles the time of a write.</summary>
+    /// <summary>The longest wait for a fuller batch. It is about the time of one command in the benchmark.</summary>
     private static readonly TimeSpan MaxGatherTime = TimeSpan.FromMilliseconds(4);
 
     private readonly Lock _gate = new();
@@ -92,6 +92,8 @@ internal sealed class WriteBatcher(StoreClient store)
 
         var gathered = ExpectReturnOf(batch.Count);
         batch.ForEach(waiting => waiting.Outcome.TrySetResult());
+
+        // After a timeout, the next command takes the writes that have arrived so far.
         await gathered.WaitAsync(MaxGatherTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 

@@ -9,6 +9,7 @@ internal sealed class PluginOptions() : JournalOptions(isDefault: false)
 {
     public override string Identifier { get; set; } = "raft";
 
+    /// <summary>A placeholder that the journal ignores. Its real defaults must give way to later HOCON, and these would not.</summary>
     protected override Config InternalDefaultConfig => ConfigurationFactory.ParseString("auto-initialize = on");
 
     /// <summary>Sets nothing. The base class would overwrite the application's <c>serializer</c>.</summary>

@@ -5,7 +5,7 @@ namespace AkkaRaft.Persistence.Store;
 /// <summary>The tables of the snapshot store. A snapshot is uploaded in parts, and its last part makes it visible.</summary>
 internal sealed class SnapshotTables(IStateMachineContext context)
 {
-    /// <summary>How long an upload may wait for its next part. Its sender gives up much earlier.</summary>
+    /// <summary>How long an upload may wait for its next part. By default, its sender gives up much earlier.</summary>
     public static readonly TimeSpan UploadTimeout = TimeSpan.FromMinutes(5);
 
     /// <summary>Each value is a <see cref="Proto.Snapshot"/>.</summary>
