@@ -133,10 +133,13 @@ public sealed class RegionCommandTests
         Assert.Contains(node, await OutputAsync("member list --group 0"));
         Assert.Contains($"{node}.", await OutputAsync($"transfer {node} --region orders --group 0"));
         Assert.Contains("group 2: Version 1", await OutputAsync("activate 1 --region orders"));
+        Assert.Contains(node, (await shops.AskAsync("groups", "--region", "orders")).Output);
 
         await AssertRefusedAsync("status", ExitCodes.WrongUse, "only regions: orders", "--region");
         await AssertRefusedAsync("status --name orders", ExitCodes.WrongUse, "is a region", "--region");
         await AssertRefusedAsync("groups ordres", ExitCodes.WrongUse, "no region named 'ordres'", "It runs: orders");
+        await AssertRefusedAsync("groups --region ordres --remove-node x", ExitCodes.WrongUse, "no region named 'ordres'");
+        await AssertRefusedAsync("groups orders --region orders", ExitCodes.WrongUse, "only once");
         await AssertRefusedAsync("log --region orders --group 0 --entity a", ExitCodes.WrongUse, "not both");
         await AssertRefusedAsync($"log --entity {new string('a', 1025)}", ExitCodes.WrongUse, "up to 1024 bytes");
         await AssertRefusedAsync("log data --region orders --group 0", ExitCodes.WrongUse, "running node");

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using System.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Node.Commands.Common;
@@ -19,6 +20,7 @@ internal static class GroupsCommand
     {
         var region = Parameters.OptionalText("REGION", "The name that the application passes to WithRaftRegion. Default: all of the host.")
             .NotEmpty();
+        var regionOption = Parameters.TextOption(RegionChoice.RegionOption, "The same as REGION, as the other commands take it.");
         var all = Parameters.Flag("--all", "List all groups, and not only those with a problem or a move.");
         var remove = Parameters.TextOption(
             "--remove-node", "Move all replicas off the node with this id, which may be running or gone. Exits with 0 once it has none.");
@@ -27,16 +29,20 @@ internal static class GroupsCommand
             "Give up the nodes with these ids, separated by commas. Groups without a majority go on from a survivor, and may lose writes.");
         var accepted = Parameters.Flag("--i-accept-data-loss", "Confirm --recover-without.");
         const string description = "Shows the placement, leaders and problems of regions. Exits with 1 if a group has a problem.";
-        return ClientCall.Define("groups", description, [region, all, remove, lost, accepted], ChooseAsync, needsStateMachine: false)
+        Symbol[] parameters = [region, regionOption, all, remove, lost, accepted];
+        return ClientCall.Define("groups", description, parameters, ChooseAsync, needsStateMachine: false)
             .Excludes("a recovery removes its nodes itself", remove, lost)
+            .Refuses(result => HasArgument(result) && result.IsGiven(regionOption), "Name the region only once.")
             .Refuses(
-                result => result.GetResult(region) is not { Tokens.Count: > 0 } && (result.IsGiven(remove) || result.IsGiven(lost)),
+                result => !HasArgument(result) && !result.IsGiven(regionOption) && (result.IsGiven(remove) || result.IsGiven(lost)),
                 "Name the region. A node has another id in each.")
             .Refuses(
                 result => result.IsGiven(lost) && !result.IsGiven(accepted),
                 $"A recovery loses the writes that only those nodes had, and they can never return. To go on, add {accepted.Name}.");
 
-        Task ChooseAsync(ClientCall call) => (call.Get(region), call.Get(lost), call.Get(remove)) switch
+        bool HasArgument(CommandResult result) => result.GetResult(region) is { Tokens.Count: > 0 };
+
+        Task ChooseAsync(ClientCall call) => (call.Get(region) ?? call.Get(regionOption), call.Get(lost), call.Get(remove)) switch
         {
             (null, _, _) => ShowEachAsync(call, call.Get(all)),
             (var name, { } nodes, _) => RecoverAsync(call, name, nodes),
