@@ -45,7 +45,20 @@ internal static class RecordCommand
 
         await RecordRegionAsync(release, HostCluster.Sqlite);
         await RecordRegionAsync(release, HostCluster.RaftLog);
+        await RecordRowsAsync(release);
         Console.WriteLine($"Recorded {release.Folder}.");
+    }
+
+    private static async Task RecordRowsAsync(Release release)
+    {
+        await using var host = new RowsHost();
+        await host.StartAsync();
+        await host.AddAsync("ann");
+        await host.TakeSnapshotsAsync();
+        await host.AddAsync("bob");
+        await host.BackUpAsync(release);
+        await host.StopAsync();
+        await ZipFile.CreateFromDirectoryAsync(host.Directory, release.RowsData);
     }
 
     private static async Task RecordRegionAsync(Release release, string journal)

@@ -78,4 +78,29 @@ public sealed class RecordedDataTests
 
         Assert.Equal(["ann", "bob"], await nodes.ReadAsync(0));
     }
+
+    [Theory]
+    [MemberData(nameof(Versions))]
+    public async Task A_host_opens_the_rows_and_the_events_of_a_release_and_keeps_writing(string version)
+    {
+        await using var host = new RowsHost();
+        await ZipFile.ExtractToDirectoryAsync(new Release(version).RowsData, host.Directory);
+        Assert.Equal(2, Directory.GetDirectories(host.Directory, "*.rows", SearchOption.AllDirectories).Length);
+
+        await host.StartAsync();
+        await host.AddAsync("cy");
+
+        await host.AssertHasAsync("ann", "bob", "cy");
+    }
+
+    [Theory]
+    [MemberData(nameof(Versions))]
+    public async Task A_host_restores_the_rows_and_the_events_of_a_release(string version)
+    {
+        await using var host = new RowsHost();
+
+        await host.StartAsync(restoreFrom: new Release(version));
+
+        await host.AssertHasAsync("ann", "bob");
+    }
 }

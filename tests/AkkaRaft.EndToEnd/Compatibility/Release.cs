@@ -19,6 +19,9 @@ internal sealed class Release(string version)
 
     public string RegionBackup => Backup("region");
 
+    /// <summary>The directories of a <see cref="RowsHost"/>.</summary>
+    public string RowsData => Data("rows", "sqlite");
+
     public string RegionData(string journal, int node) => Data($"region-node{node + 1}", journal);
 
     public string Data(string machine, string journal) => Path.Combine(Folder, $"{machine}-{journal}.zip");
