@@ -37,6 +37,7 @@ jobs:
           name: logs
           path: |
             artifacts/logs
+            artifacts/soak
             artifacts/test-results
 
   default-lane:

@@ -51,4 +51,5 @@ jobs:
           name: logs-${{ matrix.part }}
           path: |
             artifacts/logs
+            artifacts/soak
             artifacts/test-results

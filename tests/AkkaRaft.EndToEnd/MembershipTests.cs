@@ -2,7 +2,6 @@ using System.Text.Json;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.EndToEnd.Replacement;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Testing;
 
@@ -19,7 +18,7 @@ public sealed class MembershipTests
         await ClusterChecks.LeaderAsync(cluster);
         await cluster.SetAsync("colour", "blue");
         var joining = cluster.StartJoiningNode();
-        await RollingReplacement.AwaitWaitingAsync(cluster, joining);
+        await MemberChanges.AwaitWaitingAsync(cluster, joining);
         var address = ContactPoint.ShortName(cluster.Nodes[joining].Contact);
 
         (await MemberAsync(cluster, "add", "node4", $"127.0.0.1:{Ports.Free(1)[0]}")).AssertRefused(1, "no server answers at");
@@ -41,9 +40,9 @@ public sealed class MembershipTests
         await using var cluster = TestCluster.Start(overrides: "akka-raft.snapshot-entries = 20");
         await ClusterChecks.LeaderAsync(cluster);
         var joining = cluster.StartJoiningNode();
-        await RollingReplacement.AwaitWaitingAsync(cluster, joining);
+        await MemberChanges.AwaitWaitingAsync(cluster, joining);
         var id = new ServerId(cluster.Nodes[joining].Name);
-        await RollingReplacement.ChangeAsync(cluster, RollingReplacement.Adding(cluster, joining, asLearner: true));
+        await MemberChanges.ChangeAsync(cluster, MemberChanges.Adding(cluster, joining, asLearner: true));
         cluster.Pause(joining);
         for (var write = 0; write < 100; write++)
         {
@@ -53,9 +52,9 @@ public sealed class MembershipTests
         await Eventually.IsTrueAsync("the log to be cut", async () =>
             (await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact))?.SnapshotIndex.Value >= 60);
         cluster.Resume(joining);
-        await RollingReplacement.ChangeAsync(cluster, new PromoteMember(id));
+        await MemberChanges.ChangeAsync(cluster, new PromoteMember(id));
 
-        await RollingReplacement.AwaitVoterAsync(cluster, id);
+        await MemberChanges.AwaitVoterAsync(cluster, id);
         await ClusterChecks.AssertNodesAgreeAsync(cluster);
         var status = await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[joining].Contact);
         Assert.True(status!.SnapshotIndex.Value > 0, "It got there without a snapshot.");
@@ -80,7 +79,7 @@ public sealed class MembershipTests
 
     private static Task<CommandLineRun> MemberAsync(TestCluster cluster, string verb, params string[] arguments) =>
         CommandLineRun.RunAsync(
-            ["member", verb, .. arguments, "--contact", .. cluster.Present.Select(node => ContactPoint.ShortName(node.Contact))]);
+            ["member", verb, .. arguments, "--contact", .. cluster.Nodes.Select(node => ContactPoint.ShortName(node.Contact))]);
 
     private static void AssertDone(CommandLineRun run) => Assert.True(run.ExitCode == 0, run.Error);
 

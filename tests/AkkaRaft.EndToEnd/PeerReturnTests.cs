@@ -1,8 +1,7 @@
 using System.Diagnostics;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.EndToEnd.Links;
-using AkkaRaft.EndToEnd.Network;
 using AkkaRaft.Testing;
+using AkkaRaft.Testing.Network;
 using Xunit.Abstractions;
 
 namespace AkkaRaft.EndToEnd;
@@ -72,23 +71,6 @@ public sealed class PeerReturnTests(ITestOutputHelper output)
 
         Task WaitsForAsync(int members) => Eventually.IsTrueAsync(
             $"node1 to wait for {members} members", async () => (await StatusAsync(cluster, 0))?.Formation?.Unresponsive.Count == members);
-    }
-
-    /// <summary>Orders in which nodes stayed cut off for minutes, with their connections established, until they were restarted.</summary>
-    [Fact]
-    public async Task No_node_stays_cut_off_when_others_are_stopped_and_killed_around_it()
-    {
-        await using var cluster = TestCluster.Start();
-        await ClusterChecks.LeaderAsync(cluster);
-        await using var watch = new LinkWatch(cluster);
-        var campaign = new LinkCampaign(cluster, watch, new Random(7));
-        for (var order = 0; order < 6; order++)
-        {
-            await campaign.RunAsync(order);
-        }
-
-        output.WriteLine($"Not heard for {watch.Worst.Time.TotalMilliseconds:0} ms at most.");
-        await ClusterChecks.AssertNodesAgreeAsync(cluster);
     }
 
     private static Task AwaitCaughtUpAsync(TestCluster cluster, int node, int with) => Eventually.IsTrueAsync(

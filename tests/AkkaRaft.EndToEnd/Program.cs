@@ -1,3 +1,14 @@
-using AkkaRaft.EndToEnd.Chaos;
+using System.CommandLine;
+using AkkaRaft.EndToEnd.Compatibility;
+using AkkaRaft.EndToEnd.Effects;
+using AkkaRaft.EndToEnd.PowerLoss;
+using AkkaRaft.EndToEnd.Regions;
+using AkkaRaft.EndToEnd.Tables;
 
-return await ChaosCommand.RunAsync(args);
+var command = new RootCommand("Tools for contributors, and the hosts that the end-to-end tests start.")
+{
+    PowerLossCommand.Create(), RecordCommand.Create(), AlarmHostCommand.Create(), WebHostCommand.Create(), WarehouseHostCommand.Create(),
+};
+
+// The hosts handle signals themselves.
+return await command.Parse(args).InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null });

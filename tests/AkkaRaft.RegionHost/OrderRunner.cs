@@ -36,8 +36,6 @@ internal sealed class OrderRunner(ActorSystem system, HostSettings settings)
                 return await Region.StatusAsync();
             case AddOne add:
                 return await AddAsync(add.Entity);
-            case ReadCount read:
-                return await Region.QueryAsync(read.Entity, new Count());
             case SumCounts:
                 var counts = Enumerable.Range(0, settings.Entities).Select(number => Region.QueryAsync($"{number}", new Count()));
                 return (await Task.WhenAll(counts)).Sum();
@@ -49,9 +47,6 @@ internal sealed class OrderRunner(ActorSystem system, HostSettings settings)
                 return SentMessages();
             case AwaitReady:
                 await (settings.UsesSharding ? AwaitClusterAsync(settings.Seeds.Count) : Region.WhenReadyAsync());
-                break;
-            case RemoveNode remove:
-                await Region.RemoveNodeAsync(remove.Node);
                 break;
             case LeaveCluster leave:
                 await LeaveAsync(leave);

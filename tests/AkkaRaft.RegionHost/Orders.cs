@@ -31,8 +31,8 @@ public sealed record HostSettings(int Port, IReadOnlyList<int> Seeds, string Fol
 }
 
 /// <summary>A line of a host's standard input. Orders run at the same time, and each gets an <see cref="Outcome"/> with its id.</summary>
-[JsonDerivedType(typeof(AwaitReady), "ready"), JsonDerivedType(typeof(GetStatus), "status"), JsonDerivedType(typeof(RemoveNode), "remove")]
-[JsonDerivedType(typeof(AddOne), "add"), JsonDerivedType(typeof(ReadCount), "read"), JsonDerivedType(typeof(RunLoad), "load")]
+[JsonDerivedType(typeof(AwaitReady), "ready"), JsonDerivedType(typeof(GetStatus), "status")]
+[JsonDerivedType(typeof(AddOne), "add"), JsonDerivedType(typeof(RunLoad), "load")]
 [JsonDerivedType(typeof(SetApplyWait), "wait"), JsonDerivedType(typeof(SetHang), "hang"), JsonDerivedType(typeof(KillAndTime), "kill")]
 [JsonDerivedType(typeof(CountMessages), "messages"), JsonDerivedType(typeof(TouchAllGroups), "touch")]
 [JsonDerivedType(typeof(LeaveCluster), "leave"), JsonDerivedType(typeof(TouchAllEntities), "fill")]
@@ -47,8 +47,6 @@ public sealed record AwaitReady : Order;
 /// <summary>Returns a <see cref="RegionStatus"/>.</summary>
 public sealed record GetStatus : Order;
 
-public sealed record RemoveNode(string Node) : Order;
-
 /// <summary>
 /// Makes the host leave its Akka.Cluster, or downs it, once <c>Members</c> are up. While it shuts down, it logs how many groups it leads.
 /// </summary>
@@ -56,8 +54,6 @@ public sealed record LeaveCluster(int Members, bool IsDowned) : Order;
 
 /// <summary>Returns the entity's new count.</summary>
 public sealed record AddOne(string Entity) : Order;
-
-public sealed record ReadCount(string Entity) : Order;
 
 /// <summary>Returns the sum of the counts of all <see cref="HostSettings.Entities"/>, which is the number of applied commands.</summary>
 public sealed record SumCounts : Order;

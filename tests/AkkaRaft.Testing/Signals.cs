@@ -18,6 +18,12 @@ public static class Signals
     /// <summary>Ends a process at once (SIGKILL), and does not wait for it.</summary>
     public static void Kill(int process) => ProcessSignals.Send(process, KillNumber);
 
+    /// <summary>Freezes a process (SIGSTOP).</summary>
+    public static void Pause(int process) => ProcessSignals.Pause(process);
+
+    /// <summary>Lets a frozen process continue (SIGCONT).</summary>
+    public static void Resume(int process) => ProcessSignals.Resume(process);
+
     /// <summary>Asks a process to end, as a service manager does (SIGTERM).</summary>
     public static void Terminate(int process) => ProcessSignals.Send(process, TerminateNumber);
 }

@@ -1,5 +1,4 @@
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.EndToEnd.Replacement;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Disks;
@@ -31,8 +30,8 @@ public sealed class DamagedSnapshotTests
         }
 
         var joining = cluster.StartJoiningNode();
-        await RollingReplacement.AwaitWaitingAsync(cluster, joining);
-        await RollingReplacement.AddAsync(cluster, joining);
+        await MemberChanges.AwaitWaitingAsync(cluster, joining);
+        await MemberChanges.AddAsync(cluster, joining);
         await ClusterChecks.AssertNodesAgreeAsync(cluster);
 
         var follower = await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[joining].Contact);

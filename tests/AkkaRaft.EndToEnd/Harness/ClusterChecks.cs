@@ -8,7 +8,7 @@ internal static class ClusterChecks
     /// <summary>Makes all nodes compute a digest at one new entry, and asserts that the digests are equal.</summary>
     public static async Task AssertNodesAgreeAsync(TestCluster cluster)
     {
-        var statuses = await CompareStatesAsync(cluster.Client, [.. cluster.Present.Select(node => node.Contact)]);
+        var statuses = await CompareStatesAsync(cluster.Client, [.. cluster.Nodes.Select(node => node.Contact)]);
         var digests = statuses.Select(status => status.Digest).Distinct().ToList();
         Assert.True(digests.Count == 1, $"At index {statuses[0].DigestIndex} the digests differ: {string.Join(", ", digests)}.");
     }
@@ -100,11 +100,11 @@ internal static class ClusterChecks
     /// <summary>The place of the leader that a majority follows, or null when there is none or too few nodes answer.</summary>
     public static async Task<int?> TryLeaderAsync(TestCluster cluster)
     {
-        var statuses = await Task.WhenAll(cluster.Present.Select(node => TryStatusAsync(cluster, node.Contact)));
+        var statuses = await Task.WhenAll(cluster.Nodes.Select(node => TryStatusAsync(cluster, node.Contact)));
         var followed = statuses
             .Where(status => status?.Leader is not null)
             .GroupBy(status => (status!.Term, status.Leader!.Value))
-            .FirstOrDefault(group => group.Count() > cluster.Present.Count / 2);
+            .FirstOrDefault(group => group.Count() > cluster.Nodes.Count / 2);
         return followed is null ? null : cluster.Nodes.Index().First(node => node.Item.Name == followed.Key.Value.Value).Index;
     }
 }

@@ -9,9 +9,9 @@ public sealed class SlowestFirst : ITestCollectionOrderer
 {
     private static readonly string[] Slowest =
     [
-        "ThrowingTests", "PatroniTests", "PackagesTests", "KilledLeadersTests",
+        "PatroniTests", "PackagesTests", "KilledLeadersTests",
         "CrashPointTests", nameof(KillNineTests), nameof(SnapshotTests), nameof(TlsTests), "PowerLossTests", nameof(DisasterTests),
-        nameof(SessionTests), nameof(MembershipTests), nameof(ReplacementTests), nameof(PeerReturnTests), nameof(PostgresTests),
+        nameof(SessionTests), nameof(MembershipTests), nameof(PeerReturnTests), nameof(PostgresTests),
     ];
 
     /// <inheritdoc />

@@ -3,6 +3,7 @@ using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Testing;
+using AkkaRaft.Testing.Network;
 
 namespace AkkaRaft.EndToEnd.Harness;
 
@@ -49,7 +50,6 @@ internal sealed class TestCluster : IAsyncDisposable
     private readonly TestNetwork? _network;
     private readonly List<LocalNode> _nodes;
     private readonly List<NodeProcess?> _processes;
-    private readonly HashSet<int> _retired = [];
     private readonly List<int> _etcdPorts = [];
 
     private TestCluster(TestClusterOptions options)
@@ -63,9 +63,10 @@ internal sealed class TestCluster : IAsyncDisposable
             options.Tls is not null, options.Journal)];
         if (options.WithNetwork)
         {
-            _network = new TestNetwork([.. Nodes.Select((node, i) => (node.Name, ports[i], ports[options.Nodes + i]))]);
+            _network = new TestNetwork(AssociateFrame.Identify(Nodes.Index().ToDictionary(at => ports[at.Index], at => at.Item.Name)));
             for (var i = 0; i < options.Nodes; i++)
             {
+                _network.Add(Nodes[i].Name, ports[i], ports[options.Nodes + i]);
                 ListenElsewhere(Nodes[i], ports[i], ports[options.Nodes + i]);
             }
         }
@@ -78,11 +79,8 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>The nodes keep the shipped election timeouts. Shorter ones would cause elections whenever the machine is busy.</summary>
     private string Overrides => (_options.Journal == JournalKind.RaftLog ? SmallSegments : "") + _options.Overrides;
 
-    /// <summary>The nodes, running or not, those that were added or retired among them.</summary>
+    /// <summary>All nodes, running or not.</summary>
     public IReadOnlyList<LocalNode> Nodes => _nodes;
-
-    /// <summary>The nodes that were not retired.</summary>
-    public IReadOnlyList<LocalNode> Present => [.. _nodes.Where((_, node) => !_retired.Contains(node))];
 
     /// <summary>Where the nodes are reached.</summary>
     public IReadOnlyList<string> Contacts => [.. Nodes.Select(node => node.Contact)];
@@ -223,13 +221,6 @@ internal sealed class TestCluster : IAsyncDisposable
         _nodes[node] = former with { Contact = former.Contact.Replace(formerPort, port) };
         StartNode(node);
         return ContactPoint.ShortName(_nodes[node].Contact);
-    }
-
-    /// <summary>Asks a node's process to stop, waits until it has, and counts it among the nodes no more.</summary>
-    public async Task RetireAsync(int node)
-    {
-        _retired.Add(node);
-        await StopAsync(node);
     }
 
     /// <summary>Asks a node's process to stop in its own time, and waits until it has.</summary>

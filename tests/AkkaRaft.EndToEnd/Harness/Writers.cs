@@ -17,18 +17,11 @@ internal sealed class Writers : IAsyncDisposable
     private readonly List<ClusterConnection> _sessions = [];
     private long _lastAcknowledgement = Stopwatch.GetTimestamp();
     private TimeSpan _longestGap;
-    private readonly bool _withoutPause;
     private readonly Task _work;
 
-    /// <param name="cluster">The cluster to write to.</param>
-    /// <param name="clients">The number of concurrent clients.</param>
-    /// <param name="withoutPause">
-    /// Whether each client writes as fast as it can. Otherwise it writes about 60 times a second, which leaves CPU time for nodes that
-    /// are starting.
-    /// </param>
-    public Writers(TestCluster cluster, int clients, bool withoutPause = false)
+    /// <summary>Each client writes about 60 times a second, which leaves CPU time for nodes that are starting.</summary>
+    public Writers(TestCluster cluster, int clients)
     {
-        _withoutPause = withoutPause;
         _sessions.AddRange(Enumerable.Range(0, clients).Select(_ => cluster.StartSession(TimeSpan.FromSeconds(30))));
         _work = Task.WhenAll(_sessions.Select((session, client) => Task.Run(() => WriteAsync(session.Client, client))));
     }
@@ -130,11 +123,7 @@ internal sealed class Writers : IAsyncDisposable
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(15));
         for (var i = 0; !_stop.IsCancellationRequested; i++)
         {
-            if (!_withoutPause)
-            {
-                await pace.WaitForNextTickAsync();
-            }
-
+            await pace.WaitForNextTickAsync();
             var (key, value) = ($"{number}-{i:000000}", $"value {i} of client {number}");
             _sent[key] = value;
             try

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
+using AkkaRaft.Testing.Network;
 using Google.Protobuf;
 
 namespace AkkaRaft.EndToEnd.Network;
@@ -13,8 +14,19 @@ internal static class AssociateFrame
     private const int LengthBytes = 4;
     private const int LargestHandshake = 64 * 1024;
 
+    /// <summary>Identifies the callers of a network without TLS, by the public ports of its nodes.</summary>
+    public static IdentifyCaller Identify(IReadOnlyDictionary<int, string> nodes) => async (socket, cancellationToken) =>
+    {
+        if (await ReadAsync(socket, cancellationToken) is not { } frame)
+        {
+            return null;
+        }
+
+        return new Caller(nodes.GetValueOrDefault(OriginPort(frame) ?? 0, TestNetwork.Client), frame);
+    };
+
     /// <summary>Reads the frame, its length included, or null when the connection ends or does not begin with one.</summary>
-    public static async Task<byte[]?> ReadAsync(Socket socket, CancellationToken cancellationToken)
+    private static async Task<byte[]?> ReadAsync(Socket socket, CancellationToken cancellationToken)
     {
         var prefix = new byte[LengthBytes];
         if (!await FillAsync(socket, prefix, cancellationToken))
@@ -34,7 +46,7 @@ internal static class AssociateFrame
     }
 
     /// <summary>The port of the system that connects, or null when the frame names none.</summary>
-    public static int? OriginPort(byte[] frame)
+    private static int? OriginPort(byte[] frame)
     {
         try
         {

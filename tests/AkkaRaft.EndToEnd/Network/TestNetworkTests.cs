@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using AkkaRaft.Testing;
+using AkkaRaft.Testing.Network;
 
 namespace AkkaRaft.EndToEnd.Network;
 
@@ -17,7 +18,8 @@ public sealed class TestNetworkTests : IDisposable
 
     public TestNetworkTests()
     {
-        _network = new TestNetwork([("a", _ports[0], _ports[1]), ("b", _ports[2], _ports[3])]);
+        _network = new TestNetwork(AssociateFrame.Identify(new Dictionary<int, string> { [_ports[0]] = "a" }));
+        _network.Add("b", _ports[2], _ports[3]);
         _listener = new TcpListener(IPAddress.Loopback, _ports[3]);
         _listener.Start();
     }

@@ -3,7 +3,7 @@ using AkkaRaft.Node.Configuration;
 
 namespace AkkaRaft.EndToEnd.PowerLoss;
 
-/// <summary><c>akkaraft-chaos powerloss</c>: what a node has lost when its machine lost power.</summary>
+/// <summary>The command <c>powerloss</c>: what a node has lost when its machine lost power.</summary>
 internal static class PowerLossCommand
 {
     public static Command Create()
@@ -48,7 +48,7 @@ internal static class PowerLossCommand
             {
                 failed++;
                 Console.WriteLine($"State {state}: {failure}");
-                Console.WriteLine($"  again: akkaraft-chaos powerloss --recording {folder} --seed {seed} --only {state} --fault {fault}");
+                Console.WriteLine($"  again: powerloss --recording {folder} --seed {seed} --only {state} --fault {fault}");
             }
         }
 

@@ -18,17 +18,13 @@ internal sealed class RegionProcesses(int groups) : IDisposable
         """;
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
+    private static readonly Dictionary<string, string?> Options = new() { ["BalanceLeadersAfter"] = "00:00:02" };
 
     private readonly TemporaryFolder _folder = new();
     private readonly int[] _ports = [.. Ports.Free(5)];
     private readonly ConcurrentDictionary<int, HostProcess> _running = new();
 
-    /// <summary>The options of the nodes that are started afterwards.</summary>
-    public Dictionary<string, string?> Options { get; } = new() { ["BalanceLeadersAfter"] = "00:00:02", ["MaxMoves"] = "16" };
-
     public HostProcess this[int node] => _running[node];
-
-    public IReadOnlyList<HostProcess> Running => [.. _running.Values];
 
     public async Task StartAsync(params int[] nodes)
     {
@@ -49,13 +45,6 @@ internal sealed class RegionProcesses(int groups) : IDisposable
         // No call may fail because this machine is busy.
         _running[host] = new HostProcess(settings with { Hocon = "akka-raft.client.timeout = 60s" });
         return this[host].RunAsync(new AwaitReady()).WaitAsync(Patience);
-    }
-
-    /// <summary>Sends SIGTERM, and waits for the exit.</summary>
-    public async Task StopAsync(int node)
-    {
-        Signals.Terminate(this[node].Process.Id);
-        Assert.Equal(0, await AwaitExitAsync(node));
     }
 
     /// <summary>Returns the exit code.</summary>

@@ -1,0 +1,36 @@
+using AkkaRaft.EndToEnd.Harness;
+using Xunit.Abstractions;
+
+namespace AkkaRaft.EndToEnd;
+
+/// <summary>An orderly stop of the leader, while clients write.</summary>
+[Trait("Lane", "nightly-membership")]
+public sealed class HandOverTests(ITestOutputHelper output)
+{
+    /// <summary>One second is the aim, and what is measured is printed; busy machines need longer.</summary>
+    private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);
+
+    [Fact]
+    public async Task A_leader_that_is_told_to_stop_under_load_hands_over_and_no_acknowledged_write_is_lost()
+    {
+        await using var cluster = TestCluster.Start();
+        await ClusterChecks.LeaderAsync(cluster);
+        await using var writers = new Writers(cluster, clients: 4);
+        for (var round = 0; round < 3; round++)
+        {
+            await writers.MoreAcknowledgementsAsync(100);
+            var leader = await ClusterChecks.LeaderAsync(cluster);
+            writers.TakeLongestGap();
+            await cluster.StopAsync(leader);
+            await writers.MoreAcknowledgementsAsync(10);
+            var gap = writers.TakeLongestGap();
+            output.WriteLine($"The leader was told to stop: longest time without an acknowledged write {gap.TotalMilliseconds:0} ms.");
+            Assert.True(gap < Bound, $"{gap}");
+            cluster.StartNode(leader);
+        }
+
+        await writers.StopAsync();
+        await ClusterChecks.AssertNothingLostAndNothingInventedAsync(cluster, writers);
+        await ClusterChecks.AssertNodesAgreeAsync(cluster);
+    }
+}

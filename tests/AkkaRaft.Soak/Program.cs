@@ -1,0 +1,3 @@
+using AkkaRaft.Soak;
+
+return await SoakCommand.RunAsync(args);
