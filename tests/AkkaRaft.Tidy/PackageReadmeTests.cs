@@ -16,8 +16,8 @@ public partial class PackageReadmeTests
     {
         var programs = Code().Matches(Repository.Read(readme)).Select(block => block.Groups[1].Value).ToList();
 
-        // The program akkaraft is no library.
-        Assert.True(programs.Count > 0 || readme == "src/AkkaRaft.Node/README.md", $"{readme} shows no code with its usings.");
+        var isLibrary = readme is not ("src/AkkaRaft.Node/README.md" or "src/AkkaRaft.Templates/README.md");
+        Assert.True(programs.Count > 0 || !isLibrary, $"{readme} shows no code with its usings.");
         Findings.AssertNone(programs.SelectMany(ErrorsIn));
     }
 

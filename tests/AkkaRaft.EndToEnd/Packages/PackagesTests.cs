@@ -49,7 +49,7 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
         await feed.User.CommitAsync();
 
         // The commit changes no code, so this saves the minutes of a second build.
-        await feed.User.RunAsync(feed.User.Clone, $"export NoBuild=true\n{NewUser.CommandsIn(PackageFeed.GettingStarted)[1]}");
+        await feed.User.RunAsync(feed.User.Clone, $"export NoBuild=true\n{NewUser.CommandsIn(PackageFeed.GettingStarted)[2]}");
 
         var newer = Directory.GetFiles(Path.Combine(feed.User.Clone, "packages"), "AkkaRaft.Core.*.nupkg").Except(feed.Files);
         var version = Path.GetFileNameWithoutExtension(Assert.Single(newer))["AkkaRaft.Core.".Length..];
@@ -57,6 +57,45 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
         Assert.Contains($"AkkaRaft.Hosting/{version}", restored);
         Assert.Contains($"AkkaRaft.Journal.Sqlite/{version}", restored);
         Assert.Contains(version, await feed.User.RunAsync(feed.User.Home, "dotnet tool list --global"));
+    }
+
+    [Fact]
+    public async Task The_template_builds_passes_and_runs_as_created()
+    {
+        var create = NewUser.CommandsIn(PackageFeed.GettingStarted)[1];
+        Assert.Equal(create, NewUser.CommandsIn("src/AkkaRaft.Templates/README.md")[0]);
+        var output = await feed.User.RunAsync(feed.User.Home, create);
+        Assert.Matches("Passed!.* Passed: +21,", output);
+        Assert.DoesNotMatch("warning (CS|RAFT|xUnit)", output);
+
+        // Only the ports are changed, because they may be taken.
+        var shop = Path.Combine(feed.User.Home, "Shop");
+        var raftPorts = Ports.Row(3) / 10;
+        var httpPorts = Ports.Row(3) / 10;
+        foreach (var name in new[] { "README.md", "Shop/appsettings.json", "Shop/Properties/launchSettings.json" })
+        {
+            var text = await File.ReadAllTextAsync(Path.Combine(shop, name));
+            await File.WriteAllTextAsync(Path.Combine(shop, name), text.Replace(":500", $":{raftPorts}").Replace(":501", $":{httpPorts}"));
+        }
+
+        var printed = File.ReadLines(Path.Combine(shop, "README.md")).Select(line => line.Trim()).ToList();
+        var run = printed.Single(line => line.StartsWith("dotnet run "));
+        var curls = printed.FindAll(line => line.StartsWith("curl ")).ConvertAll(line => $"{line} --silent");
+        var nodes = "abc".Select(node => feed.User.Start(shop, run[..^1] + node)).ToList();
+        try
+        {
+            await nodes[0].UntilAsync("a leader", async () => await feed.User.RunAsync(shop, $"{curls[1]} || true") == "0");
+            await nodes[0].PrintsAsync("Now listening on");
+            Assert.Equal("5", await feed.User.RunAsync(shop, curls[0]));
+
+            nodes[0].Dispose();
+            await nodes[1].UntilAsync("the next leader", async () => await feed.User.RunAsync(shop, curls[1]) == "5");
+            Assert.True(Directory.Exists(Path.Combine(shop, "data", "a")));
+        }
+        finally
+        {
+            nodes.ForEach(node => node.Dispose());
+        }
     }
 
     [Fact]
@@ -153,6 +192,12 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
                 ["MIT", "icon.png", "README.md"],
                 new[] { "license", "icon", "readme" }.Select(name => metadata.Element(metadata.Name.Namespace + name)?.Value));
             Assert.Contains("README.md", entries);
+            if (entries.Contains("content/.template.config/template.json"))
+            {
+                // The template has no assembly and no dependencies.
+                continue;
+            }
+
             Assert.True(File.Exists(Path.ChangeExtension(file, ".snupkg")), $"{file} has no symbols beside it.");
             Assert.True(
                 entries.Exists(name => name is "tools/net10.0/any/hocon/cluster.conf" || (name.StartsWith("lib/", StringComparison.Ordinal)

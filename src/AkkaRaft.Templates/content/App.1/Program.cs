@@ -1,0 +1,39 @@
+using Akka.Hosting;
+using AkkaRaft;
+using AkkaRaft.Hosting;
+
+var builder = WebApplication.CreateBuilder(args);
+builder.Services.AddAkka("app", akka => akka.WithRaftLogging().WithRaft<Counter>(raft =>
+{
+    builder.Configuration.Bind("Raft", raft);
+
+    // The data stays outside of the project's folder, because the host watches every file there.
+    raft.UseSqlite(builder.Configuration["DataDirectory"] ?? $"../data/{raft.ServerId}");
+}));
+builder.Services.AddRaftClient();
+builder.Services.AddHealthChecks().AddRaft();
+
+var app = builder.Build();
+app.MapHealthChecks("/livez", new() { Predicate = check => check.Tags.Contains("live") });
+app.MapHealthChecks("/readyz", new() { Predicate = check => check.Tags.Contains("ready") });
+app.MapGet("/counter", (RaftClient raft) => AnswerAsync(raft.QueryAsync(new Read())));
+app.MapPost("/counter/{amount}", (RaftClient raft, long amount) => AnswerAsync(raft.ProposeAsync(new Add(amount))));
+app.Run();
+
+static async Task<IResult> AnswerAsync(Task<long> request)
+{
+    try
+    {
+        return Results.Ok(await request);
+    }
+    catch (RaftRequestException failure) when (failure is ProposalRejectedException or QueryFailedException)
+    {
+        // Nothing has changed, so the caller can try again.
+        return Results.Problem(failure.Message, statusCode: StatusCodes.Status503ServiceUnavailable);
+    }
+    catch (ProposalIndeterminateException failure)
+    {
+        // The command may still be applied, so trying again could add twice.
+        return Results.Problem(failure.Message, statusCode: StatusCodes.Status504GatewayTimeout);
+    }
+}
