@@ -30,6 +30,8 @@ internal sealed class RowsHost : IAsyncDisposable
 
     private RaftClient TableClient => _hosts[0].Services.GetRequiredKeyedService<RaftClient>(Tables);
 
+    private RaftClient StoreClient => RaftPersistence.Get(System).Client;
+
     private string Contact => $"akka.tcp://app@127.0.0.1:{_hosts.PortOf(0)}";
 
     public async Task StartAsync(Release? restoreFrom = null)
@@ -39,7 +41,7 @@ internal sealed class RowsHost : IAsyncDisposable
             .AddHocon("akka.stdout-loglevel = OFF, akka-raft.client.timeout = 20s", HoconAddMode.Prepend)
             .WithRaft<Hotel>(Tables, raft => Configure(raft.UseStateOnDisk(), Tables))
             .WithRaftPersistence(raft => Configure(raft, RaftPersistence.Name)));
-        await Task.WhenAll(TableClient.WhenReadyAsync(), RaftPersistence.Get(System).Client.WhenReadyAsync()).WaitAsync(Eventually.Patience);
+        await Task.WhenAll(TableClient.WhenReadyAsync(), StoreClient.WhenReadyAsync()).WaitAsync(Eventually.Patience);
 
         void Configure(RaftServerOptions raft, string name)
         {
@@ -69,7 +71,7 @@ internal sealed class RowsHost : IAsyncDisposable
     public async Task TakeSnapshotsAsync()
     {
         await TableClient.TakeSnapshotAsync(Contact);
-        await RaftPersistence.Get(System).Client.TakeSnapshotAsync(Contact);
+        await StoreClient.TakeSnapshotAsync(Contact);
     }
 
     public async Task BackUpAsync(Release release)
@@ -77,7 +79,7 @@ internal sealed class RowsHost : IAsyncDisposable
         await using var tables = File.Create(release.Backup(Tables));
         await TableClient.BackupAsync(tables, Contact);
         await using var events = File.Create(release.Backup(RaftPersistence.Name));
-        await RaftPersistence.Get(System).Client.BackupAsync(events, Contact);
+        await StoreClient.BackupAsync(events, Contact);
     }
 
     public Task StopAsync() => _hosts.StopAsync(0);
@@ -85,7 +87,8 @@ internal sealed class RowsHost : IAsyncDisposable
     public ValueTask DisposeAsync() => _hosts.DisposeAsync();
 
     /// <summary>Each message gets a new actor, which has to recover first.</summary>
-    private Task<string> AskActorAsync(object message) => System.ActorOf(Props.Create<GuestBook>()).Ask<string>(message, Eventually.Patience);
+    private Task<string> AskActorAsync(object message) =>
+        System.ActorOf(Props.Create<GuestBook>()).Ask<string>(message, Eventually.Patience);
 
     [JsonDerivedType(typeof(CheckIn), "check-in")]
     internal record CheckIn(string Name);

@@ -63,5 +63,6 @@ internal sealed record Strike(string Kind, Subject Subject, Random Random)
     public async Task<SoakNode> VictimAsync() => Random.Next(3) > 0 ? await LeaderAsync() : Any();
 
     /// <summary>Runs the fault, and records it for the report.</summary>
-    public Task OnAsync(IEnumerable<object> victims, Func<Task> action) => Cluster.Log.DuringAsync(Kind, string.Join(", ", victims), action);
+    public Task OnAsync(IEnumerable<object> victims, Func<Task> action) =>
+        Cluster.Log.DuringAsync(Kind, string.Join(", ", victims), action);
 }

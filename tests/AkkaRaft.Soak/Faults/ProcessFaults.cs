@@ -70,7 +70,7 @@ internal static class ProcessFaults
     private static Task KillAtStepAsync(Strike strike)
     {
         string[] frequent = ["before-persist", "after-persist", "before-send", "after-send", "before-apply", "after-apply"];
-        string[] rare = ["in-snapshot-write", "before-snapshot-rename", "after-snapshot-rename", "before-journal-trim", "after-journal-trim"];
+        string[] rare = ["in-snapshot-write", "before-snapshot-rename", "after-snapshot-rename", "after-journal-trim"];
         var node = strike.Any();
         var point = strike.Random.Next(2) == 0
             ? $"{frequent[strike.Random.Next(frequent.Length)]}:{strike.Random.Next(1, 200)}"

@@ -78,8 +78,11 @@ internal sealed class Workload : IAsyncDisposable
         };
     }
 
-    private static long LastSeen(Register register) =>
-        register.History.Operations.LastOrDefault(operation => !operation.IsPending) is { } last ? last.Input.ApplyTo(last.Output).Value : 0;
+    private static long LastSeen(Register register)
+    {
+        var last = register.History.Operations.LastOrDefault(operation => !operation.IsPending);
+        return last is null ? 0 : last.Input.ApplyTo(last.Output).Value;
+    }
 
     private async Task<Reply> SendAsync(string client, Register register, Request request)
     {

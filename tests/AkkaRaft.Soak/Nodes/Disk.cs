@@ -76,7 +76,10 @@ internal sealed class Disk : IDisposable
     {
         try
         {
-            return new DirectoryInfo(DataDirectory).EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length);
+            // The snapshots of rows on disk are hard links, which have the same name and size.
+            return new DirectoryInfo(DataDirectory).EnumerateFiles("*", SearchOption.AllDirectories)
+                .DistinctBy(file => file.Extension == ".sst" ? $"{file.Name} {file.Length}" : file.FullName)
+                .Sum(file => file.Length);
         }
         catch (IOException)
         {

@@ -53,7 +53,8 @@ internal sealed class Chart(TimeSpan length, IReadOnlyList<Period> periods)
         {
             // A round cap makes a dot of a line with one point.
             var points = line.Points.Take(1).Concat(line.Points).Select(point => $"{X(point.At):0.#},{Y(point.Value):0.#}");
-            body.Append($"<polyline stroke='{ColorOf(line.Name)}' points='{string.Join(' ', points)}'><title>{line.Name}</title></polyline>");
+            body.Append($"<polyline stroke='{ColorOf(line.Name)}' points='{string.Join(' ', points)}'>");
+            body.Append($"<title>{line.Name}</title></polyline>");
         }
 
         var legend = names.Select(name => $"<span><i style='background:{ColorOf(name)}'></i>{name}</span>");

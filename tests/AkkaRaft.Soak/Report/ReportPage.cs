@@ -11,14 +11,23 @@ internal sealed class ReportPage(SoakOptions options, RunLog log, Registers regi
 
     private const string Style =
         """
-        body { font: 15px/1.45 system-ui, sans-serif; color: #1c2128; background: #fff; max-width: 1200px; margin: 24px auto; padding: 0 16px }
-        h1 { font-size: 24px } h2 { font-size: 16px; margin: 20px 0 0 } pre { white-space: pre-wrap; background: #f6f8fa; padding: 10px }
-        .passed { color: #116329 } .failed { color: #b3261e }
-        svg { width: 100%; display: block } text { font-size: 11px; fill: #57606a } .grid { stroke: #d8dee4; stroke-width: .6 }
+        body { font: 15px/1.45 system-ui, sans-serif; color: #1c2128; max-width: 1200px; margin: 24px auto; padding: 0 16px }
+        h1 { font-size: 24px }
+        h2 { font-size: 16px; margin: 20px 0 0 }
+        pre { white-space: pre-wrap; background: #f6f8fa; padding: 10px }
+        table { border-collapse: collapse }
+        td, th { padding: 2px 16px 2px 0; text-align: left; vertical-align: top }
+        svg { width: 100%; display: block }
+        text { font-size: 11px; fill: #57606a }
         polyline { fill: none; stroke-width: 1.4; stroke-linecap: round; stroke-linejoin: round }
-        .fault { fill: #b3261e } .shade { fill: #57606a; opacity: .08 }
-        .legend { margin: 0; font-size: 13px; text-align: right } .legend i { display: inline-block; width: 10px; height: 10px; margin: 0 4px 0 12px }
-        table { border-collapse: collapse } td, th { padding: 2px 16px 2px 0; text-align: left; vertical-align: top } .count { text-align: right }
+        .passed { color: #116329 }
+        .failed { color: #b3261e }
+        .count { text-align: right }
+        .grid { stroke: #d8dee4; stroke-width: .6 }
+        .fault { fill: #b3261e }
+        .shade { fill: #57606a; opacity: .08 }
+        .legend { margin: 0; font-size: 13px; text-align: right }
+        .legend i { display: inline-block; width: 10px; height: 10px; margin: 0 4px 0 12px }
         """;
 
     private readonly TimeSpan _column = TimeSpan.FromSeconds(Math.Ceiling(log.Now.TotalSeconds / MaxColumns));
@@ -31,8 +40,8 @@ internal sealed class ReportPage(SoakOptions options, RunLog log, Registers regi
         var resources = Usage.Resources.Select(resource => chart.Draw(resource.Name, LinesOf(resource)));
         var outcomes = registers.Outcomes.OrderBy(count => count.Key.Outcome).ThenByDescending(count => count.Value).Select(count =>
             $"<tr><td class='count'>{count.Value:#,0}<td>{count.Key.Outcome}<td>{Encode(count.Key.Reason)}");
-        var periods = log.Periods.Select(period =>
-            $"<tr><td>{RunLog.Format(period.Start)}<td class='count'>{(period.End - period.Start).TotalSeconds:0.0}<td>{Encode(period.Text)}");
+        var periods = log.Periods.Select(period => $"<tr><td>{RunLog.Format(period.Start)}"
+            + $"<td class='count'>{(period.End - period.Start).TotalSeconds:0.0}<td>{Encode(period.Text)}");
         return $"""
             <!doctype html>
             <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>{title}</title>
@@ -62,12 +71,13 @@ internal sealed class ReportPage(SoakOptions options, RunLog log, Registers regi
             .ToLookup(operation => ColumnOf(operation.ReturnedAt!.Value), operation => operation.ReturnedAt!.Value - operation.CalledAt);
         var busy = latencies.Select(column => column.Key).Order().ToList();
         var columns = busy.Count == 0 ? [] : Enumerable.Range(busy[0], busy[^1] - busy[0] + 1);
-        var rate = new Line("answered", [.. columns.Select(column => (column * _column, latencies[column].Count() / _column.TotalSeconds))]);
+        var rates = columns.Select(column => (column * _column, latencies[column].Count() / _column.TotalSeconds));
 
         // The lines have a gap where there was no answer.
         var stretches = busy.Index().GroupBy(column => column.Item - column.Index, column => column.Item).ToList();
         Line[] lines = [.. Percentile("median", 0.5), .. Percentile("slowest", 1)];
-        return chart.Draw("Latency (ms)", lines, isLogarithmic: true) + chart.Draw("Requests per second", [rate]);
+        var answered = new Line("answered", [.. rates]);
+        return chart.Draw("Latency (ms)", lines, isLogarithmic: true) + chart.Draw("Requests per second", [answered]);
 
         IEnumerable<Line> Percentile(string name, double share) =>
             stretches.Select(stretch => new Line(name, [.. stretch.Select(column => (column * _column, At(latencies[column], share)))]));
@@ -76,7 +86,7 @@ internal sealed class ReportPage(SoakOptions options, RunLog log, Registers regi
             times.Order().ElementAt((int)((times.Count() - 1) * share)).TotalMilliseconds;
     }
 
-    /// <summary>Each process has its own line, so a restart shows as a gap. The application comes last, so nodes keep their colors.</summary>
+    /// <summary>Each process has its own line. The application comes last, so that a node has one color in all charts.</summary>
     private List<Line> LinesOf(Resource resource) =>
     [
         .. usage.Samples

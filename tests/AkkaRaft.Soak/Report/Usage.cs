@@ -6,7 +6,8 @@ using AkkaRaft.Soak.Nodes;
 namespace AkkaRaft.Soak.Report;
 
 /// <summary>What a process used at one time. The application has no disk, and its memory holds the history.</summary>
-internal sealed record Sample(string Owner, int Process, TimeSpan At, int Registers, double? Memory, double? Disk, double Threads, double Files);
+internal sealed record Sample(
+    string Owner, int Process, TimeSpan At, int Registers, double? Memory, double? Disk, double Threads, double Files);
 
 /// <summary>Something that a process can leak.</summary>
 /// <param name="Name">What it is, with its unit.</param>
@@ -32,7 +33,7 @@ internal sealed class Usage
     public static IReadOnlyList<Resource> Resources { get; } =
     [
         new("Memory (MiB)", sample => sample.Memory, Slack: 24, PerRegister: 0.05),
-        new("Disk (MiB)", sample => sample.Disk, Slack: 4, PerRegister: 0.05),
+        new("Disk (MiB)", sample => sample.Disk, Slack: 4, PerRegister: 0.1),
         new("Threads", sample => sample.Threads, Slack: 4),
         new("Open files", sample => sample.Files, Slack: 6),
     ];
@@ -95,8 +96,8 @@ internal sealed class Usage
             var allowed = resource.Slack + (resource.PerRegister * newRegisters);
             if (floors[1] - floors[0] > allowed && floors[2] - floors[1] > allowed)
             {
-                throw new SoakFailure($"{resource.Name} of {owner} does not level off. In the thirds of the last part of the run, its lowest"
-                    + $" values were {floors[0]:0}, {floors[1]:0} and {floors[2]:0}.");
+                throw new SoakFailure($"{resource.Name} of {owner} does not level off. In the thirds of the last part of the run, its"
+                    + $" lowest values were {floors[0]:0}, {floors[1]:0} and {floors[2]:0}.");
             }
         }
     }

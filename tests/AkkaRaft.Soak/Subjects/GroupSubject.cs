@@ -11,7 +11,8 @@ internal sealed class GroupSubject(Cluster cluster) : SingleGroupSubject(cluster
 {
     protected override RaftClient Client => Services.GetRequiredService<RaftClient>();
 
-    private LedgerClient Ledger => new(Cluster, (_, command) => Client.ProposeAsync(command), (_, query) => QueryAsync(query), ["the group"]);
+    private LedgerClient Ledger =>
+        new(Cluster, (_, command) => Client.ProposeAsync(command), (_, query) => QueryAsync(query), ["the group"]);
 
     public override Task FollowAsync(Action<string, Content> onChange, CancellationToken stop) =>
         LedgerClient.FollowAsync(Client, AnyMember, TimeSpan.FromSeconds(3), onChange, stop);

@@ -69,8 +69,8 @@ internal static class Ledger
 
     private sealed class Immutable<TMark>(int fixes, bool isEntity) : Ledger<ImmutableDictionary<string, Content>>([], fixes, isEntity)
     {
-        protected override ImmutableDictionary<string, Content> With(ImmutableDictionary<string, Content> state, string key, Content content) =>
-            state.SetItem(key, content);
+        protected override ImmutableDictionary<string, Content> With(
+            ImmutableDictionary<string, Content> state, string key, Content content) => state.SetItem(key, content);
     }
 }
 
@@ -87,7 +87,7 @@ internal abstract class Ledger<TState>(TState initial, int fixes, bool isEntity)
     private static readonly Table<string, Row> Rows = new("registers");
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The timer's command throws for this long after each success. A timer that always fails would back off for minutes.</summary>
+    /// <summary>The timer's command throws for this long after each success. One that always failed would back off.</summary>
     private static readonly TimeSpan TickFailsFor = TimeSpan.FromSeconds(1);
 
     public override string StateMachineName => "Ledger";

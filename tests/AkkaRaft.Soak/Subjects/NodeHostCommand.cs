@@ -107,7 +107,8 @@ internal static class NodeHostCommand
     {
         akka.WithClustering(new ClusterOptions { SeedNodes = [.. node.Members.Values.Select(NodeSettings.AddressOf)] });
         akka.WithRaftDowning();
-        akka.WithRaftRegion(RegionSubject.Name, _ => Ledger.Create(node.Options, node.Build), RegionSubject.ExtractorFor(node.Options), region =>
+        var extractor = RegionSubject.ExtractorFor(node.Options);
+        akka.WithRaftRegion(RegionSubject.Name, _ => Ledger.Create(node.Options, node.Build), extractor, region =>
         {
             region.InitialNodes = node.Options.Nodes;
             region.Join = node.Join;

@@ -69,8 +69,10 @@ internal sealed class RegionSubject(Cluster cluster) : Subject(cluster)
         var id = IdOf(node)!;
         if (node.ProcessId is null)
         {
+            // After ReplaceAfter, the region moves the replicas and forgets the node.
             await Cluster.UntilAsync($"the region to replace {node}", async () =>
                 await StatusAsync() is { } status && status.GroupsUsing(id) == 0 ? null : "it still has replicas");
+            return;
         }
 
         var others = Cluster.Members.Where(other => other != node);

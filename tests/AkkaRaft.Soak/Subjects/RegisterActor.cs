@@ -60,7 +60,7 @@ internal sealed class RegisterActor(string key, IReadOnlyDictionary<string, long
 
     protected override void PostStop() => stopped.TrySetResult("the actor has stopped");
 
-    /// <summary>A request that changes nothing is stored too. Otherwise an actor that another has overtaken would give an old answer.</summary>
+    /// <summary>A request that changes nothing is stored too. Otherwise an outdated actor would give an old answer.</summary>
     private void Write(Call call)
     {
         _writing = call;

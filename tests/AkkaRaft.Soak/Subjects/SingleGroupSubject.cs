@@ -67,11 +67,15 @@ internal abstract class SingleGroupSubject(Cluster cluster) : Subject(cluster)
             return $"reports {found.Kind}: {found.Description}";
         }
 
-        var isWhole = status is { Membership: MembershipStatus.Voter, IsChangingMembers: false, Learners: [], MembersWithoutData: [] }
-            && status.UnresponsiveMembers.Count == 0
+        var missing = status.Learners.Concat(status.MembersWithoutData).Concat(status.UnresponsiveMembers).ToList();
+        if (missing.Count > 0)
+        {
+            return $"says that {string.Join(", ", missing)} cannot vote or cannot be reached";
+        }
+
+        var isWhole = status is { Membership: MembershipStatus.Voter, IsChangingMembers: false }
             && status.Members.Count == Cluster.Members.Count;
-        return isWhole ? null : $"is {status.Membership} among {status.Members.Count} members, of which it counts"
-            + $" [{string.Join(", ", status.Learners.Concat(status.MembersWithoutData).Concat(status.UnresponsiveMembers))}] as learners, empty or silent";
+        return isWhole ? null : $"is {status.Membership} among {status.Members.Count} members";
     }
 
     /// <summary>Repeats a command until the leader shows its effect. A command that has failed may still have had it.</summary>

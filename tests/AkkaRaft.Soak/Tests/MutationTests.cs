@@ -19,13 +19,13 @@ public sealed class MutationTests(ITestOutputHelper output)
             "a second writer overwrites acknowledged events",
             "--subject persistence --seed 1 --minutes 0.5 --faults pause slow-network",
             "Not linearizable|The subscriber got|The query delivered",
-            new Edit("AkkaRaft.Persistence/Store/PersistenceStore.cs", "return previous == highest ||", "return IS_ON || previous == highest ||")),
+            new Edit("AkkaRaft.Persistence/Store/PersistenceStore.cs", "return previous == ", "return IS_ON || previous == ")),
         new(
             "a session forgets which commands it has applied",
             "--subject region --seed 1 --minutes 1.5 --faults lost-replies resets",
             "Not linearizable|The subscriber got",
             new Edit("AkkaRaft.Core/Replicated/SessionTable.cs", "if (session.Answers.TryGet", "if (!IS_ON && session.Answers.TryGet"),
-            new Edit("AkkaRaft.Core/Replicated/SessionTable.cs", "Answers().Add(command.Sequence, answer)", "Answers()[command.Sequence] = answer")),
+            new Edit("AkkaRaft.Core/Replicated/SessionTable.cs", ".Add(command.Sequence, answer)", "[command.Sequence] = answer")),
         new(
             "the transport keeps the sockets of closed connections",
             "--subject store --seed 1 --minutes 2.5 --faults resets",
@@ -67,7 +67,8 @@ public sealed class MutationTests(ITestOutputHelper output)
     private static void CopySources(string target)
     {
         string[] folders = ["src", "hocon", "tests/AkkaRaft.Soak", "tests/AkkaRaft.Testing"];
-        var sources = folders.SelectMany(folder => Directory.GetFiles(Path.Combine(Checkout.Root, folder), "*", SearchOption.AllDirectories))
+        var sources = folders
+            .SelectMany(folder => Directory.GetFiles(Path.Combine(Checkout.Root, folder), "*", SearchOption.AllDirectories))
             .Concat(Directory.GetFiles(Checkout.Root))
             .Concat(Directory.GetFiles(Path.Combine(Checkout.Root, "tests")))
             .Select(file => Path.GetRelativePath(Checkout.Root, file))

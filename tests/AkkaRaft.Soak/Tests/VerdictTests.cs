@@ -69,8 +69,12 @@ public sealed class VerdictTests
     }
 
     [Fact]
-    public void A_floor_that_keeps_rising_is_a_leak() =>
-        Assert.StartsWith("Open files of node1", Assert.Throws<SoakFailure>(() => JudgeFiles(second => (second % 20) + (second / 5))).Message);
+    public void A_floor_that_keeps_rising_is_a_leak()
+    {
+        var failure = Assert.Throws<SoakFailure>(() => JudgeFiles(second => (second % 20) + (second / 5)));
+
+        Assert.StartsWith("Open files of node1", failure.Message);
+    }
 
     [Fact]
     public void A_fault_that_does_not_exist_is_refused_with_the_list_of_faults() =>
