@@ -83,19 +83,25 @@ internal sealed class EventTables(IStateMachineContext context)
         _ids.Set(id, history.ToByteArray());
     }
 
-    /// <summary>Removes the rows of some deleted events, and returns whether there may be more.</summary>
-    public bool Sweep()
+    /// <summary>Removes the rows of some deleted events. It goes round the ids, so that busy ones cannot starve the rest.</summary>
+    /// <returns>The id to continue at, or null if nothing is left.</returns>
+    public string? Sweep(string firstId, int maxEvents)
     {
-        var budget = new SweepBudget();
-        foreach (var (id, from) in _unswept.Range(int.MaxValue))
+        var budget = new SweepBudget(maxEvents);
+        foreach (var (id, from) in _unswept.Range(firstId, int.MaxValue))
         {
+            if (budget.IsSpent)
+            {
+                return id;
+            }
+
             var deletedTo = HistoryOf(id)!.DeletedTo;
-            foreach (var (key, row) in _events.Range((id, from), (id, deletedTo + 1), StoreLimits.PageRows + 1))
+            foreach (var (key, row) in _events.Range((id, from), (id, deletedTo + 1), maxEvents + 1))
             {
                 if (budget.IsSpent)
                 {
                     _unswept.Set(id, key.SequenceNr);
-                    return true;
+                    return id;
                 }
 
                 budget.Spend(Remove(id, row));
@@ -103,13 +109,9 @@ internal sealed class EventTables(IStateMachineContext context)
 
             _unswept.Remove(id);
             budget.Spend(bytes: 0);
-            if (budget.IsSpent)
-            {
-                return true;
-            }
         }
 
-        return false;
+        return _unswept.Range(limit: 1).Select(row => row.Key).FirstOrDefault();
     }
 
     public Proto.Page Read(PersistenceState state, Proto.Read read)

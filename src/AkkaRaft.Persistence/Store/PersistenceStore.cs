@@ -4,7 +4,8 @@ namespace AkkaRaft.Persistence.Store;
 /// <param name="LastOffset">The offset of the newest event. One counter numbers all events, so a reader never misses one.</param>
 /// <param name="LastIdOffset">The offset of the newest persistence id, in its own stream.</param>
 /// <param name="IsImporting">Whether an import has begun, and has not been verified.</param>
-internal sealed record PersistenceState(long LastOffset, long LastIdOffset, bool IsImporting);
+/// <param name="SweepFrom">The persistence id at which the sweep continues, or null if the last one has removed all deleted events.</param>
+internal sealed record PersistenceState(long LastOffset, long LastIdOffset, bool IsImporting, string? SweepFrom = null);
 
 /// <summary>
 /// The state machine behind the plugins. It stores bytes, and needs none of the application's types. <see cref="Apply"/> never throws,
@@ -44,6 +45,7 @@ internal sealed class PersistenceStore() : StateMachine<PersistenceState, Proto.
         {
             case Proto.Command.KindOneofCase.Writes:
                 state = Write(state, command.Writes, reply);
+                state = KeepUpWith(state, command.Writes);
                 break;
             case Proto.Command.KindOneofCase.DeleteEvents:
                 Events.Delete(command.DeleteEvents);
@@ -66,7 +68,7 @@ internal sealed class PersistenceStore() : StateMachine<PersistenceState, Proto.
                 SweepLater();
                 break;
             case Proto.Command.KindOneofCase.Sweep:
-                Sweep();
+                state = Sweep(state);
                 break;
             case Proto.Command.KindOneofCase.BeginImport:
                 state = state with { IsImporting = true };
@@ -174,14 +176,30 @@ internal sealed class PersistenceStore() : StateMachine<PersistenceState, Proto.
     }
 
     /// <summary>Removes some of the rows that have been deleted. Other commands run between two sweeps.</summary>
-    private void Sweep()
+    private PersistenceState Sweep(PersistenceState state)
     {
-        var hasMoreEvents = Events.Sweep();
+        var next = Events.Sweep(state.SweepFrom ?? "", StoreLimits.PageRows);
         var hasMoreParts = Snapshots.Sweep();
-        if (hasMoreEvents || hasMoreParts)
+        if (next is not null || hasMoreParts)
         {
             StartSweep(TimeSpan.Zero);
         }
+
+        return state with { SweepFrom = next };
+    }
+
+    /// <summary>
+    /// While the sweep is behind, writes remove as many events as they add. Otherwise a few busy nodes would outrun the timer, and deleted
+    /// events would fill the disk.
+    /// </summary>
+    private PersistenceState KeepUpWith(PersistenceState state, Proto.Writes writes)
+    {
+        if (state.SweepFrom is not { } from || writes.Items.Sum(StoreLimits.StoredBytesOf) > StoreLimits.MaxSweepingWriteBytes)
+        {
+            return state;
+        }
+
+        return state with { SweepFrom = Events.Sweep(from, writes.Items.Sum(write => write.Events.Count)) };
     }
 
     private void StartSweep(TimeSpan delay) => Timers.StartSingleTimer(SweepTimer, new Proto.Command { Sweep = new() }, delay);

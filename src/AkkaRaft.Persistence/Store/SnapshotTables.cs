@@ -90,7 +90,7 @@ internal sealed class SnapshotTables(IStateMachineContext context)
     /// <summary>Removes some parts of discarded uploads, and returns whether there may be more.</summary>
     public bool Sweep()
     {
-        var budget = new SweepBudget();
+        var budget = new SweepBudget(StoreLimits.PageRows);
         foreach (var (upload, _) in _unswept.Range(int.MaxValue))
         {
             foreach (var (key, data) in _parts.Range((upload, 0), (upload, int.MaxValue), int.MaxValue))

@@ -24,6 +24,9 @@ internal static class StoreLimits
 
     public const int SweepBytes = 2 << 20;
 
+    /// <summary>Writes up to this size leave enough room in their command for a sweep.</summary>
+    public const int MaxSweepingWriteBytes = 1 << 20;
+
     /// <summary>A key may have 4 KiB, and a zero takes two bytes in it.</summary>
     private const int MaxNameBytes = 1024;
 

@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Messages;
 using AkkaRaft.Persistence.Client;
 using AkkaRaft.Persistence.Store;
 using AkkaRaft.TestKit;
@@ -118,6 +119,35 @@ public sealed class PersistenceStoreTests() : RaftTestKit(stateMachine: RaftPers
         Assert.Equal((0, StoreLimits.PageRows), (hidden.Events.Count, hidden.Position));
         Assert.Equal((10, StoreLimits.PageRows + 20), (swept.Events.Count, swept.Position));
         Assert.Equal(2, Applied(leader).Count(applied => applied.Command is Proto.Command { Sweep: not null }));
+    }
+
+    [Fact]
+    public async Task The_sweep_keeps_up_with_writers_that_outrun_its_timer_and_reaches_an_id_that_sorts_last()
+    {
+        const int batch = 400;
+        string[] busy = ["ann", "bob", "cy", "dan"];
+        await WriteAsync(WriteOf("zoe", 1, 10), WriteOf("al", 1, StoreLimits.PageRows + 1));
+        await ProposeAsync(DeletionOf("zoe", 10));
+        await ProposeAsync(DeletionOf("al", StoreLimits.PageRows + 1));
+
+        // The sweep begins while the writers are busy.
+        await Advance(TimeSpan.FromMilliseconds(950));
+        Network.Delay<AppendEntries>(by: TimeSpan.FromMilliseconds(20));
+
+        // Each round trip adds three times as many events as a sweep of the timer removes.
+        var last = 0;
+        for (var round = 0; round < 12; round++)
+        {
+            last += batch;
+            var commands = busy.SelectMany(id => new[] { CommandOf(WriteOf(id, last - batch + 1, last)), DeletionOf(id, last) });
+            await Await(Task.WhenAll(commands.Select(command => Client.ProposeAsync<Proto.Reply>(command))));
+        }
+
+        // A page goes through 500 rows, even if they are deleted. So it shows where the oldest rows are.
+        var page = await ReadAsync(Streams.AllEvents);
+        Assert.InRange(page.End - page.Position, 0, 6 * busy.Length * batch);
+
+        static Proto.Command DeletionOf(string id, int to) => new() { DeleteEvents = new() { PersistenceId = id, To = to } };
     }
 
     [Fact]
