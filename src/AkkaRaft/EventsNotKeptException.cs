@@ -1,17 +1,15 @@
 namespace AkkaRaft;
 
 /// <summary>
-/// A subscription cannot continue without a gap: the events after its position were discarded, or were lost in a restore. Read the state
-/// again, and subscribe from now.
+/// A subscription cannot continue without a gap: the events after its position were discarded, or were lost in a restore, or the
+/// cluster has formed again. Read the state again, and subscribe from now.
 /// </summary>
 public sealed class EventsNotKeptException : Exception
 {
-    internal EventsNotKeptException(long position, long oldest, long last)
-        : base(position < oldest
-            ? $"The events after position {position} are no longer kept; the oldest position is {oldest}. Read the state again, and"
-                + " subscribe from now. To keep more events, raise akka-raft.event-retention."
-            : $"No event has the position {position}; the last one is {last}. The cluster may have been restored from a backup. Read the"
-                + " state again, and subscribe from now.")
+    private const string Remedy = "Read the state again, and subscribe from now.";
+
+    private EventsNotKeptException(string message, long position, long oldest)
+        : base(message)
     {
         Position = position;
         OldestPosition = oldest;
@@ -22,4 +20,16 @@ public sealed class EventsNotKeptException : Exception
 
     /// <summary>The oldest position from which a subscription can start.</summary>
     public long OldestPosition { get; }
+
+    internal static EventsNotKeptException Gap(long position, long oldest, long last)
+    {
+        var message = position < oldest
+            ? $"The events after position {position} are no longer kept; the oldest position is {oldest}. {Remedy}"
+                + " To keep more events, raise akka-raft.event-retention."
+            : $"No event has the position {position}; the last one is {last}. The cluster may have been restored from a backup. {Remedy}";
+        return new EventsNotKeptException(message, position, oldest);
+    }
+
+    internal static EventsNotKeptException FormedAgain(long position, long oldest) =>
+        new($"The cluster has formed again without its data, so position {position} now means another event. {Remedy}", position, oldest);
 }

@@ -90,13 +90,22 @@ public static class RaftEvents
     private static async IAsyncEnumerable<Published<TEvent>> ReadAsync<TEvent>(
         EventPoller poller, EventReader<TEvent> reader, long? after, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var position = after ?? (await poller.ReadAsync(after: -1, cancellationToken).ConfigureAwait(false)).Last;
+        // This is answered at once, so the history is known even if the next read waits for a long time.
+        var start = await poller.ReadAsync(after: -1, cancellationToken).ConfigureAwait(false);
+        var position = after ?? start.Last;
+        var history = start.History;
         while (true)
         {
             var page = await poller.ReadAsync(position, cancellationToken).ConfigureAwait(false);
+            if (page.History != history && page.BeganEmpty && position > 0)
+            {
+                throw EventsNotKeptException.FormedAgain(position, page.Oldest);
+            }
+
+            history = page.History;
             if (page.IsGap)
             {
-                throw new EventsNotKeptException(position, page.Oldest, page.Last);
+                throw EventsNotKeptException.Gap(position, page.Oldest, page.Last);
             }
 
             foreach (var stored in page.Events)

@@ -96,10 +96,22 @@ internal sealed class PageReader(StoreClient store, Proto.Read read, bool isLive
                 + " offset is from a database that was not imported, or from before the store was emptied. Begin at Offset.NoOffset().");
         }
 
-        if (read.HasPersistenceId && _end is not null && store.Raft.History != _history)
+        var history = store.Raft.History;
+        if (_end is null || history == _history)
+        {
+            return;
+        }
+
+        if (read.HasPersistenceId)
         {
             throw new InvalidOperationException(
                 "The store was restored or formed again during this read. It may no longer have the events that were read so far.");
+        }
+
+        if (read.After > 0 && page.End < new HistoryStart(history).ContinueAfter(0))
+        {
+            throw new InvalidOperationException(
+                $"The store was emptied during this query, so offset {read.After} now means another event. Begin at Offset.NoOffset().");
         }
     }
 }

@@ -5,7 +5,11 @@ namespace AkkaRaft.Messages;
 
 /// <summary>A batch of answers. <c>History</c> is the server's <c>RaftStatus.History</c>, or 0 if unknown.</summary>
 internal sealed record Answers(ServerId Server, Term Term, IReadOnlyList<Answer> Items, string ClusterId = "", long History = 0)
-    : IRaftWireMessage, IDeadLetterSuppression;
+    : IRaftWireMessage, IDeadLetterSuppression
+{
+    /// <summary>The largest command or query that fits into the server's frame, in bytes. It is 0 if that is unknown.</summary>
+    public int MaxRequestBytes { get; init; }
+}
 
 /// <summary>A server's answer to the request with this id.</summary>
 internal abstract record Answer(long Id)

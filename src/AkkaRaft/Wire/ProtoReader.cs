@@ -83,14 +83,20 @@ internal static partial class ProtoReader
     public static Raft.StatusReply ReadStatusReply(Proto.Status status) => new(Read(status)) { CorrelationId = status.CorrelationId };
 
     public static Answers Read(Proto.Answers answers) =>
-        new(Server(answers.Server), Term(answers.Term), [.. answers.Items.Select(Read)], answers.ClusterId, Number(answers.History));
+        new(Server(answers.Server), Term(answers.Term), [.. answers.Items.Select(Read)], answers.ClusterId, Number(answers.History))
+        {
+            MaxRequestBytes = answers.MaxRequestBytes,
+        };
 
     // The position may be negative, which a generated mapping would refuse.
     public static ReadEvents Read(Proto.ReadEvents query) =>
         new(query.After, query.MaxBytes) { Handler = query.Handler, Entity = query.Entity };
 
-    public static EventPage Read(Proto.EventPage page) =>
-        new([.. page.Events.Select(Read)], Number(page.Oldest), Number(page.Last)) { ReadUpTo = Number(page.ReadUpTo) };
+    public static EventPage Read(Proto.EventPage page) => new([.. page.Events.Select(Read)], Number(page.Oldest), Number(page.Last))
+    {
+        ReadUpTo = Number(page.ReadUpTo),
+        History = Number(page.History),
+    };
 
     public static StoredEvent Read(Proto.StoredEvent stored) =>
         new(Number(stored.Position), Index(stored.Index), Utc(stored.Time), Number(stored.History), Read(Present(stored.Payload)));

@@ -57,8 +57,14 @@ internal static partial class ProtoWriter
         return written;
     }
 
-    public static Proto.EventPage Write(EventPage page) =>
-        new() { Events = { page.Events.Select(Write) }, Oldest = page.Oldest, Last = page.Last, ReadUpTo = page.ReadUpTo };
+    public static Proto.EventPage Write(EventPage page) => new()
+    {
+        Events = { page.Events.Select(Write) },
+        Oldest = page.Oldest,
+        Last = page.Last,
+        ReadUpTo = page.ReadUpTo,
+        History = page.History,
+    };
 
     public static Proto.StoredEvent Write(StoredEvent stored) => new()
     {

@@ -43,5 +43,7 @@ public sealed class RefusedJsonSerializer : SerializerWithStringManifest
     public override object FromBinary(byte[] bytes, string manifest) =>
         throw new SerializationException(
             "Refused an incoming JSON message, because it names the type to create. A client must be configured with Raft.ClientConfig "
-            + "or KeyValueConfiguration.ClientConfig, and must wrap each command in Raft.Propose and each query in Raft.Query.");
+            + "or KeyValueConfiguration.ClientConfig, and must wrap each command in Raft.Propose and each query in Raft.Query. "
+            + "If this is an event or a snapshot that was stored as JSON, turn that serializer on again: "
+            + "akka.actor.serializers.json = \"Akka.Serialization.NewtonSoftJsonSerializer, Akka\".");
 }

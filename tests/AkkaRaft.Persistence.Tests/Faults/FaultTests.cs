@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Akka.Persistence;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
+using AkkaRaft.Persistence.Client;
 using AkkaRaft.Persistence.Store;
 using AkkaRaft.Persistence.Tests.Harness;
 using AkkaRaft.Testing;
@@ -194,6 +195,25 @@ public sealed class FaultTests : IAsyncLifetime
         Assert.Equal(["kept"], restarted.Replayed);
         await Eventually.IsTrueAsync("the new event", () => seen.Count == 4);
         Assert.Equal("new", seen.Last().Event);
+    }
+
+    [Fact]
+    public async Task A_slow_query_fails_if_the_store_is_emptied_and_has_reached_its_offset_again()
+    {
+        await _store.StartAllAsync(Stores.Patient);
+        var system = _store.System;
+        await Writer.WithAsync(system, "old", "old");
+        var reader = PageReader.OfStream(RaftPersistence.Get(system).Store, Streams.AllEvents, isLive: true);
+        Assert.Single(await reader.NextAsync(CancellationToken.None));
+
+        _store.Kill(StoreProcesses.Nodes);
+        Array.ForEach(StoreProcesses.Nodes, _store.Wipe);
+        Array.ForEach(StoreProcesses.Nodes, node => _store.Start(node));
+        await Task.WhenAll(StoreProcesses.Nodes.Select(_store.AwaitVoterAsync));
+        await Writer.WithAsync(system, "new", "one", "two");
+
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => reader.NextAsync(CancellationToken.None));
+        Assert.Contains("The store was emptied", failure.Message);
     }
 
     /// <summary>Runs a live query by the workload's tag.</summary>

@@ -41,11 +41,11 @@ internal sealed class EventFeed(RaftSettings settings, UserStateMachine user)
 
         if (page is null || query.Entity.Length == 0)
         {
-            return new EventPage(page ?? [], events.DiscardedUpTo, events.Last);
+            return new EventPage(page ?? [], events.DiscardedUpTo, events.Last) { History = user.State.History };
         }
 
         var own = page.Where(stored => EntityOf(stored) == query.Entity).ToList();
-        return new EventPage(own, events.DiscardedUpTo, events.Last) { ReadUpTo = page[^1].Position };
+        return new EventPage(own, events.DiscardedUpTo, events.Last) { ReadUpTo = page[^1].Position, History = user.State.History };
     }
 
     /// <summary>Wakes the readers that have new events to read. Call this after each batch of entries.</summary>
