@@ -182,11 +182,8 @@ internal sealed class GroupCalls : IServerView
         Query: { SerializerId: RaftMessageSerializer.Id, Manifest: RaftMessageSerializer.ReadEventsManifest },
     };
 
-    private static string? EntityOf(Call call)
-    {
-        var payload = (call.Request as QueryRequest)?.Query ?? (call.Request as ProposeRequest)?.Entry as Command;
-        return payload?.SerializerId == EntityPayload.SerializerId ? EntityPayload.Unwrap(payload).Id : null;
-    }
+    private static string? EntityOf(Call call) =>
+        call.Payload is { SerializerId: EntityPayload.SerializerId } payload ? EntityPayload.Unwrap(payload).Id : null;
 
     /// <summary>Sends a call, or adds it to the batch for the leader. Returns false if the call must keep waiting.</summary>
     private bool TrySend(Call call, NodeId? target, TimeSpan now, List<ClientRequest> forLeader)
@@ -198,7 +195,7 @@ internal sealed class GroupCalls : IServerView
         }
 
         var node = call.NeedsLeader ? target : NodeToRead(call, target);
-        if (node is null || call.Backoff.Until > now || !Calls.TryJoinSession(call))
+        if (node is null || call.Backoff.Until > now || !Calls.TryPrepare(call))
         {
             return false;
         }

@@ -67,6 +67,9 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
     /// </summary>
     public bool IsCanceled => Cancellation.IsCancellationRequested;
 
+    /// <summary>The user's command or query, or null for any other request.</summary>
+    public Command? Payload => (request as QueryRequest)?.Query ?? (request as ProposeRequest)?.Entry as Command;
+
     public bool IsCommand => request is ProposeRequest { Entry: Command };
 
     public bool IsOpening => request is ProposeRequest { Entry: OpenSession };

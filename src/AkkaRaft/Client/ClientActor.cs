@@ -147,7 +147,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         }
 
         var hasRecipient = (mayAskLeader || !call.NeedsLeader) && (call.ContactPath is not null || _contacts.WhyNobody is null);
-        if (!hasRecipient || call.Backoff.Until > now || !_calls.TryJoinSession(call))
+        if (!hasRecipient || call.Backoff.Until > now || !_calls.TryPrepare(call))
         {
             return false;
         }

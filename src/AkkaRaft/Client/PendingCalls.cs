@@ -18,6 +18,9 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     private Call? _opening;
     private Refusal? _openingRefusal;
 
+    /// <summary>What fits into the frame of the server that answered last, if that is smaller than this client's. Otherwise null.</summary>
+    private int? _smallerFrame;
+
     public List<Call> Waiting { get; } = [];
 
     public Dictionary<long, Call> Sent { get; } = [];
@@ -70,9 +73,20 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         }
     }
 
-    /// <summary>Assigns a command its sequence number. Returns false if no session is open yet, or the session is full.</summary>
-    public bool TryJoinSession(Call call)
+    /// <summary>
+    /// Assigns a command its sequence number. Returns false if no session is open yet, if the session is full, or if the call has failed
+    /// because of its size.
+    /// </summary>
+    public bool TryPrepare(Call call)
     {
+        // The server would close the connection at each attempt, and all other calls would suffer too.
+        if (call.Payload?.Data.Length > _smallerFrame)
+        {
+            Fail(call, new Refusal(RejectionReason.TooLarge, $"it has {call.Payload.Data.Length} bytes, but the servers take only "
+                + $"{_smallerFrame}. Split it, or raise akka.remote.dot-netty.tcp.maximum-frame-size on all servers"));
+            return false;
+        }
+
         if (NeedsSession(call) && _session is { HasRoom: true })
         {
             call.InSession = new SessionSlot(_session, _session.Next());
@@ -109,6 +123,11 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         if (!Sent.Remove(answer.Id, out var call))
         {
             return;
+        }
+
+        if (answers.MaxRequestBytes > 0)
+        {
+            _smallerFrame = answers.MaxRequestBytes < settings.MaxAnswerBytes ? answers.MaxRequestBytes : null;
         }
 
         switch (answer)

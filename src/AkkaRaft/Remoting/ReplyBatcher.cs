@@ -60,8 +60,14 @@ internal sealed class ReplyBatcher(RaftSettings settings, IActorRef sender)
         _byClient.Clear();
     }
 
-    private void Send(IActorRef client, Batch batch) =>
-        client.Tell(new Answers(settings.ServerId, Term, batch.Answers, settings.ClusterId, History), sender);
+    private void Send(IActorRef client, Batch batch)
+    {
+        var answers = new Answers(settings.ServerId, Term, batch.Answers, settings.ClusterId, History)
+        {
+            MaxRequestBytes = settings.MaxAnswerBytes,
+        };
+        client.Tell(answers, sender);
+    }
 
     private sealed class Batch
     {
