@@ -68,9 +68,7 @@ internal static class HostSettings
         var remoting = new HoconLines()
             .Add("akka.actor.provider", "remote")
             .Add($"{tcp}.hostname", address.Host)
-            .Add($"{tcp}.port", address.Port)
-            // With Akka's default, a second process could listen on the same port.
-            .Add($"{tcp}.tcp-reuse-addr", false);
+            .Add($"{tcp}.port", address.Port);
         akka.WithRaftDefaults(remoting.ToConfig());
     }
 }
