@@ -24,6 +24,7 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
     private const string TlsCa = "--tls-ca";
     private const string TlsCertificate = "--tls-cert";
     private const string TlsKey = "--tls-key";
+    private const string TlsCrl = "--tls-crl";
     private const string TlsHostName = "--tls-validate-host-name";
 
     private TlsIdentity? _identity;
@@ -227,6 +228,7 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
         Parameters.TextOption(TlsCa, $"Use TLS, and trust the CA in this PEM file (default: ${VariableOf(TlsCa)})."),
         Parameters.TextOption(TlsCertificate, $"The client's own certificate, a PEM file (default: ${VariableOf(TlsCertificate)})."),
         Parameters.TextOption(TlsKey, $"The key of the client's certificate, a PEM file (default: ${VariableOf(TlsKey)})."),
+        Parameters.TextOption(TlsCrl, $"Refuse the nodes that the lists in this PEM file revoke (default: ${VariableOf(TlsCrl)})."),
         Parameters.Flag(TlsHostName, "Require a node's certificate to match the host in its address."),
     ];
 
@@ -362,12 +364,13 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
     private TlsIdentity? LoadIdentity()
     {
         var validateHostName = parsed.GetValue<bool>(TlsHostName);
+        var crl = FileAt(TlsCrl);
         return (FileAt(TlsCa), FileAt(TlsCertificate), FileAt(TlsKey)) switch
         {
             (_, null, not null) => throw Missing(TlsCertificate),
             (_, not null, null) => throw Missing(TlsKey),
-            ({ } ca, var certificate, var key) => TlsIdentity.Load(new TlsFiles(ca, certificate, key, validateHostName)),
-            (null, null, null) when !validateHostName => null,
+            ({ } ca, var certificate, var key) => TlsIdentity.Load(new TlsFiles(ca, certificate, key, validateHostName) { Crl = crl }),
+            (null, null, null) when !validateHostName && crl is null => null,
             _ => throw Missing(TlsCa),
         };
 
