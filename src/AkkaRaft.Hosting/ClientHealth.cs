@@ -1,6 +1,8 @@
 using Akka.Actor;
 using Akka.Hosting;
 using AkkaRaft.Client;
+using AkkaRaft.Core;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -40,7 +42,8 @@ internal sealed class ClientHealth(string? name) : IAkkaHealthCheck
         {
             var read = new Call(new QueryRequest(Query: null)) { Timeout = Patience };
             await ClientIn(context.ActorSystem).CallAsync(read, cancellationToken).ConfigureAwait(false);
-            return HealthCheckResult.Healthy();
+            var problem = CertificateProblem(context.ActorSystem);
+            return problem is null ? HealthCheckResult.Healthy() : HealthCheckResult.Degraded(problem);
         }
         catch (QueryFailedException failure)
         {
@@ -51,6 +54,15 @@ internal sealed class ClientHealth(string? name) : IAkkaHealthCheck
     /// <summary>Returns the check in the form that works without Akka.Hosting's health checks.</summary>
     public HealthCheckRegistration ToRegistration() =>
         new(Name, services => new InSystem(this, ActorSystemStart.SystemOf(services)), HealthStatus.Unhealthy, Tags);
+
+    /// <summary>Open connections keep working with an old certificate, so the read would not show this until it is too late.</summary>
+    private static string? CertificateProblem(ActorSystem system)
+    {
+        var certificates = CertificateInUse.OfRemoting(system);
+        var owner = new ServerId("this client");
+        return CertificateInUse.WhatIsNotLoaded(certificates, owner)
+            ?? CertificateInUse.WhatExpires(certificates, owner, system.Scheduler.Now);
+    }
 
     private RaftClient ClientIn(ActorSystem system)
     {

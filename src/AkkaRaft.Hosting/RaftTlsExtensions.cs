@@ -49,14 +49,17 @@ public static class RaftTlsExtensions
         ArgumentNullException.ThrowIfNull(caFile);
         ArgumentNullException.ThrowIfNull(certificateFile);
         var ca = Named(nameof(caFile), caFile);
-        var files = new TlsFiles(ca, Named(nameof(certificateFile), certificateFile), Named(nameof(keyFile), keyFile), validateHostName)
+        var key = Optional(nameof(keyFile), keyFile);
+        var files = new TlsFiles(ca, Named(nameof(certificateFile), certificateFile), key, validateHostName)
         {
-            ClientCa = Named(nameof(clientCaFile), clientCaFile),
-            Crl = Named(nameof(crlFile), crlFile),
+            ClientCa = Optional(nameof(clientCaFile), clientCaFile),
+            Crl = Optional(nameof(crlFile), crlFile),
         };
         return HostedTls.AddTo(akka, password is null ? files : files with { Password = password });
 
-        static TlsFile? Named(string parameter, string? path) =>
-            path is null ? null : new TlsFile($"The {parameter} of {nameof(WithRaftTls)}", path);
+        static TlsFile Named(string parameter, string path) => new($"The {parameter} of {nameof(WithRaftTls)}", path);
+
+        // A setting that is left empty in appsettings.json or in the environment is an empty string.
+        static TlsFile? Optional(string parameter, string? path) => string.IsNullOrEmpty(path) ? null : Named(parameter, path);
     }
 }

@@ -45,6 +45,9 @@ internal sealed class TlsIdentity : ICertificateSource
 
     public string? Failure => _failure;
 
+    /// <summary>Whether the process's own certificate is from the members' CA.</summary>
+    public bool IsMember => _role == CertificateRole.Member;
+
     /// <summary>Names the process's certificate in a message: "the node's certificate".</summary>
     public string Label { get; set; } = CertificateInUse.OwnRole;
 
@@ -191,13 +194,22 @@ internal sealed class TlsIdentity : ICertificateSource
         foreach (var host in new[] { _host, null }.Distinct())
         {
             var verdict = Judge(PresentedChain.Of(own, host), certificates);
-            if (verdict.Role != _role)
+            if (verdict.Role == _role)
             {
-                var issuer = _role == CertificateRole.Member ? Files.Ca : Files.ClientCa;
-                var problem = verdict.Refusal is { } why ? $"peers refuse a node that {why}" : "it has another role than the one in use";
-                var expected = $"a certificate issued for this node by the CA in '{issuer!.Path}'";
-                return new TlsFileException(Files.Certificate!, problem, expected);
+                continue;
             }
+
+            var issuer = (_role == CertificateRole.Member ? Files.Ca : Files.ClientCa)!.Path;
+
+            // Peers may well accept it. A process without a server need not know the clients' CA.
+            if (_host is null && verdict.IssuedAs != _role)
+            {
+                var remedy = $"a certificate from the CA in '{issuer}', or restart this process to change its role";
+                return new TlsFileException(Files.Certificate!, "it is from another CA than the one in use", remedy);
+            }
+
+            var problem = verdict.Refusal is { } why ? $"peers refuse a node that {why}" : "it has another role than the one in use";
+            return new TlsFileException(Files.Certificate!, problem, $"a certificate issued for this node by the CA in '{issuer}'");
         }
 
         return null;

@@ -21,7 +21,10 @@ internal sealed class TlsTransportSetup(TlsIdentity identity, bool mutual) : Set
     public bool IsMutual => mutual;
 
     /// <summary>The setup that goes with this one. It is for the servers, which do not know this package.</summary>
-    public RemotingCertificates Certificates => new(identity, identity.Files.ClientCa is null ? null : IsClients);
+    public RemotingCertificates Certificates => new(identity, identity.Files.ClientCa is null ? null : IsClients)
+    {
+        IsMember = identity.IsMember,
+    };
 
     private bool IsClients(IReadOnlyList<byte[]> chain) =>
         identity.Judge(new PresentedChain(chain, Host: null), identity.Current).IssuedAs == CertificateRole.Client;

@@ -131,7 +131,13 @@ internal sealed class Exposure(ActorSystem system)
         using var scope = _gate.EnterScope();
 
         // The transport keeps clients from all that the guards prevent, and members are trusted.
-        if (_hasWarned || HasClientRole || !Address.HasGlobalScope || RemoteGuards.MissingIn(system) is not { Count: > 0 } missing)
+        var isClient = system.Settings.Setup.Get<RemotingCertificates>() is { HasValue: true, Value.IsMember: false };
+        if (HasClientRole || isClient)
+        {
+            return;
+        }
+
+        if (_hasWarned || !Address.HasGlobalScope || RemoteGuards.MissingIn(system) is not { Count: > 0 } missing)
         {
             return;
         }

@@ -7,7 +7,10 @@ using Akka.Remote.Hosting;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Hosting;
 using AkkaRaft.Remote;
+using AkkaRaft.Security;
 using AkkaRaft.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.EndToEnd.Hosts;
 
@@ -101,6 +104,46 @@ public sealed class HostedTlsTests : IDisposable
         Assert.Equal(OperatingSystem.IsLinux(), EventLoopDispatcher.LoopOf(server.System) is not null);
     }
 
+    [Fact]
+    public async Task A_client_and_the_program_refuse_a_node_that_their_lists_revoke()
+    {
+        _tls.WithClientRole();
+        await using var server = ServerWithClientRole();
+        await server.StartAsync();
+        string[] health = ["endpoint", "health", "--contact", $"bank@127.0.0.1:{_port}", "--tls-crl", _tls.FileOf("crl.pem")];
+        (await CommandLineRun.RunAsync([.. health, "--timeout", "60", .. _tls.Options()])).AssertSucceeded();
+
+        _authority.Revoke(await File.ReadAllTextAsync(_tls.FileOf("node1.pem")));
+        _tls.WriteCrl();
+
+        var refused = await CommandLineRun.RunAsync([.. health, .. _tls.Options()]);
+        Assert.Equal(1, refused.ExitCode);
+        Assert.Contains("revoked", refused.Output + refused.Error);
+        await using var client = ClientWith(TestTls.App, crlFile: _tls.FileOf("crl.pem"));
+        await client.StartAsync();
+        Assert.Equal(HealthStatus.Unhealthy, (await client.HealthAsync("ready")).Status);
+        await client.PrintsAsync("revoked");
+
+        // Only members can call a process with a client's certificate, so it needs no guards.
+        Exposure.Of(client.System).Check();
+        Assert.DoesNotContain(client.Printed, line => line.Contains("Call WithRaftGuards"));
+    }
+
+    [Fact]
+    public async Task A_client_that_cannot_change_its_role_says_so_and_is_degraded()
+    {
+        _tls.WithClientRole();
+        await using var server = ServerWithClientRole();
+        await using var client = ClientWith("client", crlFile: "");
+        await server.StartAsync();
+        Assert.Equal(1, await DepositAsync(client, 1));
+
+        _tls.ClientAuthority!.Issue(_tls.Folder, "client");
+
+        await client.PrintsAsync("restart this process to change its role");
+        await Eventually.IsTrueAsync("the check", async () => (await client.HealthAsync("ready")).Status == HealthStatus.Degraded);
+    }
+
     [Theory]
     [InlineData("wrong", "", "node1.pfx', but it is not a PFX file, or the password is wrong")]
     [InlineData("secret", "enable-ssl = off", "enable-ssl is 'off', but WithRaftTls needs it to be on")]
@@ -125,6 +168,16 @@ public sealed class HostedTlsTests : IDisposable
         await host.StartAsync();
         return await host.Client.ProposeAsync(new Deposit("cy", amount));
     }
+
+    private TestHost ServerWithClientRole() => HostWith(akka => WithBank(akka, "127.0.0.1").WithRaftTls(
+        _tls.FileOf("ca.pem"), _tls.FileOf("node1.pem"), _tls.FileOf("node1.key"), clientCaFile: _tls.FileOf("client-ca.pem")));
+
+    private TestHost ClientWith(string certificate, string crlFile) => new(
+        akka => akka.WithRemoting("127.0.0.1", 0)
+            .AddHocon("akka-raft.client.timeout = 60s", HoconAddMode.Prepend)
+            .WithRaftTls(_tls.FileOf("ca.pem"), _tls.FileOf($"{certificate}.pem"), _tls.FileOf($"{certificate}.key"), crlFile: crlFile)
+            .WithRaftClient(options => options.ContactPoints.Add($"akka.ssl.tcp://bank@127.0.0.1:{_port}")),
+        services => services.AddHealthChecks().AddRaft());
 
     private AkkaConfigurationBuilder WithBank(AkkaConfigurationBuilder akka, string host) => akka.WithRaft(_ => new Bank(), raft =>
     {
