@@ -92,6 +92,7 @@ public static class RaftRegionExtensions
     {
         ArgumentNullException.ThrowIfNull(akka);
         FailedStart.ExitIfUnhandled();
+        role = role is "" ? null : role;
 
         // A front end needs the serializers too.
         RegionsOf(akka);

@@ -23,7 +23,8 @@ public sealed class RaftRegionOptions : IJournalOptions
     /// The Akka.Cluster role of the nodes that run this region. A member without that role becomes a proxy, which holds no data. By
     /// default, all members must run the region or a proxy.
     /// </summary>
-    public string? Role { get; set; }
+    /// <remarks>An empty string means no role, as in Akka's own settings.</remarks>
+    public string? Role { get; set => field = value is "" ? null : value; }
 
     /// <summary>How many nodes must be present before a new region is formed; at least 3. It has no effect afterwards.</summary>
     public int InitialNodes { get; set; } = PlacementMap.ReplicasPerGroup;

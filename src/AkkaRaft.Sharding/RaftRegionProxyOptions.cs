@@ -13,7 +13,8 @@ public sealed class RaftRegionProxyOptions
     public IList<string> ContactPoints { get; } = [];
 
     /// <summary>The Akka.Cluster role of the nodes that run the region. By default, the proxy looks for them on all members.</summary>
-    public string? Role { get; set; }
+    /// <remarks>An empty string means no role, as in Akka's own settings.</remarks>
+    public string? Role { get; set => field = value is "" ? null : value; }
 
     /// <summary>The region's number of groups. A <c>HashCodeMessageExtractor</c> sets it, and any other extractor needs it.</summary>
     public int? Groups { get; set; }

@@ -3,10 +3,13 @@ using Akka.Actor.Dsl;
 using Akka.Cluster;
 using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;
+using Akka.Configuration;
 using Akka.Hosting;
 using Akka.Remote;
 using Akka.Remote.Hosting;
+using AkkaRaft.Core;
 using AkkaRaft.Hosting;
+using AkkaRaft.Remote;
 using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -155,6 +158,68 @@ public sealed class ProxyTests
         await cluster.StartAsync(5, 6, 7);
         Assert.All(await cluster.DepositEverywhereAsync(Proxy), balance => Assert.Equal(2m, balance));
         await cluster.AwaitLogAsync("the region was restored or formed again");
+    }
+
+    [Fact]
+    public async Task A_slow_subscriber_fails_if_the_region_is_formed_again_and_has_reached_its_position()
+    {
+        await using var cluster = new RegionCluster(groups: 1);
+        await cluster.StartAsync(1, 2, 3);
+        await cluster.LaunchProxyAsync(Proxy, 1, 5);
+        await cluster[Proxy].ProposeAsync("ann", new Deposit(1m));
+        await using var events = cluster[Proxy].SubscribeAsync<Deposited>("ann", after: 0).GetAsyncEnumerator();
+        Assert.True(await events.MoveNextAsync());
+
+        await cluster.KillAsync(1, 2, 3);
+        await cluster.StartAsync(5, 6, 7);
+        await cluster[5].ProposeAsync("ann", new Deposit(100m));
+        await cluster[5].ProposeAsync("ann", new Deposit(200m));
+
+        var next = events.MoveNextAsync().AsTask().WaitAsync(Eventually.Patience);
+        Assert.Contains("formed again", (await Assert.ThrowsAsync<EventsNotKeptException>(() => next)).Message);
+    }
+
+    [Fact]
+    public async Task A_command_that_fits_only_into_the_frames_of_the_proxy_is_rejected()
+    {
+        await using var cluster = new RegionCluster(groups: 1);
+        await cluster.StartAsync(1, 2, 3);
+        cluster.Hocon = "akka.remote.dot-netty.tcp.maximum-frame-size = 2MiB";
+        await cluster.LaunchProxyAsync(Proxy, 1);
+
+        var large = cluster[Proxy].ProposeAsync("ann", new Oversized(new byte[200_000]));
+
+        Assert.Equal(RejectionReason.TooLarge, (await Assert.ThrowsAsync<ProposalRejectedException>(() => large)).Reason);
+        Assert.Equal(1m, await cluster[Proxy].ProposeAsync("ann", new Deposit(1m)));
+    }
+
+    [Fact]
+    public async Task A_second_node_cannot_listen_on_the_port_of_a_running_one()
+    {
+        await using var cluster = new RegionCluster(groups: 1);
+        await cluster.LaunchAsync(1);
+        cluster.Hosts.Move(2, cluster.Hosts.PortOf(1));
+
+        var failure = await Assert.ThrowsAnyAsync<Exception>(() => cluster.LaunchAsync(2));
+
+        Assert.Contains("in use", failure.Message);
+    }
+
+    [Fact]
+    public async Task Empty_roles_and_the_event_loop_cause_no_error_and_no_warning()
+    {
+        await using var cluster = new RegionCluster(groups: 1)
+        {
+            Hocon = "akka.loglevel = INFO",
+            Configure = (region, _) => region.Role = "",
+            ConfigureAkka = akka => akka.WithRaftLogging().AddHocon(Config.Empty.WithEventLoop(), HoconAddMode.Prepend),
+        };
+
+        await cluster.StartAsync(1, 2, 3);
+
+        Assert.Equal(1m, await cluster[1].ProposeAsync("ann", new Deposit(1m)));
+        Assert.NotEmpty(cluster.Hosts[1].Printed);
+        Assert.DoesNotContain(cluster.Hosts[1].Printed, line => line.Contains("ignores"));
     }
 
     [Fact]

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 namespace AkkaRaft.Sharding.Tests;
 
 [JsonDerivedType(typeof(Deposit), "deposit"), JsonDerivedType(typeof(DepositLater), "later"), JsonDerivedType(typeof(Explode), "explode")]
-[JsonDerivedType(typeof(Block), "block")]
+[JsonDerivedType(typeof(Block), "block"), JsonDerivedType(typeof(Oversized), "oversized")]
 public abstract record WalletCommand;
 
 public sealed record Deposit(decimal Amount) : WalletCommand, IReturns<decimal>;
@@ -13,6 +13,8 @@ public sealed record Deposit(decimal Amount) : WalletCommand, IReturns<decimal>;
 public sealed record DepositLater(decimal Amount, TimeSpan Delay) : WalletCommand;
 
 public sealed record Explode : WalletCommand;
+
+public sealed record Oversized(byte[] Bytes) : WalletCommand;
 
 /// <summary>Waits in <c>Apply</c> until <see cref="Wallet.Gate"/> is set.</summary>
 public sealed record Block : WalletCommand;
