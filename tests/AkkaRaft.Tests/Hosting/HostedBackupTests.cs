@@ -1,8 +1,11 @@
 using Akka.Hosting;
+using AkkaRaft.Core;
 using AkkaRaft.Hosting;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Server.Backups;
 using AkkaRaft.Testing;
 using AkkaRaft.Tests.Server.Applying;
+using AkkaRaft.Tests.Wire;
 
 namespace AkkaRaft.Tests.Hosting;
 
@@ -123,6 +126,30 @@ public sealed class HostedBackupTests : IDisposable
         Assert.Equal("blue", (await again.GetAsync("colour"))?.Value.ToString());
     }
 
+    [Fact]
+    public async Task Of_two_nodes_that_begin_the_same_backup_at_once_only_the_first_keeps_it()
+    {
+        await using var host = await StartAsync("old", () => new Ledger(), _ => { });
+        var settings = StoredValues.Settings with
+        {
+            BackupDirectory = Backups,
+            BackupInterval = TimeSpan.FromMinutes(2),
+        };
+        var first = new HeldBackup();
+        var second = new HeldBackup();
+        host.System.ActorOf(BackupScheduler.PropsOf(settings with { ServerId = new ServerId("first") }, first));
+        await first.Begun.Task.WaitAsync(Eventually.Patience);
+        host.System.ActorOf(BackupScheduler.PropsOf(settings with { ServerId = new ServerId("second") }, second));
+        await second.Begun.Task.WaitAsync(Eventually.Patience);
+
+        first.Released.SetResult();
+        await Eventually.IsTrueAsync("the first backup", () => Directory.GetFiles(Backups, "*.backup").Length == 1);
+        second.Released.SetResult();
+        await Eventually.IsTrueAsync("the end of the second", () => Directory.GetFiles(Backups, "*unfinished").Length == 0);
+
+        Assert.Single(Directory.GetFiles(Backups));
+    }
+
     private void Schedule(RaftServerOptions raft)
     {
         raft.BackupDirectory = Backups;
@@ -177,4 +204,22 @@ public sealed class HostedBackupTests : IDisposable
             raft.AddMembers($"a=127.0.0.1:{_port}").UseRaftLog(Path.Combine(_folder, directory));
             configure(raft);
         }));
+
+    private sealed class HeldBackup : IBackupSource
+    {
+        public TaskCompletionSource Begun { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource Released { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public string Owner => "region";
+
+        public Task<long> HistoryAsync() => Task.FromResult(1L);
+
+        public async Task<string> WriteAsync(Stream target)
+        {
+            Begun.TrySetResult();
+            await Released.Task;
+            return "nothing";
+        }
+    }
 }

@@ -82,6 +82,13 @@ internal sealed class BackupScheduler : ReceiveActor, IWithTimers
             using var file = _folder.Begin();
             using var target = new StoppableStream(file, _stopped);
             var contents = await _source.WriteAsync(target).ConfigureAwait(false);
+
+            // Another node with the same folder has been faster. A second copy of that moment would displace an older backup.
+            if (!_folder.IsDue(now))
+            {
+                return new BackupEnded(Failure: null);
+            }
+
             var path = _folder.Keep(file, now, history);
             _logger.Info("{Server} wrote the backup {Path}, {Contents}", _settings.ServerId.Value, path, contents);
             return new BackupEnded(Failure: null);
