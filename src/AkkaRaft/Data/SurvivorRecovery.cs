@@ -46,6 +46,9 @@ internal static class SurvivorRecovery
 
         var survivor = await InspectedDirectory.OfAsync(source.Journal!, path, source.SnapshotDirectory, isInUse: false)
             .ConfigureAwait(false);
+
+        // The SnapshotDirectory of a host is the new server's, so setting it would not help.
+        survivor = survivor with { HowToNameSnapshots = $"move that folder to {Path.Combine(path, "snapshots")}" };
         if (WhyNotFor(survivor, machine, settings) is { } why)
         {
             throw Refusal(path, why);

@@ -41,6 +41,36 @@ public sealed class HostRecoveryTests
     }
 
     [Fact]
+    public async Task A_recovery_says_where_snapshots_from_another_folder_must_go()
+    {
+        await using var cluster = new HostCluster(Typed, Sqlite, size: 1);
+        var elsewhere = cluster.PathOf("elsewhere");
+        await cluster.StartAllAsync(raft => raft.SnapshotDirectory = elsewhere);
+        foreach (var name in new[] { "ann", "bob", "cy" })
+        {
+            await cluster.AddAsync(0, name);
+            await cluster.TakeSnapshotAsync(0);
+        }
+
+        await cluster.StopAllAsync();
+        var survivor = cluster.PathOf("a.old");
+        Directory.Move(cluster.DirectoryOf(0), survivor);
+
+        var advised = Path.Combine(survivor, "snapshots");
+        Assert.Contains($"move that folder to {advised}", await cluster.RefusalAsync(0, Recover));
+        Directory.Move(elsewhere, advised);
+
+        await cluster.StartAllAsync(Recover);
+        Assert.Equal(["ann", "bob", "cy"], await cluster.ReadAsync(0));
+
+        void Recover(RaftServerOptions raft)
+        {
+            raft.SnapshotDirectory = elsewhere;
+            raft.RecoverFrom = survivor;
+        }
+    }
+
+    [Fact]
     public async Task A_mistaken_recovery_is_refused_and_does_not_use_up_the_survivor()
     {
         await using var cluster = new HostCluster(Typed, Sqlite, size: 1);
