@@ -83,13 +83,12 @@ internal sealed class SoakRun(SoakOptions options, string folder, Action<string>
         await using var backups = new Backups(subject, BackupFile);
         while (!stop.IsCancellationRequested && (_log.Now < end - (options.Time * SteadyShare) || nemesis.HasListedFaultsLeft))
         {
+            await nemesis.RunEpisodeAsync();
+            _registers.CheckClosed();
             if (_log.Now >= start + (options.Time / 2))
             {
                 backups.Begin();
             }
-
-            await nemesis.RunEpisodeAsync();
-            _registers.CheckClosed();
         }
 
         _backup = await backups.FinishAsync();
