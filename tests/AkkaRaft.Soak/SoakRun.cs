@@ -12,6 +12,9 @@ internal sealed class SoakRun(SoakOptions options, string folder, Action<string>
     /// <summary>A restart would hide a leak, so the faults of this last part of a run end no process.</summary>
     private const double SteadyShare = 0.3;
 
+    /// <summary>At first, the log and the store's history grow toward their limits. That is no leak.</summary>
+    private static readonly TimeSpan WarmUp = TimeSpan.FromMinutes(2);
+
     private readonly RunLog _log = new(Directory.CreateDirectory(folder).FullName, print);
     private readonly Registers _registers = new();
     private readonly Usage _usage = new();
@@ -103,7 +106,8 @@ internal sealed class SoakRun(SoakOptions options, string folder, Action<string>
             _registers.CheckClosed();
         }
 
-        await _log.DuringAsync("verdict", "", () => JudgeAsync(subject, workload, nemesis.EndsProcesses ? steadyFrom : start));
+        var judgedFrom = nemesis.EndsProcesses ? steadyFrom : start + WarmUp;
+        await _log.DuringAsync("verdict", "", () => JudgeAsync(subject, workload, judgedFrom));
     }
 
     private async Task JudgeAsync(Subject subject, Workload workload, TimeSpan steadyFrom)

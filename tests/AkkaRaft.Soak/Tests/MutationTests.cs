@@ -28,7 +28,7 @@ public sealed class MutationTests(ITestOutputHelper output)
             new Edit("AkkaRaft.Core/Replicated/SessionTable.cs", ".Add(command.Sequence, answer)", "[command.Sequence] = answer")),
         new(
             "the transport keeps the sockets of closed connections",
-            "--subject store --seed 1 --minutes 2.5 --faults resets",
+            "--subject store --seed 1 --minutes 4.2 --faults resets",
             @"Open files of node\d does not level off",
             new Edit(
                 "AkkaRaft.Remote/TcpConnection.cs",
