@@ -56,6 +56,20 @@ public class IncarnationTests
     }
 
     [Fact]
+    public void A_follower_that_has_heard_only_the_lost_disk_of_a_member_does_not_doubt_the_readmitted_one()
+    {
+        var scene = new Scene(AdmittedDisk(), incarnation: 10);
+        scene.Receive(new AppendEntries(S3, S1, T(2), I(1), T(2), Nothing, I(1), 1), incarnation: 30);
+        var incarnations = new Dictionary<ServerId, long> { [S1] = 10, [S2] = 20, [S3] = 31 };
+        var readmitted = new ConfigurationChange(new ClusterConfiguration(Members(3).Voters, [], [], [], [], incarnations));
+
+        scene.Receive(new AppendEntries(S2, S1, T(3), I(1), T(2), [new(I(2), T(3), readmitted)], I(2), 1), incarnation: 20);
+
+        Assert.Equal(I(2), scene.Server.CommitIndex);
+        Assert.Empty(scene.Server.MembersWithoutData);
+    }
+
+    [Fact]
     public void A_server_that_is_asked_under_another_incarnation_does_not_vote()
     {
         var members = new ClusterConfiguration(Members(3).Voters, [], [], [], [], [KeyValuePair.Create(S1, 31L)]);
