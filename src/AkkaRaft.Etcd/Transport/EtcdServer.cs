@@ -7,6 +7,7 @@ using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 using AkkaRaft.Security;
 using Google.Protobuf;
+using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
@@ -140,6 +141,12 @@ internal sealed class EtcdServer(
         if (http.RequestAborted.IsCancellationRequested || failure is IOException)
         {
             return EtcdErrors.Of(StatusCode.Cancelled, "request canceled");
+        }
+
+        // At its deadline, gRPC completes the response before it aborts the request. A send in between throws InvalidOperationException.
+        if (http.Features.Get<IServerCallContextFeature>()?.ServerCallContext.Deadline <= DateTime.UtcNow)
+        {
+            return EtcdErrors.Of(StatusCode.DeadlineExceeded, "context deadline exceeded");
         }
 
         if (failure is OperationCanceledException && Member is { } member)
