@@ -54,9 +54,10 @@ internal sealed class RaftSnapshotStore : SnapshotStore
             return Task.CompletedTask;
         }
 
+        // As in Akka's own stores, the time is only an upper bound.
         var hasTime = metadata.Timestamp != DateTime.MinValue;
         var latest = hasTime ? metadata.Timestamp : DateTime.MaxValue;
-        var criteria = new SnapshotSelectionCriteria(metadata.SequenceNr, latest, metadata.SequenceNr, metadata.Timestamp);
+        var criteria = new SnapshotSelectionCriteria(metadata.SequenceNr, latest, minSequenceNr: metadata.SequenceNr);
         return DeleteAsync(metadata.PersistenceId, criteria, cancellationToken);
     }
 

@@ -50,13 +50,14 @@ public abstract class SnapshotContract(PluginHost host)
     }
 
     [Fact]
-    public async Task One_snapshot_is_deleted_with_its_time_or_without_one_but_not_with_an_earlier_time()
+    public async Task One_snapshot_is_deleted_with_its_time_a_later_one_or_none_but_not_with_an_earlier_time()
     {
-        await SaveAsync(10, 20, 30);
+        await SaveAsync(10, 20, 30, 40);
 
         await AskAsync<DeleteSnapshotSuccess>(new DeleteSnapshot(new SnapshotMetadata(_id, 10, At(9))));
         await AskAsync<DeleteSnapshotSuccess>(new DeleteSnapshot(new SnapshotMetadata(_id, 20, DateTime.MinValue)));
         await AskAsync<DeleteSnapshotSuccess>(new DeleteSnapshot(MetadataOf(30)));
+        await AskAsync<DeleteSnapshotSuccess>(new DeleteSnapshot(new SnapshotMetadata(_id, 40, At(41))));
 
         Assert.Equal([10], await NumbersAsync());
     }
