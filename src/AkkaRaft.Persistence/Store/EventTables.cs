@@ -85,9 +85,8 @@ internal sealed class EventTables(IStateMachineContext context)
 
     /// <summary>Removes the rows of some deleted events. It goes round the ids, so that busy ones cannot starve the rest.</summary>
     /// <returns>The id to continue at, or null if nothing is left.</returns>
-    public string? Sweep(string firstId, int maxEvents)
+    public string? Sweep(string firstId, SweepBudget budget)
     {
-        var budget = new SweepBudget(maxEvents);
         foreach (var (id, from) in _unswept.Range(firstId, int.MaxValue))
         {
             if (budget.IsSpent)
@@ -96,15 +95,19 @@ internal sealed class EventTables(IStateMachineContext context)
             }
 
             var deletedTo = HistoryOf(id)!.DeletedTo;
-            foreach (var (key, row) in _events.Range((id, from), (id, deletedTo + 1), maxEvents + 1))
+            foreach (var (key, row) in _events.Range((id, from), (id, deletedTo + 1), int.MaxValue))
             {
-                if (budget.IsSpent)
+                var @event = Proto.Event.Parser.ParseFrom(row);
+                @event.PersistenceId = id;
+                var bytes = StoreLimits.StoredBytesOf(@event);
+                if (!budget.Allows(bytes))
                 {
                     _unswept.Set(id, key.SequenceNr);
                     return id;
                 }
 
-                budget.Spend(Remove(id, row));
+                Remove(@event);
+                budget.Spend(bytes);
             }
 
             _unswept.Remove(id);
@@ -217,17 +220,12 @@ internal sealed class EventTables(IStateMachineContext context)
         }
     }
 
-    /// <summary>Removes all rows of an event, and returns their size.</summary>
-    private long Remove(string id, byte[] row)
+    private void Remove(Proto.Event @event)
     {
-        var @event = Proto.Event.Parser.ParseFrom(row);
-        @event.PersistenceId = id;
-        _events.Remove((id, @event.SequenceNr));
+        _events.Remove((@event.PersistenceId, @event.SequenceNr));
         foreach (var stream in Streams.Of(@event))
         {
             _streams.Remove((stream, @event.Offset));
         }
-
-        return StoreLimits.StoredBytesOf(@event);
     }
 }

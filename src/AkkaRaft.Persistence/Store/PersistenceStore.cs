@@ -52,12 +52,7 @@ internal sealed class PersistenceStore() : StateMachine<PersistenceState, Proto.
                 SweepLater();
                 break;
             case Proto.Command.KindOneofCase.SavePart:
-                reply = Snapshots.Save(command.SavePart, out var hasReplaced);
-                if (hasReplaced)
-                {
-                    SweepLater();
-                }
-
+                reply = Save(command.SavePart);
                 break;
             case Proto.Command.KindOneofCase.DeleteSnapshots:
                 reply = Snapshots.Delete(command.DeleteSnapshots);
@@ -149,6 +144,20 @@ internal sealed class PersistenceStore() : StateMachine<PersistenceState, Proto.
         return previous == highest || (previous > highest && previous == Snapshots.NewestOf(write.PersistenceId));
     }
 
+    /// <summary>Each part removes up to two discarded ones. Otherwise busy nodes would outrun the timer, and fill the disk.</summary>
+    private Proto.Reply Save(Proto.SavePart save)
+    {
+        var snapshots = Snapshots;
+        var reply = snapshots.Save(save);
+        var hasMoreParts = snapshots.Sweep(new SweepBudget(maxRows: 2, save.Data.Length));
+        if (hasMoreParts)
+        {
+            SweepLater();
+        }
+
+        return reply;
+    }
+
     private Proto.Page Read(PersistenceState state, Proto.Read read)
     {
         var page = Events.Read(state, read);
@@ -178,8 +187,9 @@ internal sealed class PersistenceStore() : StateMachine<PersistenceState, Proto.
     /// <summary>Removes some of the rows that have been deleted. Other commands run between two sweeps.</summary>
     private PersistenceState Sweep(PersistenceState state)
     {
-        var next = Events.Sweep(state.SweepFrom ?? "", StoreLimits.PageRows);
-        var hasMoreParts = Snapshots.Sweep();
+        var budget = new SweepBudget(StoreLimits.PageRows);
+        var next = Events.Sweep(state.SweepFrom ?? "", budget);
+        var hasMoreParts = Snapshots.Sweep(budget);
         if (next is not null || hasMoreParts)
         {
             StartSweep(TimeSpan.Zero);
@@ -194,12 +204,13 @@ internal sealed class PersistenceStore() : StateMachine<PersistenceState, Proto.
     /// </summary>
     private PersistenceState KeepUpWith(PersistenceState state, Proto.Writes writes)
     {
-        if (state.SweepFrom is not { } from || writes.Items.Sum(StoreLimits.StoredBytesOf) > StoreLimits.MaxSweepingWriteBytes)
+        if (state.SweepFrom is not { } from)
         {
             return state;
         }
 
-        return state with { SweepFrom = Events.Sweep(from, writes.Items.Sum(write => write.Events.Count)) };
+        var budget = new SweepBudget(writes.Items.Sum(write => write.Events.Count), writes.Items.Sum(StoreLimits.StoredBytesOf));
+        return state with { SweepFrom = Events.Sweep(from, budget) };
     }
 
     private void StartSweep(TimeSpan delay) => Timers.StartSingleTimer(SweepTimer, new Proto.Command { Sweep = new() }, delay);

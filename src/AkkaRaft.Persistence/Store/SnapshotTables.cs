@@ -25,11 +25,9 @@ internal sealed class SnapshotTables(IStateMachineContext context)
     /// <summary>Returns the number of an id's newest snapshot, or 0.</summary>
     public long NewestOf(string id) => NewestFirst(id, min: 0, max: long.MaxValue, limit: 1).FirstOrDefault()?.SequenceNr ?? 0;
 
-    /// <param name="save">The next part of an upload.</param>
-    /// <param name="hasReplaced">Whether the snapshot has replaced one with the same number, whose parts must be swept.</param>
-    public Proto.Reply Save(Proto.SavePart save, out bool hasReplaced)
+    /// <summary>Stores the next part of an upload. The last part discards an earlier snapshot with the same number.</summary>
+    public Proto.Reply Save(Proto.SavePart save)
     {
-        hasReplaced = false;
         var snapshot = save.Snapshot;
         var timer = $"upload-{snapshot.Upload}";
         if (save.Part > 0 && !context.Timers.IsTimerActive(timer))
@@ -49,7 +47,6 @@ internal sealed class SnapshotTables(IStateMachineContext context)
         if (_snapshots.Get(key) is { } replaced)
         {
             Discard(Proto.Snapshot.Parser.ParseFrom(replaced).Upload);
-            hasReplaced = true;
         }
 
         _snapshots.Set(key, snapshot.ToByteArray());
@@ -88,14 +85,13 @@ internal sealed class SnapshotTables(IStateMachineContext context)
     public void Discard(string upload) => _unswept.Set(upload, []);
 
     /// <summary>Removes some parts of discarded uploads, and returns whether there may be more.</summary>
-    public bool Sweep()
+    public bool Sweep(SweepBudget budget)
     {
-        var budget = new SweepBudget(StoreLimits.PageRows);
         foreach (var (upload, _) in _unswept.Range(int.MaxValue))
         {
             foreach (var (key, data) in _parts.Range((upload, 0), (upload, int.MaxValue), int.MaxValue))
             {
-                if (budget.IsSpent)
+                if (!budget.Allows(data.Length))
                 {
                     return true;
                 }

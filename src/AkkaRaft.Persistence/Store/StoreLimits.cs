@@ -19,13 +19,8 @@ internal static class StoreLimits
 
     public const int MaxSnapshotBytes = 64 << 20;
 
-    /// <summary>A command may write 16 MiB. A sweep stops after <see cref="SweepBytes"/>, but its last event can be this large.</summary>
+    /// <summary>The most bytes that a command adds and removes. The tables allow 16 MiB.</summary>
     public const int MaxStoredBytes = 12 << 20;
-
-    public const int SweepBytes = 2 << 20;
-
-    /// <summary>Writes up to this size leave enough room in their command for a sweep.</summary>
-    public const int MaxSweepingWriteBytes = 1 << 20;
 
     /// <summary>A key may have 4 KiB, and a zero takes two bytes in it.</summary>
     private const int MaxNameBytes = 1024;

@@ -1,12 +1,17 @@
 namespace AkkaRaft.Persistence.Store;
 
-/// <summary>Limits the work of one sweep, by its rows and by their size.</summary>
-internal sealed class SweepBudget(int maxRows)
+/// <summary>Limits the sweep in one command, by its rows and by their size.</summary>
+/// <param name="maxRows">How many events, parts or emptied ids it may remove.</param>
+/// <param name="writtenBytes">What the command has stored before its sweep.</param>
+internal sealed class SweepBudget(int maxRows, long writtenBytes = 0)
 {
     private int _rows;
-    private long _bytes;
+    private long _bytes = writtenBytes;
 
-    public bool IsSpent => _rows >= maxRows || _bytes >= StoreLimits.SweepBytes;
+    public bool IsSpent => _rows >= maxRows;
+
+    /// <summary>Whether a row of this size may still be removed. Any row fits into a command that has done nothing else.</summary>
+    public bool Allows(long bytes) => !IsSpent && _bytes + bytes <= StoreLimits.MaxStoredBytes;
 
     public void Spend(long bytes)
     {

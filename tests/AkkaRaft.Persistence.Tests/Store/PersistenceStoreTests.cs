@@ -151,6 +151,41 @@ public sealed class PersistenceStoreTests() : RaftTestKit(stateMachine: RaftPers
     }
 
     [Fact]
+    public async Task A_large_write_helps_a_sweep_that_is_behind()
+    {
+        var leader = await AwaitLeader();
+        const int fourSweeps = (4 * StoreLimits.PageRows) - 10;
+        await WriteAsync(WriteOf("ann", 1, fourSweeps));
+        await ProposeAsync(new Proto.Command { DeleteEvents = new() { PersistenceId = "ann", To = fourSweeps } });
+        var large = WriteOf("bob", 1, StoreLimits.PageRows);
+        large.Events[0].Payload.Data = ByteString.CopyFrom(new byte[1_200_000]);
+        Network.Delay<AppendEntries>(by: TimeSpan.FromMilliseconds(20));
+        await Await(() => Sweeps() > 0, "the first sweep");
+
+        await WriteAsync(large);
+        await AwaitSweepAsync();
+
+        Assert.Equal(3, Sweeps());
+
+        int Sweeps() => Applied(leader).Count(applied => applied.Command is Proto.Command { Sweep: not null });
+    }
+
+    [Fact]
+    public async Task New_parts_remove_those_of_deleted_snapshots_without_waiting_for_the_timer()
+    {
+        await ProposeAsync(PartOf("old", part: 0));
+        await ProposeAsync(PartOf("old", part: 1));
+        await ProposeAsync(new Proto.Command { DeleteSnapshots = SnapshotTransfer.AllOf("ann") });
+        var lastPart = new Proto.Query { ReadPart = new() { Upload = "old", Part = 1 } };
+        Assert.True((await QueryAsync(lastPart)).HasPart);
+
+        await ProposeAsync(PartOf("new", part: 0));
+
+        Assert.False((await QueryAsync(lastPart)).HasPart);
+        Assert.DoesNotContain(Applied(await AwaitLeader()), applied => applied.Command is Proto.Command { Sweep: not null });
+    }
+
+    [Fact]
     public async Task An_abandoned_upload_is_never_visible_and_is_removed()
     {
         await ProposeAsync(PartOf("upload", part: 0));
