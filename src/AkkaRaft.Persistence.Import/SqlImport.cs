@@ -176,7 +176,7 @@ public sealed class SqlImport
     /// <summary>Sends the batch if another row of this size does not fit into it.</summary>
     private async Task MakeRoomAsync(long bytes)
     {
-        if (_batchBytes > 0 && _batchBytes + bytes > _store.PageBytes)
+        if (_batchBytes > 0 && _batchBytes + bytes > StoreLimits.PageBytes)
         {
             await SendBatchAsync().ConfigureAwait(false);
         }

@@ -21,8 +21,8 @@ public sealed class RaftPersistence : IExtension
 
     internal static readonly Config Reference = ConfigurationFactory.FromResource<RaftPersistence>("AkkaRaft.Persistence.reference.conf");
 
-    /// <summary>With less, a large snapshot would have too many parts.</summary>
-    private const int MinCommandBytes = 32 * 1024;
+    /// <summary>Each node must be able to take the batches, pages and parts of all others, whatever the size of their frames.</summary>
+    private const int MinCommandBytes = StoreLimits.PageBytes + StoreClient.HeaderBytes;
 
     private RaftPersistence(ActorSystem system)
     {
@@ -104,8 +104,9 @@ public sealed class RaftPersistence : IExtension
         TimeOf(config, $"{RaftReadJournal.Identifier}.{RaftReadJournal.RefreshKey}");
         if (client.MaxCommandBytes < MinCommandBytes)
         {
-            throw new RaftConfigurationException(
-                "akka-raft.max-command-size", $"{client.MaxCommandBytes} bytes", $"the plugins need at least {MinCommandBytes}");
+            var needed = $"the plugins need at least {MinCommandBytes}. Leave it at auto, and set"
+                + " akka.remote.dot-netty.tcp.maximum-frame-size = 2MiB on all nodes";
+            throw new RaftConfigurationException("akka-raft.max-command-size", $"{client.MaxCommandBytes} bytes", needed);
         }
 
         void RequireLonger(string key, string innerKey, TimeSpan inner)

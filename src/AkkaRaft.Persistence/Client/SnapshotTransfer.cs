@@ -90,11 +90,11 @@ internal static class SnapshotTransfer
         var rest = whole.Payload.Data.Memory;
         var snapshot = RowOf(whole);
         snapshot.Upload = $"{Guid.NewGuid():N}";
-        snapshot.Parts = Math.Max(1, (rest.Length + store.PageBytes - 1) / store.PageBytes);
+        snapshot.Parts = Math.Max(1, (rest.Length + StoreLimits.PageBytes - 1) / StoreLimits.PageBytes);
         for (var part = 0; part < snapshot.Parts; part++)
         {
             cancellation.ThrowIfCancellationRequested();
-            var data = UnsafeByteOperations.UnsafeWrap(rest[..Math.Min(rest.Length, store.PageBytes)]);
+            var data = UnsafeByteOperations.UnsafeWrap(rest[..Math.Min(rest.Length, StoreLimits.PageBytes)]);
             rest = rest[data.Length..];
             var save = new Proto.SavePart { PersistenceId = id, Snapshot = snapshot, Part = part, Data = data };
             await store.ProposeAsync(new Proto.Command { SavePart = save }).ConfigureAwait(false);

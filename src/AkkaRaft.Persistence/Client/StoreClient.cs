@@ -24,9 +24,6 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
     /// <summary>The limit of an atomic write. A command is never larger than an answer, so each stored event can be read.</summary>
     public int MaxWriteBytes => Math.Min(Settings.MaxCommandBytes - HeaderBytes, StoreLimits.MaxWriteBytes);
 
-    /// <summary>The size up to which writes are combined, and the size of pages and parts.</summary>
-    public int PageBytes => Math.Min(MaxWriteBytes, StoreLimits.PageBytes);
-
     /// <exception cref="ArgumentException">The store cannot have this id.</exception>
     public static void CheckId(string persistenceId)
     {
@@ -69,7 +66,7 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
 
     public async Task<Proto.Page> ReadAsync(Proto.Read read, CancellationToken cancellation)
     {
-        var query = new Proto.Query { Read = new Proto.Read(read) { MaxBytes = PageBytes } };
+        var query = new Proto.Query { Read = new Proto.Read(read) { MaxBytes = StoreLimits.PageBytes } };
         var reply = await QueryAsync(query, cancellation).ConfigureAwait(false);
         return reply.Page;
     }

@@ -116,7 +116,7 @@ internal sealed class WriteBatcher(StoreClient store)
         using var scope = _gate.EnterScope();
         List<Waiting> batch = [];
         long bytes = 0;
-        while (_waiting.TryPeek(out var next) && (batch.Count == 0 || bytes + next.StoredBytes <= store.PageBytes))
+        while (_waiting.TryPeek(out var next) && (batch.Count == 0 || bytes + next.StoredBytes <= StoreLimits.PageBytes))
         {
             batch.Add(_waiting.Dequeue());
             bytes += next.StoredBytes;

@@ -92,22 +92,23 @@ internal sealed class RaftWriteJournal : AsyncWriteJournal
     /// <summary>Sends writes one by one, and stops at a failure: the next one could continue another writer's events.</summary>
     private static async Task SendAsync(IEnumerable<Proto.Write> writes, RaftPersistence extension, CancellationToken cancellation)
     {
-        foreach (var write in Combine(writes, extension.Store.PageBytes))
+        foreach (var write in Combine(writes))
         {
             cancellation.ThrowIfCancellationRequested();
             await extension.Writes.WriteAsync(write).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Combines consecutive writes of one id, up to a size. <c>PersistAsync</c> can bring thousands in one call.</summary>
-    private static List<Proto.Write> Combine(IEnumerable<Proto.Write> writes, int maxBytes)
+    /// <summary>Combines consecutive writes of one id, up to a batch. <c>PersistAsync</c> can bring thousands in one call.</summary>
+    private static List<Proto.Write> Combine(IEnumerable<Proto.Write> writes)
     {
         List<Proto.Write> combined = [];
         long bytes = 0;
         foreach (var write in writes)
         {
             var added = StoreLimits.StoredBytesOf(write);
-            if (combined is [.., var last] && last.Last + 1 == write.First && last.Writer == write.Writer && bytes + added <= maxBytes)
+            var hasRoom = bytes + added <= StoreLimits.PageBytes;
+            if (hasRoom && combined is [.., var last] && last.Last + 1 == write.First && last.Writer == write.Writer)
             {
                 last.Events.AddRange(write.Events);
                 last.Last = write.Last;

@@ -37,8 +37,7 @@ internal static class StoreLimits
     /// <summary>Leaves room for all later numbers.</summary>
     private const long MaxNumber = long.MaxValue / 2;
 
-    /// <summary>Enough for the largest snapshot in the smallest parts.</summary>
-    private const int MaxParts = 4096;
+    private const int MaxParts = MaxSnapshotBytes / PageBytes;
 
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 

@@ -94,7 +94,7 @@ public sealed class SetupTests : IAsyncLifetime
     {
         const string own =
             """
-            akka.remote.dot-netty.tcp.maximum-frame-size = 128000b
+            akka.remote.dot-netty.tcp.maximum-frame-size = 280000b
             akka.actor.serializers.note = "AkkaRaft.Persistence.Tests.Harness.NoteSerializer, AkkaRaft.Persistence.Tests"
             akka.persistence.journal.raft.serializer = note
             """;
@@ -103,10 +103,10 @@ public sealed class SetupTests : IAsyncLifetime
             .WithRaftPersistence(raft => Stores.OneServer(raft, _hosts))
             .AddHocon($"{Stores.Quiet}\n{own}", HoconAddMode.Append)
             .AddHocon(Akka.Persistence.Persistence.DefaultConfig(), HoconAddMode.Append));
-        var writer = await Writer.WithAsync(host.System, "ann", new byte[100_000], new byte[100_000]);
+        var writer = await Writer.WithAsync(host.System, "ann", new byte[200_000], new byte[200_000]);
 
         await Assert.ThrowsAsync<RejectedException>(() => writer.PersistAsync(new Note("unwritable")));
-        await Assert.ThrowsAsync<RejectedException>(() => writer.PersistAsync(new byte[128_000]));
+        await Assert.ThrowsAsync<RejectedException>(() => writer.PersistAsync(new byte[280_000]));
         Assert.Equal(2, (await Writer.RecoverAsync(host.System, "ann")).Count);
         await writer.SaveAsync(new byte[1_000_000]);
         Assert.Equal(new byte[1_000_000], (await Writer.StartAsync(host.System, "ann")).Offered?.Snapshot);
@@ -193,7 +193,8 @@ public sealed class SetupTests : IAsyncLifetime
     [InlineData("akka.persistence.snapshot-store.raft.circuit-breaker.call-timeout = 20s", "client.timeout, which is 20s")]
     [InlineData("akka.persistence.journal.raft.recovery-event-timeout = 10s", "raft.recovery-event-timeout is 10s, but it must be longer")]
     [InlineData("akka.persistence.query.journal.raft.refresh-interval = often", "refresh-interval is 'often', but a positive duration")]
-    [InlineData("akka-raft.max-command-size = 10000", "the plugins need at least 32768")]
+    [InlineData("akka-raft.max-command-size = 10000", "the plugins need at least 270336")]
+    [InlineData("akka.remote.dot-netty.tcp.maximum-frame-size = 256000b", "maximum-frame-size = 2MiB on all nodes")]
     [InlineData("akka.persistence.raft.contact-points = \"akka.tcp://app@127.0.0.1:1\"", "a list is expected")]
     [InlineData("akka.loglevel = INFO", "check the ContactPoints of WithRaftPersistenceClient")]
     public async Task A_wrong_setting_stops_the_start_and_says_what_would_be_right(string hocon, string words)

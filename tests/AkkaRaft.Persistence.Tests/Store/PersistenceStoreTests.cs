@@ -33,8 +33,8 @@ public sealed class PersistenceStoreTests() : RaftTestKit(stateMachine: RaftPers
         { """{ "writes": { "items": [{ "first": 1, "last": "9223372036854775807" }] } }""", "must ascend" },
         { """{ "writes": { "items": [{ "first": 1, "last": 1, "events": [{ "sequenceNr": 2 }] }] } }""", "out of order" },
         { """{ "writes": { "items": [{ "first": 1, "last": 1, "events": [{ "sequenceNr": 1 }] }] } }""", "no payload" },
-        { """{ "savePart": {} }""", "1 to 4096 parts" },
-        { """{ "savePart": { "snapshot": { "parts": 4097 } } }""", "1 to 4096 parts" },
+        { """{ "savePart": {} }""", "1 to 256 parts" },
+        { """{ "savePart": { "snapshot": { "parts": 257 } } }""", "1 to 256 parts" },
         { """{ "savePart": { "snapshot": { "parts": 1, "sequenceNr": -1 } } }""", "must be from 0" },
         { """{ "isImport": true, "importRows": { "events": [{ "sequenceNr": 1, "offset": 0 }] } }""", "its offset is 0" },
     };
