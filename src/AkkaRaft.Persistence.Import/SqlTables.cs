@@ -202,7 +202,8 @@ internal sealed class SqlTables
 
     private Proto.Event EventOf(JournalRow row, IEnumerable<string> tagsInTable)
     {
-        var tagsInColumn = (row.Tags ?? "").Split(_journal.PluginConfig.TagSeparator, StringSplitOptions.RemoveEmptyEntries);
+        var name = $"The event {row.SequenceNumber} of '{row.PersistenceId}'";
+        var tagsInColumn = SplitTags(name, row.Tags ?? "");
         return new Proto.Event
         {
             PersistenceId = row.PersistenceId,
@@ -210,9 +211,22 @@ internal sealed class SqlTables
             Offset = row.Ordering,
             Timestamp = row.Timestamp,
             Writer = row.WriterUuid ?? "",
-            Payload = PayloadOf($"The event {row.SequenceNumber} of '{row.PersistenceId}'", row.Identifier, row.Manifest, row.Message),
+            Payload = PayloadOf(name, row.Identifier, row.Manifest, row.Message),
             Tags = { tagsInTable.Union(tagsInColumn).Order(StringComparer.Ordinal) },
         };
+    }
+
+    /// <summary>The plugin writes a separator before each tag. With a wrong one, queries would find nothing after the import.</summary>
+    private string[] SplitTags(string what, string column)
+    {
+        var separator = _journal.PluginConfig.TagSeparator;
+        if (column.Length > 0 && !column.StartsWith(separator, StringComparison.Ordinal))
+        {
+            throw new InvalidDataException(
+                $"{what} has the tags '{column}', which do not begin with '{separator}'. Set the SQL journal's tag-separator as it was.");
+        }
+
+        return column.Split(separator, StringSplitOptions.RemoveEmptyEntries);
     }
 
     /// <summary>The plugin maps the column of tags and the metadata table only with these settings. Nothing is written.</summary>

@@ -103,6 +103,22 @@ public sealed class SqlImportTests : IAsyncLifetime
         Assert.Equal(2, (await SqlImport.RunAsync(system)).Events);
     }
 
+    [Fact]
+    public async Task Tags_with_another_separator_are_refused_until_that_is_set()
+    {
+        const string commas = $"{Csv}, akka.persistence.journal.sql.tag-separator = \",\"";
+        await FillAsync(commas, ann => ann.PersistAsync(new Labeled("four", ["t"])));
+        var system = await StartStoreAsync(Csv);
+
+        var refusal = await Assert.ThrowsAsync<InvalidDataException>(() => SqlImport.RunAsync(system));
+
+        Assert.Contains("The event 4 of 'ann' has the tags ',t,'", refusal.Message);
+        await _hosts.StopAsync(0);
+        system = await StartStoreAsync(commas);
+        await SqlImport.RunAsync(system);
+        Assert.Equal(["four"], await system.Queries().CurrentEventsByTag("t", Offset.NoOffset()).EventsAsync(system));
+    }
+
     [Theory]
     [InlineData(ImportStage.Copying, "UPDATE journal SET message = x'00' WHERE sequence_number = 2", "but the store has 1 ids, 3 events")]
     [InlineData(ImportStage.Verifying, "UPDATE journal SET deleted = 1 WHERE sequence_number = 1", "has changed during the import")]
