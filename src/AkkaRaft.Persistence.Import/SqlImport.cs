@@ -107,6 +107,13 @@ public sealed class SqlImport
     /// <summary>Reads the whole database before anything is written, so that a refusal leaves the store empty.</summary>
     private async Task<ContentDigest> CheckAsync(ProgressReporter progress)
     {
+        if (await _sql.DuplicateAsync(_cancellation).ConfigureAwait(false) is { } duplicate)
+        {
+            throw new InvalidDataException(
+                $"Nothing was imported, because '{duplicate.PersistenceId}' has several events with the number {duplicate.SequenceNr}."
+                + " Decide which one is right, and delete the other rows.");
+        }
+
         var digest = new ContentDigest();
         await foreach (var @event in _sql.EventsAsync(_cancellation).ConfigureAwait(false))
         {

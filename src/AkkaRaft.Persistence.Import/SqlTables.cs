@@ -79,6 +79,18 @@ internal sealed class SqlTables
         return new SqlExtent(events, last ?? 0, await counting.ConfigureAwait(false));
     }
 
+    /// <summary>Returns a number that two events of one id have, or null. Only a table without the unique index can have one.</summary>
+    public async Task<Proto.EventKey?> DuplicateAsync(CancellationToken cancellation)
+    {
+        using var database = _events.GetConnection();
+        return await database.GetTable<JournalRow>()
+            .Where(row => !row.Deleted)
+            .GroupBy(row => new { row.PersistenceId, row.SequenceNumber })
+            .Where(rows => rows.Count() > 1)
+            .Select(rows => KeyOf(rows.Key.PersistenceId, rows.Key.SequenceNumber))
+            .FirstOrDefaultAsync(cancellation).ConfigureAwait(false);
+    }
+
     /// <summary>Returns the numbers that the events no longer show: those of deleted rows, and those in the metadata table.</summary>
     public async Task<List<Proto.EventKey>> DeletedNumbersAsync(CancellationToken cancellation)
     {

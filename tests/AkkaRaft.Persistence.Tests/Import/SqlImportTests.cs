@@ -104,6 +104,21 @@ public sealed class SqlImportTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Two_events_with_one_number_are_found_before_anything_is_written()
+    {
+        await FillAsync();
+        await ExecuteAsync("DROP INDEX journal_uq");
+        await ExecuteAsync("UPDATE journal SET sequence_number = 2 WHERE ordering = 3");
+        var system = await StartStoreAsync();
+
+        var refusal = await Assert.ThrowsAsync<InvalidDataException>(() => SqlImport.RunAsync(system));
+
+        Assert.Contains("'ann' has several events with the number 2", refusal.Message);
+        await ExecuteAsync("DELETE FROM journal WHERE ordering = 3");
+        Assert.Equal(2, (await SqlImport.RunAsync(system)).Events);
+    }
+
+    [Fact]
     public async Task Tags_with_another_separator_are_refused_until_that_is_set()
     {
         const string commas = $"{Csv}, akka.persistence.journal.sql.tag-separator = \",\"";
