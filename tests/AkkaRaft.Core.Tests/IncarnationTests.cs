@@ -70,6 +70,19 @@ public class IncarnationTests
     }
 
     [Fact]
+    public void A_follower_leaves_a_member_that_has_started_once_without_its_disk_to_the_leader()
+    {
+        var scene = new Scene(AdmittedDisk(), incarnation: 10);
+        scene.Receive(new PreVoteReply(S3, S1, T(2), T(3), Granted: false), incarnation: 31);
+        Assert.Equal([S3], scene.Server.MembersWithoutData);
+
+        // Only the leader hears that the member has its disk back.
+        scene.Receive(new AppendEntries(S2, S1, T(2), I(1), T(2), Nothing, I(1), 1), incarnation: 20);
+
+        Assert.Empty(scene.Server.MembersWithoutData);
+    }
+
+    [Fact]
     public void A_server_that_is_asked_under_another_incarnation_does_not_vote()
     {
         var members = new ClusterConfiguration(Members(3).Voters, [], [], [], [], [KeyValuePair.Create(S1, 31L)]);

@@ -548,6 +548,11 @@ public sealed class RaftServer
 
         if (IsAdmitted(received) && (message.Term == CurrentTerm || TermRule.Passes(message, _role, _state, this)))
         {
+            if (message is AppendEntries)
+            {
+                _state.History.ForgetIncarnations();
+            }
+
             _role.Handle(received);
         }
     }

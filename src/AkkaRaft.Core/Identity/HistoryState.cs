@@ -13,7 +13,7 @@ internal sealed class HistoryState(ServerState state, ServerIdentity identity, P
     /// <summary>How many servers from other histories are remembered. Limited because any process can claim to be a member.</summary>
     private const int MaxOthers = 64;
 
-    private readonly Dictionary<ServerId, Sighting> _incarnations = [];
+    private readonly Dictionary<ServerId, long> _incarnations = [];
     private readonly Dictionary<ServerId, HistoryFound> _others = [];
 
     public ServerIdentity Identity { get; } = identity;
@@ -23,16 +23,8 @@ internal sealed class HistoryState(ServerState state, ServerIdentity identity, P
 
     public bool IsNew { get; set; } = persisted.IsEmpty;
 
-    /// <summary>The members whose last message came from another incarnation than the admitted one, each with that incarnation.</summary>
-    /// <remarks>
-    /// Followers rarely hear from each other. So a message counts only until the member is readmitted, or its lost disk would seem to be
-    /// the newer one.
-    /// </remarks>
     public IEnumerable<KeyValuePair<ServerId, long>> UnadmittedMembers =>
-        from last in _incarnations
-        where last.Value.Seen != last.Value.Admitted
-        where state.Configuration.IsMember(last.Key) && state.IncarnationOf(last.Key) == last.Value.Admitted
-        select KeyValuePair.Create(last.Key, last.Value.Seen);
+        _incarnations.Where(seen => state.Configuration.IsMember(seen.Key) && state.IncarnationOf(seen.Key) != seen.Value);
 
     public IEnumerable<HistoryFound> Others => _others.Values.OrderBy(other => other.Member);
 
@@ -80,9 +72,15 @@ internal sealed class HistoryState(ServerState state, ServerIdentity identity, P
         _others.Remove(member);
         if (state.Configuration.IsMember(member))
         {
-            _incarnations[member] = new Sighting(incarnation, state.IncarnationOf(member));
+            _incarnations[member] = incarnation;
         }
     }
+
+    /// <summary>
+    /// Called when a leader's entries arrive. Followers rarely hear from each other, so they would not learn that a member was readmitted,
+    /// or has its first disk back. As a leader, one of them could then demote a healthy member.
+    /// </summary>
+    public void ForgetIncarnations() => _incarnations.Clear();
 
     /// <summary>
     /// Records a request from another history, which shows that this server is a member there. If that history is older and the sender is
@@ -113,7 +111,4 @@ internal sealed class HistoryState(ServerState state, ServerIdentity identity, P
         _others[other.Member] = other;
         state.Emit(new OtherHistoryFound(other));
     }
-
-    /// <summary>The incarnation in a member's last message, and the one that the configuration had for that member then.</summary>
-    private readonly record struct Sighting(long Seen, long Admitted);
 }
