@@ -150,6 +150,25 @@ public sealed class HostedBackupTests : IDisposable
         Assert.Single(Directory.GetFiles(Backups));
     }
 
+    [Fact]
+    public void A_backup_never_deletes_a_newer_one_whose_node_may_be_deleting_it()
+    {
+        var folder = new BackupFolder(StoredValues.Settings with { BackupDirectory = Backups, BackupsToKeep = 1 }, "region");
+        var now = DateTimeOffset.UtcNow;
+        Keep(now.AddHours(-1));
+        var newer = Keep(now.AddMilliseconds(5));
+
+        var own = Keep(now);
+
+        Assert.Equal([own, newer], Directory.GetFiles(Backups).Order(StringComparer.Ordinal));
+
+        string Keep(DateTimeOffset time)
+        {
+            using var file = folder.Begin();
+            return folder.Keep(file, time, history: 1);
+        }
+    }
+
     private void Schedule(RaftServerOptions raft)
     {
         raft.BackupDirectory = Backups;

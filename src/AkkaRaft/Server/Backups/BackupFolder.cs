@@ -44,8 +44,9 @@ internal sealed class BackupFolder(RaftSettings settings, string owner)
         var path = Path.Combine(_directory, name);
         file.Keep(path);
 
-        var others = Names().Where(other => other != name && other.EndsWith(suffix, StringComparison.Ordinal));
-        foreach (var old in others.OrderDescending(StringComparer.Ordinal).Skip(settings.BackupsToKeep - 1))
+        // Only older ones count. Two nodes that finish at once would otherwise delete each other's backup.
+        var older = Names().Where(other => string.CompareOrdinal(other, name) < 0 && other.EndsWith(suffix, StringComparison.Ordinal));
+        foreach (var old in older.OrderDescending(StringComparer.Ordinal).Skip(settings.BackupsToKeep - 1))
         {
             File.Delete(Path.Combine(_directory, old));
         }
