@@ -194,6 +194,23 @@ public sealed class ProxyTests
     }
 
     [Fact]
+    public async Task A_first_query_that_is_too_large_for_the_nodes_is_rejected_until_their_frames_are_raised()
+    {
+        await using var cluster = new RegionCluster(groups: 1);
+        await cluster.StartAsync(1, 2, 3);
+        cluster.Hocon = "akka.remote.dot-netty.tcp.maximum-frame-size = 2MiB";
+        await cluster.LaunchProxyAsync(Proxy, 1);
+        var large = new PaddedBalance(new byte[200_000]);
+
+        var rejected = await Assert.ThrowsAsync<QueryFailedException>(() => cluster[Proxy].QueryAsync("ann", large));
+
+        Assert.Contains("raise akka.remote.dot-netty.tcp.maximum-frame-size on all servers", rejected.Message);
+        await cluster.KillAsync(1, 2, 3);
+        await cluster.StartAsync(1, 2, 3);
+        Assert.Equal(0m, await cluster[Proxy].QueryAsync("ann", large));
+    }
+
+    [Fact]
     public async Task A_second_node_cannot_listen_on_the_port_of_a_running_one()
     {
         await using var cluster = new RegionCluster(groups: 1);

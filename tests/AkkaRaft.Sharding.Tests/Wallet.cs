@@ -19,10 +19,12 @@ public sealed record Oversized(byte[] Bytes) : WalletCommand;
 /// <summary>Waits in <c>Apply</c> until <see cref="Wallet.Gate"/> is set.</summary>
 public sealed record Block : WalletCommand;
 
-[JsonDerivedType(typeof(Balance), "balance")]
+[JsonDerivedType(typeof(Balance), "balance"), JsonDerivedType(typeof(PaddedBalance), "padded")]
 public abstract record WalletQuery;
 
 public sealed record Balance : WalletQuery, IReturns<decimal>;
+
+public sealed record PaddedBalance(byte[] Bytes) : WalletQuery, IReturns<decimal>;
 
 [JsonDerivedType(typeof(Deposited), "deposited")]
 public abstract record WalletEvent;

@@ -93,6 +93,7 @@ internal sealed class GroupCalls : IServerView
             return;
         }
 
+        Calls.ProbeFrameIfNeeded();
         Calls.OpenSessionIfNeeded();
         var target = LeaderNode ?? Guess();
         List<ClientRequest> forLeader = [];

@@ -307,7 +307,8 @@ internal sealed class NodeActor : LinkActor
         {
             var absent = FailureAnswer.Refusal(Term.Zero, RejectionReason.NotAMember);
             var answers = requests.Requests.Select(request => absent with { Id = request.Id });
-            Outbox.Add(client, group, new Answers(_setup.Self.Name, Term.Zero, [.. answers]));
+            var reply = new Answers(_setup.Self.Name, Term.Zero, [.. answers]) { MaxRequestBytes = _setup.Settings.MaxAnswerBytes };
+            Outbox.Add(client, group, reply);
         }
     }
 

@@ -103,6 +103,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             return;
         }
 
+        _calls.ProbeFrameIfNeeded();
         var now = Now;
         var mayAskLeader = KnowsLeader && !IsLeaderUnresponsive(now);
         if (mayAskLeader)

@@ -1,6 +1,7 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
+using AkkaRaft.Settings;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.Client;
@@ -18,8 +19,10 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     private Call? _opening;
     private Refusal? _openingRefusal;
 
-    /// <summary>What fits into the frame of the server that answered last, if that is smaller than this client's. Otherwise null.</summary>
-    private int? _smallerFrame;
+    /// <summary>What fits into the frame of the server that answered last. Until then, Akka's default is assumed.</summary>
+    private int _maxPayloadBytes = SettingsChecks.DefaultFrameBytes - SettingsChecks.EnvelopeBytes;
+    private TimeSpan? _lastAnswerAt;
+    private Call? _frameProbe;
 
     public List<Call> Waiting { get; } = [];
 
@@ -47,7 +50,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
             return;
         }
 
-        if (Count < settings.MaxPendingRequests || call.IsOpening || call.Request is ServerRequest)
+        if (Count < settings.MaxPendingRequests || call.IsOpening || call == _frameProbe || call.Request is ServerRequest)
         {
             Waiting.Add(call);
             return;
@@ -73,17 +76,31 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         }
     }
 
+    /// <summary>Sends an empty read if a call seems too large, because each answer says what the server takes now.</summary>
+    public void ProbeFrameIfNeeded()
+    {
+        if (_frameProbe is not { IsDone: false } && Waiting.Exists(AwaitsFrameSize))
+        {
+            _frameProbe = new Call(new QueryRequest(Query: null, Consistency.Local));
+            Add(_frameProbe);
+        }
+    }
+
     /// <summary>
-    /// Assigns a command its sequence number. Returns false if no session is open yet, if the session is full, or if the call has failed
-    /// because of its size.
+    /// Assigns a command its sequence number. Returns false if no session is open yet, if the session is full, or if the call is too large.
     /// </summary>
     public bool TryPrepare(Call call)
     {
+        if (AwaitsFrameSize(call))
+        {
+            return false;
+        }
+
         // The server would close the connection at each attempt, and all other calls would suffer too.
-        if (call.Payload?.Data.Length > _smallerFrame)
+        if (call.Payload?.Data.Length > _maxPayloadBytes)
         {
             Fail(call, new Refusal(RejectionReason.TooLarge, $"it has {call.Payload.Data.Length} bytes, but the servers take only "
-                + $"{_smallerFrame}. Split it, or raise akka.remote.dot-netty.tcp.maximum-frame-size on all servers"));
+                + $"{_maxPayloadBytes}. Split it, or raise akka.remote.dot-netty.tcp.maximum-frame-size on all servers"));
             return false;
         }
 
@@ -125,9 +142,14 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
             return;
         }
 
-        if (answers.MaxRequestBytes > 0)
+        // The client's own limit has been checked before, with a better message.
+        var isSmaller = answers.MaxRequestBytes > 0 && answers.MaxRequestBytes < settings.MaxAnswerBytes;
+        _maxPayloadBytes = isSmaller ? answers.MaxRequestBytes : int.MaxValue;
+        _lastAnswerAt = now;
+        if (call == _frameProbe)
         {
-            _smallerFrame = answers.MaxRequestBytes < settings.MaxAnswerBytes ? answers.MaxRequestBytes : null;
+            call.Fail(cause: null);
+            return;
         }
 
         switch (answer)
@@ -277,6 +299,10 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
 
     private bool NeedsSession(Call call) => settings.Session && call is { InSession: null, IsCommand: true, IsLogin: false };
 
+    /// <summary>Whether a call seems too large, but no server has answered since it began. The servers' frames may have changed.</summary>
+    private bool AwaitsFrameSize(Call call) =>
+        call.Payload?.Data.Length > _maxPayloadBytes && !call.IsDone && (_lastAnswerAt is not { } at || at < call.AskedAt);
+
     private bool AwaitsSession(Call call) => NeedsSession(call) && !call.IsDone;
 
     /// <summary>Ends a call because the leader has kept a command out of the log, or has refused to open a session for its token.</summary>
@@ -405,6 +431,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         {
             // No caller awaits the request that opens a session. The commands that need the session have their own deadlines.
             ({ IsOpening: true }, _) => null,
+            _ when call == _frameProbe => null,
             ({ Request: ServerRequest }, _) => new ContactUnreachableException(why, facts),
             ({ Request: QueryRequest }, _) => new QueryFailedException(why, facts, call.Refusal?.Reason),
             ({ IsCommand: true }, { } reason) => new ProposalIndeterminateException(reason, why, facts),
