@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using AkkaRaft.Core;
 using AkkaRaft.EndToEnd.Etcd;
@@ -12,8 +13,12 @@ namespace AkkaRaft.EndToEnd;
 [Trait("Lane", "nightly-lost-disks")]
 public sealed class GrownClusterTests : IAsyncLifetime
 {
-    private readonly TestCluster _cluster = TestCluster.Prepare(new TestClusterOptions { Nodes = 1, WithEtcd = true });
+    private readonly ConcurrentQueue<string> _log = new();
+    private readonly TestCluster _cluster;
     private int _httpPort;
+
+    public GrownClusterTests() =>
+        _cluster = TestCluster.Prepare(new TestClusterOptions { Nodes = 1, WithEtcd = true, Output = (_, line) => _log.Enqueue(line) });
 
     public async Task InitializeAsync()
     {
@@ -45,6 +50,7 @@ public sealed class GrownClusterTests : IAsyncLifetime
 
         await UntilVoterAsync(0);
         await _cluster.WaitForEtcdAsync(0);
+        Assert.Contains(_log, line => line.Contains("the members have changed: voters {node2, node3}, learners {node1}"));
         using var etcd = new Stubs(_cluster.EtcdUrls[0]);
         Assert.Equal("kept", Assert.Single((await etcd.ListAsync("k")).Kvs).Value.ToStringUtf8());
     }

@@ -19,6 +19,8 @@ internal sealed class RaftServerLogger(BoundedLog log, RaftSettings settings, Lo
     /// <summary>The server's name in log lines. The state machines of a host share the server id, so a named one adds its name.</summary>
     private readonly string _server = settings.Name is { } name ? $"{name}/{settings.ServerId}" : settings.ServerId.Value;
 
+    private ClusterConfiguration? _members;
+
     public void Starting(Term term, LogIndex last, ServerId? votedFor, SnapshotMetadata? snapshot) => Info(
         term,
         "recovered from its journal: last index {Index}, voted for {VotedFor}, {Snapshot}",
@@ -61,6 +63,23 @@ internal sealed class RaftServerLogger(BoundedLog log, RaftSettings settings, Lo
 
     public void Joined(Term term, ClusterConfiguration configuration, long history) =>
         Info(term, "joined the cluster: history {History}, initial members {Members}", history.ToString("x"), configuration);
+
+    /// <summary>Logs a change of the members. The leader makes some by itself, such as the readmission of a member without data.</summary>
+    public void MembersIfChanged(Term term, ClusterConfiguration members)
+    {
+        if (ReferenceEquals(members, _members))
+        {
+            return;
+        }
+
+        // A snapshot brings a new object with the same members.
+        if (_members is { Voters.IsEmpty: false } && $"{members}" != $"{_members}")
+        {
+            Info(term, "the members have changed: {Members}", members);
+        }
+
+        _members = members;
+    }
 
     public void OtherHistory(Term term, HistoryFound other, long history) =>
         _log.Error(

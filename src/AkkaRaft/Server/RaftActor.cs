@@ -440,6 +440,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _host.Hooks.OnStep?.Invoke(input, effects);
         _hostLink.ReportIfChanged();
         _start.WriteHistoryOnce();
+        _server.Logger.MembersIfChanged(_server.CurrentTerm, _server.Configuration);
         for (var i = 0; i < effects.Count; i++)
         {
             CarryOut(effects[i]);
