@@ -64,6 +64,18 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         }
     }
 
+    /// <summary>
+    /// A former leader whose state machine has halted must say that it answers nobody. Otherwise the others could not skip a later entry,
+    /// and would halt too.
+    /// </summary>
+    public void OnRequestsAbandoned(LogIndex upTo)
+    {
+        if (upTo >= AnswersUpTo)
+        {
+            AnswersUpTo = LogIndex.Zero;
+        }
+    }
+
     /// <summary>Gives the state machine the last snapshot and the entries after it again, with all decisions that are committed.</summary>
     public void Rebuild(RebuildWanted wanted, SnapshotKeeper snapshots)
     {

@@ -69,6 +69,12 @@ public sealed record ApplyThrew(TimeSpan Now, EntryFailure Failure) : RaftInput(
 [Experimental("RAFT100")]
 public sealed record RebuildWanted(TimeSpan Now, long Number, LogIndex UpTo, LogIndex? Undone) : RaftInput(Now);
 
+/// <summary>A halted state machine has failed all requests that waited for it. It will never report a success to their clients.</summary>
+/// <param name="Now">Monotonic time.</param>
+/// <param name="UpTo">The last entry that it had been given.</param>
+[Experimental("RAFT100")]
+public sealed record RequestsAbandoned(TimeSpan Now, LogIndex UpTo) : RaftInput(Now);
+
 /// <summary>A member's report on its state machine has arrived.</summary>
 [Experimental("RAFT100")]
 public sealed record ReportReceived(TimeSpan Now, StateReport Report) : RaftInput(Now);

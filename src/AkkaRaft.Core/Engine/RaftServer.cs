@@ -430,6 +430,9 @@ public sealed class RaftServer
             case RebuildWanted wanted:
                 OnRebuildWanted(wanted);
                 break;
+            case RequestsAbandoned abandoned:
+                _state.Commits.OnRequestsAbandoned(abandoned.UpTo);
+                break;
             case ReportReceived { Report: var report }:
                 OnReport(report);
                 break;

@@ -43,6 +43,8 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
     /// <summary>The entries up to here have been applied before, with the same outcome.</summary>
     private LogIndex _repeatsUpTo;
 
+    private LogIndex _lastGiven;
+
     /// <summary>Whether the state is neither half changed nor older than one that was read before.</summary>
     public bool IsReadable => _readableFrom is null;
 
@@ -52,7 +54,14 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
     /// <summary>Carries out an <see cref="Core.Engine.Apply"/> effect.</summary>
     public void Apply(EntryBatch batch)
     {
-        _work.AddLast(_blocked?.HaltedBecause is { } why ? WithoutRequests(batch, why) : batch);
+        _lastGiven = batch.Entries[^1].Index;
+        if (_blocked?.HaltedBecause is { } why)
+        {
+            batch = WithoutRequests(batch, why);
+            shell.Report(new RequestsAbandoned(default, _lastGiven));
+        }
+
+        _work.AddLast(batch);
         Continue();
     }
 
@@ -118,6 +127,7 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
 
         _blocked = new Blocked(index, why);
         AbandonAll(why);
+        shell.Report(new RequestsAbandoned(default, _lastGiven));
         return true;
     }
 

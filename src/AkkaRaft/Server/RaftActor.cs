@@ -200,6 +200,9 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             case ApplyThrew or RebuildWanted:
                 OnStuck((RaftInput)message);
                 break;
+            case RequestsAbandoned abandoned:
+                Step(abandoned with { Now = _server.Now });
+                break;
             case IMonitorMessage monitored:
                 OnMonitorMessage(monitored);
                 break;

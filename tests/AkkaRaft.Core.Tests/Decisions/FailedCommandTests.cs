@@ -56,6 +56,19 @@ public class FailedCommandTests
         Assert.Empty(Decisions([.. Send(scene, report), .. Wait(scene, seconds: 10)]));
     }
 
+    [Theory]
+    [InlineData(3, 4)]
+    [InlineData(4, 0)]
+    public void A_leader_answers_nobody_once_its_halt_has_failed_the_requests_of_all_its_entries(long abandonedUpTo, long answersUpTo)
+    {
+        var scene = FailedLeader();
+        scene.Step(new RequestsAbandoned(scene.Now, I(abandonedUpTo)));
+
+        var reply = Send(scene, Held(S2) with { WantsReply = true }).OfType<SendReport>().Single();
+
+        Assert.Equal(I(answersUpTo), reply.Report.AnswersUpTo);
+    }
+
     [Fact]
     public void A_failure_from_before_a_term_says_nothing_about_the_leader_of_that_term()
     {

@@ -75,6 +75,7 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
         Read();
 
         Assert.Equal(["1: a", "2: unknown, halted", "refused, halted", "3: unknown, halted", "read a b"], _told);
+        Assert.Equal([I(2), I(3)], _reports.OfType<RequestsAbandoned>().Select(abandoned => abandoned.UpTo));
     }
 
     [Fact]

@@ -34,6 +34,7 @@ internal static class TraceText
         DiskSpaceChanged space => space.IsFull ? "disk full" : "disk has space",
         ApplyThrew failed => $"has failed at {failed.Failure.Index}",
         RebuildWanted wanted => $"wants rebuild {wanted.Number} up to {wanted.UpTo}, undoing {wanted.Undone?.ToString() ?? "nothing"}",
+        RequestsAbandoned abandoned => $"answers nobody up to {abandoned.UpTo}",
         ReportReceived received => $"{received.Report.From} reports {Of(received.Report)}",
         SnapshotWanted => "is asked for a snapshot",
         _ => input.ToString(),
