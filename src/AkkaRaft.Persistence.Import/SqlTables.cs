@@ -235,7 +235,8 @@ internal sealed class SqlTables
         if (column.Length > 0 && !column.StartsWith(separator, StringComparison.Ordinal))
         {
             throw new InvalidDataException(
-                $"{what} has the tags '{column}', which do not begin with '{separator}'. Set the SQL journal's tag-separator as it was.");
+                $"{what} has the tags '{column}', which do not begin with '{separator}'."
+                + " Set the SQL journal's tag-separator to the one that they were written with.");
         }
 
         return column.Split(separator, StringSplitOptions.RemoveEmptyEntries);

@@ -43,6 +43,7 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
     /// <summary>The entries up to here have been applied before, with the same outcome.</summary>
     private LogIndex _repeatsUpTo;
 
+    /// <summary>The last entry that the server has passed to the applier.</summary>
     private LogIndex _lastGiven;
 
     /// <summary>Whether the state is neither half changed nor older than one that was read before.</summary>

@@ -19,7 +19,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     private Call? _opening;
     private Refusal? _openingRefusal;
 
-    /// <summary>What fits into the frame of the server that answered last. Until then, Akka's default is assumed.</summary>
+    /// <summary>What fits into the frame of the server that answered last. Before any answer, it is Akka's default.</summary>
     private int _maxPayloadBytes = SettingsChecks.DefaultFrameBytes - SettingsChecks.EnvelopeBytes;
     private TimeSpan? _lastAnswerAt;
     private Call? _frameProbe;
