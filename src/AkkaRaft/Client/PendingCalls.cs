@@ -1,7 +1,6 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
-using AkkaRaft.Settings;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.Client;
@@ -15,13 +14,13 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     /// <summary>How often the delay before a resend doubles.</summary>
     private const int MaxDoublings = 3;
 
+    // Local reads go to another server than the other calls. Its frames differ while an operator raises them on one server at a time.
+    private readonly FrameLimit _leaderFrames = new(settings);
+    private readonly FrameLimit _localFrames = new(settings);
+
     private ClientSession? _session;
     private Call? _opening;
     private Refusal? _openingRefusal;
-
-    /// <summary>What fits into the frame of the server that answered last. Before any answer, it is Akka's default.</summary>
-    private int _maxPayloadBytes = SettingsChecks.DefaultFrameBytes - SettingsChecks.EnvelopeBytes;
-    private TimeSpan? _lastAnswerAt;
     private Call? _frameProbe;
 
     public List<Call> Waiting { get; } = [];
@@ -76,12 +75,12 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         }
     }
 
-    /// <summary>Sends an empty read if a call seems too large, because each answer says what the server takes now.</summary>
+    /// <summary>If a call seems too large, sends an empty read to the same server. Its answer says what that server takes now.</summary>
     public void ProbeFrameIfNeeded()
     {
-        if (_frameProbe is not { IsDone: false } && Waiting.Exists(AwaitsFrameSize))
+        if (_frameProbe is not { IsDone: false } && Waiting.Find(AwaitsFrameSize) is { } large)
         {
-            _frameProbe = new Call(new QueryRequest(Query: null, Consistency.Local));
+            _frameProbe = new Call(new QueryRequest(Query: null, large.NeedsLeader ? Consistency.Linearizable : Consistency.Local));
             Add(_frameProbe);
         }
     }
@@ -97,10 +96,11 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         }
 
         // The server would close the connection at each attempt, and all other calls would suffer too.
-        if (call.Payload?.Data.Length > _maxPayloadBytes)
+        var frames = FramesFor(call);
+        if (frames.IsExceededBy(call))
         {
-            Fail(call, new Refusal(RejectionReason.TooLarge, $"it has {call.Payload.Data.Length} bytes, but the servers take only "
-                + $"{_maxPayloadBytes}. Split it, or raise akka.remote.dot-netty.tcp.maximum-frame-size on all servers"));
+            Fail(call, new Refusal(RejectionReason.TooLarge, $"it has {call.Payload!.Data.Length} bytes, but the servers take only "
+                + $"{frames.MaxPayloadBytes}. Split it, or raise akka.remote.dot-netty.tcp.maximum-frame-size on all servers"));
             return false;
         }
 
@@ -139,16 +139,6 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     {
         if (!Sent.Remove(answer.Id, out var call))
         {
-            return;
-        }
-
-        // The client's own limit has been checked before, with a better message.
-        var isSmaller = answers.MaxRequestBytes > 0 && answers.MaxRequestBytes < settings.MaxAnswerBytes;
-        _maxPayloadBytes = isSmaller ? answers.MaxRequestBytes : int.MaxValue;
-        _lastAnswerAt = now;
-        if (call == _frameProbe)
-        {
-            call.Fail(cause: null);
             return;
         }
 
@@ -193,6 +183,12 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
             case FailureAnswer failure:
                 OnFailure(answers, call, failure);
                 break;
+        }
+
+        // A server that only refers the call to the leader says nothing about the leader's frames.
+        if (call.IsDone)
+        {
+            FramesFor(call).Learn(answers, now);
         }
     }
 
@@ -299,9 +295,10 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
 
     private bool NeedsSession(Call call) => settings.Session && call is { InSession: null, IsCommand: true, IsLogin: false };
 
-    /// <summary>Whether a call seems too large, but no server has answered since it began. The servers' frames may have changed.</summary>
-    private bool AwaitsFrameSize(Call call) =>
-        call.Payload?.Data.Length > _maxPayloadBytes && !call.IsDone && (_lastAnswerAt is not { } at || at < call.AskedAt);
+    private FrameLimit FramesFor(Call call) => call.NeedsLeader ? _leaderFrames : _localFrames;
+
+    /// <summary>Whether a call seems too large, but its server has not answered since it began. The frames may have been raised.</summary>
+    private bool AwaitsFrameSize(Call call) => !call.IsDone && FramesFor(call).IsExceededBy(call) && FramesFor(call).IsOlderThan(call);
 
     private bool AwaitsSession(Call call) => NeedsSession(call) && !call.IsDone;
 
