@@ -69,15 +69,20 @@ public class IncarnationTests
         Assert.Empty(scene.Server.MembersWithoutData);
     }
 
-    [Fact]
-    public void A_follower_leaves_a_member_that_has_started_once_without_its_disk_to_the_leader()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_follower_leaves_a_member_that_has_started_once_without_its_disk_to_the_leader(bool getsSnapshot)
     {
         var scene = new Scene(AdmittedDisk(), incarnation: 10);
         scene.Receive(new PreVoteReply(S3, S1, T(2), T(3), Granted: false), incarnation: 31);
         Assert.Equal([S3], scene.Server.MembersWithoutData);
 
         // Only the leader hears that the member has its disk back.
-        scene.Receive(new AppendEntries(S2, S1, T(2), I(1), T(2), Nothing, I(1), 1), incarnation: 20);
+        RaftMessage fromLeader = getsSnapshot
+            ? new InstallSnapshot(S2, S1, T(2), Snapshot(9, 2, Members(3)), 0, new byte[1], 1)
+            : new AppendEntries(S2, S1, T(2), I(1), T(2), Nothing, I(1), 1);
+        scene.Receive(fromLeader, incarnation: 20);
 
         Assert.Empty(scene.Server.MembersWithoutData);
     }

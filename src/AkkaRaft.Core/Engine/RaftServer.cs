@@ -551,7 +551,7 @@ public sealed class RaftServer
 
         if (IsAdmitted(received) && (message.Term == CurrentTerm || TermRule.Passes(message, _role, _state, this)))
         {
-            if (message is AppendEntries)
+            if (message is AppendEntries or InstallSnapshot)
             {
                 _state.History.ForgetIncarnations();
             }
