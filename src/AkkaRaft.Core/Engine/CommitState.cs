@@ -142,15 +142,15 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
             var last = LogIndex.Min(end, next.Previous + state.Options.MaxBatchEntries);
             state.Emit(CollectCommitted(next, last, proposers));
             Backlog.Add(last, last - next.Previous, state.Log.BytesBetween(next.Previous, last));
+            if (proposers is not null)
+            {
+                AnswersUpTo = last;
+            }
+
             next = last.Next;
         }
 
         LastIssued = LogIndex.Max(LastIssued, end);
-        if (proposers is not null)
-        {
-            AnswersUpTo = LastIssued;
-        }
-
         ServeReads();
     }
 

@@ -70,6 +70,22 @@ public class FailedCommandTests
     }
 
     [Fact]
+    public void A_halted_leader_still_answers_nobody_after_a_commit_that_a_pending_decision_holds_back()
+    {
+        var scene = FailedLeader();
+        scene.Propose(1);
+        Send(scene, Held(S2));
+        Send(scene, Held(S3));
+        scene.DiskCatchesUp();
+        scene.Step(new RequestsAbandoned(scene.Now, I(4)));
+
+        scene.Accept(S2, 5);
+
+        var reply = Send(scene, Held(S2) with { WantsReply = true }).OfType<SendReport>().Single();
+        Assert.Equal((I(5), I(6), I(0)), (scene.Server.CommitIndex, scene.Server.LastLogIndex, reply.Report.AnswersUpTo));
+    }
+
+    [Fact]
     public void A_failure_from_before_a_term_says_nothing_about_the_leader_of_that_term()
     {
         var scene = FailedLeader(second: Other);
