@@ -236,7 +236,7 @@ internal sealed class SqlTables
         {
             throw new InvalidDataException(
                 $"{what} has the tags '{column}', which do not begin with '{separator}'."
-                + " Set the SQL journal's tag-separator to the one that they were written with.");
+                + " Set the SQL journal's tag-separator to the one that they were written with, or correct such rows.");
         }
 
         return column.Split(separator, StringSplitOptions.RemoveEmptyEntries);

@@ -21,7 +21,7 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
     /// <summary>Whether the requests are those of an import.</summary>
     public bool IsImport { get; init; }
 
-    /// <summary>The limit of an atomic write. A command is never larger than an answer, so each stored event can be read.</summary>
+    /// <summary>The limit of an atomic write. A command is never larger than an answer, so nodes with equal frames can read it.</summary>
     public int MaxWriteBytes => Math.Min(Settings.MaxCommandBytes - HeaderBytes, StoreLimits.MaxWriteBytes);
 
     /// <exception cref="ArgumentException">The store cannot have this id.</exception>
