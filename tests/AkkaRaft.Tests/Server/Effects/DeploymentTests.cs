@@ -242,6 +242,32 @@ public sealed class DeploymentTests : AgendaKit
     }
 
     [Fact]
+    public async Task A_former_leader_that_has_halted_does_not_keep_the_others_from_skipping_a_later_command()
+    {
+        var old = Members[0];
+        var others = Members.Except([old]).ToList();
+        Func<IStateMachine> next = () => new Agenda { MayStumble = () => true };
+        await Upgrade(others[0], next);
+        await Upgrade(others[1], next);
+        await Lead(others[0]);
+        await Announce("before");
+        await AwaitMembers();
+
+        // The old build leads before it reaches a command that only it fails at. The next command throws with both builds.
+        HoldStateMachine(old);
+        await Await(Client.ProposeAsync(new Stumble()));
+        await Await(Client.TransferLeadershipAsync(old));
+        Propose(old, new Ring("bad"));
+        await Advance(TimeSpan.FromMilliseconds(100));
+        ReleaseStateMachine(old);
+        await AwaitHalt([old]);
+        await Advance(TimeSpan.FromSeconds(10));
+
+        Assert.All(others, server => Assert.Null(Status(server).StateMachineFailure));
+        Assert.True(await Await(Client.ProposeAsync(new Forget("stumble"))));
+    }
+
+    [Fact]
     public async Task A_new_build_on_all_servers_at_once_skips_the_commands_that_were_under_way()
     {
         await Announce("before");
