@@ -15,8 +15,8 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     private const int MaxDoublings = 3;
 
     // Local reads go to another server than the other calls. Its frames differ while an operator raises them on one server at a time.
-    private readonly FrameLimit _leaderFrames = new(settings);
-    private readonly FrameLimit _localFrames = new(settings);
+    private readonly KnownFrameSize _leaderFrames = new(settings);
+    private readonly KnownFrameSize _localFrames = new(settings);
 
     private ClientSession? _session;
     private Call? _opening;
@@ -295,7 +295,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
 
     private bool NeedsSession(Call call) => settings.Session && call is { InSession: null, IsCommand: true, IsLogin: false };
 
-    private FrameLimit FramesFor(Call call) => call.NeedsLeader ? _leaderFrames : _localFrames;
+    private KnownFrameSize FramesFor(Call call) => call.NeedsLeader ? _leaderFrames : _localFrames;
 
     /// <summary>Whether a call seems too large, but its server has not answered since it began. The frames may have been raised.</summary>
     private bool AwaitsFrameSize(Call call) => !call.IsDone && FramesFor(call).IsExceededBy(call) && FramesFor(call).IsOlderThan(call);

@@ -4,7 +4,7 @@ using AkkaRaft.Settings;
 namespace AkkaRaft.Client;
 
 /// <summary>What a client has learned about the size of a server's frames. A larger request would close the connection.</summary>
-internal sealed class FrameLimit(RaftClientSettings settings)
+internal sealed class KnownFrameSize(RaftClientSettings settings)
 {
     private TimeSpan? _learnedAt;
 

@@ -7,7 +7,7 @@ using AkkaRaft.Messages;
 namespace AkkaRaft.Tests.Client;
 
 /// <summary>An operator raises the frames one server at a time. The client and a follower have large ones, but not the leader.</summary>
-public sealed class FrameLimitTests : IServerView
+public sealed class KnownFrameSizeTests : IServerView
 {
     private const int Small = 100_000;
     private const int Large = 2_000_000;
@@ -16,7 +16,7 @@ public sealed class FrameLimitTests : IServerView
 
     private readonly PendingCalls _calls;
 
-    public FrameLimitTests()
+    public KnownFrameSizeTests()
     {
         var settings = RaftClientSettings.From(Raft.DefaultConfig) with { MaxAnswerBytes = Large };
         _calls = new PendingCalls(settings, this, () => TimeSpan.Zero);
