@@ -77,8 +77,8 @@ internal sealed class HistoryState(ServerState state, ServerIdentity identity, P
     }
 
     /// <summary>
-    /// Called for each request from a leader. Followers rarely hear from each other, so they would not learn that a member was readmitted,
-    /// or has its first disk back. As a leader, one of them could then demote a healthy member.
+    /// Called when a leader's entries or snapshot arrive. Followers rarely hear from each other, so they would not learn that a member was
+    /// readmitted, or has its first disk back. As a leader, one of them could then demote a healthy member.
     /// </summary>
     public void ForgetIncarnations() => _incarnations.Clear();
 

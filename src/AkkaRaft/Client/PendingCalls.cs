@@ -14,7 +14,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     /// <summary>How often the delay before a resend doubles.</summary>
     private const int MaxDoublings = 3;
 
-    // Local reads go to another server than the other calls. Its frames differ while an operator raises them on one server at a time.
+    // Local reads may go to a follower. Its frames differ from the leader's while an operator raises them on one server at a time.
     private readonly KnownFrameSize _leaderFrames = new(settings);
     private readonly KnownFrameSize _localFrames = new(settings);
 
