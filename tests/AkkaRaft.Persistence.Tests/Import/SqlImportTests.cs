@@ -134,6 +134,25 @@ public sealed class SqlImportTests : IAsyncLifetime
         Assert.Equal(["four"], await system.Queries().CurrentEventsByTag("t", Offset.NoOffset()).EventsAsync(system));
     }
 
+    [Fact]
+    public async Task Tags_with_mixed_separators_are_refused_until_the_rows_are_corrected()
+    {
+        await FillAsync(Csv, async ann =>
+        {
+            await ann.PersistAsync(new Labeled("four", ["t"]));
+            await ann.PersistAsync(new Labeled("five", ["t"]));
+        });
+        await ExecuteAsync("UPDATE journal SET tags = ',t,' WHERE sequence_number = 5");
+        var system = await StartStoreAsync(Csv);
+
+        var refusal = await Assert.ThrowsAsync<InvalidDataException>(() => SqlImport.RunAsync(system));
+
+        Assert.Contains("The event 5 of 'ann' has the tags ',t,'", refusal.Message);
+        await ExecuteAsync("UPDATE journal SET tags = ';t;' WHERE sequence_number = 5");
+        await SqlImport.RunAsync(system);
+        Assert.Equal(["four", "five"], await system.Queries().CurrentEventsByTag("t", Offset.NoOffset()).EventsAsync(system));
+    }
+
     [Theory]
     [InlineData(ImportStage.Copying, "UPDATE journal SET message = x'00' WHERE sequence_number = 2", "but the store has 1 ids, 3 events")]
     [InlineData(ImportStage.Verifying, "UPDATE journal SET deleted = 1 WHERE sequence_number = 1", "has changed during the import")]
