@@ -7,9 +7,8 @@ namespace AkkaRaft.Core.Decisions;
 
 /// <summary>
 /// Tracks the entry at which this server's state machine has thrown, in any role. One of three things follows. The leader skips the entry
-/// (<see cref="FailedCommands"/>). Or a majority has applied it, including a member with this server's code, so the fault is local and
-/// this server stops. Or the state machine halts: the server keeps voting and replicating until fixed code is deployed or an operator skips
-/// the entry.
+/// (<see cref="FailedCommands"/>). Or a majority with this server's code has applied it, so the fault is local and this server stops. Or
+/// the state machine halts: the server keeps voting and replicating until fixed code is deployed or an operator skips the entry.
 /// </summary>
 /// <remarks>Time alone never halts it. While members are down or slow, it waits for them, as it would for a commit.</remarks>
 internal sealed class FailedEntry(ServerState state)
@@ -134,9 +133,10 @@ internal sealed class FailedEntry(ServerState state)
         var applied = reports.Where(report => HasApplied(report, rule)).Select(report => report.From).Order().ToList();
         IsAppliedElsewhere = applied.Count > 0;
 
-        // If only other builds have applied the entry, a restart would not help. The last server with an old build halts until its turn.
-        var hasOwnCodeApplied = reports.Exists(report => applied.Contains(report.From) && !state.Machine.IsOtherCode(report.Code));
-        if (Quorum.IsMajority(state.Configuration, applied) && hasOwnCodeApplied)
+        // A restart cannot help if only another build can apply the entry, so an old build halts until its turn in the deployment.
+        // One member with this build proves nothing: it may have received the entry in a snapshot.
+        var withOwnCode = reports.Where(report => !state.Machine.IsOtherCode(report.Code)).Select(report => report.From);
+        if (Quorum.IsMajority(state.Configuration, [.. applied.Intersect(withOwnCode)]))
         {
             state.Emit(new FaultIsLocal(failure, [.. applied.Where(state.Configuration.IsVoter)]));
             return;

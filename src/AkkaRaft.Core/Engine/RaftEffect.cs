@@ -81,7 +81,7 @@ public enum HaltReason
     LeaderUnheard,
 }
 
-/// <summary>Stop the server, and start it again later: a majority has applied an entry at which it has failed.</summary>
+/// <summary>Stop the server, and start it again later: a majority with its code has applied an entry at which it has failed.</summary>
 /// <param name="Failure">The exception.</param>
 /// <param name="AppliedBy">The voters that have applied the entry.</param>
 [Experimental("RAFT100")]

@@ -338,31 +338,38 @@ public class FailedCommandTests
         Assert.Equal(isLocal, effects.OfType<FaultIsLocal>().Any());
     }
 
-    [Fact]
-    public void The_last_server_with_an_old_build_halts_until_its_turn_and_never_blames_itself()
+    /// <summary>If s3 has the old build too, it has got past the entry with a snapshot from s2.</summary>
+    [Theory]
+    [InlineData(Other)]
+    [InlineData(Ours)]
+    public void A_server_with_an_old_build_halts_until_its_turn_and_never_blames_itself(long codeOfS3)
     {
         var scene = FailedLeader();
         scene.Receive(new AppendEntries(S2, S1, T(4), I(4), T(3), [], I(4), HeartbeatSequence: 1));
         scene.DiskCatchesUp();
         Send(scene, PastTheEntry(S2) with { Code = Other });
-        Send(scene, PastTheEntry(S3) with { Code = Other });
+        Send(scene, PastTheEntry(S3) with { Code = codeOfS3 });
 
         scene.Pass(Settings.MaxApplyDelay.TotalMilliseconds);
 
-        Assert.Empty(Send(scene, PastTheEntry(S3) with { Code = Other }).OfType<FaultIsLocal>());
+        Assert.Empty(Send(scene, PastTheEntry(S3) with { Code = codeOfS3 }).OfType<FaultIsLocal>());
         Assert.Equal(HaltReason.WasApplied, scene.Server.Halt!.Reason);
         scene.Step(new Stopping(scene.Now));
         Assert.Equal(StopPhase.Finished, scene.Server.StopPhase);
     }
 
     [Fact]
-    public void One_member_with_the_same_build_in_the_majority_shows_that_the_fault_is_local()
+    public void A_halted_server_blames_itself_once_a_majority_has_its_build()
     {
         var scene = FailedLeader();
         scene.Receive(new AppendEntries(S2, S1, T(4), I(4), T(3), [], I(4), HeartbeatSequence: 1));
         Send(scene, PastTheEntry(S2) with { Code = Other });
+        Send(scene, PastTheEntry(S3));
+        scene.Pass(Settings.MaxApplyDelay.TotalMilliseconds);
+        Send(scene, PastTheEntry(S3));
+        Assert.NotNull(scene.Server.Halt);
 
-        Assert.Single(Send(scene, PastTheEntry(S3)).OfType<FaultIsLocal>());
+        Assert.Single(Send(scene, PastTheEntry(S2)).OfType<FaultIsLocal>());
     }
 
     [Fact]

@@ -54,6 +54,11 @@ public class SeedTests
         Assert.Null(Run.Of(new RunSettings { Seed = 20261230000301, Acts = true }).Broken);
 
     [Fact]
+    [Trait("Lane", "ci")]
+    public void An_old_build_does_not_blame_itself_because_another_old_one_has_received_a_snapshot() =>
+        Assert.Null(Run.Of(new RunSettings { Seed = 20270101000261 }).Broken);
+
+    [Fact]
     public void Seeds_reach_timers_events_and_failing_commands_together_with_other_faults()
     {
         var total = new Statistics();

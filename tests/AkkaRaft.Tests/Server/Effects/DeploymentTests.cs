@@ -242,6 +242,26 @@ public sealed class DeploymentTests : AgendaKit
     }
 
     [Fact]
+    public async Task A_halted_old_build_keeps_voting_when_another_old_one_receives_a_snapshot_with_the_entry()
+    {
+        var (upgraded, halted, absent) = (Members[0], Members[1], Members[2]);
+        await Upgrade(upgraded, () => new Agenda(isFixed: true));
+        await Lead(upgraded);
+        await Crash(absent);
+        Assert.True(await Await(Client.ProposeAsync(new Stumble())));
+        await AwaitHalt([halted]);
+        await CompactLogs([upgraded]);
+
+        await Restart(absent);
+        await Await(() => Status(absent).LastApplied == Status(upgraded).LastApplied, "the snapshot");
+        await Advance(TimeSpan.FromSeconds(3));
+
+        Assert.Null(Status(halted).Down);
+        await Stop(absent);
+        Assert.True(await Await(Client.ProposeAsync(new Forget("stumble"))));
+    }
+
+    [Fact]
     public async Task A_former_leader_that_has_halted_does_not_keep_the_others_from_skipping_a_later_command()
     {
         var old = Members[0];
