@@ -34,6 +34,17 @@ public class ReceivedSnapshotTests
         Part(scene, 10).ShouldBe("store bytes 10 to 20 of snapshot 9/1");
     }
 
+    /// <summary>The leader takes a reply of 0 bytes for a restart, and sends its newest snapshot. A slow disk then never got one.</summary>
+    [Fact]
+    public void A_resent_chunk_is_answered_only_once_the_first_chunk_is_stored()
+    {
+        var scene = Scene.ReadyFollower();
+        Part(scene, 0);
+
+        Part(scene, 0).ShouldBe();
+        scene.Step(new SnapshotChunkStored(scene.Now, Nine, 10)).ShouldBe("to s2: 10 bytes of snapshot 9 stored, term 1");
+    }
+
     [Fact]
     public void A_part_of_an_earlier_term_is_refused()
     {

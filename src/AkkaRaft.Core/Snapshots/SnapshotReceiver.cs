@@ -44,8 +44,13 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
         {
             _incoming.Accepted += request.Data.Length;
             state.Emit(new StoreSnapshotChunk(request.Snapshot, request.Offset, request.Data));
+            return;
         }
-        else
+
+        // A reply of 0 bytes makes the leader switch to its newest snapshot. On a slow disk, those chunks would wait for the old ones,
+        // and cause the next switch. So wait for the first chunk to be stored, and reply then.
+        var isStoringFirstChunk = _incoming is { Accepted: > 0, Stored: 0 };
+        if (!isStoringFirstChunk)
         {
             ReplyStored(_incoming);
         }

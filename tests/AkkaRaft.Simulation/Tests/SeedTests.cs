@@ -59,6 +59,11 @@ public class SeedTests
         Assert.Null(Run.Of(new RunSettings { Seed = 20270101000261 }).Broken);
 
     [Fact]
+    [Trait("Lane", "ci")]
+    public void A_follower_with_a_slow_disk_gets_a_snapshot_although_the_leader_keeps_taking_newer_ones() =>
+        Assert.Null(Run.Of(new RunSettings { Seed = 20270101100381, Acts = true }).Broken);
+
+    [Fact]
     public void Seeds_reach_timers_events_and_failing_commands_together_with_other_faults()
     {
         var total = new Statistics();
