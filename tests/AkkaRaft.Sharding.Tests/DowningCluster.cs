@@ -24,6 +24,10 @@ internal sealed class DowningCluster : IAsyncDisposable
 
     public const int Groups = 10;
 
+    /// <remarks>
+    /// A handshake with a restarting node can hang until <c>connection-timeout</c>. As with Akka's defaults, that must end before the
+    /// resolver decides. Otherwise it downs both ends as indirectly connected.
+    /// </remarks>
     private const string Quick =
         """
         akka { loglevel = WARNING, stdout-loglevel = OFF, loggers = [], log-dead-letters = off }
@@ -33,6 +37,7 @@ internal sealed class DowningCluster : IAsyncDisposable
           failure-detector { heartbeat-interval = 300ms, acceptable-heartbeat-pause = 3s }
           split-brain-resolver.stable-after = 4s
         }
+        akka.remote.dot-netty.tcp.connection-timeout = 3s
         akka.coordinated-shutdown.run-by-actor-system-terminate = off
         akka-raft { client.timeout = 60s, listen-before-forming = 100ms }
         """;
