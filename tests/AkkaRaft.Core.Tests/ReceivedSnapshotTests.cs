@@ -34,7 +34,7 @@ public class ReceivedSnapshotTests
         Part(scene, 10).ShouldBe("store bytes 10 to 20 of snapshot 9/1");
     }
 
-    /// <summary>The leader takes a reply of 0 bytes for a restart, and sends its newest snapshot. A slow disk then never got one.</summary>
+    /// <summary>A reply of 0 bytes would make the leader switch to a newer snapshot, and a slow follower would never finish.</summary>
     [Fact]
     public void A_resent_chunk_is_answered_only_once_the_first_chunk_is_stored()
     {

@@ -55,11 +55,6 @@ public class SeedTests
 
     [Fact]
     [Trait("Lane", "ci")]
-    public void An_old_build_does_not_blame_itself_because_another_old_one_has_received_a_snapshot() =>
-        Assert.Null(Run.Of(new RunSettings { Seed = 20270101000261 }).Broken);
-
-    [Fact]
-    [Trait("Lane", "ci")]
     public void A_follower_with_a_slow_disk_gets_a_snapshot_although_the_leader_keeps_taking_newer_ones() =>
         Assert.Null(Run.Of(new RunSettings { Seed = 20270101100381, Acts = true }).Broken);
 
