@@ -35,9 +35,9 @@ internal static class AkkaChecks
         "akka.remote.backoff-remote-dispatcher",
     ];
 
-    private static readonly Lazy<Config> Defaults = new(() => ConfigurationFactory.Default()
+    private static readonly Lazy<Config> Defaults = new(() => AkkaDefaults.Actor
         .WithFallback(ConfigurationFactory.FromResource("Akka.Remote.Configuration.Remote.conf", typeof(RemoteSettings).Assembly))
-        .WithFallback(Persistence.DefaultConfig()));
+        .WithFallback(AkkaDefaults.Persistence));
 
     /// <summary>Checks a whole configuration. It need not include Akka's defaults.</summary>
     /// <exception cref="RaftConfigurationException">A value is invalid; the message names the key.</exception>

@@ -35,7 +35,7 @@ internal static class PluginChecks
 
     public static string ReadDispatcher(SettingsReader reader, string key)
     {
-        var config = reader.Config.WithFallback(Akka.Persistence.Persistence.DefaultConfig()).WithFallback(ConfigurationFactory.Default());
+        var config = reader.Config.WithFallback(AkkaDefaults.Persistence).WithFallback(AkkaDefaults.Actor);
         return reader.Text(key) is { Length: > 0 } section && config.HasPath($"{section}.type")
             ? section
             : throw reader.Wrong(key, "the path of a dispatcher's section is expected. The section must exist and have a `type`");
@@ -108,7 +108,7 @@ internal static class PluginChecks
 
     private static (SettingsReader Reader, string Plugin) JournalOf(Config config, RaftSettings settings)
     {
-        var reader = new SettingsReader(config.WithFallback(Akka.Persistence.Persistence.DefaultConfig()));
+        var reader = new SettingsReader(config.WithFallback(AkkaDefaults.Persistence));
         var plugin = settings.JournalPluginId.Length > 0 ? settings.JournalPluginId : reader.Text("akka.persistence.journal.plugin");
         return (reader, plugin.Length > 0 ? plugin : "akka.persistence.journal.inmem");
     }
@@ -116,9 +116,8 @@ internal static class PluginChecks
     /// <summary>Checks the keys that every journal has. A bad value would fail the journal's actor, and each start of the server.</summary>
     private static void CheckCommonKeys(SettingsReader reader, string plugin)
     {
-        var defaults = Akka.Persistence.Persistence.DefaultConfig();
-        ValueForms.Check(reader.Config, plugin, defaults.GetValue(FallbackSection));
-        var withDispatchers = new SettingsReader(reader.Config.WithFallback(ConfigurationFactory.Default()));
+        ValueForms.Check(reader.Config, plugin, AkkaDefaults.Persistence.GetValue(FallbackSection));
+        var withDispatchers = new SettingsReader(reader.Config.WithFallback(AkkaDefaults.Actor));
         AkkaChecks.RequireDispatcher(withDispatchers, KeyOf("plugin-dispatcher"));
         RequireTimeout(KeyOf("recovery-event-timeout"));
         RequireTimeout(KeyOf("circuit-breaker.call-timeout"));
