@@ -32,7 +32,7 @@ try {
         $tieredPgo = $env:DOTNET_TieredPGO
         try {
             $env:DOTNET_TieredPGO = '0'
-            dotnet build src/AkkaRaft.Node -c Release -nologo -v minimal -p:RunAnalyzers=false "-p:CompileAhead=$compileAhead"
+            dotnet build src/AkkaRaft.Node -c Release -nologo -v minimal "-p:CompileAhead=$compileAhead"
         }
         finally {
             $env:DOTNET_TieredPGO = $tieredPgo

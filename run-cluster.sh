@@ -30,7 +30,7 @@ if [ ! -x "$program" ] || [ $precompile != $precompiled ] || [ -n "$(find src Di
     -newer "$program" -print | head -n 1)" ]; then
     echo "Building akkaraft. The first build takes a minute or two ..." >&2
     # The compiler runs too briefly to gain from profiling itself, which costs a fifth of the build.
-    DOTNET_TieredPGO=0 dotnet build src/AkkaRaft.Node -c Release -nologo -v minimal -p:RunAnalyzers=false -p:CompileAhead=$precompile >&2
+    DOTNET_TieredPGO=0 dotnet build src/AkkaRaft.Node -c Release -nologo -v minimal -p:CompileAhead=$precompile >&2
     touch "$program"
 fi
 

@@ -47,7 +47,7 @@ public sealed class MutationTests(ITestOutputHelper output)
         using var copy = new TemporaryFolder();
         CopySources(copy.Path);
         Array.ForEach(Mutations, mutation => Insert(mutation, copy.Path));
-        var build = await RunAsync(copy.Path, bug: "", "build tests/AkkaRaft.Soak -p:RunAnalyzers=false --disable-build-servers");
+        var build = await RunAsync(copy.Path, bug: "", "build tests/AkkaRaft.Soak --disable-build-servers");
         Assert.True(build.ExitCode == 0, build.Output);
 
         foreach (var mutation in Mutations)
