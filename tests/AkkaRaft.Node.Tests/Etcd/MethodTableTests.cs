@@ -1,6 +1,6 @@
 using AkkaRaft.Etcd.Transport;
 
-namespace AkkaRaft.Etcd.Tests.Transport;
+namespace AkkaRaft.Node.Tests.Etcd;
 
 /// <summary><c>AddEtcd</c> builds this table, so a host does not start if an RPC and its handler do not match.</summary>
 public sealed class MethodTableTests
