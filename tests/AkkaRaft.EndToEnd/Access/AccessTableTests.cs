@@ -15,6 +15,7 @@ namespace AkkaRaft.EndToEnd.Access;
 public sealed class AccessTableTests
 {
     [Fact]
+    [Trait("Lane", "ci")]
     public void Each_kind_of_request_has_a_row()
     {
         // A server makes these itself, and refuses them from a client. The table tries commands among its actions.

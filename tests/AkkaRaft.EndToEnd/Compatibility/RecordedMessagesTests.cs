@@ -4,6 +4,7 @@ using AkkaRaft.Messages;
 namespace AkkaRaft.EndToEnd.Compatibility;
 
 /// <summary>If a test here fails, this version cannot run together with a released one. Fix the code, and not the recording.</summary>
+[Trait("Lane", "ci")]
 public sealed class RecordedMessagesTests(WireSamples samples) : IClassFixture<WireSamples>
 {
     public static TheoryData<string> Versions => [.. Release.Versions];

@@ -37,6 +37,7 @@ public sealed class MutationTests(ITestOutputHelper output)
     ];
 
     [Fact]
+    [Trait("Lane", "ci")]
     public void The_text_that_each_bug_replaces_occurs_once() => Assert.All(Mutations.SelectMany(mutation => mutation.Edits), edit =>
         Assert.Equal(2, File.ReadAllText(Path.Combine(Checkout.Root, "src", edit.File)).Split(edit.Original).Length));
 

@@ -4,6 +4,7 @@ using AkkaRaft.Soak.Report;
 namespace AkkaRaft.Soak.Tests;
 
 /// <summary>What the soak test accepts, and what it does not.</summary>
+[Trait("Lane", "ci")]
 public sealed class VerdictTests
 {
     private static readonly Request Read = new("r", RequestKind.Read);

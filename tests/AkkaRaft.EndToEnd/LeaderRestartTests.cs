@@ -3,9 +3,9 @@ using AkkaRaft.Node.Configuration;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>The only tests in real time that the README's command runs. They come last, and have the machine to themselves.</summary>
-[Trait("Lane", "smoke")]
-public sealed class SmokeTests
+/// <summary>A killed leader returns, and reaches the same state as the others, on each embedded journal.</summary>
+[Trait("Lane", "ci")]
+public sealed class LeaderRestartTests
 {
     [Theory]
     [InlineData("sqlite")]

@@ -1,6 +1,6 @@
 using AkkaRaft.Node.Commands;
 
-namespace AkkaRaft.EndToEnd.Commands;
+namespace AkkaRaft.Node.Tests.Commands;
 
 /// <summary>Arguments that are not text are refused, because .NET has already replaced their bytes.</summary>
 public sealed class RawArgumentsTests

@@ -2,7 +2,7 @@ using System.Xml.Linq;
 using AkkaRaft.Core;
 using AkkaRaft.Dashboard;
 
-namespace AkkaRaft.EndToEnd.Dashboard;
+namespace AkkaRaft.Sharding.Tests;
 
 /// <summary>What the dashboard makes of a region's status, without a host or a browser.</summary>
 public sealed class RegionPictureTests
