@@ -22,16 +22,21 @@ internal static class Compiler
         [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
             .Select(path => MetadataReference.CreateFromFile(path))];
 
+    // Compilations that derive from these share their bound references. Binding several hundred assemblies takes longer than a test.
+    private static readonly CSharpCompilation EmptyProgram = Empty(OutputKind.ConsoleApplication);
+    private static readonly CSharpCompilation EmptyLibrary = Empty(OutputKind.DynamicallyLinkedLibrary);
+
     public static CSharpCompilation Compile(params IEnumerable<string> files)
     {
         var trees = files.Append(ImplicitUsings).Select(text => CSharpSyntaxTree.ParseText(text)).ToList();
         var isProgram = trees.Exists(tree => tree.GetRoot().ChildNodes().OfType<GlobalStatementSyntax>().Any());
-        var options = new CSharpCompilationOptions(
-            isProgram ? OutputKind.ConsoleApplication : OutputKind.DynamicallyLinkedLibrary,
-            nullableContextOptions: NullableContextOptions.Enable);
-        return CSharpCompilation.Create("Example", trees, References, options);
+        var empty = isProgram ? EmptyProgram : EmptyLibrary;
+        return empty.AddSyntaxTrees(trees);
     }
 
     public static IEnumerable<string> Errors(this Compilation compilation) =>
         compilation.GetDiagnostics().Where(found => found.Severity == DiagnosticSeverity.Error).Select(error => error.ToString());
+
+    private static CSharpCompilation Empty(OutputKind kind) => CSharpCompilation.Create(
+        "Example", [], References, new CSharpCompilationOptions(kind, nullableContextOptions: NullableContextOptions.Enable));
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
@@ -8,8 +9,11 @@ namespace AkkaRaft.Tidy;
 /// <summary>Rules for one C# file. Each returns its violations, with their lines.</summary>
 internal static partial class SourceRules
 {
+    /// <summary>Each rule reads all of <c>src</c>, so a text is parsed only once.</summary>
+    private static readonly ConcurrentDictionary<string, SyntaxTree> Trees = new();
+
     public static IEnumerable<string> TopLevelTypes(string text) =>
-        from type in CSharpSyntaxTree.ParseText(text).GetRoot().DescendantNodes().OfType<BaseTypeDeclarationSyntax>()
+        from type in Members<BaseTypeDeclarationSyntax>(text)
         where type.Parent is BaseNamespaceDeclarationSyntax
         select type.Identifier.Text;
 
@@ -79,7 +83,7 @@ internal static partial class SourceRules
 
     private static IEnumerable<T> Members<T>(string text)
         where T : SyntaxNode =>
-        CSharpSyntaxTree.ParseText(text).GetRoot().DescendantNodes().OfType<T>();
+        Trees.GetOrAdd(text, code => CSharpSyntaxTree.ParseText(code)).GetRoot().DescendantNodes().OfType<T>();
 
     private static int LineOf(SyntaxNode node) => node.SyntaxTree.GetLineSpan(node.Span).StartLinePosition.Line + 1;
 
