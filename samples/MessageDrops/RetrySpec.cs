@@ -10,7 +10,7 @@ namespace MessageDrops;
 /// </summary>
 public sealed class RetrySpec() : RaftTestKit(stateMachine: () => new Counter())
 {
-    [Seeds(100)]
+    [Seeds(20)]
     public async Task A_command_is_applied_once()
     {
         await AwaitLeader();

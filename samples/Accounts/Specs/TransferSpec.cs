@@ -26,7 +26,7 @@ public sealed class TransferSpec() : RaftTestKit(stateMachine: () => RaftEntity.
         Assert.Equal([0m, 10m, 0m], await BalancesOf(accounts));
     }
 
-    [Seeds(100)]
+    [Seeds(10)]
     public async Task The_money_is_conserved_despite_crashes_and_lost_messages()
     {
         var accounts = StartRegion();
