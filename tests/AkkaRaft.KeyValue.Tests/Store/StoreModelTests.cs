@@ -27,6 +27,7 @@ public sealed class StoreModelTests
     }
 
     [Theory]
+    [Trait("Lane", "ci")]
     [InlineData(1, 0, 0)]
     [InlineData(2, 3_000, 0)]
     [InlineData(3, 12_000, 0)]

@@ -6,6 +6,7 @@ using AkkaRaft.Node.Errors;
 namespace AkkaRaft.Node.Tests.Commands;
 
 /// <summary>What a command reports when it cannot reach the cluster.</summary>
+[Trait("Lane", "ci")]
 public sealed class ClientCallTests
 {
     [Fact]

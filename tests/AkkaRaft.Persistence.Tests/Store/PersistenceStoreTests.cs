@@ -122,6 +122,7 @@ public sealed class PersistenceStoreTests() : RaftTestKit(stateMachine: RaftPers
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task The_sweep_keeps_up_with_writers_that_outrun_its_timer_and_reaches_an_id_that_sorts_last()
     {
         const int batch = 400;

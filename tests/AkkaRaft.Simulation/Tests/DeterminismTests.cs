@@ -4,6 +4,7 @@ namespace AkkaRaft.Simulation;
 public class DeterminismTests
 {
     [Theory]
+    [Trait("Lane", "ci")]
     [InlineData(1)]
     [InlineData(42)]
     [InlineData(1400)]
@@ -18,6 +19,7 @@ public class DeterminismTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public void Two_seeds_give_two_traces() => Assert.NotEqual(TraceOf(1).Hash, TraceOf(2).Hash);
 
     [Fact]

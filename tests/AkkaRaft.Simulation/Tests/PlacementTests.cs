@@ -18,6 +18,7 @@ public class PlacementTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public void A_seed_gives_the_same_run_twice()
     {
         List<string> one = [];

@@ -51,6 +51,7 @@ public sealed class ProgramTests : IDisposable
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public void A_campaign_shows_how_far_it_is_and_runs_one_in_a_hundred_twice()
     {
         Assert.Equal(0, Execute("--seeds", "100", "--seconds", "0.5"));

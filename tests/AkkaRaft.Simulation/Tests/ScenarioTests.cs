@@ -9,15 +9,16 @@ public class ScenarioTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Goes_as_it_must(string name)
-    {
-        for (var seed = 1UL; seed <= Seeds; seed++)
-        {
-            var broken = ScenarioCatalog.Play(ScenarioCatalog.Named(name), seed);
+    public void The_scenario_keeps_all_invariants(string name) => Play(name, seed: 1);
 
-            Assert.True(
-                broken is null,
-                $"{broken?.Message}\nReplay it with:\n  {ScenarioCatalog.ReplayCommand(name, seed)}");
+    [Theory]
+    [Trait("Lane", "ci")]
+    [MemberData(nameof(Names))]
+    public void The_scenario_keeps_all_invariants_with_further_seeds(string name)
+    {
+        for (var seed = 2UL; seed <= Seeds; seed++)
+        {
+            Play(name, seed);
         }
     }
 
@@ -30,5 +31,12 @@ public class ScenarioTests
         var failure = Assert.Throws<ArgumentException>(() => ScenarioCatalog.Named("figure-9"));
 
         Assert.Contains("figure-8", failure.Message);
+    }
+
+    private static void Play(string name, ulong seed)
+    {
+        var broken = ScenarioCatalog.Play(ScenarioCatalog.Named(name), seed);
+
+        Assert.True(broken is null, $"{broken?.Message}\nReplay it with:\n  {ScenarioCatalog.ReplayCommand(name, seed)}");
     }
 }

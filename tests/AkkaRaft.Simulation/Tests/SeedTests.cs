@@ -5,6 +5,14 @@ public class SeedTests
 {
     private const int SeedsInAGroup = 50;
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(2, false)]
+    [InlineData(3, true)]
+    [InlineData(4, true)]
+    public void A_short_run_is_clean(ulong seed, bool acts) =>
+        AssertClean(new RunSettings { Seed = seed, Acts = acts, SafetyTime = 10 * Duration.Second });
+
     [Fact]
     [Trait("Lane", "ci")]
     public void The_first_fifty_seeds_are_clean() => Fifty_seeds_are_clean(group: 1, servers: null);
@@ -20,11 +28,7 @@ public class SeedTests
     {
         for (var seed = group * 1000; seed < (group * 1000) + SeedsInAGroup; seed++)
         {
-            var settings = new RunSettings { Seed = (ulong)seed, Servers = servers, SafetyTime = 30 * Duration.Second };
-
-            var report = Run.Of(settings);
-
-            Assert.True(report.Broken is null, $"{report.Broken?.Message}\nReplay it with:\n  {settings.ReplayCommand}");
+            AssertClean(new RunSettings { Seed = (ulong)seed, Servers = servers, SafetyTime = 30 * Duration.Second });
         }
     }
 
@@ -59,6 +63,7 @@ public class SeedTests
         Assert.Null(Run.Of(new RunSettings { Seed = 20270101100381, Acts = true }).Broken);
 
     [Fact]
+    [Trait("Lane", "ci")]
     public void Seeds_reach_timers_events_and_failing_commands_together_with_other_faults()
     {
         var total = new Statistics();
@@ -77,5 +82,12 @@ public class SeedTests
             total.Rebuilds, total.BatchesRetried, total.OrderlyStops, total.RepeatedDecisions, total.Rollouts,
         ];
         Assert.True(counts.All(count => count > 0), $"A path was not reached: {total}");
+    }
+
+    private static void AssertClean(RunSettings settings)
+    {
+        var broken = Run.Of(settings).Broken;
+
+        Assert.True(broken is null, $"{broken?.Message}\nReplay it with:\n  {settings.ReplayCommand}");
     }
 }

@@ -3,6 +3,7 @@ using AkkaRaft.Core;
 namespace AkkaRaft.Simulation;
 
 /// <summary>Sleeping groups recover from every fault without a request to wake them. Each test runs many seeds.</summary>
+[Trait("Lane", "ci")]
 public class SleepingGroupsTests
 {
     private const double RecoverySeconds = 6;

@@ -13,6 +13,7 @@ public sealed class SegmentTests : JournalProbe
     private static readonly int HeaderLength = new SegmentHeader(0, 1, 0, 0, Id).Length;
 
     [Fact]
+    [Trait("Lane", "ci")]
     public void A_torn_last_frame_is_dropped_at_any_offset_and_the_log_stays_usable()
     {
         WriteTexts(Id, 1, 3);
@@ -46,6 +47,7 @@ public sealed class SegmentTests : JournalProbe
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public void A_changed_byte_anywhere_before_the_last_frame_is_found_out()
     {
         WriteTexts(Id, 1, 3);

@@ -29,6 +29,7 @@ public sealed class LinkedSnapshotTests : ShelfKit
 
     /// <summary>dragonboat #156 and #369 accepted a state that was older than the log.</summary>
     [Theory]
+    [Trait("Lane", "ci")]
     [InlineData("*.sst", "missing")]
     [InlineData("*.sst", "shortened")]
     [InlineData("*.sst", "foreign")]

@@ -7,8 +7,11 @@ public abstract class RowStoreContract
 {
     private static readonly Table<int, string> Texts = new("texts");
 
+    [Fact]
+    public void Random_commands_of_one_seed_see_what_a_sorted_dictionary_has() => Random_commands_see_what_a_sorted_dictionary_has(seed: 1);
+
     [Theory]
-    [InlineData(1)]
+    [Trait("Lane", "ci")]
     [InlineData(2)]
     [InlineData(3)]
     public void Random_commands_see_what_a_sorted_dictionary_has(int seed)

@@ -36,6 +36,7 @@ public sealed class StateValuesTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public void A_deep_state_survives()
     {
         var chain = Enumerable.Range(0, 40_000).Aggregate((Link?)null, (next, number) => new Link(number, next));
