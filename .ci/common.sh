@@ -8,7 +8,7 @@ export AKKARAFT_TEST_ALL=1
 # begin NAME: keeps the logs in artifacts/logs/NAME, and sees to it that no process outlives this script.
 begin() {
     logs=$PWD/artifacts/logs/$1
-    rm -rf "$logs"
+    rm -rf "$logs" artifacts/test-results
     mkdir -p "$logs"
     touch "$logs/output" "$logs/times"
 
@@ -38,6 +38,25 @@ step() {
 # count OUTCOME: adds up the summaries of all projects.
 count() { sed -nE "s/^[A-Za-z]+! .*$1: +([0-9]+),.*/\1/p" "$logs/output" | awk '{ sum += $1 } END { print sum + 0 }'; }
 
+# Adds up the durations of each class's tests in the TRX files. Classes run in parallel, and their fixtures are not counted.
+slowest_classes() {
+    [ -d artifacts/test-results ] || return 0
+    find artifacts/test-results -name '*.trx' -exec cat {} + | awk '
+        function attribute(name) {
+            return match($0, " " name "=\"[^\"]*") ? substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 3) : ""
+        }
+        /<UnitTestResult / {
+            split(attribute("duration"), time, ":")
+            seconds[attribute("testId")] += time[1] * 3600 + time[2] * 60 + time[3]
+        }
+        /<UnitTest / { test = attribute("id") }
+        /<TestMethod / { class[test] = attribute("className") }
+        END {
+            for (test in seconds) total[class[test]] += seconds[test]
+            for (name in total) printf "%5.0f s  %s\n", total[name], name
+        }' | sort -rn | sed -n 1,10p
+}
+
 # Lets the reaper clean up, and waits for that. It removes the folder last.
 clean_up() {
     unset "$mark" TMPDIR
@@ -54,6 +73,8 @@ report() {
     failed=$(count Failed)
     # Repeats the failures, because their own output may be thousands of lines above.
     { grep -E -A2 '^  Failed |^The test running when' "$logs/output" || true; } | cut -c1-300
+    echo "== the slowest classes"
+    slowest_classes
     echo "== times; the logs are in ${logs#"$PWD/"}"
     cat "$logs/times"
     printf '%5d s  in all\n' "$SECONDS"
