@@ -39,6 +39,7 @@ public sealed class ActorMessagesTests : IAsyncLifetime
             akka.actor.provider = remote
             akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{port}} }
             akka.persistence.journal.inmem.replay-filter.mode = fail
+            akka-raft.listen-before-forming = 1ms
             akka-raft { server-id = only, allow-volatile-journal = on, members { only = "127.0.0.1:{{port}}" } }
             """).WithKeyValue());
         _localServer = Raft.Start(_serverSystem, () => new KeyValueStore());

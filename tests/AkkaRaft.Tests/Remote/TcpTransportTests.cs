@@ -64,8 +64,9 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
         var answers = await Task.WhenAll(
             Enumerable.Range(0, 60).Select(number => echo.Ask<string>(new string((char)('A' + number), 1_000_000), Patience)));
 
-        Assert.Equal(Enumerable.Range(0, 60).Select(number => (char)('A' + number)), answers.Select(answer => answer.Distinct().Single()));
+        Assert.Equal(Enumerable.Range(0, 60).Select(number => (char)('A' + number)), answers.Select(answer => answer[0]));
         Assert.All(answers, answer => Assert.Equal(1_000_000, answer.Length));
+        Assert.All(answers, answer => Assert.Equal(-1, answer.AsSpan().IndexOfAnyExcept(answer[0])));
     }
 
     [Fact]
