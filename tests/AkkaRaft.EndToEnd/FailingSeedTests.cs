@@ -6,10 +6,10 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>Lets a spec with <c>[Seeds]</c> fail in each version of xunit, and runs the command that it prints.</summary>
-[Trait("Lane", "ci")]
 public sealed partial class FailingSeedTests
 {
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task Exploring_finds_the_double_command_of_the_sample_and_the_guide_shows_its_diagram()
     {
         var sample = new Project("samples/MessageDrops", "CLIENT", "naive");
@@ -30,6 +30,7 @@ public sealed partial class FailingSeedTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task Exploring_finds_the_money_that_a_forgetful_account_creates()
     {
         var explored = await new Project("samples/Accounts/Specs", "RECEIVER", "forgetful").TestAsync("--filter conserved");
@@ -39,6 +40,7 @@ public sealed partial class FailingSeedTests
     }
 
     [Fact]
+    [Trait("Lane", "nightly-packages")]
     public async Task Xunit_v3_stops_at_the_first_failure_and_says_how_to_repeat_it()
     {
         var project = new Project("tests/AkkaRaft.TestKit.Xunit.Tests", "AKKARAFT_TEST_FAILING_SEED", "3");
@@ -53,6 +55,7 @@ public sealed partial class FailingSeedTests
     }
 
     [Theory]
+    [Trait("Lane", "nightly-packages")]
     [InlineData("tests/AkkaRaft.Tests", "Failed: +6, Passed: +0, Skipped: +0,")]
     [InlineData("tests/AkkaRaft.TestKit.Xunit.Tests", "Failed: +6, Passed: +0, Skipped: +6,")]
     public async Task No_lifetime_of_a_test_class_skips_the_last_checks(string folder, string summary)
@@ -71,6 +74,7 @@ public sealed partial class FailingSeedTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task Passing_specs_that_crash_and_cut_off_servers_print_no_warning()
     {
         var output = await new Project("samples/MessageDrops", "CLIENT", "").TestAsync("--logger console;verbosity=detailed");

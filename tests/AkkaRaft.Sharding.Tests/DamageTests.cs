@@ -13,7 +13,7 @@ namespace AkkaRaft.Sharding.Tests;
 public sealed class DamageTests
 {
     [Theory]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-repairs")]
     [InlineData("sqlite", "raft.db")]
     [InlineData("sqlite", "placement")]
     [InlineData("raft-log", "*.segment")]
@@ -57,7 +57,7 @@ public sealed class DamageTests
     }
 
     [Theory]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-repairs")]
     [InlineData("placement")]
     [InlineData("raft.db", "placement")]
     public async Task The_last_copy_is_not_set_aside_for_a_region_that_began_again(params string[] damaged)

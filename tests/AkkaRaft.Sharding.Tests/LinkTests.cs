@@ -10,7 +10,6 @@ using Proto = AkkaRaft.Sharding.Wire.Proto;
 namespace AkkaRaft.Sharding.Tests;
 
 /// <summary>The nodes of a region find each other with or without TLS, however late a handshake is.</summary>
-[Trait("Lane", "ci")]
 public sealed class LinkTests : IAsyncLifetime, IDisposable
 {
     private readonly TestAuthority _authority = new("authority");
@@ -30,6 +29,7 @@ public sealed class LinkTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
+    [Trait("Lane", "ci")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_region_keeps_its_data_when_TLS_is_turned_on_or_off(bool beginsWithTls)
@@ -53,6 +53,7 @@ public sealed class LinkTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_message_in_another_version_is_ignored_with_an_error()
     {
         await _cluster.StartAsync(1, 2, 3);
@@ -64,6 +65,7 @@ public sealed class LinkTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
+    [Trait("Lane", "nightly-applications")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_node_joins_its_seed_node_although_a_handshake_that_had_timed_out_arrived_after_all(bool usesTls)
@@ -87,6 +89,7 @@ public sealed class LinkTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Lane", "nightly-applications")]
     public async Task A_region_forms_although_every_handshake_takes_four_seconds()
     {
         HandshakeProxy ProxyOf(int node) => new(_cluster.Hosts.PortOf(node)) { Latency = TimeSpan.FromSeconds(4) };

@@ -6,12 +6,12 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.Sharding.Tests;
 
 /// <summary>Nodes come and go. The end-to-end tests do the same with processes, more groups and load.</summary>
-[Trait("Lane", "ci")]
 public sealed class NodeTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     [Fact]
+    [Trait("Lane", "nightly-repairs")]
     public async Task A_node_that_is_downed_or_leaves_takes_no_data_with_it_and_returns_without_Akka_Cluster()
     {
         await using var cluster = new RegionCluster();
@@ -38,6 +38,7 @@ public sealed class NodeTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_stopping_node_hands_over_before_it_leaves_the_Akka_Cluster()
     {
         await using var cluster = new RegionCluster();
@@ -60,6 +61,7 @@ public sealed class NodeTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_node_hands_over_as_soon_as_its_host_begins_to_stop_and_still_serves_the_open_requests()
     {
         await using var cluster = new RegionCluster();
@@ -85,6 +87,7 @@ public sealed class NodeTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_node_that_has_handed_over_takes_no_leadership_back()
     {
         await using var cluster = new RegionCluster(groups: 1);
@@ -100,6 +103,7 @@ public sealed class NodeTests
     }
 
     [Fact]
+    [Trait("Lane", "nightly-repairs")]
     public async Task A_node_that_cannot_hand_over_stops_waiting_before_the_phase_ends()
     {
         await using var cluster = new RegionCluster(groups: 1);
@@ -116,6 +120,7 @@ public sealed class NodeTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_subscription_fails_when_its_node_stops()
     {
         await using var cluster = new RegionCluster(groups: 1);
@@ -132,6 +137,7 @@ public sealed class NodeTests
 
     /// <summary>After a pause, Akka's scheduler delivers all missed ticks at once. The scheduler of the event loop does not.</summary>
     [Theory]
+    [Trait("Lane", "nightly-repairs")]
     [InlineData("Akka.Actor.HashedWheelTimerScheduler, Akka")]
     [InlineData("AkkaRaft.Remote.DeadlineScheduler, AkkaRaft.Remote")]
     public async Task The_groups_of_a_paused_node_move_on_and_it_catches_up(string scheduler)
@@ -151,6 +157,7 @@ public sealed class NodeTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_new_node_gets_its_share_through_snapshots_and_a_removed_one_keeps_nothing()
     {
         await using var cluster = new RegionCluster { Hocon = "akka-raft.snapshot-entries = 10" };
@@ -177,6 +184,7 @@ public sealed class NodeTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_node_that_has_lost_its_disk_is_a_new_node_and_the_old_one_is_replaced_after_the_delay()
     {
         await using var cluster = new RegionCluster();
@@ -204,6 +212,7 @@ public sealed class NodeTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task An_upgrade_migrates_the_old_entities_and_the_new_ones_alike()
     {
         await using var cluster = new RegionCluster(groups: 2) { Hocon = "akka-raft.snapshot-entries = 5" };

@@ -7,10 +7,10 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace AkkaRaft.Sharding.Tests;
 
 /// <summary>What is special about a region's safeguards. AkkaRaft.EndToEnd has the list that holds for all kinds of nodes.</summary>
-[Trait("Lane", "ci")]
 public sealed class RegionSafeguardTests
 {
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_node_is_ready_only_while_its_groups_have_leaders()
     {
         await using var cluster = new RegionCluster();
@@ -26,6 +26,7 @@ public sealed class RegionSafeguardTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task One_blocked_group_is_a_warning_and_leaves_its_nodes_ready()
     {
         using var gate = new ManualResetEventSlim();
@@ -47,6 +48,7 @@ public sealed class RegionSafeguardTests
     }
 
     [Fact]
+    [Trait("Lane", "nightly-safeguards")]
     public async Task A_rolling_update_with_empty_disks_loses_nothing_if_it_waits_for_readiness()
     {
         await using var cluster = new RegionCluster();
@@ -65,6 +67,7 @@ public sealed class RegionSafeguardTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task Scheduled_backups_are_limited_in_number_and_restore_the_region()
     {
         await using var cluster = new RegionCluster(groups: 2);
@@ -98,6 +101,7 @@ public sealed class RegionSafeguardTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_certificate_that_expires_soon_is_one_warning_for_the_node()
     {
         using var authority = new TestAuthority("authority");
@@ -118,6 +122,7 @@ public sealed class RegionSafeguardTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_public_address_without_TLS_needs_consent_and_is_then_a_problem_of_the_node()
     {
         // The node only names this address. It listens on loopback, and joins no cluster.
@@ -133,6 +138,7 @@ public sealed class RegionSafeguardTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_node_with_TLS_has_unlocked_its_directory_when_its_system_has_terminated()
     {
         using var authority = new TestAuthority("authority");

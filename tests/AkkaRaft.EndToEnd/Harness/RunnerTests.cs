@@ -5,7 +5,6 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.Harness;
 
 /// <summary>Everything ends. These tests start <c>dotnet test</c> on <see cref="A_runner_starts_children_and_hangs_if_told"/>.</summary>
-[Trait("Lane", "ci")]
 public sealed class RunnerTests : IDisposable
 {
     private const string ReportVariable = "HANGING_TEST_REPORT";
@@ -17,9 +16,11 @@ public sealed class RunnerTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    [Trait("Lane", "ci")]
     public void The_heap_is_limited() => Assert.InRange((long)GC.GetConfigurationVariables()["GCHeapHardLimit"], 1, 4L << 30);
 
     [Fact]
+    [Trait("Lane", "nightly-commands")]
     public async Task A_test_that_hangs_is_ended_and_named()
     {
         using var runner = StartRunner("-p:VSTestBlameHangTimeout=30s");
@@ -32,6 +33,7 @@ public sealed class RunnerTests : IDisposable
     }
 
     [Theory]
+    [Trait("Lane", "ci")]
     [InlineData("dotnet test")]
     [InlineData("test host")]
     public async Task Nothing_remains_of_a_runner_that_is_killed(string victim)
@@ -46,6 +48,7 @@ public sealed class RunnerTests : IDisposable
 
     /// <summary>One child is paused, one has an empty environment, and one has lost its parent and left the session.</summary>
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_runner_starts_children_and_hangs_if_told()
     {
         const string script = "(setsid sleep 600 & echo $!); env -i sleep 600 & echo $!; kill -STOP $$";

@@ -182,7 +182,7 @@ public sealed class SqliteNeighborTests
     }
 
     [Fact]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-hosts")]
     public async Task Nothing_is_acknowledged_into_a_log_that_a_tool_has_merged_and_deleted()
     {
         await using var host = OnSqlite();

@@ -13,18 +13,11 @@ public sealed class PowerLossTests(PowerLossTests.Recorded recorded) : IClassFix
 
     [FactWith(SystemPackage.Strace)]
     [Trait("Lane", "ci")]
-    public async Task No_acknowledged_write_is_lost_with_the_power_and_the_node_leads_again()
-    {
-        const int states = 14;
-        var trial = new PowerLossTrial(recorded.Recording, Seed);
-        for (var state = 0; state < states; state++)
-        {
-            if (await trial.TryAsync(state) is { } failure)
-            {
-                Assert.Fail($"State {state} of seed {Seed}: {failure}. The recording is {recorded.Keep()}.");
-            }
-        }
-    }
+    public Task No_acknowledged_write_is_lost_with_the_power_and_the_node_leads_again() => AssertNothingIsLostAsync(states: 4);
+
+    [FactWith(SystemPackage.Strace)]
+    [Trait("Lane", "nightly-power-loss")]
+    public Task No_acknowledged_write_is_lost_in_further_states() => AssertNothingIsLostAsync(states: 14);
 
     [TheoryWith(SystemPackage.Strace)]
     [Trait("Lane", "nightly-power-loss")]
@@ -43,6 +36,18 @@ public sealed class PowerLossTests(PowerLossTests.Recorded recorded) : IClassFix
         }
 
         Assert.Fail($"With {fault}, none of {states} states has lost anything. The recording is {recorded.Keep()}.");
+    }
+
+    private async Task AssertNothingIsLostAsync(int states)
+    {
+        var trial = new PowerLossTrial(recorded.Recording, Seed);
+        for (var state = 0; state < states; state++)
+        {
+            if (await trial.TryAsync(state) is { } failure)
+            {
+                Assert.Fail($"State {state} of seed {Seed}: {failure}. The recording is {recorded.Keep()}.");
+            }
+        }
     }
 
     public sealed class Recorded : RecordedFixture

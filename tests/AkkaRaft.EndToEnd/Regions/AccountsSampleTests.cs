@@ -9,7 +9,7 @@ using Xunit.Abstractions;
 namespace AkkaRaft.EndToEnd.Regions;
 
 /// <summary>Processes of samples/Accounts, administered with <c>akkaraft groups</c> as docs/guide/region shows it.</summary>
-[Trait("Lane", "ci")]
+[Trait("Lane", "nightly-applications")]
 public sealed class AccountsSampleTests(ITestOutputHelper output) : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

@@ -117,7 +117,7 @@ public sealed class ProgramTests : IDisposable
     }
 
     [Fact]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-simulator")]
     public void A_failing_run_is_shrunk_to_a_shorter_one_that_breaks_the_same()
     {
         var seed = MutationSeeds.Recorded()[nameof(RaftFault.SkipUpToDateCheck)];

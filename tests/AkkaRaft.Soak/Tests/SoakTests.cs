@@ -31,7 +31,7 @@ public sealed class SoakTests(ITestOutputHelper output)
         PassesAsync(new(SubjectKind.Store, Seed: 12), "pause kill isolate-leader half-open");
 
     [Fact]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-throwing")]
     public Task No_fault_halts_a_group_with_a_mutable_state() =>
         PassesAsync(new(SubjectKind.Group, Seed: 3), "transfer kill pause deploy deploy-all");
 

@@ -4,10 +4,10 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.Tests.Coordination;
 
 /// <summary>Akka.Cluster's own split-brain resolver with <c>lease-majority</c>, in real time.</summary>
-[Trait("Lane", "ci")]
 public sealed class SplitBrainTests
 {
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task Of_two_halves_that_are_cut_apart_one_survives_and_the_other_downs_itself()
     {
         // The Raft server is in neither half, and both reach it.
@@ -26,6 +26,7 @@ public sealed class SplitBrainTests
     }
 
     [Fact]
+    [Trait("Lane", "nightly-network")]
     public async Task With_the_servers_in_the_nodes_the_half_with_the_quorum_survives_though_it_is_the_smaller()
     {
         await using var systems = AkkaClusterSystems.Start(servers: 3, systems: 5);

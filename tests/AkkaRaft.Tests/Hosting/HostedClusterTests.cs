@@ -10,7 +10,6 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace AkkaRaft.Tests.Hosting;
 
 /// <summary>Three hosts with a server each, on journals in AkkaRaft's own log, in real time.</summary>
-[Trait("Lane", "ci")]
 public sealed class HostedClusterTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("akkaraft-hosts-").FullName;
@@ -21,6 +20,7 @@ public sealed class HostedClusterTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task Hosts_are_ready_with_a_leader_and_one_that_stops_transfers_leadership()
     {
         var nodes = _ports.Select((_, node) => NodeOf(node)).ToList();
@@ -60,6 +60,7 @@ public sealed class HostedClusterTests : IDisposable
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public Task A_leader_hands_over_as_soon_as_its_host_begins_to_stop_and_still_serves_the_open_requests() => RunAllAsync(async nodes =>
     {
         var drained = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -83,6 +84,7 @@ public sealed class HostedClusterTests : IDisposable
     });
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task The_first_host_waits_beyond_the_client_timeout_and_logs_whom_it_waits_for()
     {
         _clientTimeout = TimeSpan.FromSeconds(1);
@@ -99,6 +101,7 @@ public sealed class HostedClusterTests : IDisposable
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task Discovery_through_Akka_Cluster_needs_no_Raft_setting_in_HOCON()
     {
         var address = $"akka.tcp://app@127.0.0.1:{_ports[0]}";
@@ -138,6 +141,7 @@ public sealed class HostedClusterTests : IDisposable
         [.. node.ServerLines.Where(line => line.ContainsKey("Role")).Select(line => $"{line["Role"]}")];
 
     [Fact]
+    [Trait("Lane", "nightly-damaged-files")]
     public async Task No_host_sets_its_files_aside_if_all_have_the_same_damage()
     {
         await RunAllAsync(AwaitReadyAsync);
@@ -154,6 +158,7 @@ public sealed class HostedClusterTests : IDisposable
     }
 
     [Fact]
+    [Trait("Lane", "nightly-damaged-files")]
     public async Task The_last_copy_is_not_set_aside_for_a_cluster_that_began_again()
     {
         await RunAllAsync(async nodes =>

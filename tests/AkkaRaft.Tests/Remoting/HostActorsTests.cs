@@ -5,12 +5,12 @@ using Akka.Remote;
 namespace AkkaRaft.Tests.Remoting;
 
 /// <summary>The other actors of a host must not notice that its Raft server is down.</summary>
-[Trait("Lane", "ci")]
 public sealed class HostActorsTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_stopped_server_costs_the_hosts_other_actors_no_message_and_no_Terminated()
     {
         await using var cluster = await RemoteCluster.StartAsync("akka-raft.election-timeout-max = 3s");
@@ -42,6 +42,7 @@ public sealed class HostActorsTests
     }
 
     [Fact]
+    [Trait("Lane", "nightly-network")]
     public async Task A_stopped_server_on_a_host_in_untrusted_mode_keeps_its_associations()
     {
         await using var cluster = await RemoteCluster.StartAsync(

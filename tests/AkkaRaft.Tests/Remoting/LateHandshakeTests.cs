@@ -6,13 +6,13 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.Tests.Remoting;
 
 /// <summary>The links of the user's actors survive late handshakes, even if AkkaRaft sends nothing over them.</summary>
-[Trait("Lane", "ci")]
 public sealed class LateHandshakeTests
 {
     private const string ShortHandshake = "akka.remote.dot-netty.tcp.connection-timeout = 2s";
     private const string LongHandshake = "akka.remote.dot-netty.tcp.connection-timeout = 5m";
 
     [Theory]
+    [Trait("Lane", "nightly-network")]
     [InlineData(true)]
     [InlineData(false)]
     public async Task One_node_with_AkkaRaft_repairs_a_link_after_a_handshake_that_had_timed_out_arrives(bool isOnCaller)
@@ -32,6 +32,7 @@ public sealed class LateHandshakeTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_link_that_broke_before_AkkaRaft_started_is_repaired()
     {
         await using var hosts = new TestHosts();
@@ -48,6 +49,7 @@ public sealed class LateHandshakeTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_renewal_lets_a_slow_handshake_finish()
     {
         await using var hosts = new TestHosts();
@@ -64,6 +66,7 @@ public sealed class LateHandshakeTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_renewal_keeps_a_new_connection_that_waits_for_the_other_nodes_handshake()
     {
         await using var hosts = new TestHosts();
@@ -83,6 +86,7 @@ public sealed class LateHandshakeTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task Remote_watches_work_after_a_renewal()
     {
         await using var hosts = new TestHosts();

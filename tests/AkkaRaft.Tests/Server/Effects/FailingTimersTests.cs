@@ -6,7 +6,6 @@ using AkkaRaft.TestKit;
 namespace AkkaRaft.Tests.Server.Effects;
 
 /// <summary>Many timers are due at once, and throw. The state is mutable, so each failure costs a rebuild.</summary>
-[Trait("Lane", "ci")]
 public sealed class FailingTimersTests : RaftTestKit
 {
     private const int Count = 20;
@@ -29,6 +28,7 @@ public sealed class FailingTimersTests : RaftTestKit
     private RaftClient Client => field ??= CreateClient();
 
     [Theory]
+    [Trait("Lane", "nightly-throwing")]
     [InlineData(0)]
     [InlineData(100)]
     public async Task A_command_waits_for_about_one_rebuild_from_the_first_failure_on(int healthy)
@@ -49,6 +49,7 @@ public sealed class FailingTimersTests : RaftTestKit
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task Each_failure_adds_few_entries_and_healthy_timers_still_fire_once()
     {
         const int healthy = 100;

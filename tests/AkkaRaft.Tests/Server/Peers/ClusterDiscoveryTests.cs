@@ -10,10 +10,10 @@ using AkkaRaft.Tests.Coordination;
 namespace AkkaRaft.Tests.Server.Peers;
 
 /// <summary><c>akka-raft.discovery = cluster</c> with real nodes of an Akka.Cluster.</summary>
-[Trait("Lane", "ci")]
 public sealed class ClusterDiscoveryTests
 {
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task Nodes_that_come_back_elsewhere_one_by_one_or_all_at_once_lose_no_acknowledged_write()
     {
         await using var cluster = new DiscoveryCluster();
@@ -41,6 +41,7 @@ public sealed class ClusterDiscoveryTests
     }
 
     [Fact]
+    [Trait("Lane", "nightly-membership")]
     public async Task Who_votes_is_not_Akka_Clusters_business()
     {
         await using var cluster = new DiscoveryCluster();
@@ -73,6 +74,7 @@ public sealed class ClusterDiscoveryTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_server_follows_a_leader_that_moved_while_it_was_down()
     {
         await using var cluster = new DiscoveryCluster();
@@ -91,6 +93,7 @@ public sealed class ClusterDiscoveryTests
     }
 
     [Fact]
+    [Trait("Lane", "nightly-membership")]
     public async Task With_auto_join_a_server_that_waits_becomes_a_voter_and_only_a_command_takes_one_away()
     {
         const string joining = "akka-raft { auto-join = on, join = on, members = [] }";
