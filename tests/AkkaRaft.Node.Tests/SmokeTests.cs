@@ -10,7 +10,7 @@ namespace AkkaRaft.Node.Tests;
 
 /// <summary>Three processes on SQLite, each with its own HOCON file, and an <see cref="ActorSelection"/> as their client.</summary>
 [Trait("Lane", "smoke")]
-public sealed class SmokeTests(ITestOutputHelper output) : IAsyncLifetime
+public sealed class SmokeTests(ITestOutputHelper output) : IAsyncLifetime, IDisposable
 {
     /// <summary>Akka.Remote drops a message to a node that is still starting, so each request is repeated after this time.</summary>
     private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(1);
@@ -30,9 +30,9 @@ public sealed class SmokeTests(ITestOutputHelper output) : IAsyncLifetime
             await KillAsync(process);
             process.Dispose();
         }
-
-        _folder.Dispose();
     }
+
+    public void Dispose() => _folder.Dispose();
 
     [Fact]
     public async Task Three_nodes_keep_a_write_when_their_leader_is_killed()
