@@ -1,6 +1,6 @@
 # What .ci/run and .ci/nightly share: steps with a deadline, and their logs and times.
 # shellcheck shell=bash
-export CI=true DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
+export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 export PATH="$PWD/artifacts/conda/bin:$PATH:$PWD/artifacts/tools"
 # A test that lacks its program fails.
 export AKKARAFT_TEST_ALL=1
