@@ -32,7 +32,7 @@ public class PlacementTests
     }
 
     [Theory]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-mutations")]
     [InlineData(GroupFault.HidesTrouble, "TargetsCanWork")]
     [InlineData(GroupFault.HidesStuck, "Liveness")]
     [InlineData(GroupFault.HidesDamage, "Liveness")]

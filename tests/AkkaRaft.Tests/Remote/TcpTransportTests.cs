@@ -10,7 +10,6 @@ using AkkaRaft.Remote;
 namespace AkkaRaft.Tests.Remote;
 
 /// <summary>Our transport in the place of Akka's own: it carries what that carries, and the two understand each other.</summary>
-[Trait("Lane", "ci")]
 public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
 {
     private const int FrameBytes = TestSystems.FrameBytes;
@@ -39,6 +38,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
     public void Dispose() => _systems.Dispose();
 
     [Theory]
+    [Trait("Lane", "ci")]
     [MemberData(nameof(Pairs))]
     public async Task Messages_of_all_sizes_arrive_whole_and_in_order_and_are_answered(Io here, Io there, bool hasTls)
     {
@@ -56,6 +56,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
 
     /// <summary>More than any buffer of the socket holds, so that it is sent in parts.</summary>
     [Theory]
+    [Trait("Lane", "nightly-network")]
     [MemberData(nameof(Pairs))]
     public async Task More_than_a_socket_takes_at_once_arrives(Io here, Io there, bool hasTls)
     {
@@ -70,6 +71,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public void Buffer_sizes_of_0_keep_the_defaults_of_the_platform()
     {
         const string sizes = "akka.remote.dot-netty.tcp { send-buffer-size = 0b, receive-buffer-size = 0b }";
@@ -83,6 +85,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task The_end_of_a_system_is_noticed_and_its_successor_is_reached()
     {
         var one = Started("one");
@@ -103,6 +106,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_frame_that_is_too_long_ends_its_connection_alone()
     {
         var one = Started("one");
@@ -121,6 +125,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_client_that_speaks_TLS_to_a_node_without_it_causes_one_clear_line_and_no_error()
     {
         var system = Started("one", more: "akka.loglevel = INFO");
@@ -137,6 +142,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_peer_that_reads_nothing_holds_nobody_up()
     {
         var one = Started("one");
@@ -155,6 +161,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_port_that_is_in_use_is_refused_as_Akka_refuses_it()
     {
         var port = AddressOf(Started("one")).Port!.Value;
@@ -165,6 +172,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_host_that_nobody_listens_on_gives_an_error_and_no_wait()
     {
         var one = Started("one");
@@ -183,6 +191,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_public_host_name_is_what_others_know_it_by()
     {
         var two = Started("two", more: "akka.remote.dot-netty.tcp { hostname = \"127.0.0.1\", public-hostname = localhost }");
@@ -192,6 +201,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task Without_its_dispatcher_the_transport_uses_the_thread_pool()
     {
         var one = Started("one", more: "akka.remote.default-remote-dispatcher { type = Dispatcher, executor = fork-join-executor }");
@@ -201,6 +211,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
+    [Trait("Lane", "ci")]
     [InlineData("byte-order = big-endian", "byte-order = big-endian: AkkaRaft's transport supports only little-endian")]
     [InlineData("enable-ssl = on", "enable-ssl = on: AkkaRaft's transport does not read Akka's certificate settings. Call WithRaftTls")]
     public void What_only_Akkas_own_transport_does_is_refused(string setting, string expected)
@@ -211,6 +222,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public void A_node_that_would_have_to_dial_its_clients_does_not_start()
     {
         var refusal = Assert.ThrowsAny<Exception>(
@@ -220,6 +232,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task The_thread_ends_with_the_system()
     {
         var one = Started("one");
