@@ -7,6 +7,7 @@ using Assembly = System.Reflection.Assembly;
 namespace AkkaRaft.Tidy;
 
 /// <summary>Dependencies point one way. A package's root is its public API, which every folder may use.</summary>
+[Trait("Lane", "ci")]
 public sealed class ArchitectureTests
 {
     private const string RaftActor = "AkkaRaft.Server.RaftActor";

@@ -10,6 +10,7 @@ namespace AkkaRaft.Tidy;
 /// usings is a whole file and gets no other help. Other blocks hold types, members of a spec, or statements. Statements see
 /// <see cref="Scope"/> and the variables of earlier blocks.
 /// </summary>
+[Trait("Lane", "ci")]
 public partial class GuideCodeTests
 {
     private const string Usings =

@@ -15,6 +15,7 @@ public sealed class PlannerTests
     private IReadOnlyList<string> _waits = [];
 
     [Theory]
+    [Trait("Lane", "ci")]
     [InlineData(3, 5, 256)]
     [InlineData(3, 4, 7)]
     [InlineData(5, 12, 1000)]

@@ -22,6 +22,7 @@ using Proto = AkkaRaft.Wire.Proto;
 namespace AkkaRaft.Tests.Journal;
 
 /// <summary>What the server relies on when Akka.Persistence.Sql writes, trims and replays a SQLite journal.</summary>
+[Trait("Lane", "ci")]
 public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
 {
     private const string Id = "node1";

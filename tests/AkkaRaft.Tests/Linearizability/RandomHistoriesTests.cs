@@ -47,6 +47,7 @@ public class RandomHistoriesTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public void A_fault_at_the_end_of_ten_thousand_operations_is_found()
     {
         var operations = new RandomHistory(2, clients: 10, operations: 10_000, keys: 1, lostAnswers: 0.001).Draw();

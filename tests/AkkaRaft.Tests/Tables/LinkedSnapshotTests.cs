@@ -5,6 +5,7 @@ using AkkaRaft.Tables;
 namespace AkkaRaft.Tests.Tables;
 
 /// <summary>The files of state on disk, and what a server does if they are not as it has left them.</summary>
+[Trait("Lane", "ci")]
 public sealed class LinkedSnapshotTests : ShelfKit
 {
     private const int Rows = 2000;
@@ -29,7 +30,6 @@ public sealed class LinkedSnapshotTests : ShelfKit
 
     /// <summary>dragonboat #156 and #369 accepted a state that was older than the log.</summary>
     [Theory]
-    [Trait("Lane", "ci")]
     [InlineData("*.sst", "missing")]
     [InlineData("*.sst", "shortened")]
     [InlineData("*.sst", "foreign")]

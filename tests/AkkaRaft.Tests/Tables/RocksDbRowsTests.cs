@@ -11,6 +11,7 @@ public sealed class RocksDbRowsTests : RowStoreContract, IDisposable
 
     /// <summary>In RocksDB #5265, each seek visits all removed rows. For these queues, that would be eight million visits.</summary>
     [Theory]
+    [Trait("Lane", "ci")]
     [InlineData("first in, first out")]
     [InlineData("backward")]
     [InlineData("mostly empty")]

@@ -7,13 +7,13 @@ using AkkaRaft.Tests.Server.Effects;
 namespace AkkaRaft.Tests.TestKit;
 
 /// <summary>One seed gives one run, and other seeds give others.</summary>
+[Trait("Lane", "ci")]
 public sealed class RepeatabilityTests
 {
     /// <summary>Names a file, to which the second process writes its trace.</summary>
     private const string TraceVariable = "AKKARAFT_TEST_TRACE";
 
     [Fact]
-    [Trait("Lane", "ci")]
     public async Task Drops_a_crash_and_a_snapshot_give_the_same_trace_in_20_runs()
     {
         var first = await Story.TraceAsync(seed: 1);
@@ -50,7 +50,6 @@ public sealed class RepeatabilityTests
 
     /// <summary>Another process has other hash codes, and other ids for its actors.</summary>
     [Fact]
-    [Trait("Lane", "ci")]
     public async Task A_second_process_gives_the_same_trace()
     {
         var trace = await Story.TraceAsync(seed: 1);
