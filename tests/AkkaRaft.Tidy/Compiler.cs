@@ -22,7 +22,7 @@ internal static class Compiler
         [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
             .Select(path => MetadataReference.CreateFromFile(path))];
 
-    // Compilations that derive from these share their bound references. Binding several hundred assemblies takes longer than a test.
+    // Compilations that derive from these share their references, so that Roslyn binds them only once.
     private static readonly CSharpCompilation EmptyProgram = Empty(OutputKind.ConsoleApplication);
     private static readonly CSharpCompilation EmptyLibrary = Empty(OutputKind.DynamicallyLinkedLibrary);
 
