@@ -60,7 +60,8 @@ public sealed class TableRows<TKey, TValue>
 
     /// <summary>
     /// Returns rows in the order of their keys. They are read as you enumerate them, so you can stop early. You may write meanwhile: each
-    /// step returns the next row as of that moment.
+    /// step returns the next row as of that moment. A command or a query may read 32 MiB from ranges. After that, a step throws
+    /// <see cref="InvalidOperationException"/>.
     /// </summary>
     /// <param name="limit">The highest number of rows to return.</param>
     /// <param name="backward">Whether to go from higher keys to lower ones.</param>

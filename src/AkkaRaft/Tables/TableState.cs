@@ -18,6 +18,12 @@ internal sealed class TableState(IRowStore store) : IDisposable
     /// <summary>This is not a setting, because all servers must fail the same commands.</summary>
     private const int MaxCommandBytes = 16 << 20;
 
+    /// <summary>What a command or a query may read from ranges. The user's code may keep each row, and all other requests wait.</summary>
+    private const int MaxRangeBytes = 32 << 20;
+
+    /// <summary>About the memory that the objects of a row take in addition to its bytes.</summary>
+    private const int RowOverheadBytes = 64;
+
     /// <summary>The size at which a migration or a restore passes its writes to the store, and a scan ends its page.</summary>
     private const int BatchBytes = 1 << 20;
 
@@ -26,6 +32,7 @@ internal sealed class TableState(IRowStore store) : IDisposable
 
     private readonly MemoryRows _written = new();
     private long _writtenBytes;
+    private long _rangeBytes;
     private RowTotals _totalsOfStore;
 
     /// <summary>Counts the changes of the store. A scan that sees a change reads its page again.</summary>
@@ -72,6 +79,7 @@ internal sealed class TableState(IRowStore store) : IDisposable
     public Call Begin(TableAccess access)
     {
         _access = access;
+        _rangeBytes = 0;
         _thread = Environment.CurrentManagedThreadId;
         return new Call(this);
     }
@@ -150,6 +158,7 @@ internal sealed class TableState(IRowStore store) : IDisposable
             rest = rest.After(row.Key);
             if (!row.IsRemoval)
             {
+                CountRead(row);
                 returned++;
                 yield return row;
             }
@@ -187,6 +196,16 @@ internal sealed class TableState(IRowStore store) : IDisposable
         }
 
         return new Page(rows, IsLast: true, _storeVersion);
+    }
+
+    private void CountRead(StoredRow row)
+    {
+        _rangeBytes += row.SizeBytes + RowOverheadBytes;
+        if (_access != TableAccess.Migration && _rangeBytes > MaxRangeBytes)
+        {
+            throw new InvalidOperationException(
+                $"A command or a query may read {MaxRangeBytes >> 20} MiB from ranges. Use pages: pass a first key and a limit.");
+        }
     }
 
     private void Buffer(StoredRow write, RowTotals totals)

@@ -47,7 +47,7 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
         }
 
         var format = FormatOf(request.GetType());
-        var (id, manifest, data) = Write(request, format.Serializer, request.GetType(), format.Name, RaftJson.Commands);
+        var (id, manifest, data) = Write(request, format.Serializer, request.GetType(), format.Name, RaftJson.Commands, int.MaxValue);
         return new Command(id, manifest, data);
     }
 
@@ -56,7 +56,7 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
     {
         try
         {
-            var answer = new ResultAnswer(0, index, result is null ? null : EncodeResult(result, request));
+            var answer = new ResultAnswer(0, index, result is null ? null : EncodeResult(result, request, maxBytes));
             return answer.SizeBytes <= maxBytes ? answer : FrameLimit.Exceeded(answer, maxBytes, isClients: false);
         }
         catch (SerializationException cause)
@@ -65,7 +65,7 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
         }
     }
 
-    public Payload EncodeResult(object result, object? request)
+    public Payload EncodeResult(object result, object? request, int maxBytes = int.MaxValue)
     {
         request = (request as EntityMessage)?.Message ?? request;
         var declared = request is null ? null : FormatOf(request.GetType()).Result;
@@ -76,7 +76,7 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
             JsonShape.Check(type);
         }
 
-        var payload = Write(result, serializer, type, (declared ?? type).ToString(), RaftJson.Results);
+        var payload = Write(result, serializer, type, (declared ?? type).ToString(), RaftJson.Results, maxBytes);
         try
         {
             // Accept a result of another type if its JSON can be read as the declared type, such as an int for a decimal.
@@ -149,13 +149,13 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
         return declared.IsInstanceOfType(result) ? BoundTo(result.GetType()) : null;
     }
 
-    private Payload Write(object value, Serializer? serializer, Type type, string name, JsonSerializerOptions options)
+    private Payload Write(object value, Serializer? serializer, Type type, string name, JsonSerializerOptions options, int maxBytes)
     {
         try
         {
             if (serializer is null)
             {
-                return new Payload(TypedJsonId, name, JsonSerializer.SerializeToUtf8Bytes(value, type, options));
+                return new Payload(TypedJsonId, name, WriteJson(value, type, options, maxBytes));
             }
 
             var bytes = system.Serialization.Serialize(value);
@@ -171,6 +171,20 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
         catch (Exception cause) when (cause is not SerializationException)
         {
             throw new SerializationException($"{value.GetType()} cannot be serialized: {FailureText.MessageOf(cause)}", cause);
+        }
+    }
+
+    private static byte[] WriteJson(object value, Type type, JsonSerializerOptions options, int maxBytes)
+    {
+        using var json = new LimitedStream(maxBytes);
+        try
+        {
+            JsonSerializer.Serialize(json, value, type, options);
+            return json.ToArray();
+        }
+        catch (IOException cause) when (json.IsExceeded)
+        {
+            throw new SerializationException(FrameLimit.Exceeded(maxBytes), cause);
         }
     }
 

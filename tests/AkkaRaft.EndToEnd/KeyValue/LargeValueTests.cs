@@ -91,7 +91,8 @@ public sealed class LargeValueTests
         using var store = KeyValueClient.Create(system, cluster.Contacts);
 
         var refused = await Assert.ThrowsAsync<QueryFailedException>(() => store.GetAsync("large"));
-        Assert.Contains("123904 fit into the client's frame: raise its akka.remote.dot-netty.tcp.maximum-frame-size", refused.Message);
+        Assert.Contains("123904 fit into the client's frame. Return it in pages", refused.Message);
+        Assert.Contains("raise the client's akka.remote.dot-netty.tcp.maximum-frame-size", refused.Message);
         var rejected = await Assert.ThrowsAsync<ProposalRejectedException>(() => store.SetAsync("large", Bytes(2)));
         Assert.Contains("akka-raft.max-command-size is 123904", rejected.Message);
         await Eventually.IsTrueAsync("a small write of the same client", async () =>

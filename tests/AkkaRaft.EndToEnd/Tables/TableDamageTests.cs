@@ -16,7 +16,7 @@ public sealed class TableDamageTests
         await FillAsync(cluster);
         Overwrite(LargestIn(cluster.SnapshotsOf(0), "*.sst"));
 
-        var inventory = await cluster.Client.QueryAsync(new Warehouse.TakeInventory());
+        var inventory = await Warehouse.InventoryAsync(cluster.Client);
         await cluster.StepUntilAsync("a repair", () => Task.FromResult(Directory.GetDirectories(cluster.DirectoryOf(0), SetAside) is [_]));
 
         Assert.Equal(Warehouse.InMemoryAfter([new(2000), WarehouseCluster.SmallStep, WarehouseCluster.SmallStep]), inventory);

@@ -4,8 +4,8 @@ using AkkaRaft.Tables;
 
 namespace AkkaRaft.EndToEnd.Tables;
 
-/// <summary>What the rows of a <see cref="Warehouse"/> are after a number of steps.</summary>
-internal sealed record Inventory(long Steps, int Rows, string Checksum);
+/// <summary>What the rows of a <see cref="Warehouse"/> are after a number of steps, up to the next page.</summary>
+internal sealed record Inventory(long Steps, int Rows, string Checksum, long? NextKey);
 
 /// <summary>
 /// A state machine with rows of 1,000 random bytes. Each command is a step, and returns the number of steps. A replaced row
@@ -15,6 +15,8 @@ internal sealed class Warehouse() : StateMachine<Warehouse.Progress, Warehouse.S
 {
     public const int RowBytes = 1000;
 
+    private const int PageRows = 20_000;
+
     private static readonly Table<long, byte[]> Boxes = new("boxes");
 
     /// <summary>Returns what tables in memory hold after these steps.</summary>
@@ -23,7 +25,27 @@ internal sealed class Warehouse() : StateMachine<Warehouse.Progress, Warehouse.S
         using var tables = new TableState(new MemoryRows());
         using var call = tables.Begin(TableAccess.Migration);
         var boxes = new TableRows<long, byte[]>(Boxes, tables);
-        return InventoryOf(steps.Aggregate(new Progress(0, 0), (progress, step) => Run(progress, step, boxes)), boxes);
+        var end = steps.Aggregate(new Progress(0, 0), (progress, step) => Run(progress, step, boxes));
+        var inventory = InventoryOf(end, boxes, before: null);
+        while (inventory.NextKey is not null)
+        {
+            inventory = InventoryOf(end, boxes, inventory);
+        }
+
+        return inventory;
+    }
+
+    /// <summary>Reads all pages, from one server or from the leader. Nobody may write meanwhile.</summary>
+    public static async Task<Inventory> InventoryAsync(RaftClient client, string? contact = null)
+    {
+        var consistency = contact is null ? Consistency.Linearizable : Consistency.LinearizableLocal;
+        var inventory = await client.QueryAsync(new TakeInventory(Before: null), consistency, contact);
+        while (inventory.NextKey is not null)
+        {
+            inventory = await client.QueryAsync(new TakeInventory(inventory), consistency, contact);
+        }
+
+        return inventory;
     }
 
     public override (Progress State, object? Result) Apply(Progress state, Step command)
@@ -32,7 +54,7 @@ internal sealed class Warehouse() : StateMachine<Warehouse.Progress, Warehouse.S
         return (next, next.Steps);
     }
 
-    public override object? Query(Progress state, TakeInventory query) => InventoryOf(state, Open(Boxes));
+    public override object? Query(Progress state, TakeInventory query) => InventoryOf(state, Open(Boxes), query.Before);
 
     /// <summary>Adds rows, and then replaces one and removes another.</summary>
     private static Progress Run(Progress progress, Step step, TableRows<long, byte[]> boxes)
@@ -57,18 +79,21 @@ internal sealed class Warehouse() : StateMachine<Warehouse.Progress, Warehouse.S
         return bytes;
     }
 
-    private static Inventory InventoryOf(Progress progress, TableRows<long, byte[]> boxes)
+    private static Inventory InventoryOf(Progress progress, TableRows<long, byte[]> boxes, Inventory? before)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        hash.AppendData(Convert.FromHexString(before?.Checksum ?? ""));
         var rows = 0;
-        foreach (var (key, value) in boxes.Range(limit: int.MaxValue))
+        long? next = null;
+        foreach (var (key, value) in boxes.Range(from: before?.NextKey ?? long.MinValue, PageRows))
         {
             hash.AppendData(BitConverter.GetBytes(key));
             hash.AppendData(value);
             rows++;
+            next = rows == PageRows ? key + 1 : null;
         }
 
-        return new Inventory(progress.Steps, rows, Convert.ToHexString(hash.GetHashAndReset()));
+        return new Inventory(progress.Steps, (before?.Rows ?? 0) + rows, Convert.ToHexString(hash.GetHashAndReset()), next);
     }
 
     internal sealed record Progress(long Steps, long AddedRows);
@@ -77,5 +102,5 @@ internal sealed class Warehouse() : StateMachine<Warehouse.Progress, Warehouse.S
     internal record Step(int NewRows) : IReturns<long>;
 
     [JsonDerivedType(typeof(TakeInventory), "inventory")]
-    internal record TakeInventory : IReturns<Inventory>;
+    internal record TakeInventory(Inventory? Before) : IReturns<Inventory>;
 }

@@ -146,7 +146,7 @@ internal sealed class WarehouseCluster : IAsyncDisposable
         foreach (var node in nodes)
         {
             await UntilAsync(node, "to catch up", status => status.Down is null && status.LastApplied >= index);
-            Assert.Equal(expected, await Client.QueryAsync(new Warehouse.TakeInventory(), Consistency.LinearizableLocal, ContactOf(node)));
+            Assert.Equal(expected, await Warehouse.InventoryAsync(Client, ContactOf(node)));
         }
     }
 
@@ -168,7 +168,7 @@ internal sealed class WarehouseCluster : IAsyncDisposable
                 raft.AddMembers($"recovered=127.0.0.1:{recovered.PortOf(0)}").UseSqlite(recovered.PathOf("data")).UseStateOnDisk();
                 raft.RecoverFrom = directory;
             }));
-        var found = await host.Client.QueryAsync(new Warehouse.TakeInventory());
+        var found = await Warehouse.InventoryAsync(host.Client);
         Assert.InRange(found.Steps, 0, _steps.Count);
         Assert.Equal(Warehouse.InMemoryAfter(_steps.Take((int)found.Steps)), found);
         return found.Steps;

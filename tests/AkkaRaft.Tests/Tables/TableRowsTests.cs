@@ -120,6 +120,23 @@ public sealed class TableRowsTests : IDisposable
     }
 
     [Fact]
+    public void A_query_may_read_32_MiB_from_ranges_and_a_migration_more()
+    {
+        var rows = Open<int, byte[]>();
+        _tables.Begin(TableAccess.Migration);
+        for (var key = 0; key < 9; key++)
+        {
+            rows.Set(key, new byte[4_000_000]);
+        }
+
+        Assert.Equal(9, rows.Range(int.MaxValue).Count());
+        _tables.Begin(TableAccess.Read);
+        Assert.Contains("Use pages", Assert.Throws<InvalidOperationException>(() => rows.Range(int.MaxValue).ToList()).Message);
+        _tables.Begin(TableAccess.Read);
+        Assert.Equal(8, rows.Range(limit: 8).Count());
+    }
+
+    [Fact]
     public void A_command_may_write_16_MiB_and_a_migration_more()
     {
         var rows = Open<int, byte[]>();
