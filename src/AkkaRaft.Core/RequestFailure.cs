@@ -24,7 +24,7 @@ public enum RejectionReason
     /// <summary>Another server is the leader.</summary>
     NotLeader,
 
-    /// <summary>Too many entries are uncommitted or unapplied, or too many reads are pending.</summary>
+    /// <summary>Requests arrive faster than they can be served, so this one could not start in time, or found no room.</summary>
     Overloaded,
 
     /// <summary>The command is larger than the limit.</summary>

@@ -1,0 +1,158 @@
+namespace AkkaRaft.Core.Admission;
+
+/// <summary>
+/// Orders requests so that each flow gets an equal share of the work (Goyal et al., "Start-time Fair Queueing", 1996). As in FQ-CoDel
+/// (RFC 8290), a new flow goes first, so a quiet caller does not wait for a whole round.
+/// </summary>
+internal sealed class FairQueue<T>(long capacityBytes)
+{
+    /// <summary>About the memory that a request takes in addition to its bytes.</summary>
+    private const int OverheadBytes = 512;
+
+    /// <summary>How long an idle flow is remembered at least. Otherwise a flooding caller would often count as new.</summary>
+    private static readonly TimeSpan Memory = TimeSpan.FromSeconds(1);
+
+    private readonly Dictionary<int, Flow> _flows = [];
+
+    /// <summary>The flows that have requests, or whose requests were dropped. The number breaks ties in the order of arrival.</summary>
+    private readonly PriorityQueue<Flow, (long Start, long Number)> _turns = new();
+
+    private long _virtualTime;
+    private long _lastNumber;
+    private long _sizeBytes;
+    private TimeSpan _sweptAt;
+
+    public int Count { get; private set; }
+
+    /// <summary>Adds a request, unless its flow already has as much as is free. So one flow gets only half of the capacity.</summary>
+    public bool TryEnqueue(Ticket<T> ticket)
+    {
+        ForgetIdleFlows(ticket.ArrivedAt);
+        if (_flows.TryGetValue(ticket.Flow, out var flow))
+        {
+            flow.Start = Math.Max(flow.Start, _virtualTime);
+        }
+        else
+        {
+            flow = new Flow { Start = _virtualTime - 1 };
+            _flows.Add(ticket.Flow, flow);
+        }
+
+        if (flow.SizeBytes >= capacityBytes - _sizeBytes)
+        {
+            return false;
+        }
+
+        flow.Tickets.Enqueue(ticket);
+        flow.UsedAt = ticket.ArrivedAt;
+        flow.SizeBytes += ticket.SizeBytes + OverheadBytes;
+        _sizeBytes += ticket.SizeBytes + OverheadBytes;
+        Count++;
+        Schedule(flow);
+        return true;
+    }
+
+    /// <summary>Returns the request whose turn it is, or null.</summary>
+    public Ticket<T>? Peek()
+    {
+        while (_turns.TryPeek(out var flow, out _))
+        {
+            if (flow.Tickets.TryPeek(out var ticket))
+            {
+                return ticket;
+            }
+
+            _turns.Dequeue();
+            flow.IsScheduled = false;
+        }
+
+        return null;
+    }
+
+    /// <summary>Removes the request that <see cref="Peek"/> has returned, and charges its flow for it.</summary>
+    public void Dequeue(long charge)
+    {
+        var flow = _turns.Dequeue();
+        flow.IsScheduled = false;
+        RemoveFirst(flow);
+        _virtualTime = Math.Max(_virtualTime, flow.Start);
+        flow.Start = _virtualTime + charge;
+        Schedule(flow);
+    }
+
+    /// <summary>Removes the request that <see cref="Peek"/> has returned. Its flow keeps its turn.</summary>
+    public void Skip() => RemoveFirst(_turns.Peek());
+
+    /// <summary>Removes each flow's oldest requests for as long as they match, and returns them.</summary>
+    public List<Ticket<T>> RemoveWhile(Func<Ticket<T>, bool> matches)
+    {
+        List<Ticket<T>> removed = [];
+        foreach (var flow in _flows.Values)
+        {
+            while (flow.Tickets.TryPeek(out var ticket) && matches(ticket))
+            {
+                RemoveFirst(flow);
+                removed.Add(ticket);
+            }
+        }
+
+        return removed;
+    }
+
+    private void Schedule(Flow flow)
+    {
+        if (!flow.IsScheduled && flow.Tickets.Count > 0)
+        {
+            flow.IsScheduled = true;
+            _lastNumber++;
+            _turns.Enqueue(flow, (flow.Start, _lastNumber));
+        }
+    }
+
+    private void RemoveFirst(Flow flow)
+    {
+        var sizeBytes = flow.Tickets.Dequeue().SizeBytes + OverheadBytes;
+        flow.SizeBytes -= sizeBytes;
+        _sizeBytes -= sizeBytes;
+        Count--;
+    }
+
+    private void ForgetIdleFlows(TimeSpan now)
+    {
+        if (now - _sweptAt < Memory)
+        {
+            return;
+        }
+
+        _sweptAt = now;
+        foreach (var (key, flow) in _flows)
+        {
+            if (flow.Tickets.Count == 0 && now - flow.UsedAt >= Memory)
+            {
+                _flows.Remove(key);
+            }
+        }
+
+        // While nothing is served, the turns of forgotten flows would pile up.
+        if (_turns.Count > _flows.Count)
+        {
+            var kept = _turns.UnorderedItems.Where(turn => turn.Element.Tickets.Count > 0 || now - turn.Element.UsedAt < Memory).ToList();
+            _turns.Clear();
+            _turns.EnqueueRange(kept);
+        }
+    }
+
+    private sealed class Flow
+    {
+        public Queue<Ticket<T>> Tickets { get; } = [];
+
+        /// <summary>The virtual time at which the next request is due.</summary>
+        public long Start { get; set; }
+
+        public bool IsScheduled { get; set; }
+
+        public long SizeBytes { get; set; }
+
+        public TimeSpan UsedAt { get; set; }
+    }
+}

@@ -1,0 +1,108 @@
+using AkkaRaft.Core.Admission;
+
+namespace AkkaRaft.Core.Tests;
+
+/// <summary>The limits of the queues and windows. The actors' tests cover what they do under a lasting load.</summary>
+public sealed class AdmissionTests
+{
+    private readonly List<string> _dropped = [];
+
+    [Fact]
+    public void A_window_grows_with_each_round_trip_up_to_its_limit_and_starts_again_after_a_pause()
+    {
+        var queue = QueueWith(count: 20_000, sizeBytes: 10);
+
+        var rounds = Enumerable.Range(0, 6).Select(round => RoundTrip(queue, At(round))).ToList();
+
+        Assert.Equal([32, 144, 592, 2384, 4096, 4096], rounds);
+        Assert.Equal(32, RoundTrip(queue, At(2000)));
+    }
+
+    [Fact]
+    public void A_window_holds_at_most_16_MiB_and_always_one_request()
+    {
+        var queue = QueueWith(count: 100, sizeBytes: 1 << 20);
+
+        Assert.Equal([1, 5, 16, 16], Enumerable.Range(0, 4).Select(round => RoundTrip(queue, At(round))).ToList());
+    }
+
+    [Fact]
+    public void One_flow_gets_half_of_the_memory()
+    {
+        var queue = new RequestQueue<string>(capacityBytes: 1_000_000, At(500), Drop);
+
+        var added = Enumerable.Range(0, 10).Count(_ => queue.TryAdd(TicketOf("flood", flow: 1, sizeBytes: 100_000)));
+
+        Assert.Equal(5, added);
+        Assert.True(queue.TryAdd(TicketOf("quiet", flow: 2, sizeBytes: 100_000)));
+    }
+
+    [Fact]
+    public void A_new_flow_goes_first()
+    {
+        var queue = QueueWith(count: 100, sizeBytes: 10);
+        RoundTrip(queue, At(0));
+
+        queue.TryAdd(TicketOf("quiet", flow: 2));
+
+        Assert.Equal("quiet", queue.Next(At(1))!.Request);
+    }
+
+    [Fact]
+    public void Admission_pauses_while_the_state_machine_hangs_and_the_waiting_requests_are_dropped()
+    {
+        var control = new AdmissionControl<string>(long.MaxValue, typeOf: _ => 0, Drop);
+        control.Commands.TryAdd(TicketOf("hangs", flow: 1));
+        control.Commands.TryAdd(TicketOf("waits", flow: 1));
+        control.OnIssued(control.Admit(At(0))!, At(0));
+
+        Assert.Null(control.Admit(At(301)));
+        control.DropLate(At(5001));
+
+        Assert.Equal(["waits"], _dropped);
+    }
+
+    [Fact]
+    public void The_pacer_remembers_a_limited_number_of_types()
+    {
+        var pacer = new Pacer();
+        for (var type = 0; type <= Pacer.MaxTypes; type++)
+        {
+            pacer.Learn(type, At(1));
+        }
+
+        Assert.Equal((At(20), At(1)), (pacer.Reserve(0, At(0)), pacer.Reserve(Pacer.MaxTypes, At(0))));
+    }
+
+    private static TimeSpan At(int milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
+
+    private static Ticket<string> TicketOf(string name, int flow, int sizeBytes = 10) =>
+        new(name) { Flow = flow, SizeBytes = sizeBytes, ArrivedAt = At(0), Deadline = At(5000) };
+
+    /// <summary>Starts as many requests as fit, and completes them a millisecond later.</summary>
+    private static int RoundTrip(RequestQueue<string> queue, TimeSpan now)
+    {
+        List<Ticket<string>> started = [];
+        while (queue.Next(now) is { } ticket)
+        {
+            queue.Start(ticket, now);
+            started.Add(ticket);
+        }
+
+        started.ForEach(ticket => ticket.Complete(now + At(1)));
+        return started.Count;
+    }
+
+    private RequestQueue<string> QueueWith(int count, int sizeBytes)
+    {
+        var queue = new RequestQueue<string>(long.MaxValue, At(500), Drop);
+        for (var i = 0; i < count; i++)
+        {
+            queue.TryAdd(TicketOf("flood", flow: 1, sizeBytes));
+        }
+
+        return queue;
+    }
+
+    private void Drop(Ticket<string> ticket) => _dropped.Add(ticket.Request);
+}
