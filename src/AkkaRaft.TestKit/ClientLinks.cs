@@ -40,13 +40,13 @@ internal sealed class ClientLinks(TestNetwork network, IReadOnlyDictionary<Serve
         // a Raft.Request, and what it sends and gets for that does not pass the network.
         switch (delivery.Message)
         {
-            case ClientMessage { Forwarding: null } message
+            case ClientMessage { Forwarding: null, Requests.Count: > 0 } message
                 when ServerAt(delivery.Receiver.Path.Parent) is { } server && ServerAt(delivery.Sender?.Path) is null:
                 Send(
                     message.Requests, request => Route(request, delivery.Sender, server),
                     requests => delivery.DeliverAs(message with { Requests = requests }));
                 return true;
-            case Answers answers when ServerAt(delivery.Receiver.Path) is null:
+            case Answers { Items.Count: > 0 } answers when ServerAt(delivery.Receiver.Path) is null:
                 Send(
                     answers.Items, answer => Route(answer, answers.Server, delivery.Receiver),
                     items => delivery.DeliverAs(answers with { Items = items }));
@@ -103,7 +103,7 @@ internal sealed class ClientLinks(TestNetwork network, IReadOnlyDictionary<Serve
     private TimeSpan[]? Route(Answer answer, ServerId server, IActorRef client)
     {
         var request = _lock.Run(() => _requests.GetValueOrDefault(new RequestId(client, answer.Id)));
-        var isFinal = answer is not WaitingAnswer && !IsRedirect(((answer as FailureAnswer)?.Failure as Rejection)?.Reason);
+        var isFinal = answer is not (WaitingAnswer or LostAnswer) && !IsRedirect(((answer as FailureAnswer)?.Failure as Rejection)?.Reason);
         var delays = request is not null && isFinal ? DelaysOf(request, server, isReply: true) : null;
         network.Trace.OnReply(server, client, answer, delays);
         return delays;

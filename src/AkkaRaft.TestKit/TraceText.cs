@@ -141,6 +141,7 @@ internal sealed class TraceText(PayloadCodec codec)
         FailureAnswer { Failure: Rejection rejection } => Rejected(rejection.Reason, rejection.Detail),
         FailureAnswer { Failure: UnknownOutcome doubt } => $"indeterminate: {doubt.Reason}",
         FailureAnswer failed => $"failed: {failed.Failure.Detail}",
+        LostAnswer => "send it again",
         _ => "waiting",
     };
 

@@ -169,8 +169,14 @@ public sealed class RaftClient : IDisposable
         }
 
         using var span = RaftTracing.StartProposal(command);
-        var request = new ProposeRequest(payload) { TraceParent = RaftTracing.TraceParentOf(span), IsFromHandler = HandlerScope.IsActive };
-        var call = command is IUserRequest user ? new Call(request) { Token = user.Token, IsLogin = user.IsLogin } : new Call(request);
+        var user = command as IUserRequest;
+        var request = new ProposeRequest(payload)
+        {
+            TraceParent = RaftTracing.TraceParentOf(span),
+            IsFromHandler = HandlerScope.IsActive,
+            IsUrgent = HandlerScope.IsActive || user is { IsUrgent: true },
+        };
+        var call = user is null ? new Call(request) : new Call(request) { Token = user.Token, IsLogin = user.IsLogin, Flow = user.Flow };
         CallResult? outcome = null;
         try
         {

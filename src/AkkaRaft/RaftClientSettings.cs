@@ -33,9 +33,6 @@ public sealed record RaftClientSettings
     /// <summary>Whether to lift Akka.Remote's quarantine of a server's node even if the actor system uses Akka.Cluster.</summary>
     public bool LiftQuarantine { get; init; }
 
-    /// <summary>How long a query, or a command in a session, may go without an answer before it is sent again.</summary>
-    public required TimeSpan QueryResendAfter { get; init; }
-
     /// <summary>Whether commands use a session, which ensures that each is applied exactly once.</summary>
     public bool Session { get; init; } = true;
 
@@ -102,7 +99,6 @@ public sealed record RaftClientSettings
             ProbeInterval = reader.Time("akka-raft.client.probe-interval"),
             ReconnectAfter = SettingsChecks.AtLeastElectionTimeout(reader, TimeSpan.FromSeconds(1)),
             LiftQuarantine = reader.Switch("akka-raft.lift-quarantine"),
-            QueryResendAfter = reader.Time("akka-raft.client.query-resend-after"),
             Session = reader.Switch("akka-raft.client.session"),
             SessionTimeout = reader.Time("akka-raft.client.session-timeout", maxDays: MaxSessionDays),
             MaxPendingRequests = reader.Number("akka-raft.client.max-pending-requests"),

@@ -96,9 +96,6 @@ public sealed record RaftSettings
     /// <summary>How many blocking queries, such as watches, may wait on this server.</summary>
     public int MaxWaitingQueries { get; init; } = 100_000;
 
-    /// <summary>How many messages such as <see cref="Raft.Propose"/> this server works on at once. Blocked queries do not count.</summary>
-    public int MaxActiveRequests { get; init; } = 4096;
-
     /// <summary>How many backups this server serves at once.</summary>
     public int MaxBackups { get; init; } = 4;
 
@@ -214,7 +211,6 @@ public sealed record RaftSettings
             RequestTimeout = reader.Time("akka-raft.client.timeout"),
             MaxPendingRequests = reader.Number("akka-raft.client.max-pending-requests"),
             MaxWaitingQueries = reader.Number("akka-raft.max-waiting-queries"),
-            MaxActiveRequests = reader.Number("akka-raft.max-active-requests"),
             MaxBackups = reader.Number("akka-raft.max-backups"),
             BackupDirectory = reader.Text("akka-raft.backup-directory"),
             BackupInterval = reader.Time("akka-raft.backup-interval", maxDays: 365),
@@ -245,7 +241,6 @@ public sealed record RaftSettings
         ForwardToLeader = reader.Switch("akka-raft.forward-to-leader"),
         MaxBatchBytes = SettingsChecks.BatchBytes(reader),
         MaxCommandBytes = SettingsChecks.CommandBytes(reader),
-        MaxPendingReads = reader.Number("akka-raft.max-pending-reads"),
         MaxUncommittedBytes = BacklogBytes(reader),
         MaxUnappliedBytes = 4 * BacklogBytes(reader),
         SnapshotEntries = reader.Number("akka-raft.snapshot-entries", min: 0),

@@ -124,7 +124,7 @@ public sealed class ShareTests
     public async Task The_subscribers_of_an_entity_do_not_fetch_the_events_of_the_others()
     {
         const int events = 50;
-        await using var cluster = new RegionCluster(groups: 1) { Hocon = "akka-raft.client.query-resend-after = 1m" };
+        await using var cluster = new RegionCluster(groups: 1);
         await cluster.StartAsync(1, 2, 3);
         using var metrics = await RegionMeter.OfAsync(cluster, 1, 2, 3);
         var subscribers = Enumerable.Range(0, Limit).Select(_ => FirstEventAsync(cluster, "quiet")).ToList();

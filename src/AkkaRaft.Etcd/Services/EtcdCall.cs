@@ -31,6 +31,9 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, Secret 
 
     public LocalClient Store => Member.Store;
 
+    /// <summary>Under overload, each connection gets an equal share of the writes.</summary>
+    private int Flow => EtcdConnection.Of(Http)!.GetHashCode();
+
     /// <summary>A response's header. Responses that are not about the store have the revision 0.</summary>
     public ResponseHeader Header(long revision = 0) => Member.Header(revision);
 
@@ -42,7 +45,7 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, Secret 
             throw EtcdErrors.Of(StoreErrors.TooLarge);
         }
 
-        return Member.Local.Check(command, Token).Error is null ? Store.WriteAsync(command, Token) : WriteIfAdmittedAsync(command);
+        return Member.Local.Check(command, Token).Error is null ? Store.WriteAsync(command, Token, Flow) : WriteIfAdmittedAsync(command);
     }
 
     /// <summary>Commits a command whose response consists of a header. Throws if the store refuses it.</summary>
@@ -72,7 +75,7 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, Secret 
         var admission = await Store.CheckAsync(command, Token);
         if (admission.Error is not { } error)
         {
-            return await Store.WriteAsync(command, Token);
+            return await Store.WriteAsync(command, Token, Flow);
         }
 
         LogRefusal(error, admission.Login);

@@ -73,9 +73,11 @@ internal sealed class LocalClient : IDisposable
         return Local.Check(request, token);
     }
 
-    public async ValueTask<StoreResponse> WriteAsync(IMessage command, Secret token)
+    /// <summary>Commits a command. Under overload, each <paramref name="flow"/> gets an equal share.</summary>
+    public async ValueTask<StoreResponse> WriteAsync(IMessage command, Secret token, int flow)
     {
-        var committed = await RaftClient.ProposeAsync<StoreResponse>(new StoreRequest(command, token)).ConfigureAwait(false);
+        var request = new StoreRequest(command, token) { Flow = flow };
+        var committed = await RaftClient.ProposeAsync<StoreResponse>(request).ConfigureAwait(false);
         lock (_gate)
         {
             _lastWrittenIndex = Math.Max(_lastWrittenIndex, committed.Index.Value);

@@ -15,7 +15,13 @@ internal sealed record StoreRequest(IMessage Body, Secret Token = default) : IKe
     /// <summary>Set by a leader that is short of memory. It is in the log, so that all servers treat the quota as exceeded.</summary>
     public bool IsMemoryFull { get; init; }
 
+    /// <inheritdoc />
+    public int Flow { get; init; }
+
     bool IUserRequest.IsLogin => Body is Login;
+
+    /// <summary>Leases and logins expire unless they are renewed in time.</summary>
+    bool IUserRequest.IsUrgent => Body is KeepLeaseAlive or CheckToken;
 
     string INamedRequest.Name => Body.Descriptor.Name;
 

@@ -64,10 +64,11 @@ internal sealed class GroupCalls : IServerView
         {
             if (_shares.Admit(entity) is { } why)
             {
-                Calls.Reject(call, new Refusal(RejectionReason.Overloaded, why));
+                Calls.Reject(call, why);
                 return;
             }
 
+            call.Flow = entity.GetHashCode(StringComparison.Ordinal);
             call.Ended = () => _shares.Release(entity);
         }
         else if (IsFromSubscriber(call))
@@ -75,7 +76,7 @@ internal sealed class GroupCalls : IServerView
             if (_subscribers == _maxSubscribers)
             {
                 var why = $"this node has {_subscribers} subscribers of group {_group}. Raise akka-raft.max-waiting-queries";
-                Calls.Reject(call, new Refusal(RejectionReason.Overloaded, why));
+                Calls.Reject(call, why);
                 return;
             }
 
@@ -88,6 +89,7 @@ internal sealed class GroupCalls : IServerView
 
     public void SendWaiting(TimeSpan now)
     {
+        Calls.StartQueued(now);
         if (Calls.Waiting.Count == 0 || _region.Map is null)
         {
             return;
@@ -105,6 +107,25 @@ internal sealed class GroupCalls : IServerView
             {
                 _region.Outbox.Add(target!.Value, _group, message);
             }
+        }
+    }
+
+    /// <summary>Fails the calls that have expired, and asks the servers about those that are overdue.</summary>
+    public void OnTick(TimeSpan now)
+    {
+        Calls.Expire(now);
+        Calls.StartQueued(now);
+        foreach (var overdue in Calls.TakeOverdue(now).GroupBy(call => new NodeId(call.Node)))
+        {
+            foreach (var check in PendingCalls.ChecksOf(overdue))
+            {
+                _region.Outbox.Add(overdue.Key, _group, check);
+            }
+        }
+
+        if (LeaderNode is { } leader && Calls.TakeShedReport() is { } report)
+        {
+            _region.Outbox.Add(leader, _group, report);
         }
     }
 
@@ -140,8 +161,7 @@ internal sealed class GroupCalls : IServerView
             _target = null;
         }
 
-        // Other calls for a chosen node are resent when they are overdue, but one that waits at its server never is.
-        Calls.Abandon(call => (call.Attempt.SentTo is null || call.WaitsAtServer) && !Peers.IsUp(new NodeId(call.Node)));
+        Calls.Abandon(call => !Peers.IsUp(new NodeId(call.Node)));
     }
 
     /// <summary>

@@ -112,8 +112,7 @@ internal sealed class RegionClient(
         _active.RemoveWhere(group => group.Calls.Count == 0);
         foreach (var group in _active)
         {
-            group.Calls.Expire(now);
-            group.Calls.ResendOverdue(now);
+            group.OnTick(now);
         }
 
         Retry();

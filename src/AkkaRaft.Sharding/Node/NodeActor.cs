@@ -307,8 +307,8 @@ internal sealed class NodeActor : LinkActor
         {
             var absent = FailureAnswer.Refusal(Term.Zero, RejectionReason.NotAMember);
             var answers = requests.Requests.Select(request => absent with { Id = request.Id });
-            var reply = new Answers(_setup.Self.Name, Term.Zero, [.. answers]) { MaxRequestBytes = _setup.Settings.MaxAnswerBytes };
-            Outbox.Add(client, group, reply);
+            var reply = new Answers(_setup.Self.Name, Term.Zero, [.. answers, .. requests.Overdue.Select(id => new LostAnswer(id))]);
+            Outbox.Add(client, group, reply with { MaxRequestBytes = _setup.Settings.MaxAnswerBytes });
         }
     }
 

@@ -71,6 +71,8 @@ internal sealed class Replica(LocalReplica local, ReplicaServices node) : IServe
     /// <summary>A replica lists no certificates. The node warns about them, or each group would repeat the warning.</summary>
     public IReadOnlyList<ICertificateSource> Certificates => [];
 
+    public OverloadPeriod Overload => node.Overload;
+
     public bool GathersProposals => true;
 
     public static string TooFewVoters(int voters) =>
@@ -166,6 +168,8 @@ internal sealed record ReplicaServices(
     MarkFile Marks, ReplicaPaths Paths, Func<int, RaftClient> CreateClient)
 {
     private volatile bool _isDiskFull;
+
+    public OverloadPeriod Overload { get; } = new();
 
     public bool IsDiskFull
     {

@@ -1,4 +1,6 @@
+using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Admission;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
 
@@ -21,6 +23,9 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
     /// <summary>The node that got the latest attempt, if one actor sends the calls of many groups.</summary>
     public uint Node { get; set; }
 
+    /// <summary>The address that got the latest attempt, if the client has an actor of its own.</summary>
+    public Address? Server { get; set; }
+
     /// <summary>Runs once, on the client's actor, when the call has ended in any way.</summary>
     public Action? Ended { get; set; }
 
@@ -36,6 +41,15 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
     /// <summary>Whether the command is a login (see <see cref="IUserRequest.IsLogin"/>).</summary>
     public bool IsLogin { get; init; }
 
+    /// <summary>A hash of the entity or the caller, if the client acts for many. Each gets an equal share under overload.</summary>
+    public int Flow { get; set; }
+
+    /// <summary>The queue of a command or a query; null for any other request.</summary>
+    public RequestQueue<Call>? Queue { get; set; }
+
+    /// <summary>The call's place in <see cref="Queue"/>. It keeps its room between attempts, so a retry adds no load.</summary>
+    public Ticket<Call>? Ticket { get; set; }
+
     public long Id { get; set; }
 
     public TimeSpan AskedAt { get; set; }
@@ -44,6 +58,12 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
 
     /// <summary>The latest attempt.</summary>
     public Attempt Attempt { get; private set; }
+
+    /// <summary>When the client last asked whether the server has the latest attempt, or null.</summary>
+    public TimeSpan? CheckedAt { get; set; }
+
+    /// <summary>How many attempts a server has reported as lost.</summary>
+    public int Losses { get; set; }
 
     public Backoff Backoff { get; set; }
 
@@ -68,7 +88,7 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
     public bool IsCanceled => Cancellation.IsCancellationRequested;
 
     /// <summary>The user's command or query, or null for any other request.</summary>
-    public Command? Payload => (request as QueryRequest)?.Query ?? (request as ProposeRequest)?.Entry as Command;
+    public Command? Payload => request.Payload;
 
     public bool IsCommand => request is ProposeRequest { Entry: Command };
 
@@ -88,6 +108,7 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
     {
         Attempt = new Attempt(Attempt.Count + 1, now, path, leader.Term, leader.History);
         WaitsAtServer = false;
+        CheckedAt = null;
     }
 
     public void Succeed(CallResult outcome)
@@ -120,6 +141,7 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
     private void End()
     {
         LeaveSession();
+        Ticket?.Release();
         Ended?.Invoke();
         Ended = null;
     }

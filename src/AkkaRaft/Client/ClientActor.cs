@@ -16,6 +16,9 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private const int FastProbePeriod = 10;
     private const int FastProbeFactor = 4;
 
+    /// <summary>How long a server may be silent before local reads go elsewhere, and how often waiting queries probe.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+
     private readonly RaftClientSettings _settings;
     private readonly CallQueue _arrivals;
     private readonly Contacts _contacts;
@@ -34,12 +37,14 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         _contacts = new Contacts(Context, contactPaths, nodes, settings, leader);
         _calls = new PendingCalls(settings, _contacts, () => Now) { LastId = arrivals.LastId };
         Context.System.EventStream.Subscribe(Self, typeof(ConnectionEnded));
+        Context.System.EventStream.Subscribe(Self, typeof(ConnectionClosed));
         Receive<CallQueue>(_ => OnCallsArrived());
         Receive<Answers>(OnAnswers);
         Receive<StatusAnswer>(OnStatus);
         Receive<BackoffEnded>(_ => SendWaiting());
         Receive<CheckDeadlines>(_ => OnCheckDeadlines());
-        Receive<ConnectionEnded>(OnConnectionEnded);
+        Receive<ConnectionEnded>(ended => OnConnectionEnded(ended.Node));
+        Receive<ConnectionClosed>(closed => OnConnectionEnded(closed.Node));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -98,13 +103,14 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
     private void SendWaiting()
     {
+        var now = Now;
+        _calls.StartQueued(now);
         if (_calls.Waiting.Count == 0)
         {
             return;
         }
 
         _calls.ProbeFrameIfNeeded();
-        var now = Now;
         var mayAskLeader = KnowsLeader && !IsLeaderUnresponsive(now);
         if (mayAskLeader)
         {
@@ -156,6 +162,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         var path = call.NeedsLeader ? null : call.ContactPath ?? _contacts.PathToRead(call.Attempt.Count);
         var server = path is null ? LeaderFor(call, now) : _contacts[path];
         var request = _calls.BeginAttempt(call, now, path);
+        call.Server = _contacts.AddressOf(path ?? Leader.Path!);
         if (request is ServerRequest)
         {
             _contacts.LiftBan(path ?? Leader.Path!);
@@ -273,16 +280,21 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         var now = Now;
         _arrivals.MoveTo(_calls.Add);
         _calls.Expire(now);
+        if (Leader.Path is { } leader && _calls.TakeShedReport() is { } report)
+        {
+            _contacts[leader].Tell(report, Self);
+        }
+
         if (_calls.Count == 0)
         {
             return;
         }
 
-        _calls.ResendOverdue(now);
+        CheckOverdue(now);
         SendWaiting();
 
         // Blocking queries cause no traffic, so a change of leader would go unnoticed without probes.
-        var isProbeOld = HasPassed(_settings.QueryResendAfter, since: _lastProbe);
+        var isProbeOld = HasPassed(Patience, since: _lastProbe);
         if (IsLeaderUnresponsive(now) || Leader.IsInDoubt
             || _calls.Sent.Values.Any(call => (!KnowsLeader && IsCutOff(call)) || (isProbeOld && call.WaitsAtServer)))
         {
@@ -292,9 +304,27 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         ScheduleCheck();
     }
 
-    private void OnConnectionEnded(ConnectionEnded ended)
+    private void CheckOverdue(TimeSpan now)
     {
-        if (Leader.Path is not { } path || ActorPath.Parse(path).Address != ended.Node)
+        // A living server has answered a check by now. Any other one can serve these reads.
+        _calls.Abandon(call => call is { ContactPath: null, WaitsAtServer: false, CheckedAt: not null, Attempt.SentTo: { } path }
+            && now - call.Attempt.SentAt >= Patience && HasPassed(Patience, since: _contacts.HeardAt(path)));
+
+        // A check goes through the supervisor, so it cannot overtake its requests.
+        foreach (var overdue in _calls.TakeOverdue(now).GroupBy(call => call.Attempt.SentTo ?? Leader.Path))
+        {
+            foreach (var check in overdue.Key is null ? [] : PendingCalls.ChecksOf(overdue))
+            {
+                _contacts[overdue.Key!].Tell(check, Self);
+            }
+        }
+    }
+
+    private void OnConnectionEnded(Address node)
+    {
+        // Answers were lost with the connection. With a client's certificate, so is the address for the answers of waiting queries.
+        _calls.Abandon(call => call.IsRepeatable && call.Server == node);
+        if (Leader.Path is not { } path || _contacts.AddressOf(path) != node)
         {
             return;
         }

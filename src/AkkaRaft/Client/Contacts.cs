@@ -54,6 +54,10 @@ internal sealed class Contacts : IServerView
 
     public ICanTell this[string path] => Add(path).Target;
 
+    public Address AddressOf(string path) => Add(path).Address;
+
+    public TimeSpan? HeardAt(string path) => _byPath.GetValueOrDefault(path)?.HeardAt;
+
     /// <summary>Refreshes discovered contact points. Keeps the old ones if discovery finds none.</summary>
     private void Discover()
     {
@@ -146,6 +150,7 @@ internal sealed class Contacts : IServerView
         foreach (var contact in _byPath.Values.Where(contact => contact.Address == address))
         {
             contact.Watch.RecordContact();
+            contact.HeardAt = now;
             if (contact.IsMember)
             {
                 _memberAnsweredAt = now;
@@ -266,6 +271,8 @@ internal sealed class Contacts : IServerView
 
         /// <summary>When the latest probe was sent; null once the contact has answered.</summary>
         public TimeSpan? AskedAt { get; set; }
+
+        public TimeSpan? HeardAt { get; set; }
 
         public string? OtherCluster { get; set; }
     }

@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Admission;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
 using AkkaRaft.Wire;
@@ -6,6 +7,7 @@ using AkkaRaft.Wire;
 namespace AkkaRaft.Client;
 
 /// <summary>Holds a client's calls until they end, and decides whether a call succeeds, fails or is sent again.</summary>
+/// <remarks>A command or a query waits in <see cref="Queued"/> for room, and then in <see cref="Waiting"/> for a server.</remarks>
 internal sealed class PendingCalls(RaftClientSettings settings, IServerView contacts, Func<TimeSpan> clock)
 {
     private const double MinBackoffMilliseconds = 20;
@@ -13,6 +15,12 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
 
     /// <summary>How often the delay before a resend doubles.</summary>
     private const int MaxDoublings = 3;
+
+    /// <summary>This many ids, and their answers, fit into the smallest frame.</summary>
+    private const int MaxOverduePerMessage = 1024;
+
+    /// <summary>How long a call goes unanswered before the client asks whether its server has it. That costs a few bytes.</summary>
+    private static readonly TimeSpan OverdueAfter = TimeSpan.FromMilliseconds(500);
 
     // Local reads may go to a follower. Its frames differ from the leader's while an operator raises them on one server at a time.
     private readonly KnownFrameSize _leaderFrames = new(settings);
@@ -22,12 +30,13 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     private Call? _opening;
     private Refusal? _openingRefusal;
     private Call? _frameProbe;
+    private int _shed;
 
     public List<Call> Waiting { get; } = [];
 
     public Dictionary<long, Call> Sent { get; } = [];
 
-    public int Count => Waiting.Count + Sent.Count;
+    public int Count => Queued.Count + Waiting.Count + Sent.Count;
 
     /// <summary>The id of the latest attempt.</summary>
     public long LastId { get; set; }
@@ -36,6 +45,13 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
 
     /// <summary>The last token that the leader has accepted. It serves to close the session.</summary>
     public Secret LastToken { get; private set; }
+
+    /// <summary>The callers hold these requests in memory anyway, so only <c>max-pending-requests</c> limits them.</summary>
+    private FlowControl<Call> Queued => field ??= new(capacityBytes: long.MaxValue, OnDropped, call => call.IsCanceled);
+
+    /// <summary>Returns the messages that ask a server whether it has these calls.</summary>
+    public static IEnumerable<ClientMessage> ChecksOf(IEnumerable<Call> overdue) =>
+        overdue.Select(call => call.Id).Chunk(MaxOverduePerMessage).Select(ids => new ClientMessage { Overdue = ids });
 
     public void Add(Call call)
     {
@@ -49,21 +65,48 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
             return;
         }
 
-        if (Count < settings.MaxPendingRequests || call.IsOpening || call == _frameProbe || call.Request is ServerRequest)
+        if (call.Payload is not null)
+        {
+            call.Queue = Queued.QueueOf(call.Request, call.NeedsLeader ? null : call.ContactPath);
+        }
+
+        // Only the call's own queue counts, so a flood of commands leaves room for queries, renewals and an operator's requests.
+        var isExempt = call.IsOpening || call == _frameProbe || call.Request is ServerRequest;
+        if (!isExempt && (call.Queue?.Count ?? 0) + Waiting.Count + Sent.Count >= settings.MaxPendingRequests)
+        {
+            Reject(call, $"this client already has {settings.MaxPendingRequests} pending requests. "
+                + "Reduce the load, or raise akka-raft.client.max-pending-requests");
+            return;
+        }
+
+        if (call.Queue is null)
         {
             Waiting.Add(call);
             return;
         }
 
-        Fail(call, new Refusal(RejectionReason.Overloaded, $"this client already has {settings.MaxPendingRequests} pending requests. "
-            + "Reduce the load, or raise akka-raft.client.max-pending-requests"));
+        call.Ticket = FlowControl<Call>.TicketFor(call, call.Request, call.Flow, call.AskedAt, call.Deadline - call.AskedAt);
+        call.Queue.TryAdd(call.Ticket);
+        StartQueued(call.AskedAt);
     }
 
-    /// <summary>Fails a call instead of adding it.</summary>
-    public void Reject(Call call, Refusal refusal)
+    /// <summary>Fails a call as overloaded instead of adding it.</summary>
+    public void Reject(Call call, string why)
     {
+        _shed++;
         call.AskedAt = clock();
-        Fail(call, refusal);
+        Fail(call, new Refusal(RejectionReason.Overloaded, why));
+    }
+
+    /// <summary>Moves the calls that now fit into their windows to <see cref="Waiting"/>.</summary>
+    public void StartQueued(TimeSpan now) => Queued.StartInto(Waiting, now);
+
+    /// <summary>Returns a message that tells the leader how many calls were rejected here since the last one, or null.</summary>
+    public ClientMessage? TakeShedReport()
+    {
+        var report = _shed > 0 ? new ClientMessage { Shed = _shed } : null;
+        _shed = 0;
+        return report;
     }
 
     public void OpenSessionIfNeeded()
@@ -119,7 +162,8 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     public ClientRequest BeginAttempt(Call call, TimeSpan now, string? path)
     {
         // Keep the id if a late answer to an earlier attempt can still complete the call. A former leader may be wrong by now.
-        var keepsId = call.Id != 0 && (call.InSession is null ? call.Request is ServerRequest : call.Attempt.Term == contacts.Leader.Term);
+        var isSameServer = call.Attempt.Term == contacts.Leader.Term && call.Attempt.SentTo == path;
+        var keepsId = call.Id != 0 && (call.Request is ServerRequest || (call.IsRepeatable && isSameServer));
         if (!keepsId)
         {
             LastId++;
@@ -131,9 +175,17 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         return RequestOf(call, now);
     }
 
-    /// <summary>Prepares to resend the calls that have gone unanswered for too long, if that is safe.</summary>
-    public void ResendOverdue(TimeSpan now) =>
-        Abandon(call => call.IsRepeatable && !call.WaitsAtServer && now - call.Attempt.SentAt >= ResendAfter(call));
+    /// <summary>
+    /// Returns the commands and queries whose server should be asked whether it has them: Akka.Remote can lose a message on a working
+    /// connection. Other overdue calls are no larger than that question, so they are prepared to be sent again.
+    /// </summary>
+    public List<Call> TakeOverdue(TimeSpan now)
+    {
+        Abandon(call => call.Payload is null && IsOverdue(call, now));
+        var overdue = Sent.Values.Where(call => IsOverdue(call, now)).ToList();
+        overdue.ForEach(call => call.CheckedAt = now);
+        return overdue;
+    }
 
     public void OnAnswer(Answers answers, Answer answer, TimeSpan now)
     {
@@ -142,6 +194,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
             return;
         }
 
+        FlowControl<Call>.OnAnswer(call.Queue, call.Ticket, answer, now);
         switch (answer)
         {
             case ResultAnswer { Index.Value: 0, Result: { } refusal } when call.Request is ProposeRequest:
@@ -174,6 +227,15 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
                 }
 
                 Sent.Add(call.Id, call);
+                break;
+            case LostAnswer when call.CheckedAt is null || call.WaitsAtServer:
+                // This is about an earlier attempt, or has followed the answer that the query waits.
+                Sent.Add(call.Id, call);
+                break;
+            case LostAnswer:
+                call.Losses++;
+                call.MayBeInLog = call.IsCommand;
+                Waiting.Add(call);
                 break;
             case NoResultAnswer none:
                 call.Fail(call.Request is QueryRequest
@@ -238,6 +300,8 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
 
     public void Expire(TimeSpan now)
     {
+        Queued.DropLate(now);
+
         // A canceled query that waits at a server could keep its place for minutes.
         foreach (var call in Sent.Values.Where(call => call.Deadline <= now || call is { WaitsAtServer: true, IsCanceled: true }))
         {
@@ -250,12 +314,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
 
         foreach (var call in Waiting.Where(call => call.Deadline <= now))
         {
-            if (NeedsSession(call))
-            {
-                call.Refusal ??= _openingRefusal;
-            }
-
-            Fail(call, call.Refusal?.Text ?? contacts.WhyNobody ?? WhyNotSent(call));
+            FailUnsent(call);
         }
 
         Waiting.RemoveAll(call => call.IsDone);
@@ -263,7 +322,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
 
     public void FailAll()
     {
-        foreach (var call in Waiting.Concat(Sent.Values))
+        foreach (var call in Waiting.Concat(Sent.Values).Concat(Queued.TakeAll()))
         {
             var unanswered = call.Request is ServerRequest ? $"{call.ContactPath} did not answer before " : "";
             Fail(call, $"{unanswered}the client was stopped", Sent.ContainsKey(call.Id) ? IndeterminateReason.TimedOut : null);
@@ -276,22 +335,63 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         {
             Id = call.Id,
             MaxAnswerBytes = settings.MaxAnswerBytes,
+            TimeLeft = TimeLeft(call, now),
             Entry = new SessionCommand(session.Id, sequence, session.Acknowledged, command),
             RetriedIn = call.MayBeInLog ? call.Attempt.Term : Term.Zero,
         },
 
         QueryRequest query when call.WaitingSince is { } since =>
-            query with { Id = call.Id, MaxAnswerBytes = settings.MaxAnswerBytes, Waited = now - since },
+            query with { Id = call.Id, MaxAnswerBytes = settings.MaxAnswerBytes, TimeLeft = TimeLeft(call, now), Waited = now - since },
 
         // Reserve a tenth of the remaining time for the answer to arrive.
         ChangeMembersRequest change when call.Deadline > now => change with { Id = call.Id, ProbeTime = (call.Deadline - now) * 0.9 },
-        var request => request with { Id = call.Id, MaxAnswerBytes = settings.MaxAnswerBytes },
+        var request => request with { Id = call.Id, MaxAnswerBytes = settings.MaxAnswerBytes, TimeLeft = TimeLeft(call, now) },
     };
 
-    /// <summary>How long to wait before resending. The delay grows with each attempt, to avoid overloading a slow server.</summary>
-    private TimeSpan ResendAfter(Call call) => call.Request is ServerRequest
-        ? settings.ProbeInterval * (1 << Math.Min(call.Attempt.Count, MaxDoublings))
-        : settings.QueryResendAfter * (1 << Math.Min(call.Attempt.Count - 1, MaxDoublings));
+    private static TimeSpan TimeLeft(Call call, TimeSpan now) => ClientRequest.TimeUntil(call.Deadline, now);
+
+    /// <summary>Whether a call has gone unanswered for too long. The time grows with each attempt, to spare a slow server.</summary>
+    private bool IsOverdue(Call call, TimeSpan now)
+    {
+        var first = call.Request is ServerRequest ? settings.ProbeInterval : OverdueAfter;
+        var doublings = call.Payload is null ? call.Attempt.Count : call.Losses;
+        return call.IsRepeatable && !call.WaitsAtServer
+            && now - (call.CheckedAt ?? call.Attempt.SentAt) >= first * (1 << Math.Min(doublings, MaxDoublings));
+    }
+
+    /// <summary>Fails a call that was never sent, because its window stayed full.</summary>
+    private void OnDropped(Ticket<Call> ticket)
+    {
+        var call = ticket.Request;
+        if (call.IsCanceled)
+        {
+            call.Fail(cause: null);
+            return;
+        }
+
+        // If the calls before it are stuck, this is an outage, and their reason is the one to report.
+        var isMoving = clock() - call.Queue!.AnsweredAt < settings.Timeout / 2;
+        if (!isMoving && Waiting.Find(other => other.Queue == call.Queue) is { } stuck)
+        {
+            call.Refusal = stuck.Refusal;
+            FailUnsent(call);
+            return;
+        }
+
+        _shed++;
+        var cause = isMoving ? "the cluster is overloaded. Reduce the load, or try again later" : "the earlier requests have no answer yet";
+        Fail(call, new Refusal(RejectionReason.Overloaded, $"it was not sent, because {cause}"));
+    }
+
+    private void FailUnsent(Call call)
+    {
+        if (NeedsSession(call))
+        {
+            call.Refusal ??= _openingRefusal;
+        }
+
+        Fail(call, call.Refusal?.Text ?? contacts.WhyNobody ?? WhyNotSent(call));
+    }
 
     private bool NeedsSession(Call call) => settings.Session && call is { InSession: null, IsCommand: true, IsLogin: false };
 
@@ -340,6 +440,9 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
             case UnknownOutcome:
                 call.MayBeInLog = true;
                 RetryLater(call);
+                break;
+            case Rejection shed when answer.IsShed && !call.MayBeInLog:
+                Fail(call, contacts.RefusalOf(shed, answers.Server));
                 break;
             case Rejection rejected:
                 OnRejected(call, contacts.RefusalOf(rejected, answers.Server), isSameLeader: contacts.Leader.Path == formerLeader);

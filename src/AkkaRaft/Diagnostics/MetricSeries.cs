@@ -21,6 +21,7 @@ internal sealed class MetricSeries
         RaftMetrics.WriteStalls.Add(0, Attributes);
         RaftMetrics.SnapshotSent.Add(0, Attributes);
         RaftMetrics.CommandsFailed.Add(0, Attributes);
+        RaftMetrics.QueueRejections.Add(0, Attributes);
     }
 
     public KeyValuePair<string, object?>[] Attributes { get; }

@@ -30,13 +30,19 @@ internal static class RaftMetrics
         "raft.leader.changes", "{change}", "Leader changes seen by the server, including re-elections.");
 
     public static readonly Histogram<double> CommitDuration = Histogram(
-        "raft.proposal.commit.duration", "s", "Time from a proposal's arrival at the leader to its commit.", Durations);
+        "raft.proposal.commit.duration", "s", "Time from a proposal's admission at the leader to its commit.", Durations);
 
     public static readonly Histogram<double> ApplyDuration = Histogram(
         "raft.apply.duration", "s", "Time from the commit of a batch until the state machine has applied it.", Durations);
 
     public static readonly Counter<long> ProposalsRejected = Meter.CreateCounter<long>(
         "raft.proposals.rejected", "{proposal}", "Proposals rejected before they entered the log.");
+
+    public static readonly Histogram<double> QueueDelay = Histogram(
+        "raft.queue.delay", "s", "Time that a command or query has waited at the server for its admission.", Durations);
+
+    public static readonly Counter<long> QueueRejections = Meter.CreateCounter<long>(
+        "raft.queue.rejections", "{request}", "Commands and queries that the server or its clients have rejected for overload.");
 
     public static readonly Counter<long> ProposalsIndeterminate = Meter.CreateCounter<long>(
         "raft.proposals.indeterminate", "{proposal}", "Proposals whose outcome is unknown to the server.");

@@ -49,6 +49,13 @@ internal sealed class RaftServerLogger(BoundedLog log, RaftSettings settings, Lo
 
     public void RoleChanged(RaftRole role, Term term, ServerId? leader) => Info(term, "is {Role}, leader {Leader}", role, NameOf(leader));
 
+    public void Overloaded(Term term) =>
+        Warning(term, "is overloaded: requests arrive faster than it can serve them, so some are rejected");
+
+    /// <summary>Logs the end at the level of the start, so that no filter hides only one of them.</summary>
+    public void OverloadEnded(Term term, long rejected, TimeSpan duration) => Warning(
+        term, "is no longer overloaded: {Count} requests were rejected in {Seconds} s", rejected, Math.Ceiling(duration.TotalSeconds));
+
     public void LosesLeader(Term term, ServerId leader) => Info(term, "lost the connection to the leader {Leader}", leader);
 
     public void StartsWithoutData(Term term, IReadOnlyList<RaftMember> members) => Info(

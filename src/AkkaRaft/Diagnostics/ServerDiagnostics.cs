@@ -78,6 +78,10 @@ internal sealed class ServerDiagnostics : IDisposable
 
     public void Applied(TimeSpan after) => RaftMetrics.ApplyDuration.Record(after.TotalSeconds, Attributes);
 
+    public void Queued(TimeSpan waited) => RaftMetrics.QueueDelay.Record(waited.TotalSeconds, Attributes);
+
+    public void Shed(int count) => RaftMetrics.QueueRejections.Add(count, Attributes);
+
     public void Failed(RequestFailure failure)
     {
         switch (failure)

@@ -14,6 +14,9 @@ internal sealed record Answers(ServerId Server, Term Term, IReadOnlyList<Answer>
 /// <summary>A server's answer to the request with this id.</summary>
 internal abstract record Answer(long Id)
 {
+    /// <summary>How long the request has waited for its admission. The client sizes its window by it.</summary>
+    public TimeSpan QueueDelay { get; init; }
+
     /// <summary>An upper estimate of the serialized size. A character takes up to three bytes in UTF-8.</summary>
     public int SizeBytes => this switch
     {
@@ -36,8 +39,14 @@ internal sealed record NoResultAnswer(long Id, LogIndex Index, string Why, bool 
 /// <summary>Tells the client that its blocking query is waiting at the server. The final answer follows later.</summary>
 internal sealed record WaitingAnswer(long Id, TimeSpan AtMost) : Answer(Id);
 
+/// <summary>The server will not answer an overdue request. Only the answer may be lost, so a command may be in the log.</summary>
+internal sealed record LostAnswer(long Id) : Answer(Id);
+
 internal sealed record FailureAnswer(
     long Id, RequestFailure Failure, string? LeaderAddress, IReadOnlyList<ServerId> UnresponsiveMembers) : Answer(Id)
 {
+    /// <summary>Whether the request was rejected to reduce the load. The client does not retry it, because that would add load.</summary>
+    public bool IsShed { get; init; }
+
     public static FailureAnswer Refusal(Term term, RejectionReason reason) => new(0, new Rejection(term, null, reason), null, []);
 }

@@ -14,6 +14,12 @@ internal sealed record ClientMessage(params IReadOnlyList<ClientRequest> Request
 
     public Forwarding? Forwarding { get; init; }
 
+    /// <summary>The ids of unanswered requests. The server sends a <see cref="LostAnswer"/> for each that it lacks.</summary>
+    public IReadOnlyList<long> Overdue { get; init; } = [];
+
+    /// <summary>How many requests the client has rejected for overload since its last report. The server only counts them.</summary>
+    public int Shed { get; init; }
+
     /// <summary>Packs requests into messages of up to <c>maxBytes</c>. A larger request gets its own message.</summary>
     public static IEnumerable<ClientMessage> Split(List<ClientRequest> requests, int maxBytes, string clusterId, long history)
     {

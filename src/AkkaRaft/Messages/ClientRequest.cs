@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Admission;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 
@@ -22,11 +23,44 @@ internal abstract record ClientRequest
     /// <summary>Authorizes an administrative request, or the opening or closing of a session. A command has its own token.</summary>
     public Secret Token { get; init; }
 
+    /// <summary>How long the client still waits, like gRPC's timeout; 0 if it has not said. Clocks differ, so this is a duration.</summary>
+    public TimeSpan TimeLeft { get; init; }
+
+    /// <summary>Whether the command must not wait for its client's other commands, as with the renewal of a lease.</summary>
+    public bool IsUrgent { get; init; }
+
+    /// <summary>The end of <see cref="TimeLeft"/> on the receiving server's clock. That server sets the next three too.</summary>
+    public TimeSpan? Deadline { get; init; }
+
+    /// <summary>The place of an admitted request, until it ends.</summary>
+    public Ticket<ClientRequest>? Ticket { get; set; }
+
+    /// <summary>How long the request has waited for its admission.</summary>
+    public TimeSpan QueueDelay { get; set; }
+
+    /// <summary>How long the state machine has worked on the request, or null.</summary>
+    public TimeSpan? Cost { get; set; }
+
+    /// <summary>The user's command or query, or null for any other request. Only requests that have one wait in queues.</summary>
+    public Command? Payload => this switch
+    {
+        ProposeRequest { Entry: SessionCommand inSession } => inSession.Command,
+        ProposeRequest { Entry: Command command } => command,
+        QueryRequest query => query.Query,
+        _ => null,
+    };
+
+    /// <summary>A hash of the payload's type. It is valid only in this process.</summary>
+    public int PayloadType => Payload is { } payload ? HashCode.Combine(this is QueryRequest, payload.SerializerId, payload.Manifest) : 0;
+
+    /// <summary>Returns a value for <see cref="TimeLeft"/>. It is positive even after the deadline, because 0 means none.</summary>
+    public static TimeSpan TimeUntil(TimeSpan deadline, TimeSpan now) => TimeSpan.FromTicks(Math.Max(1, (deadline - now).Ticks));
+
     /// <summary>An upper estimate of the serialized size. The constants cover ids, tags and lengths.</summary>
     public int SizeBytes() => this switch
     {
-        ProposeRequest proposal => 68 + Token.Length + proposal.Entry.SizeBytes + (proposal.TraceParent?.Length ?? 0),
-        QueryRequest query => 90 + Token.Length + (query.Query?.SizeBytes ?? 0),
+        ProposeRequest proposal => 82 + Token.Length + proposal.Entry.SizeBytes + (proposal.TraceParent?.Length ?? 0),
+        QueryRequest query => 102 + Token.Length + (query.Query?.SizeBytes ?? 0),
         _ => 4096,
     };
 }

@@ -10,4 +10,10 @@ internal interface IUserRequest
     /// harm.
     /// </summary>
     bool IsLogin { get; }
+
+    /// <inheritdoc cref="ClientRequest.IsUrgent" />
+    bool IsUrgent => false;
+
+    /// <summary>A hash of the caller, if one client acts for many. Each gets an equal share under overload.</summary>
+    int Flow => 0;
 }

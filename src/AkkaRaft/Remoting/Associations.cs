@@ -133,6 +133,7 @@ internal sealed class Associations : IExtension
         BoundedLog.For(_system, typeof(Associations)).Info("Reconnecting to {Node}: requests or replies do not arrive", node);
         Remember(_endedHereAt, node, Now);
         _endpoints.Close(node, connection.Reader);
+        _system.EventStream.Publish(new ConnectionClosed(node));
         return true;
     }
 
@@ -333,3 +334,6 @@ internal sealed class Associations : IExtension
 /// A connection has ended, and this system did not close it. This is published on the event stream. The peer may have died.
 /// </summary>
 internal sealed record ConnectionEnded(Address Node);
+
+/// <summary>This system has closed a silent connection, in order to replace it. This is published on the event stream.</summary>
+internal sealed record ConnectionClosed(Address Node);

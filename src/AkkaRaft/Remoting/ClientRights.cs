@@ -102,7 +102,7 @@ internal sealed class ClientRights(AccessLog log, ClientPayloads payloads)
         var (act, why) = refused switch
         {
             QueryRequest { Query.SerializerId: RaftMessageSerializer.Id } => ("a backup", Denied),
-            _ when PayloadOf(refused) is { SerializerId: not JournalRecord.RegionSerializerId } => ("a payload", WrongSerializer),
+            ClientRequest { Payload.SerializerId: not JournalRecord.RegionSerializerId } => ("a payload", WrongSerializer),
             _ => (AdministrativeAct.Of(refused).Name, Denied),
         };
         log.Refused(RefusalKind.Role, log.CallerOf(sender), act, why);
@@ -131,15 +131,7 @@ internal sealed class ClientRights(AccessLog log, ClientPayloads payloads)
         // The sender's own codec has refused this one. The server only sends that refusal back.
         AskMessage { Refusal: not null } => true,
         AskMessage ask => Allows(ask.Request),
-        _ => PayloadOf(request) is { } payload && payloads.IsForStateMachine(payload),
-    };
-
-    private static Command? PayloadOf(object request) => request switch
-    {
-        ProposeRequest { Entry: Command command } => command,
-        ProposeRequest { Entry: SessionCommand inSession } => inSession.Command,
-        QueryRequest query => query.Query,
-        _ => null,
+        _ => request is ClientRequest { Payload: { } payload } && payloads.IsForStateMachine(payload),
     };
 
     /// <summary>Whether a path leads to a server, a region or one of its replicas. Their other actors trust their senders.</summary>

@@ -39,9 +39,19 @@ internal sealed class ReplyBatcher(RaftSettings settings, IActorRef sender)
         }
 
         batch ??= new Batch();
-        batch.Answers.Add(answer with { Id = request.Id });
+        batch.Answers.Add(answer with { Id = request.Id, QueueDelay = request.QueueDelay });
         batch.SizeBytes += answer.SizeBytes;
         _byClient[request.Client] = batch;
+    }
+
+    /// <summary>Answers <see cref="ClientMessage.Overdue"/>. If nothing is lost, the empty batch shows that this server is alive.</summary>
+    public void AddLost(IActorRef client, IEnumerable<long> ids)
+    {
+        _byClient.TryAdd(client, new Batch());
+        foreach (var id in ids)
+        {
+            Add(new QueryRequest(Query: null) { Client = client, Id = id }, new LostAnswer(id));
+        }
     }
 
     public void Flush()

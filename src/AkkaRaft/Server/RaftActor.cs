@@ -177,6 +177,10 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             case ClientMessage requests:
                 OnClientMessage(requests);
                 break;
+            case AdmissionDue:
+                _requests.Admission.OnTick();
+                SubmitWaiting();
+                break;
             case GetStatus request:
                 _status.OnGetStatus(request, Sender);
                 break;
@@ -196,6 +200,10 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             // From the state machine, the snapshot store and the journal.
             case Applied applied:
                 OnApplied(applied);
+                break;
+            case QueriesServed served:
+                _requests.Admission.OnServed(served.Queries, _server.Now);
+                SubmitWaiting();
                 break;
             case ApplyThrew or RebuildWanted:
                 OnStuck((RaftInput)message);
@@ -345,6 +353,17 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         }
     }
 
+    /// <summary>Submits the requests that wait for their admission, if there is room for them now.</summary>
+    private void SubmitWaiting()
+    {
+        if (_requests.Admission.HasWaiting)
+        {
+            SubmitBatch();
+        }
+
+        _requests.Pending.Flush();
+    }
+
     private void SubmitBatch()
     {
         if (_requests.TakeProposals() is { } batch)
@@ -354,7 +373,16 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             _server.Diagnostics.Traces.End(last: _server.LastLogIndex);
         }
 
+        ServeQueries();
         Step(_requests.TakeReads());
+    }
+
+    private void ServeQueries()
+    {
+        if (_requests.TakeQueries() is { } queries)
+        {
+            _stateMachine.Queue.Tell(queries);
+        }
     }
 
     private void OnTakeSnapshot(TakeSnapshotRequest request)
@@ -400,7 +428,9 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         Step(applied with { Now = _server.Now });
         Step(_stateMachine.AfterApplied());
         _leadership.AnnounceIfReady();
+        _requests.Admission.OnApplied(applied.UpTo, _server.Now);
         SubmitGathered();
+        SubmitWaiting();
     }
 
     /// <summary>Passes a report or a tick to the state machine's driver, and logs the problems that have changed.</summary>
@@ -486,7 +516,8 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
                 _stateMachine.OnLocalFault(fault);
                 break;
             case Serve serve:
-                _stateMachine.Serve(serve.ReadIndex, _requests.Serve(serve.Request));
+                _requests.OnReadAllowed(serve);
+                ServeQueries();
                 break;
             case Reply reply:
                 _requests.Pending.Fail(reply.Request, reply.Failure);

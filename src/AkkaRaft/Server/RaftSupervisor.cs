@@ -536,6 +536,11 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
             replies.Add(request with { Client = Sender }, new FailureAnswer(request.Id, failure, null, []));
         }
 
+        if (message.Overdue.Count > 0)
+        {
+            replies.AddLost(Sender, message.Overdue);
+        }
+
         replies.Flush();
     }
 

@@ -69,6 +69,8 @@ internal static partial class ProtoReader
         ClusterId = message.ClusterId,
         History = Number(message.History),
         Forwarding = message.Forwarding is { } route ? Read(route) : null,
+        Overdue = [.. message.Overdue],
+        Shed = message.Shed,
     };
 
     public static ReportMessage Read(Proto.StateReport report)
@@ -181,18 +183,30 @@ internal static partial class ProtoReader
             { HasSaltOf: true } => new SaltRequest(request.SaltOf),
             _ => throw Unknown("A request"),
         };
-        return result with { Id = request.Id, MaxAnswerBytes = request.MaxAnswerBytes, Token = request.Token };
+        return result with
+        {
+            Id = request.Id,
+            MaxAnswerBytes = request.MaxAnswerBytes,
+            Token = request.Token,
+            TimeLeft = Time(request.TimeLeft),
+            IsUrgent = request.IsUrgent,
+        };
     }
 
-    public static Answer Read(Proto.Answer answer) => answer switch
+    public static Answer Read(Proto.Answer answer)
     {
-        { Result: { } result } => new ResultAnswer(
-            answer.Id, Index(result.Index), ReadResult(result.Payload), result.SessionId == 0 ? null : Session(result.SessionId)),
-        { NoResult: { } none } => new NoResultAnswer(answer.Id, Index(none.Index), none.Why, none.TimedOut),
-        { HasWaiting: true } => new WaitingAnswer(answer.Id, Time(answer.Waiting)),
-        { Failure: { } failure } => Read(failure, answer.Id),
-        _ => throw Unknown("An answer"),
-    };
+        Answer read = answer switch
+        {
+            { Result: { } result } => new ResultAnswer(
+                answer.Id, Index(result.Index), ReadResult(result.Payload), result.SessionId == 0 ? null : Session(result.SessionId)),
+            { NoResult: { } none } => new NoResultAnswer(answer.Id, Index(none.Index), none.Why, none.TimedOut),
+            { HasWaiting: true } => new WaitingAnswer(answer.Id, Time(answer.Waiting)),
+            { HasLost: true } => new LostAnswer(answer.Id),
+            { Failure: { } failure } => Read(failure, answer.Id),
+            _ => throw Unknown("An answer"),
+        };
+        return answer.QueueDelay == 0 ? read : read with { QueueDelay = Time(answer.QueueDelay) };
+    }
 
     private static partial AppendEntriesReply Read(Proto.AppendEntriesReply message, ServerId from, ServerId to, Term term);
     private static partial PreVote Read(Proto.PreVote message, ServerId from, ServerId to, Term term);
@@ -209,6 +223,8 @@ internal static partial class ProtoReader
     private static partial StateReport Read(Proto.StateReport report, ServerId from, ServerId to);
     private static partial CommandsLost Read(Proto.CommandsLost lost);
     private static partial StateDigest Read(Proto.StateDigest digest);
+
+    [MapperIgnoreTarget(nameof(Answer.QueueDelay))]
     private static partial FailureAnswer Read(Proto.FailureAnswer answer, long id);
     private static partial Rejection ReadRejection(Proto.Failure failure);
     private static partial UnknownOutcome ReadUnknownOutcome(Proto.Failure failure);

@@ -156,18 +156,27 @@ internal static partial class ProtoWriter
         result.Id = request.Id;
         result.MaxAnswerBytes = request.MaxAnswerBytes;
         result.Token = request.Token.Reveal();
+        result.TimeLeft = request.TimeLeft.Ticks;
+        result.IsUrgent = request.IsUrgent;
         return result;
     }
 
-    public static Proto.Answer Write(Answer answer) => answer switch
+    public static Proto.Answer Write(Answer answer)
     {
-        ResultAnswer(var id, var index, var result, var session) =>
-            new() { Id = id, Result = new() { Index = index.Value, Payload = Write(result), SessionId = session?.Value ?? 0 } },
-        NoResultAnswer none => new() { Id = none.Id, NoResult = ContentOf(none) },
-        WaitingAnswer waiting => new() { Id = waiting.Id, Waiting = waiting.AtMost.Ticks },
-        FailureAnswer failure => new() { Id = failure.Id, Failure = ContentOf(failure) },
-        _ => throw NoSchema(answer),
-    };
+        Proto.Answer written = answer switch
+        {
+            ResultAnswer(_, var index, var result, var session) =>
+                new() { Result = new() { Index = index.Value, Payload = Write(result), SessionId = session?.Value ?? 0 } },
+            NoResultAnswer none => new() { NoResult = ContentOf(none) },
+            WaitingAnswer waiting => new() { Waiting = waiting.AtMost.Ticks },
+            LostAnswer => new() { Lost = true },
+            FailureAnswer failure => new() { Failure = ContentOf(failure) },
+            _ => throw NoSchema(answer),
+        };
+        written.Id = answer.Id;
+        written.QueueDelay = answer.QueueDelay.Ticks;
+        return written;
+    }
 
     private static partial Proto.StateReport Write(StateReport report, Forwarding route, IReadOnlyList<StateDigest> digests, string token);
     private static partial Proto.AppendEntries Write(AppendEntries message);

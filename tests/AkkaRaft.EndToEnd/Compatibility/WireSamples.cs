@@ -132,6 +132,18 @@ public sealed class WireSamples : IDisposable
                 new FailureAnswer(6, new UnknownOutcome(Term, null, IndeterminateReason.LeadershipLost), null, []),
             ]),
         ["answers-with-limit"] = new Answers(A, Term, [new NoResultAnswer(2, Index, "too large")], "app", 13) { MaxRequestBytes = 1000 },
+        ["requests-under-load"] = new ClientMessage(new ProposeRequest(Command) { TimeLeft = TimeSpan.FromSeconds(4), IsUrgent = true })
+        {
+            Overdue = [1, 2],
+            Shed = 3,
+        },
+        ["answers-under-load"] = new Answers(
+            A,
+            Term,
+            [
+                new LostAnswer(1),
+                FailureAnswer.Refusal(Term, RejectionReason.Overloaded) with { IsShed = true, QueueDelay = TimeSpan.FromSeconds(1) },
+            ]),
         ["get-status"] = new GetStatus(WithDigest: true) { Id = 7 },
         ["take-snapshot"] = new TakeSnapshotRequest(Index) { Id = 8 },
         ["form-cluster"] = new FormClusterRequest([C]) { Id = 9 },

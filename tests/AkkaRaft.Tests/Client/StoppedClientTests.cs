@@ -105,7 +105,7 @@ public sealed class StoppedClientTests : IAsyncLifetime
     {
         var requests = Channel.CreateUnbounded<ClientRequest>();
         var server = _system.ActorOf(Props.Create(() => new Recorder(requests.Writer)), "silent");
-        var settings = RaftClientSettings.From(_system.Settings.Config) with { Timeout = Deadline, QueryResendAfter = Deadline };
+        var settings = RaftClientSettings.From(_system.Settings.Config) with { Timeout = Deadline };
         var contact = server.Path.ToString();
         using var client = RaftClient.Create(_system, settings, [contact]);
         var earlier = client.QueryAsync<long>("earlier", Consistency.Local, contact);

@@ -118,5 +118,5 @@ public sealed class MetricsTests() : RaftTestKit(config: $"akka-raft {{ cluster-
     }
 
     private protected override RaftSettings Adjust(RaftSettings settings) =>
-        settings with { Protocol = settings.Protocol with { MaxUnappliedEntries = 50 } };
+        settings with { Protocol = settings.Protocol with { MaxUnappliedEntries = 10 } };
 }

@@ -127,7 +127,8 @@ internal sealed class QueryRunner(
         {
             blocking.End();
             var detail = $"{settings.MaxWaitingQueries} queries are already waiting; raise akka-raft.max-waiting-queries";
-            return new FailureAnswer(0, new Rejection(replies.Term, null, RejectionReason.Overloaded) { Detail = detail }, null, []);
+            var rejection = new Rejection(replies.Term, null, RejectionReason.Overloaded) { Detail = detail };
+            return new FailureAnswer(0, rejection, null, []) { IsShed = true };
         }
 
         var remaining = query.Waited < settings.QueryWaitMax ? settings.QueryWaitMax - query.Waited : TimeSpan.Zero;

@@ -47,6 +47,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 
     /// <summary>The request of the entry that is being applied, or that has failed.</summary>
     private object? _request;
+    private TimeSpan _requestStartedAt;
 
     /// <summary>The command that has made a rebuild necessary, if its client waits here, and when it threw.</summary>
     private (ProposeRequest Request, TimeSpan Since)? _rebuildFor;
@@ -146,6 +147,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         if (request is not null)
         {
             _replies.Term = batch.Term;
+            _requestStartedAt = _clock.HighResMonotonicClock;
         }
 
         _lastEventBeforeEntry = _user.State.Context.Events.Last;
@@ -166,6 +168,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _replies.History = _user.State.History;
         if (request is ClientRequest proposal)
         {
+            proposal.Cost ??= _clock.HighResMonotonicClock - _requestStartedAt;
             _replies.Add(proposal, AnswerOf(entry, outcome));
         }
 
@@ -265,10 +268,19 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _replies.Term = serve.Term;
         foreach (var query in serve.Queries)
         {
+            var startedAt = _clock.HighResMonotonicClock;
+            if (startedAt > query.Deadline)
+            {
+                var expired = Rejected(RejectionReason.Overloaded, "the query has expired before it could run");
+                _replies.Add(query, expired with { IsShed = true });
+                continue;
+            }
+
             _queries.Serve(query);
+            query.Cost ??= _clock.HighResMonotonicClock - startedAt;
         }
 
-        _replies.Flush();
+        Finish(serve);
     }
 
     private void Refuse(ServeQueries serve, string why)
@@ -279,7 +291,17 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
             _replies.Add(query, Rejected(RejectionReason.StateMachineHalted, why));
         }
 
+        Finish(serve);
+    }
+
+    /// <summary>Sends the answers first. Once the server has forgotten the queries, it would report them as lost.</summary>
+    private void Finish(ServeQueries serve)
+    {
         _replies.Flush();
+        if (serve.Queries.Any(query => query.Payload is not null))
+        {
+            Context.Parent.Tell(new QueriesServed(serve.Queries));
+        }
     }
 
     private void WakeQueries()
@@ -418,8 +440,6 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 
     private sealed record RunDueQueries;
 }
-
-internal sealed record ServeQueries(Term Term, LogIndex ReadIndex, IReadOnlyList<QueryRequest> Queries);
 
 /// <summary>
 /// The first message to the state machine's actor, with the mark of how far it has applied. The mark belongs to the server's data, so it is

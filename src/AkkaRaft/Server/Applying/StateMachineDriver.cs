@@ -89,9 +89,6 @@ internal sealed class StateMachineDriver
     public void Apply(IReadOnlyList<LogEntry> entries, ClientRequest?[] requests) =>
         Queue.Tell(new EntryBatch(entries, requests, _server.CurrentTerm, _server.Now));
 
-    public void Serve(LogIndex readIndex, IReadOnlyList<QueryRequest> queries) =>
-        Queue.Tell(new ServeQueries(_server.CurrentTerm, readIndex, queries));
-
     public RaftStatus AddTo(RaftStatus status) => status with
     {
         StateMachineFailure = _server.Failure,

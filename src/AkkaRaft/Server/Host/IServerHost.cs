@@ -88,6 +88,9 @@ internal interface IServerHost
 
     // Turns.
 
+    /// <summary>The period of overload that the server's rejections count towards.</summary>
+    OverloadPeriod Overload { get; }
+
     /// <summary>Whether a leader holds back a few proposals while earlier ones are under way.</summary>
     bool GathersProposals { get; }
 

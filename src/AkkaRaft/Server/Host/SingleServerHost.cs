@@ -65,6 +65,8 @@ internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
 
     public bool HasGaugesPerServer => true;
 
+    public OverloadPeriod Overload { get; } = new();
+
     public bool GathersProposals => false;
 
     private string MarkDirectory => Data?.Path ?? Settings.SnapshotDirectory;

@@ -33,9 +33,17 @@ internal sealed class ClientRequestHandler(
     private readonly RaftSettings _settings = host.Settings;
     private readonly List<ProposeRequest> _proposals = [];
     private readonly List<QueryRequest> _queries = [];
+
+    /// <summary>The queries that have passed both the protocol and the admission.</summary>
+    private readonly List<QueryRequest> _ready = [];
+
+    /// <summary>The highest index that the protocol has required for a query.</summary>
+    private LogIndex _readIndex;
     private int _received;
 
-    public PendingRequests Pending { get; } = new(host.Settings, server, peers.Directory);
+    public PendingRequests Pending { get; } = new(host, server, peers.Directory);
+
+    public RequestAdmission Admission => Pending.Admission;
 
     public MemberChanges Members => field ??= new(context, host, server, peers.Directory, Pending);
 
@@ -55,6 +63,9 @@ internal sealed class ClientRequestHandler(
     /// <summary>Whether the batch has only a few proposals. A query, or a batch of a busy group, would gain nothing by waiting.</summary>
     public bool CanWait => _received < SmallBatch && _queries.Count == 0;
 
+    /// <summary>Whether the server runs requests. Otherwise they fail at once, with the real reason.</summary>
+    private bool QueuesRequests => !IsClosed && server.Protocol is { Serves: true, Halt: null };
+
     /// <summary>Adds proposals and queries to the batch. Returns the inputs for the other requests, which do not wait.</summary>
     public IReadOnlyList<RaftInput> Receive(ClientMessage message, IActorRef client)
     {
@@ -70,24 +81,36 @@ internal sealed class ClientRequestHandler(
 
         // Only this node can reach a caller with a client's certificate. So it is told who the leader is, as if it had been forwarded.
         var isForwarded = message.Forwarding is not null || hasClientRole;
+        var now = server.Now;
         List<RaftInput> inputs = [];
         foreach (var request in message.Requests)
         {
-            var received = request with { Client = client, IsForwarded = isForwarded };
+            TimeSpan? deadline = request.TimeLeft > TimeSpan.Zero ? now + request.TimeLeft : null;
+            var received = request with { Client = client, IsForwarded = isForwarded, Deadline = deadline };
             inputs.AddRange(Add(received, message));
+        }
+
+        if (message.Overdue.Count > 0)
+        {
+            Pending.AnswerOverdue(client, message.Overdue);
+        }
+
+        if (message.Shed > 0)
+        {
+            Admission.OnRejected(message.Shed);
         }
 
         return inputs;
     }
 
     /// <summary>
-    /// Validates the batched proposals, and returns null if there are none. Validation happens here, not on arrival, because only a leader
-    /// validates and this server may have become leader in the meantime.
+    /// Validates the proposals that may go on now, and returns null if there are none. Validation happens here, not on arrival, because
+    /// only a leader validates and this server may have become leader in the meantime. Call <see cref="TakeQueries"/> afterwards.
     /// </summary>
     public ProposalBatch? TakeProposals()
     {
         _received = 0;
-        if (_proposals.Count == 0)
+        if (_proposals.Count == 0 && !Admission.HasWaiting)
         {
             return null;
         }
@@ -96,7 +119,7 @@ internal sealed class ClientRequestHandler(
         var isLeader = server.Role == RaftRole.Leader;
         List<ActivityContext> traces = [];
         List<Proposal> proposals = new(_proposals.Count);
-        foreach (var request in _proposals)
+        foreach (var request in AdmitProposals(now))
         {
             var index = server.LastLogIndex + (proposals.Count + 1);
             if (isLeader && WhyNotInLog(request, index) is { } denial)
@@ -115,8 +138,7 @@ internal sealed class ClientRequestHandler(
             proposals.Add(new Proposal(Pending.Add(request), Access.EntryFor(request), request.IsForwarded));
         }
 
-        _proposals.Clear();
-        return new ProposalBatch(new Propose(now, proposals), traces);
+        return proposals.Count == 0 ? null : new ProposalBatch(new Propose(now, proposals), traces);
     }
 
     /// <summary>Returns one read for each kind of batched query.</summary>
@@ -140,12 +162,49 @@ internal sealed class ClientRequestHandler(
         return reads;
     }
 
-    /// <summary>Returns the queries of a read that the state machine may now serve.</summary>
-    public List<QueryRequest> Serve(RequestId read)
+    /// <summary>Queues the queries of a read that the protocol has allowed. Call <see cref="TakeQueries"/> afterwards.</summary>
+    public void OnReadAllowed(Serve serve)
     {
-        var queries = Pending.Serve(read);
+        var now = server.Now;
+        var queries = Pending.Serve(serve.Request);
+        _readIndex = LogIndex.Max(_readIndex, serve.ReadIndex);
         Access.OnServed(queries[0].Consistency);
-        return queries;
+        foreach (var query in queries)
+        {
+            // An empty query costs nothing, and health checks depend on it.
+            if (query.Payload is null || !QueuesRequests)
+            {
+                _ready.Add(query);
+            }
+            else
+            {
+                Admission.Enqueue(query, now);
+            }
+        }
+
+        // This runs among the effects of a step, so no command can enter the protocol now.
+        while (Admission.Admit(now, onlyQuery: true) is QueryRequest admitted)
+        {
+            _ready.Add(admitted);
+        }
+    }
+
+    /// <summary>Returns the queries that the state machine may now serve, or null.</summary>
+    public ServeQueries? TakeQueries()
+    {
+        if (_ready.Count == 0)
+        {
+            return null;
+        }
+
+        var serve = new ServeQueries(server.CurrentTerm, _readIndex, [.. _ready]);
+        foreach (var query in _ready)
+        {
+            server.Diagnostics.ReadsServed(query.Consistency.Kind, 1);
+        }
+
+        _ready.Clear();
+        return serve;
     }
 
     /// <summary>Submits a skip, an activation or a comparison. These go to the leader whether or not commands are forwarded.</summary>
@@ -174,8 +233,57 @@ internal sealed class ClientRequestHandler(
         return [];
     }
 
-    /// <summary>Rejects all later requests.</summary>
-    public void Close() => IsClosed = true;
+    /// <summary>Rejects the requests that wait for their admission, and all later ones.</summary>
+    public void Close()
+    {
+        IsClosed = true;
+        foreach (var request in Admission.TakeCommands().Concat<ClientRequest>(Admission.TakeQueries()))
+        {
+            Pending.Refuse(request, RejectionReason.ShuttingDown);
+        }
+    }
+
+    /// <summary>Queues the batch's commands, and returns the other proposals and the commands that are admitted.</summary>
+    /// <remarks>The result is lazy, so a command that the caller refuses makes room for the next one.</remarks>
+    private IEnumerable<ProposeRequest> AdmitProposals(TimeSpan now)
+    {
+        // What this server will only forward or reject need not wait.
+        var queuesCommands = QueuesRequests && server.Role == RaftRole.Leader;
+        if (!queuesCommands)
+        {
+            _proposals.InsertRange(0, Admission.TakeCommands());
+        }
+
+        if (!QueuesRequests)
+        {
+            _queries.AddRange(Admission.TakeQueries());
+        }
+
+        foreach (var request in _proposals)
+        {
+            if (queuesCommands && request.Payload is not null)
+            {
+                Admission.Enqueue(request, now);
+            }
+            else
+            {
+                yield return request;
+            }
+        }
+
+        _proposals.Clear();
+        while (Admission.Admit(now, onlyQuery: false) is { } admitted)
+        {
+            if (admitted is ProposeRequest command)
+            {
+                yield return command;
+            }
+            else
+            {
+                _ready.Add((QueryRequest)admitted);
+            }
+        }
+    }
 
     private IReadOnlyList<RaftInput> Add(ClientRequest request, ClientMessage message)
     {
@@ -185,6 +293,13 @@ internal sealed class ClientRequestHandler(
             return [];
         }
 
+        // The answer to the first copy serves both. Copies of a command are left to its session.
+        if (request is QueryRequest && Admission.WillAnswer(request.Client, request.Id))
+        {
+            return [];
+        }
+
+        Admission.Hold(request);
         switch (request)
         {
             case ProposeRequest { Entry: SessionCommand or Command or CloseSession or HandlerChange } proposal:
@@ -246,7 +361,7 @@ internal sealed class ClientRequestHandler(
             return new Denial(RejectionReason.StateMachineHalted, failure.ToString());
         }
 
-        var command = (request.Entry as SessionCommand)?.Command ?? request.Entry as Command;
+        var command = request.Payload;
         if (command is null || command.Data.Length > _settings.Protocol.MaxCommandBytes)
         {
             return null;
@@ -313,9 +428,17 @@ internal sealed class ClientRequestHandler(
 /// <summary>The proposals of one batch, and the traces of those that are sampled.</summary>
 internal readonly record struct ProposalBatch(Propose Input, IReadOnlyList<ActivityContext> Traces);
 
+/// <summary>Queries for the state machine. It has been given the entries up to <c>ReadIndex</c> before.</summary>
+internal sealed record ServeQueries(Term Term, LogIndex ReadIndex, IReadOnlyList<QueryRequest> Queries);
+
 /// <summary>Why a request is refused before it reaches the protocol.</summary>
 internal sealed record Denial(RejectionReason Reason, string? Detail = null)
 {
     /// <summary>The state machine's own answer to a caller that it has refused.</summary>
     public Payload? Result { get; init; }
+
+    /// <inheritdoc cref="FailureAnswer.IsShed" />
+    public bool IsShed { get; private init; }
+
+    public static Denial Shed(string why) => new(RejectionReason.Overloaded, why) { IsShed = true };
 }

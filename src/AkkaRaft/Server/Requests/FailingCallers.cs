@@ -65,8 +65,7 @@ internal sealed class FailingCallers(ServerContext server)
             return null;
         }
 
-        return new Denial(
-            RejectionReason.Overloaded,
+        return Denial.Shed(
             $"this client's {CallerOf(request).Command.Name} commands keep throwing, and each makes the servers rebuild their state."
             + " Fix the exception, or make the state immutable");
     }

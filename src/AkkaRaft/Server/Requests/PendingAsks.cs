@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Akka.Actor;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Admission;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
@@ -17,15 +18,19 @@ internal sealed class PendingAsks(
 {
     private static readonly TimeSpan FactsTimeout = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>How long an unanswered request keeps its room in the window. Nothing reports that its leader has died.</summary>
+    private static readonly TimeSpan ReleaseAfter = TimeSpan.FromSeconds(1);
+
     private readonly AskCodec _codec = new(payloads, settings.Protocol.MaxCommandBytes, settings.MaxAnswerBytes);
     private readonly ClientRights _clientRights = ClientRights.Of(context.System);
     private readonly Dictionary<long, PendingAsk> _pending = [];
 
-    /// <summary>The pending queries that wait for a change of the state. They cause no work until then.</summary>
-    private readonly HashSet<long> _blocked = [];
-
     // Any sender could forge an answer, so ids start at a random number that cannot be guessed.
     private long _lastId = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(8)) >>> 3;
+    private int _shed;
+
+    /// <summary>The requests that wait for room in their windows. Actors cannot be slowed down, so their memory has a limit.</summary>
+    private FlowControl<PendingAsk> Queued => field ??= new(settings.Protocol.MaxUncommittedBytes, OnDropped);
 
     private TimeSpan Now => context.System.Scheduler.HighResMonotonicClock;
 
@@ -35,7 +40,7 @@ internal sealed class PendingAsks(
     {
         if (message.Request is ProposeRequest proposal && GuardedMessageQueue.IsFromHandler(context))
         {
-            message = message with { Request = proposal with { IsFromHandler = true } };
+            message = message with { Request = proposal with { IsFromHandler = true, IsUrgent = true } };
         }
 
         // The result passes through this system, so it must fit into both this system's frame and the caller's.
@@ -48,14 +53,20 @@ internal sealed class PendingAsks(
             ResultKind = message.ResultKind,
             CorrelationId = message.CorrelationId,
         };
-        if (WhyOverloaded() is { } why)
+        if (_pending.Count >= settings.MaxPendingRequests)
         {
-            Fail(ask, AskCodec.Refuse(RejectionReason.Overloaded, why));
-            return;
+            Shed(ask, $"akka-raft.client.max-pending-requests is {settings.MaxPendingRequests}");
+        }
+        else if (ask.Failure is null && ask.Request.Payload is not null)
+        {
+            Enqueue(ask);
+        }
+        else
+        {
+            _pending.Add(_lastId, ask);
+            Send([ask]);
         }
 
-        _pending.Add(_lastId, ask);
-        Send(ask);
         ScheduleCheck();
     }
 
@@ -65,9 +76,12 @@ internal sealed class PendingAsks(
         {
             if (_pending.TryGetValue(answer.Id, out var ask))
             {
+                FlowControl<PendingAsk>.OnAnswer(ask.Queue, ask.Ticket, answer, Now);
                 OnAnswer(answer, ask, new RequestFacts(answers.Server, answers.Term, answers.Server, [], Now - ask.AskedAt));
             }
         }
+
+        SendQueued();
     }
 
     public void OnStatus(StatusAnswer answer)
@@ -89,24 +103,41 @@ internal sealed class PendingAsks(
 
     public void OnCheck()
     {
+        var now = Now;
+        Queued.DropLate(now);
+        List<PendingAsk> due = [];
         foreach (var ask in _pending.Values)
         {
-            if (ask.Deadline <= Now && ask.Failure is { } failure)
+            if (now - ask.SentAt >= ReleaseAfter)
+            {
+                ask.Ticket?.Release();
+            }
+
+            if (ask.Deadline <= now && ask.Failure is { } failure)
             {
                 Fail(ask, failure);
             }
-            else if (ask.Deadline <= Now)
+            else if (ask.Deadline <= now)
             {
-                ask.Failure = Unanswered(ask, $"no answer came within {SettingsReader.ToText(Now - ask.AskedAt)}");
-                ask.Deadline = Now + FactsTimeout;
-                Send(ask);
+                ask.Failure = Unanswered(ask, $"no answer came within {SettingsReader.ToText(now - ask.AskedAt)}");
+                ask.Deadline = now + FactsTimeout;
+                due.Add(ask);
             }
-            else if (ask.ResendAt <= Now)
+            else if (ask.ResendAt <= now)
             {
-                // A forwarded query is lost if a connection drops, and a status request if the server stops. Neither changes anything.
+                // A forwarded query is lost if a connection drops, and a status request if the server stops. Neither changes anything,
+                // and a server ignores the copy of a query that it still has.
                 ask.WasResent = true;
-                Send(ask);
+                due.Add(ask);
             }
+        }
+
+        Queued.StartInto(due, now);
+        Send(due);
+        if (_shed > 0)
+        {
+            context.Self.Tell(new ClientMessage { Shed = _shed }, context.Self);
+            _shed = 0;
         }
 
         ScheduleCheck();
@@ -114,6 +145,11 @@ internal sealed class PendingAsks(
 
     public void End()
     {
+        foreach (var ask in Queued.TakeAll())
+        {
+            Fail(ask, AskCodec.Refuse(RejectionReason.ShuttingDown, "it has stopped"));
+        }
+
         foreach (var ask in _pending.Values)
         {
             Fail(ask, ask.Failure ?? Unanswered(ask, $"{(ask.Request is ServerRequest ? "it" : settings.ServerId)} has stopped"));
@@ -124,35 +160,73 @@ internal sealed class PendingAsks(
     private Rejection? WhyDenied(AskMessage message) =>
         _clientRights.WhyDenied(message, context.Sender) is { } why ? AskCodec.Refuse(RejectionReason.InvalidCommand, why) : null;
 
-    private string? WhyOverloaded()
+    private void Enqueue(PendingAsk ask)
     {
-        // Each active request is a message in the server's mailbox, which also holds its timers. Each reply then passes through the one
-        // actor of Akka.Remote that routes all outgoing messages. Heartbeats wait in both queues, so both must stay short.
-        if (_pending.Count - _blocked.Count >= settings.MaxActiveRequests)
+        // Each Ask has a temporary actor of its own, so its caller is its actor system.
+        var sender = ask.Asker.Path;
+        var flow = sender.Parent?.Name == "temp" ? sender.Address.GetHashCode() : ask.Asker.GetHashCode();
+        ask.Ticket = FlowControl<PendingAsk>.TicketFor(ask, ask.Request, flow, ask.AskedAt, settings.RequestTimeout);
+        ask.Queue = Queued.QueueOf(ask.Request, server: null);
+        if (!ask.Queue.TryAdd(ask.Ticket))
         {
-            return $"akka-raft.max-active-requests is {settings.MaxActiveRequests}";
+            Shed(ask, "too many of this sender's requests are waiting");
+            return;
         }
 
-        return _pending.Count >= settings.MaxPendingRequests
-            ? $"akka-raft.client.max-pending-requests is {settings.MaxPendingRequests}"
-            : null;
+        _pending.Add(ask.Request.Id, ask);
+        SendQueued();
     }
 
-    /// <summary>Sends the request. If it has already failed, fetches the server's status instead, for the error message.</summary>
-    private void Send(PendingAsk ask)
-    {
-        var request = ask.Failure is null ? ask.Request : new GetStatus { Id = ask.Request.Id };
+    private void OnDropped(Ticket<PendingAsk> ticket) =>
+        Shed(ticket.Request, $"the request has waited in its queue for {ticket.Waited.TotalMilliseconds:0} ms");
 
-        // Each wait is longer than all earlier ones together, so a slow server gets few repeats.
-        ask.ResendAt = request is QueryRequest or GetStatus ? Now + (Now - ask.AskedAt) + (settings.RequestTimeout / 5) : null;
-        context.Self.Tell(request is ServerRequest ? request : new ClientMessage(request), context.Self);
+    private void Shed(PendingAsk ask, string why)
+    {
+        _shed++;
+        Fail(ask, AskCodec.Refuse(RejectionReason.Overloaded, why));
+    }
+
+    private void SendQueued()
+    {
+        List<PendingAsk> started = [];
+        Queued.StartInto(started, Now);
+        Send(started);
+    }
+
+    /// <summary>Sends requests. For one that has already failed, fetches the server's status instead, for the error message.</summary>
+    private void Send(List<PendingAsk> asks)
+    {
+        var now = Now;
+        List<ClientRequest> batch = [];
+        foreach (var ask in asks)
+        {
+            var request = ask.Failure is null ? ask.Request : new GetStatus { Id = ask.Request.Id };
+
+            // Each wait is longer than all earlier ones together, so a slow server gets few repeats.
+            ask.SentAt ??= now;
+            ask.ResendAt = request is QueryRequest or GetStatus ? now + (now - ask.SentAt) + (settings.RequestTimeout / 5) : null;
+            if (request is ServerRequest)
+            {
+                context.Self.Tell(request, context.Self);
+            }
+            else
+            {
+                batch.Add(request with { TimeLeft = ClientRequest.TimeUntil(ask.Deadline, now) });
+            }
+        }
+
+        if (batch.Count > 0)
+        {
+            context.Self.Tell(new ClientMessage(batch), context.Self);
+        }
     }
 
     private void ScheduleCheck()
     {
         if (_pending.Count > 0 && !timers.IsTimerActive(nameof(CheckAsks)))
         {
-            timers.StartSingleTimer(nameof(CheckAsks), new CheckAsks(), settings.RequestTimeout / 10);
+            // Rejections and heartbeats pass through the same actor of Akka.Remote, so a queue must drop few requests at a time.
+            timers.StartSingleTimer(nameof(CheckAsks), new CheckAsks(), settings.RequestTimeout / (Queued.Count > 0 ? 50 : 10));
         }
     }
 
@@ -160,13 +234,13 @@ internal sealed class PendingAsks(
     {
         switch (answer)
         {
-            case WaitingAnswer when _blocked.Contains(answer.Id):
+            case WaitingAnswer when ask.IsBlocked:
                 // This answers a copy that was sent before the first answer came. The deadline stands.
                 break;
             case WaitingAnswer waiting:
                 ask.Deadline = Now + waiting.AtMost + settings.RequestTimeout;
                 ask.ResendAt = null;
-                _blocked.Add(answer.Id);
+                ask.IsBlocked = true;
                 break;
             case FailureAnswer { Failure: Rejection { Reason: RejectionReason.NoLeaderKnown } } when ask.WasResent:
                 // The unresponsive leader is gone. A new one may be elected before the deadline.
@@ -220,7 +294,7 @@ internal sealed class PendingAsks(
     private void Reply(PendingAsk ask, Raft.Reply reply)
     {
         _pending.Remove(ask.Request.Id);
-        _blocked.Remove(ask.Request.Id);
+        ask.Ticket?.Release();
         var outgoing = new OutgoingReply(ask.Request, reply with { CorrelationId = ask.CorrelationId }, ask.Asker, context.Self);
         if (intercept is null)
         {
@@ -243,6 +317,15 @@ internal sealed class PendingAsks(
         public required long? CorrelationId { get; init; }
 
         public TimeSpan Deadline { get; set; }
+
+        public RequestQueue<PendingAsk>? Queue { get; set; }
+
+        public Ticket<PendingAsk>? Ticket { get; set; }
+
+        /// <summary>Whether this is a query that waits for a change of the state.</summary>
+        public bool IsBlocked { get; set; }
+
+        public TimeSpan? SentAt { get; set; }
 
         public TimeSpan? ResendAt { get; set; }
 

@@ -4,19 +4,22 @@ using AkkaRaft.Core.Engine;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
+using AkkaRaft.Server.Host;
 using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Protocol;
 
 namespace AkkaRaft.Server.Requests;
 
 /// <summary>Holds each request until the protocol decides its outcome. The state machine's actor sends the results.</summary>
-internal sealed class PendingRequests(RaftSettings settings, ServerContext server, IPeerDirectory directory)
+internal sealed class PendingRequests(IServerHost host, ServerContext server, IPeerDirectory directory)
 {
     private readonly Dictionary<RequestId, ClientRequest> _requests = [];
     private readonly Dictionary<RequestId, List<QueryRequest>> _reads = [];
     private readonly Dictionary<Route, List<ClientRequest>> _toForward = [];
-    private readonly ReplyBatcher _replies = new(settings, server.Self);
+    private readonly ReplyBatcher _replies = new(host.Settings, server.Self);
     private long _lastId;
+
+    public RequestAdmission Admission => field ??= new(host, server, this);
 
     public int Queries { get; private set; }
 
@@ -41,17 +44,22 @@ internal sealed class PendingRequests(RaftSettings settings, ServerContext serve
     /// <summary>Removes and returns the pending request for each committed entry, or null for an entry that has none.</summary>
     public ClientRequest?[] Commit(Apply apply)
     {
-        TimeSpan? now = RaftMetrics.CommitDuration.Enabled ? server.Now : null;
+        var now = server.Now;
         server.Diagnostics.Traces.Committed(apply.Entries[^1].Index);
-        return [.. apply.Requests.Select(request => request is { } id ? Succeed(id, now) : null)];
+        var requests = new ClientRequest?[apply.Entries.Count];
+        for (var i = 0; i < requests.Length; i++)
+        {
+            if (apply.Requests[i] is { } id && Succeed(id, now) is { } request)
+            {
+                requests[i] = request;
+                Admission.OnCommitted(request, apply.Entries[i].Index, now);
+            }
+        }
+
+        return requests;
     }
 
-    public List<QueryRequest> Serve(RequestId id)
-    {
-        var queries = RemoveRead(id);
-        server.Diagnostics.ReadsServed(queries[0].Consistency.Kind, queries.Count);
-        return queries;
-    }
+    public List<QueryRequest> Serve(RequestId id) => RemoveRead(id);
 
     public void Complete(RequestId id)
     {
@@ -71,13 +79,17 @@ internal sealed class PendingRequests(RaftSettings settings, ServerContext serve
     {
         if (denial.Result is null)
         {
-            Refuse(request, denial.Reason, denial.Detail);
+            Fail(request, new Rejection(server.CurrentTerm, server.Leader, denial.Reason) { Detail = denial.Detail }, denial.IsShed);
             return;
         }
 
         // The caller gets the same result as if the state machine had refused the command in the log.
         Reply(request, new ResultAnswer(0, LogIndex.Zero, denial.Result));
     }
+
+    /// <summary>Tells a client which of its overdue requests it must send again.</summary>
+    public void AnswerOverdue(IActorRef client, IReadOnlyList<long> ids) =>
+        _replies.AddLost(client, ids.Where(id => !Admission.WillAnswer(client, id)));
 
     public void Forward(RequestId id, ServerId leader) => Remove(id).ForEach(request => Forward(request, leader));
 
@@ -90,6 +102,13 @@ internal sealed class PendingRequests(RaftSettings settings, ServerContext serve
             proposal.Decoded = null;
         }
 
+        var now = server.Now;
+        Admission.OnEnded(request, now);
+        if (request.Deadline is { } deadline)
+        {
+            request = request with { TimeLeft = ClientRequest.TimeUntil(deadline, now) };
+        }
+
         var route = new Route(leader, request.Client);
         _toForward.TryAdd(route, []);
         _toForward[route].Add(request);
@@ -98,6 +117,9 @@ internal sealed class PendingRequests(RaftSettings settings, ServerContext serve
     /// <summary>Sends the replies and the requests to forward that have been collected.</summary>
     public void Flush()
     {
+        var settings = host.Settings;
+        _replies.Term = server.CurrentTerm;
+        _replies.History = server.History;
         _replies.Flush();
         foreach (var ((leader, client), requests) in _toForward)
         {
@@ -134,7 +156,7 @@ internal sealed class PendingRequests(RaftSettings settings, ServerContext serve
         return request;
     }
 
-    private void Fail(ClientRequest request, RequestFailure failure)
+    private void Fail(ClientRequest request, RequestFailure failure, bool isShed = false)
     {
         if (request is OwnRequest own)
         {
@@ -149,7 +171,7 @@ internal sealed class PendingRequests(RaftSettings settings, ServerContext serve
         }
 
         var leaderAddress = failure.Leader is { } leader ? directory.AddressOf(leader) : null;
-        Reply(request, new FailureAnswer(0, failure, leaderAddress, directory.Unresponsive()));
+        Reply(request, new FailureAnswer(0, failure, leaderAddress, directory.Unresponsive()) { IsShed = isShed });
     }
 
     private List<ClientRequest> Remove(RequestId id) => _requests.Remove(id, out var request) ? [request] : [.. RemoveRead(id)];
@@ -167,8 +189,7 @@ internal sealed class PendingRequests(RaftSettings settings, ServerContext serve
 
     private void Reply(ClientRequest request, Answer answer)
     {
-        _replies.Term = server.CurrentTerm;
-        _replies.History = server.History;
+        Admission.OnEnded(request, server.Now);
         _replies.Add(request, answer);
     }
 

@@ -4,6 +4,7 @@ using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Server.Applying;
+using AkkaRaft.Server.Requests;
 
 namespace AkkaRaft.Tests.Server.Applying;
 

@@ -408,6 +408,11 @@ public sealed class DeploymentTests : AgendaKit
     {
         await Deploy(() => new Agenda { MayStumble = () => _mayStumble });
         await Await(Client.ProposeAsync(new Forget("nothing")));
+        if (commands > 1)
+        {
+            await PrepareForBurst(commands);
+        }
+
         await AwaitMembers();
         var leader = await AwaitLeader();
         var (before, term) = (Status(leader).LastLogIndex, Status(leader).Term);
@@ -417,6 +422,15 @@ public sealed class DeploymentTests : AgendaKit
         Network.Delay<AppendEntriesReply>(TimeSpan.FromMilliseconds(20), to: leader, when: reply => reply.Term == term);
         await Await(Task.WhenAll(Enumerable.Range(0, commands).Select(_ => Client.ProposeAsync(new Stumble()))));
         return leader;
+    }
+
+    /// <summary>A burst enters the log at once only if the leader knows its type, and the windows have grown.</summary>
+    private async Task PrepareForBurst(int commands)
+    {
+        _mayStumble = false;
+        await Assert.ThrowsAsync<CommandFailedException>(() => Await(Client.ProposeAsync(new Stumble())));
+        _mayStumble = true;
+        await Await(Task.WhenAll(Enumerable.Range(0, 2 * commands).Select(_ => Client.ProposeAsync(new Forget("nothing")))));
     }
 
     /// <summary>Returns the other members.</summary>

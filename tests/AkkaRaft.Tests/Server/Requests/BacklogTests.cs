@@ -17,17 +17,17 @@ public sealed class BacklogTests : RaftTestKit
         HoldStateMachine(leader);
 
         List<TestRequest> all = [];
-        for (var round = 0; round < 20; round++)
+        for (var round = 0; round < 2; round++)
         {
-            all.AddRange(Enumerable.Range(0, 5).Select(i => Propose(leader, $"{round}.{i}")));
-            await Advance(TimeSpan.FromMilliseconds(100));
+            all.AddRange(Enumerable.Range(0, 50).Select(i => Propose(leader, $"{round}.{i}")));
+            await Advance(TimeSpan.FromMilliseconds(125));
         }
 
         var refused = all.Where(proposal => proposal.IsAnswered).ToList();
-        Assert.Equal(50, refused.Count);
+        Assert.Equal(90, refused.Count);
         Assert.All(refused, proposal => Assert.Equal(RejectionReason.Overloaded, Assert.IsType<Rejection>(proposal.Failure).Reason));
-        Assert.Equal((50, term, RaftRole.Leader), (Status(leader).UnappliedEntries, Status(leader).Term, Status(leader).Role));
-        Assert.InRange(Status(leader).UnappliedBytes, 50 * 24, 50 * 128);
+        Assert.Equal((10, term, RaftRole.Leader), (Status(leader).UnappliedEntries, Status(leader).Term, Status(leader).Role));
+        Assert.InRange(Status(leader).UnappliedBytes, 10 * 24, 10 * 128);
 
         var query = Query(leader, "all of it");
         await Advance(TimeSpan.FromSeconds(1));
@@ -40,7 +40,7 @@ public sealed class BacklogTests : RaftTestKit
         Assert.True(query.Succeeded);
         Assert.Equal((0, 0), (Status(leader).UnappliedEntries, Status(leader).UnappliedBytes));
         await AwaitAnswer(Propose(leader, "last"));
-        Assert.Equal(52, Applied(leader).Count);
+        Assert.Equal(12, Applied(leader).Count);
     }
 
     [Fact]
@@ -51,17 +51,17 @@ public sealed class BacklogTests : RaftTestKit
         await AwaitAnswer(Propose(leader, "first"));
         HoldStateMachine(slow);
 
-        for (var i = 0; i < 100; i++)
+        for (var i = 0; i < 20; i++)
         {
             await AwaitAnswer(Propose(leader, $"{i}"));
         }
 
-        await Await(() => Status(slow).UnappliedEntries >= 100, "the follower to be behind");
+        await Await(() => Status(slow).UnappliedEntries >= 20, "the follower to be behind");
         ReleaseStateMachine(slow);
         await AwaitConvergence();
         Assert.Equal(Applied(leader), Applied(slow));
     }
 
     private protected override RaftSettings Adjust(RaftSettings settings) =>
-        settings with { Protocol = settings.Protocol with { MaxUnappliedEntries = 50, MaxBatchEntries = 4 } };
+        settings with { Protocol = settings.Protocol with { MaxUnappliedEntries = 10, MaxBatchEntries = 4 } };
 }

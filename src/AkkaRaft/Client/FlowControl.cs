@@ -1,0 +1,93 @@
+using AkkaRaft.Core.Admission;
+using AkkaRaft.Messages;
+
+namespace AkkaRaft.Client;
+
+/// <summary>
+/// Holds a client's commands and queries until their servers can take them. Requests that could hold each other up have separate windows:
+/// commands, urgent commands, and each type of query with its consistency level and its server.
+/// </summary>
+/// <param name="capacityBytes">The most memory for the requests that wait for one window.</param>
+/// <param name="drop">Rejects a request that was never sent.</param>
+/// <param name="isCanceled">Whether a request's caller has given up.</param>
+internal sealed class FlowControl<T>(long capacityBytes, Action<Ticket<T>> drop, Func<T, bool>? isCanceled = null)
+{
+    /// <summary>Remote actors choose the names of the types, so further ones share a window.</summary>
+    private const int MaxWindows = 256;
+
+    /// <summary>The longest wait under overload. With the wait at the server, a request then takes less than a second.</summary>
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(500);
+
+    private readonly Dictionary<int, RequestQueue<T>> _byKind = [];
+    private readonly List<RequestQueue<T>> _queues = [];
+
+    /// <summary>The number of waiting requests.</summary>
+    public int Count
+    {
+        get
+        {
+            var count = 0;
+            foreach (var queue in _queues)
+            {
+                count += queue.Count;
+            }
+
+            return count;
+        }
+    }
+
+    /// <summary>Returns a ticket that leaves a tenth of the timeout for the wait at the server.</summary>
+    public static Ticket<T> TicketFor(T owner, ClientRequest request, int flow, TimeSpan now, TimeSpan timeout) =>
+        new(owner) { Flow = flow, SizeBytes = request.SizeBytes(), ArrivedAt = now, Deadline = now + (timeout * 0.9) };
+
+    /// <summary>Resizes a request's window. A rejection for another reason than load says nothing about the capacity.</summary>
+    public static void OnAnswer(RequestQueue<T>? queue, Ticket<T>? ticket, Answer answer, TimeSpan now)
+    {
+        if (answer is ResultAnswer or NoResultAnswer or WaitingAnswer)
+        {
+            ticket?.Complete(now, answer.SizeBytes, answer.QueueDelay);
+        }
+        else if (answer is FailureAnswer { IsShed: true })
+        {
+            queue?.OnShed(ticket!, now, answer.QueueDelay);
+        }
+    }
+
+    public RequestQueue<T> QueueOf(ClientRequest request, string? server)
+    {
+        var kind = request is QueryRequest query
+            ? HashCode.Combine(query.PayloadType, query.Consistency.Kind, server)
+            : HashCode.Combine(request.IsUrgent);
+        if (_byKind.TryGetValue(kind, out var queue))
+        {
+            return queue;
+        }
+
+        if (_queues.Count >= MaxWindows && request is QueryRequest)
+        {
+            return _queues[MaxWindows - 1];
+        }
+
+        queue = new RequestQueue<T>(capacityBytes, MaxDelay, drop, isCanceled);
+        _byKind.Add(kind, queue);
+        _queues.Add(queue);
+        return queue;
+    }
+
+    /// <summary>Moves the requests that now fit into their windows to a list.</summary>
+    public void StartInto(List<T> started, TimeSpan now)
+    {
+        foreach (var queue in _queues)
+        {
+            while (queue.Next(now) is { } ticket)
+            {
+                queue.Start(ticket, now);
+                started.Add(ticket.Request);
+            }
+        }
+    }
+
+    public void DropLate(TimeSpan now) => _queues.ForEach(queue => queue.DropLate(now));
+
+    public List<T> TakeAll() => [.. _queues.SelectMany(queue => queue.TakeAll())];
+}

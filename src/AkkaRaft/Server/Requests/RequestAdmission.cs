@@ -1,0 +1,186 @@
+using Akka.Actor;
+using Akka.Event;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Admission;
+using AkkaRaft.Messages;
+using AkkaRaft.Server.Host;
+using AkkaRaft.Server.Protocol;
+
+namespace AkkaRaft.Server.Requests;
+
+/// <summary>
+/// Passes commands and queries through the core's <see cref="AdmissionControl{T}"/>, and knows which of them this server has yet to answer.
+/// </summary>
+internal sealed class RequestAdmission
+{
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>The time that is left for the network, and for a wrong estimate. A late command would be indeterminate.</summary>
+    private static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(400);
+
+    private readonly IServerHost _host;
+    private readonly ServerContext _server;
+    private readonly PendingRequests _pending;
+    private readonly AdmissionControl<ClientRequest> _control;
+    private readonly Dictionary<RequestKey, ClientRequest> _held = [];
+    private readonly Queue<CommittedCommand> _committed = [];
+    private bool _isTickSet;
+    private bool _hasReportedOverload;
+
+    public RequestAdmission(IServerHost host, ServerContext server, PendingRequests pending)
+    {
+        _host = host;
+        _server = server;
+        _pending = pending;
+        _control = new AdmissionControl<ClientRequest>(host.Settings.Protocol.MaxUnappliedBytes, request => request.PayloadType, Shed);
+    }
+
+    public bool HasWaiting => _control.HasWaiting;
+
+    /// <summary>Records that a command or a query has arrived.</summary>
+    public void Hold(ClientRequest request)
+    {
+        if (request.Payload is not null)
+        {
+            _held[new RequestKey(request.Client, request.Id)] = request;
+        }
+    }
+
+    /// <summary>Whether a client should keep waiting for this server's answer.</summary>
+    /// <remarks>A former leader or an unfit server may still have the request, but its state machine may hang.</remarks>
+    public bool WillAnswer(IActorRef client, long id) =>
+        _held.TryGetValue(new RequestKey(client, id), out var request) && _server.Protocol is { Serves: true, Halt: null }
+        && (_server.Role == RaftRole.Leader || request is QueryRequest { Consistency.IsLocal: true });
+
+    public void Enqueue(ClientRequest request, TimeSpan now)
+    {
+        var timeLeft = request.Deadline is { } deadline ? deadline - now : _host.Settings.RequestTimeout;
+        var isQuery = request is QueryRequest;
+        var ticket = new Ticket<ClientRequest>(request)
+        {
+            // Any client can call a command urgent. That only gives it a second flow, so the claim needs no check.
+            Flow = HashCode.Combine(request.Client, request.IsUrgent, isQuery ? request.PayloadType : 0),
+            SizeBytes = request.SizeBytes(),
+            ArrivedAt = now,
+            Deadline = now + (timeLeft > 2 * Margin ? timeLeft - Margin : timeLeft / 2),
+        };
+        if (!(isQuery ? _control.Queries : _control.Commands).TryAdd(ticket))
+        {
+            OnRejected(1);
+            _pending.Refuse(request, RejectionReason.Overloaded, "its queue is full");
+        }
+    }
+
+    /// <inheritdoc cref="AdmissionControl{T}.Admit" />
+    public ClientRequest? Admit(TimeSpan now, bool onlyQuery)
+    {
+        if (!HasWaiting || _control.Admit(now, onlyQuery) is not { } ticket)
+        {
+            ScheduleTick();
+            return null;
+        }
+
+        var request = ticket.Request;
+        request.Ticket = ticket;
+        request.QueueDelay = ticket.Waited;
+        _server.Diagnostics.Queued(ticket.Waited);
+        if (request is QueryRequest)
+        {
+            _control.OnIssued(ticket, now);
+        }
+
+        return request;
+    }
+
+    public IEnumerable<ProposeRequest> TakeCommands() => _control.Commands.TakeAll().Cast<ProposeRequest>();
+
+    public IEnumerable<QueryRequest> TakeQueries() => _control.Queries.TakeAll().Cast<QueryRequest>();
+
+    public void OnCommitted(ClientRequest request, LogIndex index, TimeSpan now)
+    {
+        _committed.Enqueue(new CommittedCommand(request, index));
+        if (request.Ticket is { } ticket)
+        {
+            _control.OnIssued(ticket, now);
+        }
+    }
+
+    public void OnApplied(LogIndex upTo, TimeSpan now)
+    {
+        while (_committed.TryPeek(out var oldest) && oldest.Index <= upTo)
+        {
+            OnEnded(_committed.Dequeue().Request, now);
+        }
+    }
+
+    public void OnServed(IReadOnlyList<QueryRequest> queries, TimeSpan now)
+    {
+        foreach (var query in queries)
+        {
+            OnEnded(query, now);
+        }
+    }
+
+    /// <summary>Forgets a request that was answered or forwarded.</summary>
+    public void OnEnded(ClientRequest request, TimeSpan now)
+    {
+        _held.Remove(new RequestKey(request.Client, request.Id));
+        if (request.Ticket is { } ticket)
+        {
+            request.Ticket = null;
+            _control.OnEnded(ticket, request.Cost, now);
+        }
+    }
+
+    /// <summary>Counts requests that were rejected for overload, here or in a client's queue.</summary>
+    public void OnRejected(int count)
+    {
+        _server.Diagnostics.Shed(count);
+        if (_host.Overload.Record(count, _server.Now))
+        {
+            _hasReportedOverload = true;
+            _server.Logger.Overloaded(_server.CurrentTerm);
+            ScheduleTick();
+        }
+    }
+
+    public void OnTick()
+    {
+        _isTickSet = false;
+        _control.DropLate(_server.Now);
+        if (_hasReportedOverload && _host.Overload.TryEnd(_server.Now) is { } ended)
+        {
+            _hasReportedOverload = false;
+            _server.Logger.OverloadEnded(_server.CurrentTerm, ended.Rejected, ended.Duration);
+        }
+
+        ScheduleTick();
+    }
+
+    private void ScheduleTick()
+    {
+        if (!_isTickSet && (HasWaiting || _hasReportedOverload))
+        {
+            _isTickSet = true;
+            _server.StartTimer(nameof(AdmissionDue), new AdmissionDue(), TickInterval);
+        }
+    }
+
+    private void Shed(Ticket<ClientRequest> ticket)
+    {
+        ticket.Request.QueueDelay = ticket.Waited;
+        _server.Diagnostics.Queued(ticket.Waited);
+        OnRejected(1);
+        _pending.Refuse(ticket.Request, Denial.Shed($"the request has waited in its queue for {ticket.Waited.TotalMilliseconds:0} ms"));
+    }
+
+    private readonly record struct RequestKey(IActorRef Client, long Id);
+
+    private readonly record struct CommittedCommand(ClientRequest Request, LogIndex Index);
+}
+
+/// <summary>Tells the server to admit or drop its waiting requests.</summary>
+internal sealed record AdmissionDue : IDeadLetterSuppression;
+
+/// <summary>The state machine has answered these queries, or has told their clients that they wait.</summary>
+internal sealed record QueriesServed(IReadOnlyList<QueryRequest> Queries) : IDeadLetterSuppression;
