@@ -39,6 +39,7 @@ public sealed class RaftPersistence : IExtension
         CheckLimits(config.WithFallback(Akka.Persistence.Persistence.DefaultConfig()), settings);
         Client = CreateClient(system, settings);
         Store = new StoreClient(Client, settings);
+        Queries = new StoreClient(CreateClient(system, settings), settings);
         Writes = new WriteBatcher(Store);
     }
 
@@ -54,6 +55,9 @@ public sealed class RaftPersistence : IExtension
     public RaftClient Client { get; }
 
     internal StoreClient Store { get; }
+
+    /// <summary>The read journal's own client. Under overload, the recoveries of actors then do not wait for its queries.</summary>
+    internal StoreClient Queries { get; }
 
     internal WriteBatcher Writes { get; }
 

@@ -5,6 +5,7 @@ using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
 using Akka.Util;
+using AkkaRaft.Core;
 using AkkaRaft.Persistence.Client;
 using AkkaRaft.Persistence.Plugins;
 using AkkaRaft.Persistence.Store;
@@ -37,7 +38,7 @@ public sealed class RaftReadJournal
     /// <remarks><see cref="RaftReadJournalProvider.GetReadJournal"/> calls this, once for each section.</remarks>
     internal RaftReadJournal(ActorSystem system, Config config)
     {
-        _store = RaftPersistence.Get(system).Store;
+        _store = RaftPersistence.Get(system).Queries;
         _payloads = new Payloads(system);
         _adapters = Akka.Persistence.Persistence.Instance.Apply(system).AdaptersFor(config.GetString("write-plugin"));
         _refreshInterval = config.GetTimeSpan(RefreshKey);
@@ -135,6 +136,11 @@ public sealed class RaftReadJournal
         {
             reader ??= await open().ConfigureAwait(false);
             events = await reader.NextAsync(CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (QueryFailedException failure) when (failure.Reason == RejectionReason.Overloaded)
+        {
+            // A stream has no deadline, so even a current query waits for its turn.
+            await Task.Delay(_refreshInterval).ConfigureAwait(false);
         }
         catch (QueryFailedException failure) when (isLive && !failure.IsFinal)
         {
