@@ -27,9 +27,11 @@ internal static class BenchmarkCommands
             StateOnDiskCommand.Create(),
             PersistenceCommand.Create(),
             RestartCommand.Create(),
+            OverloadCommand.Create(),
             LoadCommand.Create(),
             ShardingHostCommand.Create(),
             PersistenceHostCommand.Create(),
+            OverloadHostCommand.Create(),
         };
         var parsed = root.Parse(WithCommand(arguments));
         if (parsed.Errors.Count > 0)

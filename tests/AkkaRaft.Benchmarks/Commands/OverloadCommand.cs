@@ -1,0 +1,110 @@
+using System.CommandLine;
+using System.Diagnostics;
+using Akka.Actor;
+using Akka.Hosting;
+using AkkaRaft.Benchmarks.Clusters;
+using AkkaRaft.Benchmarks.Overload;
+using AkkaRaft.Hosting;
+using AkkaRaft.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace AkkaRaft.Benchmarks.Commands;
+
+/// <summary>Floods three typed hosts through clients with a client's certificate, and prints a row for each kind of flood.</summary>
+internal static class OverloadCommand
+{
+    private const int BurstSize = 5000;
+
+    /// <summary>How much work the callers keep under way to measure the capacity.</summary>
+    private const int CapacityMilliseconds = 400;
+
+    private static readonly Option<int[]> Costs = Many("--costs", "The milliseconds that a request takes.", 1, 50);
+    private static readonly Option<Kind[]> Kinds = Many("--kinds", "The requests.", Enum.GetValues<Kind>());
+    private static readonly Option<int[]> Clients = Many("--clients", "The numbers of clients.", 1, 50);
+    private static readonly Option<double[]> Loads = Many("--loads", "The multiples of the capacity.", 1.3, 3, 10);
+
+    private static readonly Option<double> Seconds =
+        new("--seconds") { Description = "The length of a flood.", DefaultValueFactory = _ => 20 };
+
+    private enum Kind
+    {
+        Commands,
+        Queries,
+        Mixed,
+    }
+
+    public static Command Create()
+    {
+        var command = new Command("overload", "Offers typed hosts more than their capacity.") { Costs, Kinds, Clients, Loads, Seconds };
+        command.SetAction(RunAsync);
+        return command;
+    }
+
+    private static Option<T[]> Many<T>(string name, string description, params T[] defaults) =>
+        new(name) { Description = description, DefaultValueFactory = _ => defaults, AllowMultipleArgumentsPerToken = true };
+
+    private static async Task RunAsync(ParseResult parsed, CancellationToken cancellation)
+    {
+        using var folder = new TemporaryFolder();
+        var tls = Certificates.Issue(folder.Path);
+        var ports = Ports.Free(ClusterSettings.Nodes).Select(port => $"{port}").ToList();
+        using var first = Worker.OfThisProgram([OverloadHostCommand.Name, "node1", folder.Path, .. ports]);
+        using var second = Worker.OfThisProgram([OverloadHostCommand.Name, "node2", folder.Path, .. ports]);
+        using var third = Worker.OfThisProgram([OverloadHostCommand.Name, "node3", folder.Path, .. ports]);
+
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddAkka("client", akka => akka
+            .WithActorRefProvider(ProviderSelection.Remote.Instance)
+            .AddHocon(Raft.ClientConfig, HoconAddMode.Append)
+            .AddHocon("akka { loglevel = OFF, stdout-loglevel = OFF }", HoconAddMode.Prepend)
+            .WithRaftTls(tls.Ca, tls.CertificateOf(Certificates.Client), tls.KeyOf(Certificates.Client)));
+        using var host = builder.Build();
+        await host.StartAsync(cancellation);
+        var system = host.Services.GetRequiredService<ActorSystem>();
+        var contacts = ports.ConvertAll(port => $"akka.ssl.tcp://app@{Certificates.Host}:{port}");
+        var clients = Enumerable.Range(0, parsed.GetRequiredValue(Clients).Max()).Select(_ => RaftClient.Create(system, contacts)).ToList();
+
+        await clients[0].WhenReadyAsync(cancellation).WaitAsync(TimeSpan.FromMinutes(1), cancellation);
+        await PrintBurstAsync(clients[0]);
+        await PrintTableAsync(parsed, clients, contacts[0], cancellation);
+    }
+
+    private static async Task PrintBurstAsync(RaftClient client)
+    {
+        var clock = Stopwatch.StartNew();
+        var burst = Enumerable.Range(0, BurstSize).Select(Task (_) => client.ProposeAsync(new Sleep(0))).ToList();
+        await Task.WhenAll(burst).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var successes = burst.Count(each => each.IsCompletedSuccessfully);
+        Console.WriteLine($"A burst on cold hosts: {successes} of {BurstSize} commands succeeded in {clock.Elapsed.TotalSeconds:0.0} s.\n");
+    }
+
+    private static async Task PrintTableAsync(ParseResult parsed, List<RaftClient> clients, string contact, CancellationToken cancellation)
+    {
+        Console.WriteLine("| Requests | Cost | Clients | Capacity | Load | Successes | Rejected | Indeterminate | Recovery | Elections |");
+        Console.WriteLine("| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |");
+        var rows =
+            from cost in parsed.GetRequiredValue(Costs)
+            from kind in parsed.GetRequiredValue(Kinds)
+            from count in parsed.GetRequiredValue(Clients)
+            select (cost, kind, count);
+        foreach (var (cost, kind, count) in rows)
+        {
+            var loop = new OpenLoop(number => kind == Kind.Queries || (kind == Kind.Mixed && number % 2 == 0)
+                ? clients[Random.Shared.Next(count)].QueryAsync(new Sleep(cost))
+                : clients[Random.Shared.Next(count)].ProposeAsync(new Sleep(cost)));
+
+            // The first run may still wait for the JIT, and a capacity that is too low would flatter the result.
+            var callers = 1 + (CapacityMilliseconds / Math.Max(cost, 1));
+            var capacity = Math.Max(await loop.MeasureCapacityAsync(callers), await loop.MeasureCapacityAsync(callers));
+            foreach (var load in parsed.GetRequiredValue(Loads))
+            {
+                var before = await clients[0].StatusAsync(contact, cancellationToken: cancellation);
+                var flood = await loop.FloodAsync(capacity, load, parsed.GetValue(Seconds), cancellation);
+                var after = await clients[0].StatusAsync(contact, cancellationToken: cancellation);
+                Console.WriteLine($"| {kind} | {cost} ms | {count} | {capacity:0}/s | {load} | {flood.Goodput:0.00} | {flood.Rejected} "
+                    + $"| {flood.Indeterminate} | {flood.RecoverySeconds:0.0} s | {after.Term.Value - before.Term.Value} |");
+            }
+        }
+    }
+}
