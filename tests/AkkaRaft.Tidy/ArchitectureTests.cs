@@ -22,7 +22,8 @@ public sealed class ArchitectureTests
 
     [Theory]
     [InlineData(
-        "AkkaRaft.Core", "Membership", "Log", "Messages", "Identity", "Links", "Replicated", "Snapshots", "Leader", "Decisions", "Roles")]
+        "AkkaRaft.Core",
+        "Admission", "Membership", "Log", "Messages", "Identity", "Links", "Replicated", "Snapshots", "Leader", "Decisions", "Roles")]
     [InlineData(
         "AkkaRaft",
         "Messages", "Settings", "Diagnostics", "Security", "Dispatch", "Storage", "Wire.Json", "Wire", "Remoting", "Client", "Tables",
