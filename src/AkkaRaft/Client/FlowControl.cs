@@ -15,7 +15,7 @@ internal sealed class FlowControl<T>(long capacityBytes, Action<Ticket<T>> drop,
     /// <summary>Remote actors choose the names of the types, so further ones share a window.</summary>
     private const int MaxWindows = 256;
 
-    /// <summary>The longest wait under overload. With the wait at the server, a request then takes less than a second.</summary>
+    /// <summary>The longest wait under overload. With the wait at the server, a request then takes about a second.</summary>
     private static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(500);
 
     private readonly Dictionary<int, RequestQueue<T>> _byKind = [];

@@ -85,6 +85,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
             return;
         }
 
+        // This queue has no limit on bytes, so it takes every call.
         call.Ticket = FlowControl<Call>.TicketFor(call, call.Request, call.Flow, call.AskedAt, call.Deadline - call.AskedAt);
         call.Queue.TryAdd(call.Ticket);
         StartQueued(call.AskedAt);
@@ -229,7 +230,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
                 Sent.Add(call.Id, call);
                 break;
             case LostAnswer when call.CheckedAt is null || call.WaitsAtServer:
-                // This is about an earlier attempt, or has followed the answer that the query waits.
+                // This refers to an earlier attempt, or to a blocking query that has begun to wait since the check.
                 Sent.Add(call.Id, call);
                 break;
             case LostAnswer:
