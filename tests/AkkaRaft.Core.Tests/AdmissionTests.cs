@@ -49,6 +49,21 @@ public sealed class AdmissionTests
     }
 
     [Fact]
+    public void A_stream_of_new_flows_does_not_starve_a_known_one()
+    {
+        var queue = QueueWith(count: 1, sizeBytes: 10);
+        RoundTrip(queue, At(0));
+        for (var flow = 2; flow < 100; flow++)
+        {
+            queue.TryAdd(TicketOf("new", flow));
+        }
+
+        queue.TryAdd(TicketOf("known", flow: 1));
+
+        Assert.Equal("known", queue.Next(At(1))!.Request);
+    }
+
+    [Fact]
     public void Admission_pauses_while_the_state_machine_hangs_and_the_waiting_requests_are_dropped()
     {
         var control = new AdmissionControl<string>(long.MaxValue, typeOf: _ => 0, Drop);

@@ -2,7 +2,7 @@ namespace AkkaRaft.Core.Admission;
 
 /// <summary>
 /// Orders requests so that each flow gets an equal share of the work (Goyal et al., "Start-time Fair Queueing", 1996). As in FQ-CoDel
-/// (RFC 8290), a new flow goes first, so a quiet caller does not wait for a whole round.
+/// (RFC 8290), new flows have a list of their own, so a quiet caller does not wait for a whole round.
 /// </summary>
 internal sealed class FairQueue<T>(long capacityBytes)
 {
@@ -14,15 +14,23 @@ internal sealed class FairQueue<T>(long capacityBytes)
 
     private readonly Dictionary<int, Flow> _flows = [];
 
-    /// <summary>The flows that have requests, or whose requests were dropped. The number breaks ties in the order of arrival.</summary>
+    /// <summary>The known flows that have requests, or whose requests were dropped. The number breaks ties in the order of arrival.</summary>
     private readonly PriorityQueue<Flow, (long Start, long Number)> _turns = new();
 
+    /// <summary>The flows that await their first turn. They get every second one, or a stream of them would starve the rest.</summary>
+    private readonly Queue<Flow> _newFlows = [];
+
+    private bool _wasLastNew;
     private long _virtualTime;
     private long _lastNumber;
     private long _sizeBytes;
     private TimeSpan _sweptAt;
 
     public int Count { get; private set; }
+
+    private bool IsNextNew => _newFlows.Count > 0 && (!_wasLastNew || _turns.Count == 0);
+
+    private Flow NextFlow => IsNextNew ? _newFlows.Peek() : _turns.Peek();
 
     /// <summary>Adds a request, unless its flow already has as much as is free. So one flow gets only half of the capacity.</summary>
     public bool TryEnqueue(Ticket<T> ticket)
@@ -34,7 +42,8 @@ internal sealed class FairQueue<T>(long capacityBytes)
         }
         else
         {
-            flow = new Flow { Start = _virtualTime - 1 };
+            flow = new Flow { IsScheduled = true };
+            _newFlows.Enqueue(flow);
             _flows.Add(ticket.Flow, flow);
         }
 
@@ -55,24 +64,15 @@ internal sealed class FairQueue<T>(long capacityBytes)
     /// <summary>Returns the request whose turn it is, or null.</summary>
     public Ticket<T>? Peek()
     {
-        while (_turns.TryPeek(out var flow, out _))
-        {
-            if (flow.Tickets.TryPeek(out var ticket))
-            {
-                return ticket;
-            }
-
-            _turns.Dequeue();
-            flow.IsScheduled = false;
-        }
-
-        return null;
+        SkipEmptyFlows();
+        return Count == 0 ? null : NextFlow.Tickets.Peek();
     }
 
     /// <summary>Removes the request that <see cref="Peek"/> has returned, and charges its flow for it.</summary>
     public void Dequeue(long charge)
     {
-        var flow = _turns.Dequeue();
+        _wasLastNew = IsNextNew;
+        var flow = _wasLastNew ? _newFlows.Dequeue() : _turns.Dequeue();
         flow.IsScheduled = false;
         RemoveFirst(flow);
         _virtualTime = Math.Max(_virtualTime, flow.Start);
@@ -81,7 +81,7 @@ internal sealed class FairQueue<T>(long capacityBytes)
     }
 
     /// <summary>Removes the request that <see cref="Peek"/> has returned. Its flow keeps its turn.</summary>
-    public void Skip() => RemoveFirst(_turns.Peek());
+    public void Skip() => RemoveFirst(NextFlow);
 
     /// <summary>Removes each flow's oldest requests for as long as they match, and returns them.</summary>
     public List<Ticket<T>> RemoveWhile(Func<Ticket<T>, bool> matches)
@@ -97,6 +97,19 @@ internal sealed class FairQueue<T>(long capacityBytes)
         }
 
         return removed;
+    }
+
+    private void SkipEmptyFlows()
+    {
+        while (_newFlows.TryPeek(out var flow) && flow.Tickets.Count == 0)
+        {
+            _newFlows.Dequeue().IsScheduled = false;
+        }
+
+        while (_turns.TryPeek(out var flow, out _) && flow.Tickets.Count == 0)
+        {
+            _turns.Dequeue().IsScheduled = false;
+        }
     }
 
     private void Schedule(Flow flow)
@@ -134,6 +147,7 @@ internal sealed class FairQueue<T>(long capacityBytes)
         }
 
         // While nothing is served, the turns of forgotten flows would pile up.
+        SkipEmptyFlows();
         if (_turns.Count > _flows.Count)
         {
             var kept = _turns.UnorderedItems.Where(turn => turn.Element.Tickets.Count > 0 || now - turn.Element.UsedAt < Memory).ToList();
