@@ -282,7 +282,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         _calls.Expire(now);
         if (Leader.Path is { } leader && _calls.TakeShedReport() is { } report)
         {
-            _contacts[leader].Tell(report, Self);
+            _contacts[leader].Tell(report with { ClusterId = _contacts.ClusterId }, Self);
         }
 
         if (_calls.Count == 0)
@@ -306,9 +306,12 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
     private void CheckOverdue(TimeSpan now)
     {
-        // A living server has answered a check by now. Any other one can serve these reads.
-        _calls.Abandon(call => call is { ContactPath: null, WaitsAtServer: false, CheckedAt: not null, Attempt.SentTo: { } path }
-            && now - call.Attempt.SentAt >= Patience && HasPassed(Patience, since: _contacts.HeardAt(path)));
+        // A living server has answered a check by now. It keeps the reads that it has, but later ones try another server.
+        _calls.Abandon(call => IsSlowLocalRead(call, now) && HasPassed(Patience, since: _contacts.HeardAt(call.Attempt.SentTo!)));
+        if (_calls.Sent.Values.FirstOrDefault(call => IsSlowLocalRead(call, now)) is { } slow)
+        {
+            _contacts.StopReadingFrom(slow.Attempt.SentTo!);
+        }
 
         // A check goes through the supervisor, so it cannot overtake its requests.
         foreach (var overdue in _calls.TakeOverdue(now).GroupBy(call => call.Attempt.SentTo ?? Leader.Path))
@@ -351,6 +354,11 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private void ScheduleCheck() => Timers.StartSingleTimer(nameof(CheckDeadlines), new CheckDeadlines(), ProbeInterval);
 
     private static bool HasPassed(TimeSpan interval, TimeSpan? since) => since is not { } start || Now - start >= interval;
+
+    /// <summary>Whether a read that any server could answer has been at one of them for long.</summary>
+    private static bool IsSlowLocalRead(Call call, TimeSpan now) =>
+        call is { ContactPath: null, WaitsAtServer: false, CheckedAt: not null, Attempt.SentTo: not null }
+        && now - call.Attempt.SentAt >= Patience;
 
     private bool IsLostWithFormerLeader(Call call, TimeSpan now)
     {

@@ -95,9 +95,10 @@ internal sealed class ClientRequestHandler(
             Pending.AnswerOverdue(client, message.Overdue);
         }
 
-        if (message.Shed > 0)
+        // The count is only the client's claim, so it never affects a decision.
+        if (message.Shed > 0 && WhyNotHere(message) is null)
         {
-            Admission.OnRejected(message.Shed);
+            Admission.OnRejected(Math.Min(message.Shed, _settings.MaxPendingRequests));
         }
 
         return inputs;

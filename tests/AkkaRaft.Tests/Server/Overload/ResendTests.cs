@@ -76,6 +76,21 @@ public sealed class ResendTests : OverloadKit
     }
 
     [Fact]
+    public async Task Local_reads_leave_a_server_whose_state_machine_is_stuck()
+    {
+        await AwaitLeader();
+        var client = CreateClient();
+        var stuck = client.QueryAsync<object?>(4000, Consistency.Local);
+        await Advance(Seconds(1.2));
+
+        await Await(client.QueryAsync<object?>("quick", Consistency.Local));
+
+        Assert.False(stuck.IsCompleted);
+        await Await(stuck);
+        Assert.Equal(2, QueriesRun);
+    }
+
+    [Fact]
     public async Task A_query_that_has_expired_does_not_run()
     {
         var leader = await AwaitLeader();
