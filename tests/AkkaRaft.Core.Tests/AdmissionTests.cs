@@ -86,7 +86,39 @@ public sealed class AdmissionTests
             pacer.Learn(type, At(1));
         }
 
-        Assert.Equal((At(20), At(1)), (pacer.Reserve(0, At(0)), pacer.Reserve(Pacer.MaxTypes, At(0))));
+        Assert.Equal((At(20), At(1)), (pacer.CostOf(0), pacer.CostOf(Pacer.MaxTypes)));
+    }
+
+    [Fact]
+    public void Groups_that_share_their_threads_admit_one_budget_and_take_turns()
+    {
+        var groups = FloodedGroups(count: 5, costMs: 50);
+
+        var first = groups.ConvertAll(group => group.Admit(At(100)));
+        groups[0].OnEnded(first[0]!, At(50), At(150));
+
+        Assert.Equal([true, true, true, false, false], first.ConvertAll(ticket => ticket is not null));
+        Assert.Equal([false, false, false, true, false], groups.ConvertAll(group => group.Admit(At(150)) is not null));
+    }
+
+    [Fact]
+    public void Groups_that_hang_or_stop_lose_their_claims_and_their_places()
+    {
+        var groups = FloodedGroups(count: 7, costMs: 50);
+        groups.ForEach(group => group.Admit(At(100)));
+
+        Assert.Null(groups[6].Admit(At(3100)));
+        Assert.NotNull(groups[6].Admit(At(3101)));
+    }
+
+    [Fact]
+    public void A_few_quick_requests_need_no_budget()
+    {
+        var groups = FloodedGroups(count: 30, costMs: 1);
+
+        var admitted = groups.ConvertAll(group => Enumerable.Range(0, 10).Count(_ => group.Admit(At(100)) is not null));
+
+        Assert.Equal((10, 2), (admitted[0], admitted[^1]));
     }
 
     private static TimeSpan At(int milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
@@ -117,6 +149,24 @@ public sealed class AdmissionTests
         }
 
         return queue;
+    }
+
+    /// <summary>Returns groups on one thread. Each knows what its commands cost, and has more of them waiting.</summary>
+    private List<AdmissionControl<string>> FloodedGroups(int count, int costMs)
+    {
+        var budget = new WorkBudget(threads: 1);
+        var groups = Enumerable.Range(0, count).Select(_ => new AdmissionControl<string>(long.MaxValue, _ => 0, Drop, budget)).ToList();
+        foreach (var group in groups)
+        {
+            for (var i = 0; i < 20; i++)
+            {
+                group.Commands.TryAdd(TicketOf("flood", flow: 1));
+            }
+
+            group.OnEnded(group.Admit(At(0))!, At(costMs), At(costMs));
+        }
+
+        return groups;
     }
 
     private void Drop(Ticket<string> ticket) => _dropped.Add(ticket.Request);

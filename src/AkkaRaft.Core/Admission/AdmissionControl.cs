@@ -10,8 +10,9 @@ namespace AkkaRaft.Core.Admission;
 /// <param name="capacityBytes">The most memory for waiting commands, and again for waiting queries.</param>
 /// <param name="typeOf">Returns a hash of a request's type. Requests of one type are expected to cost about the same.</param>
 /// <param name="drop">Rejects a request that has waited for too long.</param>
+/// <param name="budget">What the server shares with the other groups of its node, or null if it has its own thread.</param>
 [Experimental("RAFT100")]
-public sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeOf, Action<Ticket<T>> drop)
+public sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeOf, Action<Ticket<T>> drop, WorkBudget? budget = null)
 {
     /// <summary>
     /// How long a request may wait for the state machine before admission pauses. This covers what the pacer does not see: wrong
@@ -22,6 +23,9 @@ public sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeOf,
     /// <summary>The longest wait under overload. The clients' windows keep the wait below this, unless there are very many.</summary>
     private static readonly TimeSpan MaxQueueDelay = TimeSpan.FromSeconds(1);
 
+    /// <summary>This much work needs no budget. So quick requests are served while other groups are flooded.</summary>
+    private static readonly TimeSpan Allowance = TimeSpan.FromMilliseconds(2);
+
     private readonly Pacer _pacer = new();
 
     /// <summary>The requests that the state machine has been given, oldest first.</summary>
@@ -29,6 +33,9 @@ public sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeOf,
 
     /// <summary>How much more time the commands have had than the queries, recently.</summary>
     private long _leadOfCommands;
+
+    /// <summary>The expected cost of the admitted requests that have not ended.</summary>
+    private TimeSpan _admitted;
 
     /// <summary>A leader's commands. Their window also limits what waits for the disks and the followers.</summary>
     public RequestQueue<T> Commands { get; } = new(capacityBytes, MaxQueueDelay, drop);
@@ -58,7 +65,14 @@ public sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeOf,
             return null;
         }
 
-        ticket.ExpectedCost = _pacer.Reserve(typeOf(ticket.Request), now);
+        ticket.ExpectedCost = _pacer.CostOf(typeOf(ticket.Request));
+        if (!TryClaimBudget(ticket, now))
+        {
+            return null;
+        }
+
+        _admitted += ticket.ExpectedCost;
+        _pacer.Reserve(ticket.ExpectedCost, now);
         (isCommand ? Commands : Queries).Start(ticket, now);
 
         // Neither kind may save up time while it has nothing to run.
@@ -77,7 +91,13 @@ public sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeOf,
     public void OnEnded(Ticket<T> ticket, TimeSpan? cost, TimeSpan now)
     {
         _pacer.Refund(ticket.ExpectedCost - cost.GetValueOrDefault());
+        _admitted -= ticket.ExpectedCost;
         ticket.Release();
+        if (ticket.Claim is { } claim)
+        {
+            budget!.Return(claim);
+        }
+
         if (cost is { } measured)
         {
             _pacer.Learn(typeOf(ticket.Request), measured);
@@ -95,6 +115,17 @@ public sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeOf,
     {
         Commands.DropLate(now);
         Queries.DropLate(now);
+    }
+
+    private bool TryClaimBudget(Ticket<T> ticket, TimeSpan now)
+    {
+        if (budget is null || _admitted + ticket.ExpectedCost <= Allowance)
+        {
+            return true;
+        }
+
+        ticket.Claim = budget.TryClaim(this, ticket.ExpectedCost, now);
+        return ticket.Claim is not null;
     }
 
     private readonly record struct Issued(Ticket<T> Ticket, TimeSpan At);

@@ -24,13 +24,9 @@ internal sealed class Pacer
 
     public bool HasRoom(TimeSpan now) => _busyUntil is not { } until || until - now < Burst;
 
-    /// <summary>Sets time aside for a request, and returns how much.</summary>
-    public TimeSpan Reserve(int type, TimeSpan now)
-    {
-        var cost = _costs.GetValueOrDefault(type, UnknownCost);
-        _busyUntil = (_busyUntil > now ? _busyUntil : now) + cost;
-        return cost;
-    }
+    public TimeSpan CostOf(int type) => _costs.GetValueOrDefault(type, UnknownCost);
+
+    public void Reserve(TimeSpan cost, TimeSpan now) => _busyUntil = (_busyUntil > now ? _busyUntil : now) + cost;
 
     /// <summary>Returns time that a request has not needed.</summary>
     public void Refund(TimeSpan unused)

@@ -37,6 +37,9 @@ public sealed class Ticket<T>(T request)
     /// <summary>The time that <see cref="Pacer"/> has set aside for the request.</summary>
     internal TimeSpan ExpectedCost { get; set; }
 
+    /// <summary>The request's part of its node's budget, or null.</summary>
+    internal WorkBudget.Claim? Claim { get; set; }
+
     /// <summary>Ends a request that was served, and resizes its window. Only the first call after its start has an effect.</summary>
     /// <param name="now">The time.</param>
     /// <param name="answerBytes">The size of its answer.</param>

@@ -75,6 +75,9 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
         var lines = new HoconLines();
         AddDispatcher("servers", threads: 1);
         AddDispatcher("state-machines", Math.Max(1, options.StateMachineThreads));
+
+        // Akka's default is a turn of 30 messages. A flooded group would then keep its thread for seconds.
+        lines.Add($"{_section}.state-machines.throughput-deadline-time", TimeSpan.FromMilliseconds(20));
         AddDispatcher("snapshots", SnapshotThreads);
         AddDispatcher("background", SnapshotThreads);
         return lines

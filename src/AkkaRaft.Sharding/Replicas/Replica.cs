@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Admission;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Data;
@@ -72,6 +73,9 @@ internal sealed class Replica(LocalReplica local, ReplicaServices node) : IServe
     public IReadOnlyList<ICertificateSource> Certificates => [];
 
     public OverloadPeriod Overload => node.Overload;
+
+    /// <summary>A flood of entities must not hold up the placement.</summary>
+    public WorkBudget? Budget => local.Group == RegionGroup.Placement ? null : node.Budget;
 
     public bool GathersProposals => true;
 
@@ -169,7 +173,10 @@ internal sealed record ReplicaServices(
 {
     private volatile bool _isDiskFull;
 
+    // Only the thread of the servers uses these two.
     public OverloadPeriod Overload { get; } = new();
+
+    public WorkBudget Budget { get; } = new(Math.Max(1, Setup.Options.StateMachineThreads));
 
     public bool IsDiskFull
     {

@@ -15,9 +15,6 @@ internal sealed class FlowControl<T>(long capacityBytes, Action<Ticket<T>> drop,
     /// <summary>Remote actors choose the names of the types, so further ones share a window.</summary>
     private const int MaxWindows = 256;
 
-    /// <summary>The longest wait under overload. With the wait at the server, a request then takes about a second.</summary>
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(500);
-
     private readonly Dictionary<int, RequestQueue<T>> _byKind = [];
     private readonly List<RequestQueue<T>> _queues = [];
 
@@ -36,9 +33,8 @@ internal sealed class FlowControl<T>(long capacityBytes, Action<Ticket<T>> drop,
         }
     }
 
-    /// <summary>Returns a ticket that leaves a tenth of the timeout for the wait at the server.</summary>
     public static Ticket<T> TicketFor(T owner, ClientRequest request, int flow, TimeSpan now, TimeSpan timeout) =>
-        new(owner) { Flow = flow, SizeBytes = request.SizeBytes(), ArrivedAt = now, Deadline = now + (timeout * 0.9) };
+        new(owner) { Flow = flow, SizeBytes = request.SizeBytes(), ArrivedAt = now, Deadline = Deadlines.InClient(now, timeout) };
 
     /// <summary>Resizes a request's window. A rejection for another reason than load says nothing about the capacity.</summary>
     public static void OnAnswer(RequestQueue<T>? queue, Ticket<T>? ticket, Answer answer, TimeSpan now)
@@ -68,7 +64,7 @@ internal sealed class FlowControl<T>(long capacityBytes, Action<Ticket<T>> drop,
             return _queues[MaxWindows - 1];
         }
 
-        queue = new RequestQueue<T>(capacityBytes, MaxDelay, drop, isCanceled);
+        queue = new RequestQueue<T>(capacityBytes, Deadlines.MaxClientDelay, drop, isCanceled);
         _byKind.Add(kind, queue);
         _queues.Add(queue);
         return queue;

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Admission;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Data;
@@ -90,6 +91,9 @@ internal interface IServerHost
 
     /// <summary>The period of overload that the server's rejections count towards.</summary>
     OverloadPeriod Overload { get; }
+
+    /// <summary>The budget of the servers whose state machines share their threads, or null.</summary>
+    WorkBudget? Budget { get; }
 
     /// <summary>Whether a leader holds back a few proposals while earlier ones are under way.</summary>
     bool GathersProposals { get; }

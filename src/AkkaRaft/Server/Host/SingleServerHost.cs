@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using AkkaRaft.Core.Admission;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Data;
@@ -66,6 +67,8 @@ internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
     public bool HasGaugesPerServer => true;
 
     public OverloadPeriod Overload { get; } = new();
+
+    public WorkBudget? Budget => null;
 
     public bool GathersProposals => false;
 

@@ -1,3 +1,4 @@
+using System.Numerics;
 using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Core;
@@ -15,9 +16,6 @@ internal sealed class RequestAdmission
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The time that is left for the network, and for a wrong estimate. A late command would be indeterminate.</summary>
-    private static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(400);
-
     private readonly IServerHost _host;
     private readonly ServerContext _server;
     private readonly PendingRequests _pending;
@@ -32,7 +30,7 @@ internal sealed class RequestAdmission
         _host = host;
         _server = server;
         _pending = pending;
-        _control = new AdmissionControl<ClientRequest>(host.Settings.Protocol.MaxUnappliedBytes, request => request.PayloadType, Shed);
+        _control = new AdmissionControl<ClientRequest>(host.Settings.Protocol.MaxUnappliedBytes, CostClassOf, Shed, host.Budget);
     }
 
     public bool HasWaiting => _control.HasWaiting;
@@ -62,7 +60,7 @@ internal sealed class RequestAdmission
             Flow = HashCode.Combine(request.Client, request.IsUrgent, isQuery ? request.PayloadType : 0),
             SizeBytes = request.SizeBytes(),
             ArrivedAt = now,
-            Deadline = now + (timeLeft > 2 * Margin ? timeLeft - Margin : timeLeft / 2),
+            Deadline = Deadlines.AtServer(now, timeLeft),
         };
         if (!(isQuery ? _control.Queries : _control.Commands).TryAdd(ticket))
         {
@@ -156,6 +154,10 @@ internal sealed class RequestAdmission
 
         ScheduleTick();
     }
+
+    /// <summary>An import of a thousand rows costs more than one of ten. So the sizes of a type have separate estimates.</summary>
+    private static int CostClassOf(ClientRequest request) =>
+        HashCode.Combine(request.PayloadType, BitOperations.Log2((uint)request.Payload!.Data.Length / 64) / 2);
 
     private void ScheduleTick()
     {

@@ -1,15 +1,20 @@
 using Akka.Actor;
+using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Messages;
+using AkkaRaft.Messages;
+using AkkaRaft.Tests.Diagnostics;
 
 namespace AkkaRaft.Tests.Server.Overload;
 
 /// <summary>Who is served in a burst, and while somebody else floods.</summary>
-public sealed class FairnessTests : OverloadKit
+public sealed class FairnessTests() : OverloadKit($"akka-raft.cluster-id = {Cluster}")
 {
+    private const string Cluster = "fairness-spec";
+
     [Theory]
     [InlineData(5000, 0)]
-    [InlineData(70, 50)]
+    [InlineData(80, 50)]
     public async Task A_burst_that_can_finish_within_its_timeout_succeeds(int count, int costMs)
     {
         await AwaitLeader();
@@ -22,14 +27,17 @@ public sealed class FairnessTests : OverloadKit
         AssertAllSucceed(burst);
     }
 
-    [Fact]
-    public async Task Slow_commands_do_not_use_the_window_that_quick_ones_have_opened()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Slow_commands_do_not_use_the_window_that_quick_ones_have_opened(bool differsOnlyInSize)
     {
+        object slow = differsOnlyInSize ? new string('#', 50).PadRight(500) : 50;
         await AwaitLeader();
         var client = CreateClient();
         await Await(Task.WhenAll(Enumerable.Range(0, 1000).Select(_ => client.ProposeAsync("quick"))));
 
-        var burst = Enumerable.Range(0, 500).Select(_ => Start(client, 50)).ToList();
+        var burst = Enumerable.Range(0, 500).Select(_ => Start(client, slow)).ToList();
         await Advance(Seconds(5.2));
 
         Assert.Equal([Ending.Succeeded, Ending.Rejected], burst.Select(each => each.Ending).Distinct());
@@ -68,6 +76,41 @@ public sealed class FairnessTests : OverloadKit
         await Await(client.RemoveMemberAsync(Servers.First(server => server != leader)));
 
         Assert.InRange(Elapsed - askedAt, TimeSpan.Zero, Seconds(0.5));
+    }
+
+    [Fact]
+    public async Task An_urgent_command_passes_a_flood_of_the_same_client()
+    {
+        await AwaitLeader();
+        var client = CreateClient();
+        Offer(200, seconds: 7, _ => Start(client, 50));
+        await Advance(Seconds(4));
+        var askedAt = Elapsed;
+
+        await Await(client.CallAsync(new ProposeRequest(client.Codec.Encode("renewal")) { IsUrgent = true }, CancellationToken.None));
+
+        Assert.InRange(Elapsed - askedAt, TimeSpan.Zero, Seconds(0.5));
+    }
+
+    [Fact]
+    public void Types_of_queries_beyond_the_limit_share_a_window()
+    {
+        var control = new FlowControl<string>(long.MaxValue, drop: _ => { });
+
+        var queues = Enumerable.Range(0, 300).Select(type => control.QueueOf(new QueryRequest(new(1, $"{type}", default)), server: null));
+
+        Assert.Equal(256, queues.Distinct().Count());
+    }
+
+    [Fact]
+    public async Task A_client_cannot_report_more_rejections_than_it_can_have_requests()
+    {
+        using var measured = new MeasurementLog(Cluster);
+
+        RaftOf(await AwaitLeader()).Tell(new ClientMessage { Shed = int.MaxValue }, TestActor);
+        await Advance(Seconds(0.1));
+
+        Assert.Equal(Sys.Settings.Config.GetInt("akka-raft.client.max-pending-requests"), measured.Sum("raft.queue.rejections"));
     }
 
     [Fact]
@@ -130,8 +173,9 @@ public sealed class FairnessTests : OverloadKit
     }
 
     [Fact]
-    public async Task The_log_has_one_entry_at_the_start_and_one_at_the_end()
+    public async Task The_operator_sees_the_delay_the_rejections_and_one_log_entry_at_the_start_and_at_the_end()
     {
+        using var measured = new MeasurementLog(Cluster);
         var leader = await AwaitLeader();
         Sys.EventStream.Subscribe(TestActor, typeof(Akka.Event.Warning));
         var client = CreateClient();
@@ -143,5 +187,7 @@ public sealed class FairnessTests : OverloadKit
         Assert.Matches($"^{leader} term \\d+: is overloaded", $"{ExpectMsg<Akka.Event.Warning>().Message}");
         Assert.Contains($"is no longer overloaded: {rejected} requests were rejected", $"{ExpectMsg<Akka.Event.Warning>().Message}");
         Assert.False(HasMessages);
+        Assert.Equal(rejected, measured.Sum("raft.queue.rejections"));
+        Assert.InRange(measured.Of("raft.queue.delay").Average(each => each.Value), 0.1, 1);
     }
 }

@@ -11,7 +11,9 @@ using AkkaRaft.Wire;
 
 namespace AkkaRaft.Tests.Server.Overload;
 
-/// <summary>A cluster whose state machines take virtual time: a number takes that many milliseconds, and a string takes none.</summary>
+/// <summary>
+/// A cluster whose state machines take virtual time: a number takes that many milliseconds, and so does each # in a string.
+/// </summary>
 public abstract class OverloadKit : RaftTestKit
 {
     private const string ProductTimeouts =
@@ -23,8 +25,8 @@ public abstract class OverloadKit : RaftTestKit
     private readonly List<(TimeSpan DoneAt, SeededDispatcher.Delivery Delivery)> _work = [];
     private readonly PayloadCodec _codec;
 
-    protected OverloadKit()
-        : base(stateMachine: () => new Stateless(), config: ProductTimeouts)
+    protected OverloadKit(string config = "")
+        : base(stateMachine: () => new Stateless(), config: $"{ProductTimeouts}\n{config}")
     {
         _codec = new PayloadCodec(Sys, allowJson: false);
         var network = Scheduler.HoldsBack!;
@@ -127,8 +129,12 @@ public abstract class OverloadKit : RaftTestKit
         return payloads.Aggregate(TimeSpan.Zero, (sum, payload) => sum + CostOf(payload));
     }
 
-    private TimeSpan CostOf(Command? payload) =>
-        payload is not null && _codec.Decode(payload) is int milliseconds ? TimeSpan.FromMilliseconds(milliseconds) : TimeSpan.Zero;
+    private TimeSpan CostOf(Command? payload) => (payload is null ? null : _codec.Decode(payload)) switch
+    {
+        int milliseconds => TimeSpan.FromMilliseconds(milliseconds),
+        string text => TimeSpan.FromMilliseconds(text.Count(character => character == '#')),
+        _ => TimeSpan.Zero,
+    };
 
     public sealed record Outcome(TimeSpan StartedAt, bool IsQuery)
     {
