@@ -43,6 +43,7 @@ internal sealed class RegionActor : ReceiveActor
     private readonly EntityShares[] _shares;
     private readonly BoundedLog _log = BoundedLog.For(Context);
     private readonly ClientRights _clientRights = ClientRights.Of(Context.System);
+    private readonly ReplyBacklog _backlog = new(Context);
 
     /// <summary>For each sender and entity, the request that is under way, and then those that wait for it.</summary>
     private readonly Dictionary<Lane, Queue<EntityRequest>> _lanes = [];
@@ -119,6 +120,7 @@ internal sealed class RegionActor : ReceiveActor
     private void Running()
     {
         Receive<RequestEnded>(OnEnded);
+        Receive<ActorIdentity>(_backlog.OnProbeAnswered);
         Receive<Drain>(_ => OnDrain());
         Receive<BackupEnded>(ended => _node.Tell(ended));
         Receive<RegionRequest>(OnRegionRequest);
@@ -239,6 +241,12 @@ internal sealed class RegionActor : ReceiveActor
             return;
         }
 
+        if (_backlog.IsFull(Sender))
+        {
+            Reject(RejectionReason.Overloaded, $"{ReplyBacklog.WhyFull}.", correlationId);
+            return;
+        }
+
         EntityRequest request;
         try
         {
@@ -331,7 +339,7 @@ internal sealed class RegionActor : ReceiveActor
     {
         if (!sender.IsNobody() && !sender.Equals(Context.System.DeadLetters))
         {
-            sender.Tell(reply);
+            sender.Tell(reply is Raft.Reply known ? _backlog.Pass(known, sender) : reply);
             return;
         }
 

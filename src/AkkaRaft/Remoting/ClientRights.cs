@@ -36,6 +36,7 @@ internal sealed class ClientRights(AccessLog log, ClientPayloads payloads)
     private const int MiscSerializerId = 16;
     private const int PrimitiveSerializerId = 17;
     private const string IdentifyManifest = "ID";
+    private const string IdentityManifest = "AID";
     private const string HeartbeatManifest = "RWHB";
 
     private static readonly ConditionalWeakTable<ActorSystem, ClientRights> BySystem = [];
@@ -78,6 +79,8 @@ internal sealed class ClientRights(AccessLog log, ClientPayloads payloads)
                 when name == RegionRequest.ActorNameOf("*"):
                 return Delivery.Deliver;
             case (["user", var name, ..], _, _) when IsEntrance(path) && (IsRequest(message) || IsIdentify(message)):
+                return DeliveryTo(name);
+            case (["user", var name], MiscSerializerId, IdentityManifest) when IsAnswerToProbe(message):
                 return DeliveryTo(name);
 
             // A region's node treats each client as a proxy, whatever its envelope says.
@@ -152,6 +155,10 @@ internal sealed class ClientRights(AccessLog log, ClientPayloads payloads)
             payloads.IsForStateMachine(new Command(message.SerializerId, message.Manifest, message.Data.Memory)),
         _ => false,
     };
+
+    /// <summary>Whether an <see cref="ActorIdentity"/> has only a plain id, like those that <see cref="ReplyBacklog"/> asks for.</summary>
+    private static bool IsAnswerToProbe(AkkaProto.Serialized message) =>
+        AkkaProto.IdentifyAnswer.Parser.ParseFrom(message.Data) is { MessageId.SerializerId: PrimitiveSerializerId, Subject: "" };
 
     /// <summary>Whether a message is an <see cref="Identify"/> whose id is absent, a string or a number.</summary>
     private static bool IsIdentify(AkkaProto.Serialized message) =>

@@ -386,6 +386,9 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
             case StatusAnswer answer:
                 _asks.OnStatus(answer);
                 break;
+            case ActorIdentity answer:
+                _asks.Backlog.OnProbeAnswered(answer);
+                break;
             case CheckAsks:
                 _asks.OnCheck();
                 break;

@@ -88,6 +88,8 @@ public sealed class ClientConnectionTests : IAsyncLifetime, IDisposable
             "a bare command",
             new Uri("https://example.org/as-json"),
             new Identify(new Uri("https://example.org/as-json")),
+            new ActorIdentity(new Uri("https://example.org/as-json"), subject: null),
+            new ActorIdentity("with a reference", server.Anchor),
         ];
 
         Array.ForEach(others, message => server.Tell(message));
@@ -97,6 +99,29 @@ public sealed class ClientConnectionTests : IAsyncLifetime, IDisposable
         await Eventually.IsTrueAsync(
             "a line for each",
             () => _systems.Warnings.Count(line => line.Contains("with the certificate CN=app: a client's")) == others.Length);
+    }
+
+    [Theory]
+    [InlineData(TestTls.App)]
+    [InlineData("node2")]
+    public async Task Answers_stop_at_32_MiB_until_the_other_system_has_received_them(string certificate)
+    {
+        var answer = new Raft.Answered(LogIndex.Zero, new Payload(SerializerId: 4, "", new byte[1 << 20]));
+        _node = _systems.Start("node", Io.Loop, "node1");
+        ClientRights.Of(_node).Open(_node.ActorOf(
+            (actor, context) =>
+            {
+                var backlog = new ReplyBacklog(context);
+                actor.Receive<ActorIdentity>((identity, _) => backlog.OnProbeAnswered(identity));
+                actor.Receive<GetStatus>((_, _) =>
+                    context.Sender.Tell(Enumerable.Range(0, 40).Count(_ => backlog.Pass(answer, context.Sender) is Raft.Answered)));
+            },
+            "raft"));
+        var server = _systems.Start("app", Io.Sockets, certificate).ActorSelection($"{Node}/user/raft");
+
+        Assert.Equal(32, await server.Ask<int>(new GetStatus(), Eventually.Patience));
+        Assert.Equal(32, await server.Ask<int>(new GetStatus(), Eventually.Patience));
+        Assert.Empty(_systems.Warnings);
     }
 
     [Fact]

@@ -29,6 +29,8 @@ internal sealed class PendingAsks(
     private long _lastId = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(8)) >>> 3;
     private int _shed;
 
+    public ReplyBacklog Backlog { get; } = new(context);
+
     /// <summary>The requests that wait for room in their windows. Actors cannot be slowed down, so their memory has a limit.</summary>
     private FlowControl<PendingAsk> Queued => field ??= new(settings.Protocol.MaxUncommittedBytes, OnDropped);
 
@@ -56,6 +58,10 @@ internal sealed class PendingAsks(
         if (_pending.Count >= settings.MaxPendingRequests)
         {
             Shed(ask, $"akka-raft.client.max-pending-requests is {settings.MaxPendingRequests}");
+        }
+        else if (ask.Request.Payload is not null && Backlog.IsFull(ask.Asker))
+        {
+            Shed(ask, ReplyBacklog.WhyFull);
         }
         else if (ask.Failure is null && ask.Request.Payload is not null)
         {
@@ -295,7 +301,8 @@ internal sealed class PendingAsks(
     {
         _pending.Remove(ask.Request.Id);
         ask.Ticket?.Release();
-        var outgoing = new OutgoingReply(ask.Request, reply with { CorrelationId = ask.CorrelationId }, ask.Asker, context.Self);
+        var passed = Backlog.Pass(reply with { CorrelationId = ask.CorrelationId }, ask.Asker);
+        var outgoing = new OutgoingReply(ask.Request, passed, ask.Asker, context.Self);
         if (intercept is null)
         {
             outgoing.Deliver();
