@@ -176,7 +176,9 @@ public sealed class RaftClient : IDisposable
             IsFromHandler = HandlerScope.IsActive,
             IsUrgent = HandlerScope.IsActive || user is { IsUrgent: true },
         };
-        var call = user is null ? new Call(request) : new Call(request) { Token = user.Token, IsLogin = user.IsLogin, Flow = user.Flow };
+        var call = user is null
+            ? new Call(request)
+            : new Call(request) { Token = user.Token, IsLogin = user.IsLogin, Flow = user.Flow, Timeout = user.Timeout };
         CallResult? outcome = null;
         try
         {
@@ -307,7 +309,8 @@ public sealed class RaftClient : IDisposable
         using var span = RaftTracing.StartQuery(query);
         try
         {
-            var outcome = await CallAsync(new QueryRequest(payload, consistency), cancellationToken, contactPoint).ConfigureAwait(false);
+            var request = new QueryRequest(payload, consistency) { IsUrgent = query is BackupQuery };
+            var outcome = await CallAsync(request, cancellationToken, contactPoint).ConfigureAwait(false);
             span?.SetTag("raft.log.index", outcome.Index.Value);
             return (outcome.Index, DecodeAnswer<T>(outcome, query));
         }

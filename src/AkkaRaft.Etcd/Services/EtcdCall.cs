@@ -5,6 +5,7 @@ using AkkaRaft.KeyValue.Store;
 using AkkaRaft.Messages;
 using AkkaRaft.Security;
 using Google.Protobuf;
+using Grpc.AspNetCore.Server;
 using Microsoft.AspNetCore.Http;
 
 namespace AkkaRaft.Etcd.Services;
@@ -31,8 +32,17 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, Secret 
 
     public LocalClient Store => Member.Store;
 
-    /// <summary>Under overload, each connection gets an equal share of the writes.</summary>
-    private int Flow => EtcdConnection.Of(Http)!.GetHashCode();
+    public Caller Caller => new(Token, Flow: EtcdConnection.Of(Http)!.GetHashCode(), TimeLeft);
+
+    private TimeSpan TimeLeft
+    {
+        get
+        {
+            // A lock or a campaign must still delete its key after its deadline.
+            var deadline = Ended.CanBeCanceled ? null : Http.Features.Get<IServerCallContextFeature>()?.ServerCallContext.Deadline;
+            return deadline - DateTime.UtcNow is { } left && left < LocalClient.Timeout ? left : LocalClient.Timeout;
+        }
+    }
 
     /// <summary>A response's header. Responses that are not about the store have the revision 0.</summary>
     public ResponseHeader Header(long revision = 0) => Member.Header(revision);
@@ -45,7 +55,7 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, Secret 
             throw EtcdErrors.Of(StoreErrors.TooLarge);
         }
 
-        return Member.Local.Check(command, Token).Error is null ? Store.WriteAsync(command, Token, Flow) : WriteIfAdmittedAsync(command);
+        return Member.Local.Check(command, Token).Error is null ? Store.WriteAsync(command, Caller) : WriteIfAdmittedAsync(command);
     }
 
     /// <summary>Commits a command whose response consists of a header. Throws if the store refuses it.</summary>
@@ -75,7 +85,7 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, Secret 
         var admission = await Store.CheckAsync(command, Token);
         if (admission.Error is not { } error)
         {
-            return await Store.WriteAsync(command, Token, Flow);
+            return await Store.WriteAsync(command, Caller);
         }
 
         LogRefusal(error, admission.Login);

@@ -10,7 +10,7 @@ namespace AkkaRaft.Etcd.Services;
 /// </summary>
 internal static class KeyService
 {
-    public static ValueTask<StoreResponse> RangeAsync(EtcdCall call, RangeRequest range) => call.Store.RangeAsync(range, call.Token);
+    public static ValueTask<StoreResponse> RangeAsync(EtcdCall call, RangeRequest range) => call.Store.RangeAsync(range, call.Caller);
 
     public static RangeResponse ToRangeResponse(EtcdCall call, StoreResponse read)
     {
@@ -21,7 +21,7 @@ internal static class KeyService
 
     public static async Task RangeStreamAsync(EtcdCall call, RangeRequest range, Send<RangeStreamResponse> send)
     {
-        await foreach (var part in call.Store.RangeInPartsAsync(range, call.Token))
+        await foreach (var part in call.Store.RangeInPartsAsync(range, call.Caller))
         {
             call.Ended.ThrowIfCancellationRequested();
             if (part.Header is { } last)
@@ -56,7 +56,7 @@ internal static class KeyService
             throw EtcdErrors.Of(error);
         }
 
-        return RequestRules.IsReadOnly(txn) ? call.Store.ReadTransactionAsync(txn, call.Token) : call.WriteAsync(txn);
+        return RequestRules.IsReadOnly(txn) ? call.Store.ReadTransactionAsync(txn, call.Caller) : call.WriteAsync(txn);
     }
 
     public static TxnResponse ToTxnResponse(EtcdCall call, StoreResponse result)

@@ -28,6 +28,7 @@ internal sealed class LocalClient : IDisposable
     private readonly Lock _gate = new();
     private readonly StoreConnection _connection;
     private readonly ReadBarrier _barrier;
+    private readonly ScanQueue _scans;
     private long _lastWrittenIndex;
 
     /// <summary>Creates a client of the local store. Wait for <see cref="LocalStore.WhenAttached"/> first.</summary>
@@ -49,6 +50,11 @@ internal sealed class LocalClient : IDisposable
         RaftClient = RaftClient.Create(server.System, settings, [Contact]);
         _connection = new StoreConnection(RaftClient);
         _barrier = new ReadBarrier(local, RaftClient, Contact);
+
+        // Even with one core, a long read must not hold up all others.
+        var supervisor = server.System.ActorSelection(server.Supervisor);
+        var report = new ClientMessage { Shed = 1 };
+        _scans = new ScanQueue(Math.Max(2, Environment.ProcessorCount), server.System.Scheduler, () => supervisor.Tell(report));
     }
 
     public LocalStore Local { get; }
@@ -73,10 +79,9 @@ internal sealed class LocalClient : IDisposable
         return Local.Check(request, token);
     }
 
-    /// <summary>Commits a command. Under overload, each <paramref name="flow"/> gets an equal share.</summary>
-    public async ValueTask<StoreResponse> WriteAsync(IMessage command, Secret token, int flow)
+    public async ValueTask<StoreResponse> WriteAsync(IMessage command, Caller caller)
     {
-        var request = new StoreRequest(command, token) { Flow = flow };
+        var request = new StoreRequest(command, caller.Token) { Flow = caller.Flow, Timeout = caller.Timeout };
         var committed = await RaftClient.ProposeAsync<StoreResponse>(request).ConfigureAwait(false);
         lock (_gate)
         {
@@ -91,31 +96,31 @@ internal sealed class LocalClient : IDisposable
         query, token, isSerializable: false, static (store, query) => new StoreResponse(store.Read(query), store.State.Keys.Revision));
 
     /// <summary>Reads a whole range, with all the options of etcd.</summary>
-    public ValueTask<StoreResponse> RangeAsync(RangeRequest range, Secret token)
+    public ValueTask<StoreResponse> RangeAsync(RangeRequest range, Caller caller)
     {
         // Most reads are of one key. They skip the method that can capture, because each async method in between allocates.
         if (range is { RangeEnd.IsEmpty: true, Revision: <= 0 })
         {
-            return ReadLockedAsync(range, token, range.Serializable, static (store, range) => ReadRange(store.State.Keys, range));
+            return ReadLockedAsync(range, caller.Token, range.Serializable, static (store, range) => ReadRange(store.State.Keys, range));
         }
 
-        return ReadKeysAsync(range, token, range.Serializable, ReadRange);
+        return ReadKeysAsync(range, caller, range.Serializable, ReadRange);
     }
 
     /// <summary>
     /// Reads a range in parts, so that no message holds all its values. Only the last part has a header, the count and more.
     /// </summary>
     /// <exception cref="KeyValueRefusedException">The request is invalid, or its revision is not there.</exception>
-    public async IAsyncEnumerable<RangeResponse> RangeInPartsAsync(RangeRequest range, Secret token)
+    public async IAsyncEnumerable<RangeResponse> RangeInPartsAsync(RangeRequest range, Caller caller)
     {
-        using var keys = await ReadLockedAsync(range, token, range.Serializable, static (store, _) => store.State.Keys.Capture())
+        using var keys = await ReadLockedAsync(range, caller.Token, range.Serializable, static (store, _) => store.State.Keys.Capture())
             .ConfigureAwait(false);
         if (RangeReader.Check(keys, range) is { } error)
         {
             throw new KeyValueRefusedException(error);
         }
 
-        var selected = await Task.Run(() => RangeReader.Select(keys, range)).ConfigureAwait(false);
+        var selected = await _scans.RunAsync(caller, range.CalculateSize(), () => RangeReader.Select(keys, range)).ConfigureAwait(false);
         var part = new RangeResponse();
         var sizeBytes = 0;
         foreach (var record in selected.Records)
@@ -139,11 +144,11 @@ internal sealed class LocalClient : IDisposable
     }
 
     /// <summary>Runs a transaction without writes. As in etcd, it is serializable if it has reads and all of them ask for that.</summary>
-    public ValueTask<StoreResponse> ReadTransactionAsync(TxnRequest txn, Secret token)
+    public ValueTask<StoreResponse> ReadTransactionAsync(TxnRequest txn, Caller caller)
     {
         var reads = RequestRules.PartsOf(txn).OfType<RangeRequest>();
         var isSerializable = reads.Any() && reads.All(range => range.Serializable);
-        return ReadKeysAsync(txn, token, isSerializable, static (keys, txn) => new(new Transaction(keys).Run(txn), keys.Revision));
+        return ReadKeysAsync(txn, caller, isSerializable, static (keys, txn) => new(new Transaction(keys).Run(txn), keys.Revision));
     }
 
     /// <summary>Hashes the keys as they were at a revision; 0 means the newest. This needs the role root.</summary>
@@ -259,17 +264,17 @@ internal sealed class LocalClient : IDisposable
 
     /// <summary>Runs a small read under the lock, and any other on a capture.</summary>
     private async ValueTask<StoreResponse> ReadKeysAsync<TRequest>(
-        TRequest request, Secret token, bool isSerializable, Func<VersionedKeys, TRequest, StoreResponse> read)
+        TRequest request, Caller caller, bool isSerializable, Func<VersionedKeys, TRequest, StoreResponse> read)
         where TRequest : IMessage
     {
-        var outcome = await ReadLockedAsync(request, token, isSerializable, ReadOrCapture).ConfigureAwait(false);
+        var outcome = await ReadLockedAsync(request, caller.Token, isSerializable, ReadOrCapture).ConfigureAwait(false);
         if (outcome is StoreResponse response)
         {
             return response;
         }
 
         using var capture = (VersionedKeys)outcome;
-        return await Task.Run(() => read(capture, request)).ConfigureAwait(false);
+        return await _scans.RunAsync(caller, request.CalculateSize(), () => read(capture, request)).ConfigureAwait(false);
 
         object ReadOrCapture(KeyValueStore store, TRequest permitted)
         {
@@ -319,6 +324,12 @@ internal sealed class LocalClient : IDisposable
         }
     }
 }
+
+/// <summary>The user of a <see cref="LocalClient"/> who makes a request.</summary>
+/// <param name="Token">Their token.</param>
+/// <param name="Flow">A hash of their connection. Under overload, each gets an equal share.</param>
+/// <param name="Timeout">How long they still wait.</param>
+internal readonly record struct Caller(Secret Token, int Flow, TimeSpan Timeout);
 
 /// <summary>A hash of the keys and values at some revision, with the store's newest and oldest revisions.</summary>
 internal sealed record KeysHash(uint Hash, long Revision, long CompactedRevision);

@@ -18,6 +18,9 @@ internal sealed record StoreRequest(IMessage Body, Secret Token = default) : IKe
     /// <inheritdoc />
     public int Flow { get; init; }
 
+    /// <inheritdoc />
+    public TimeSpan? Timeout { get; init; }
+
     bool IUserRequest.IsLogin => Body is Login;
 
     /// <summary>Leases and logins expire unless they are renewed in time.</summary>

@@ -16,4 +16,7 @@ internal interface IUserRequest
 
     /// <summary>A hash of the caller, if one client acts for many. Each gets an equal share under overload.</summary>
     int Flow => 0;
+
+    /// <summary>How long that caller waits, or null for the client's timeout.</summary>
+    TimeSpan? Timeout => null;
 }

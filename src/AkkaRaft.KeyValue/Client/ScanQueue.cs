@@ -1,0 +1,85 @@
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Admission;
+
+namespace AkkaRaft.KeyValue.Client;
+
+/// <summary>
+/// Admits the reads that run on a capture of the store, and so bypass the server's queue. Without a limit, a flood of them would fill the
+/// thread pool, which all other calls need too. Thread-safe.
+/// </summary>
+/// <param name="maxRunning">How many reads run at once.</param>
+/// <param name="clock">The actor system's clock.</param>
+/// <param name="onRejected">Counts a rejection.</param>
+internal sealed class ScanQueue(int maxRunning, ITimeProvider clock, Action onRejected)
+{
+    private const long CapacityBytes = 64 << 20;
+
+    private readonly Lock _gate = new();
+    private int _running;
+
+    private RequestQueue<TaskCompletionSource> Queue => field ??= new(CapacityBytes, Deadlines.MaxClientDelay, Reject);
+
+    /// <summary>Runs a read on the thread pool when it is its turn.</summary>
+    /// <exception cref="QueryFailedException">It could not start in time.</exception>
+    public async Task<T> RunAsync<T>(Caller caller, int requestBytes, Func<T> read)
+    {
+        var now = clock.HighResMonotonicClock;
+        var ticket = new Ticket<TaskCompletionSource>(new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously))
+        {
+            Flow = caller.Flow,
+            SizeBytes = requestBytes,
+            ArrivedAt = now,
+            Deadline = Deadlines.AtServer(now, caller.Timeout),
+        };
+        Enqueue(ticket);
+        await ticket.Request.Task.ConfigureAwait(false);
+        try
+        {
+            // A pool thread prefers its own work. It would run one read after the other, and never get to the network.
+            return await Task.Factory.StartNew(read, CancellationToken.None, TaskCreationOptions.PreferFairness, TaskScheduler.Default)
+                .ConfigureAwait(false);
+        }
+        finally
+        {
+            OnEnded(ticket);
+        }
+    }
+
+    private void Enqueue(Ticket<TaskCompletionSource> ticket)
+    {
+        using var scope = _gate.EnterScope();
+        if (!Queue.TryAdd(ticket))
+        {
+            Reject(ticket);
+        }
+
+        StartWaiting();
+    }
+
+    private void OnEnded(Ticket<TaskCompletionSource> ticket)
+    {
+        using var scope = _gate.EnterScope();
+        _running--;
+        ticket.Complete(clock.HighResMonotonicClock);
+        StartWaiting();
+    }
+
+    private void StartWaiting()
+    {
+        var now = clock.HighResMonotonicClock;
+        while (_running < maxRunning && Queue.Next(now) is { } ticket)
+        {
+            _running++;
+            Queue.Start(ticket, now);
+            ticket.Request.SetResult();
+        }
+    }
+
+    private void Reject(Ticket<TaskCompletionSource> ticket)
+    {
+        onRejected();
+        const string why = "this member has too many large reads";
+        ticket.Request.SetException(new QueryFailedException(why, RequestFacts.None, RejectionReason.Overloaded));
+    }
+}
