@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using AkkaRaft.Core;
 using AkkaRaft.Persistence.Store;
 
 namespace AkkaRaft.Persistence.Client;
@@ -12,6 +14,8 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
 
     /// <summary>Two megabytes of parts can then be on their way.</summary>
     public const int MaxUploads = 8;
+
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Limits concurrent uploads of snapshots. Events wait behind their parts, so a burst would stop other actors.</summary>
     public SemaphoreSlim Uploads { get; } = new(MaxUploads);
@@ -51,7 +55,7 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
     public async Task<Proto.Reply> ProposeAsync(Proto.Command command)
     {
         command.IsImport = IsImport;
-        var committed = await Raft.ProposeAsync<Proto.Reply>(command).ConfigureAwait(false);
+        var committed = await RetryOnOverloadAsync(() => Raft.ProposeAsync<Proto.Reply>(command)).ConfigureAwait(false);
         return Checked(committed.Result);
     }
 
@@ -61,7 +65,7 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
     public async Task<Proto.Reply> QueryAsync(Proto.Query query, CancellationToken cancellation)
     {
         query.IsImport = IsImport;
-        return Checked(await Raft.QueryAsync<Proto.Reply>(query, cancellation).ConfigureAwait(false));
+        return Checked(await RetryOnOverloadAsync(() => Raft.QueryAsync<Proto.Reply>(query, cancellation)).ConfigureAwait(false));
     }
 
     public async Task<Proto.Page> ReadAsync(Proto.Read read, CancellationToken cancellation)
@@ -76,6 +80,29 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
         var empty = await ReadAsync(new Proto.Read { PersistenceId = persistenceId }, cancellation).ConfigureAwait(false);
         return empty.End;
     }
+
+    /// <summary>
+    /// Repeats a rejected request. A failure would stop its actors, and their recoveries would add far more load than this does. The last
+    /// attempt starts early enough to end before the default timeout of the journal's circuit breaker.
+    /// </summary>
+    private async Task<T> RetryOnOverloadAsync<T>(Func<Task<T>> send)
+    {
+        var startedAt = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                return await send().ConfigureAwait(false);
+            }
+            catch (RaftRequestException failure) when (IsOverload(failure) && Stopwatch.GetElapsedTime(startedAt) < Settings.Timeout / 5)
+            {
+                await Task.Delay(RetryPause).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private static bool IsOverload(RaftRequestException failure) => failure
+        is ProposalRejectedException { Reason: RejectionReason.Overloaded } or QueryFailedException { Reason: RejectionReason.Overloaded };
 
     private static Proto.Reply Checked(Proto.Reply reply) =>
         reply.Refusal.Length == 0 ? reply : throw new InvalidOperationException($"The store refused the request: {reply.Refusal}.");

@@ -379,7 +379,8 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
             return;
         }
 
-        _shed++;
+        // A silent leader may be dead, and its successor must not report that as overload.
+        _shed += isMoving ? 1 : 0;
         var cause = isMoving ? "the cluster is overloaded. Reduce the load, or try again later" : "the earlier requests have no answer yet";
         Fail(call, new Refusal(RejectionReason.Overloaded, $"it was not sent, because {cause}"));
     }
@@ -442,7 +443,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
                 call.MayBeInLog = true;
                 RetryLater(call);
                 break;
-            case Rejection shed when answer.IsShed && !call.MayBeInLog:
+            case Rejection shed when answer.IsShed && !call.MayBeInLog && !call.Request.IsUrgent:
                 Fail(call, contacts.RefusalOf(shed, answers.Server));
                 break;
             case Rejection rejected:

@@ -26,7 +26,9 @@ internal abstract record ClientRequest
     /// <summary>How long the client still waits, like gRPC's timeout; 0 if it has not said. Clocks differ, so this is a duration.</summary>
     public TimeSpan TimeLeft { get; init; }
 
-    /// <summary>Whether the command must not wait for its client's other commands, as with the renewal of a lease.</summary>
+    /// <summary>
+    /// Whether the request passes its client's other requests, and is retried under overload, as with the renewal of a lease.
+    /// </summary>
     public bool IsUrgent { get; init; }
 
     /// <summary>The end of <see cref="TimeLeft"/> on the receiving server's clock. That server sets the next three too.</summary>
