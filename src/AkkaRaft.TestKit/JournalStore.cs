@@ -46,6 +46,9 @@ public sealed class JournalStore
 
     internal long HighestSequenceNr => _lock.Run(() => _highestSequenceNr);
 
+    /// <inheritdoc cref="_checked" />
+    internal LogIndex Checked => _lock.Run(() => _checked);
+
     /// <summary>Delays all future writes.</summary>
     public void Delay(TimeSpan by) => _lock.Run(() => _delay = by);
 
@@ -70,6 +73,9 @@ public sealed class JournalStore
 
     /// <summary>Rejects the next writes without storing them, like a failing serializer.</summary>
     public void RejectNext(int writes = 1) => _lock.Run(() => _writesToReject = writes);
+
+    internal IReadOnlyList<LogEntry> EntriesAfter(LogIndex index) =>
+        _lock.Run(() => _state.EntriesAfter(LogIndex.Max(index, _state.LastIncludedIndex)).ToList());
 
     /// <summary>Returns each entry up to an index once, and again if it has been overwritten. So a long spec does not slow down.</summary>
     internal IReadOnlyList<LogEntry> TakeUnchecked(LogIndex upTo)

@@ -591,10 +591,11 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
             return;
         }
 
-        var logs = Running().Select(server => new { server.Id, server.Journal.Entries }).ToList();
-        foreach (var (left, right) in logs.Zip(logs.Skip(1)))
+        foreach (var (left, right) in Running().Zip(Running().Skip(1)))
         {
-            ClusterInvariants.CheckLogMatching(left.Id, left.Entries, right.Id, right.Entries);
+            // The entries that both have committed were compared above.
+            var after = LogIndex.Min(left.Journal.Checked, right.Journal.Checked);
+            ClusterInvariants.CheckLogMatching(left.Id, left.Journal.EntriesAfter(after), right.Id, right.Journal.EntriesAfter(after));
         }
     }
 
