@@ -256,6 +256,13 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
                 _repeatsUpTo = entry.Index;
                 CompareIfAsked(batch, entry);
             }
+
+            // A rebuild's replay stays in one piece, because the server already has a later index.
+            if (batch.CommittedAt is not null && i + 1 < batch.Entries.Count && shell.IsBatchOverdue)
+            {
+                _work.AddFirst(Rest(batch, i + 1));
+                break;
+            }
         }
 
         return null;

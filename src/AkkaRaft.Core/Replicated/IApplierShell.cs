@@ -10,6 +10,9 @@ namespace AkkaRaft.Core.Replicated;
 public interface IApplierShell<TAnswer>
     where TAnswer : class
 {
+    /// <summary>Whether a batch has run for so long that its answers and its progress should not wait for the rest.</summary>
+    bool IsBatchOverdue { get; }
+
     /// <summary>An entry is about to be applied. <paramref name="request"/> waits for it on this server, or is null.</summary>
     void BeforeEntry(EntryBatch batch, LogEntry entry, object? request);
 

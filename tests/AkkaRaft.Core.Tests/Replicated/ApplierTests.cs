@@ -19,6 +19,7 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
     private readonly ReplicatedCapture<string> _initial;
     private Applier<string> _applier;
     private AppliedMark _stored;
+    private bool _isSlow;
 
     public ApplierTests()
     {
@@ -30,6 +31,19 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
     bool IStateMachineCode<string>.ApplyIsAtomic => false;
 
     bool IStateMachineCode<string>.NeedsTime => false;
+
+    bool IApplierShell<string>.IsBatchOverdue => _isSlow;
+
+    [Fact]
+    public void A_slow_batch_reports_its_progress_before_its_end()
+    {
+        _isSlow = true;
+
+        Commit(Put("a"), Put("b"), Put("c"));
+
+        Assert.Equal(["1: a", "2: b", "3: c"], _told);
+        Assert.Equal([I(1), I(2), I(3)], _reports.Cast<Applied>().Select(applied => applied.UpTo));
+    }
 
     [Theory]
     [InlineData(true)]

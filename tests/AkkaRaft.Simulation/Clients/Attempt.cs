@@ -99,6 +99,14 @@ internal sealed class Attempt
     /// <summary>The position of a subscriber that reads events.</summary>
     public long? EventsAfter { get; init; }
 
+    /// <summary>How long the state machine works on it. Only a request with a cost passes the admission control.</summary>
+    public long Cost { get; init; }
+
+    public TimeSpan TimeLeft { get; init; }
+
+    /// <summary>How long it has waited for its admission.</summary>
+    public TimeSpan QueueDelay { get; set; }
+
     /// <summary>Takes the answer in place of <see cref="Client"/>.</summary>
     public Action<Answer>? OnAnswer { get; set; }
 

@@ -37,6 +37,9 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
     /// <summary>Whether its state is neither half changed nor being rebuilt.</summary>
     public bool IsReadable => _applier.IsReadable;
 
+    /// <summary>Each server splits its batches at other entries.</summary>
+    bool IApplierShell<StoredAnswer>.IsBatchOverdue => (StateMachine.LastIndex + Index) % 16 == 0;
+
     private DateTime WallClock => Epoch.AddTicks(_world.Now + WallClockError);
 
     private StateMachineProfile Profile => new()
@@ -61,6 +64,7 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
         History.Invariants.AfterApply(this, entry);
         if (request is Attempt attempt)
         {
+            OnEnded(attempt, hasRun: true);
             _world.Network.Answer(Index, attempt, AnswerTo(attempt, entry, outcome));
         }
     }
@@ -100,8 +104,9 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
 
     private void HandToStateMachine(RaftEffect effect)
     {
-        if (effect is Apply)
+        if (effect is Apply apply)
         {
+            OnCommitted(apply);
             EntriesWaitSince ??= LocalTime;
         }
         else if (effect is RestoreSnapshot)
@@ -118,8 +123,11 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
         }
     }
 
-    private void ScheduleStateMachine() =>
-        Schedule(EventKind.StateMachine, (20 * Duration.Microsecond) + _random.Exponential((long)(MeanApplyTime * ApplySlowness)));
+    private void ScheduleStateMachine()
+    {
+        var delay = (20 * Duration.Microsecond) + _random.Exponential((long)(MeanApplyTime * ApplySlowness));
+        Schedule(EventKind.StateMachine, delay + (_forStateMachine.TryPeek(out var next) ? CostOf(next) : 0));
+    }
 
     private void RunStateMachine()
     {
@@ -139,6 +147,11 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
             while (_forStateMachine.TryDequeue(out var effect))
             {
                 Perform(effect);
+                if (_forStateMachine.TryPeek(out var next) && CostOf(next) is > 0 and var cost)
+                {
+                    Schedule(EventKind.StateMachine, cost);
+                    break;
+                }
             }
         }
         catch (InvariantViolationException failure)
@@ -208,6 +221,7 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
             return;
         }
 
+        OnEnded(attempt, hasRun: true);
         History.Invariants.Reads.OnServe(this, attempt, serve);
         var answer = new Answer(StateMachine.Read(attempt.Input!.Key), null, StateMachine.LastIndex) { Page = PageFor(attempt) };
         _world.Network.Answer(Index, attempt, answer);

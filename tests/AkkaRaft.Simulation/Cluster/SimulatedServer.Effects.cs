@@ -88,6 +88,12 @@ internal sealed partial class SimulatedServer
             return;
         }
 
+        if (attempt.Cost > 0 && IsLeader)
+        {
+            Enqueue(new RequestId(request), attempt, read: null);
+            return;
+        }
+
         _batch.Add(new Proposal(new RequestId(request), attempt.Payload!, isForwarded));
         if (BatchTime == 0)
         {
@@ -201,6 +207,9 @@ internal sealed partial class SimulatedServer
             case Send send:
                 Send(send.Message);
                 break;
+            case Serve serve when CostOf(serve) > 0:
+                Enqueue(serve.Request, _requests[serve.Request.Value], serve);
+                break;
             case Apply or ApplySkip or Serve or TakeSnapshot or RestoreSnapshot or RebuildState:
                 HandToStateMachine(effect);
                 break;
@@ -293,6 +302,7 @@ internal sealed partial class SimulatedServer
     {
         if (_requests.Remove(reply.Request.Value, out var attempt))
         {
+            OnEnded(attempt, hasRun: false);
             if (reply.Failure is Rejection)
             {
                 History.Invariants.OnRejected(this, attempt);

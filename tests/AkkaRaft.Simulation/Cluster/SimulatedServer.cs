@@ -206,6 +206,8 @@ internal sealed partial class SimulatedServer
         EffectsUntilCrash = -1;
         _backlog.Clear();
         _requests.Clear();
+        _admitted.Clear();
+        _admission = null;
         _downTimeAfterStop = null;
         _batch.Clear();
         _forStateMachine.Clear();
@@ -347,6 +349,7 @@ internal sealed partial class SimulatedServer
                 else if (Process == ProcessState.Running)
                 {
                     Handle(simulatedEvent);
+                    AdmitWaiting();
                     EndStopIfFinished();
                 }
 

@@ -5,7 +5,7 @@ internal static class ScenarioCatalog
 {
     public static IReadOnlyList<Scenario> All { get; } =
         [
-            .. ElectionScenarios.All, .. ReplicationScenarios.All, .. ClientScenarios.All,
+            .. ElectionScenarios.All, .. ReplicationScenarios.All, .. ClientScenarios.All, .. OverloadScenario.All,
             .. SessionScenarios.All, .. MembershipScenarios.All, .. DecisionScenarios.All, .. FailedCommandScenarios.All,
             .. SnapshotScenarios.All, .. LeadScenarios.All, .. DiskScenarios.All, .. HistoryScenarios.All];
 

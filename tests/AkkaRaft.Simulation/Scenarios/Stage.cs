@@ -14,6 +14,8 @@ internal sealed record Scenario(string Name, Action<Script> Play);
 /// <summary>The seed of a scenario's play, from which its stages are made.</summary>
 internal sealed class Script(ulong seed, Trace? trace)
 {
+    public ulong Seed => seed;
+
     /// <summary>A cluster in the scenario's hands. Its clients ask only what the scenario says, unless they are let loose.</summary>
     public Stage Stage(
         int servers, RaftOptions? options = null, Func<int, RaftOptions>? optionsOf = null, int clients = 4, ulong salt = 0,

@@ -22,6 +22,18 @@ public class ScenarioTests
         }
     }
 
+    [Theory]
+    [Trait("Lane", "nightly-overload")]
+    [InlineData("overload")]
+    [InlineData("overload-with-failover")]
+    public void A_cluster_recovers_from_many_kinds_of_floods(string name)
+    {
+        for (var seed = 1UL; seed <= 300; seed++)
+        {
+            Play(name, seed);
+        }
+    }
+
     [Fact]
     public void Names_are_unique() => Assert.Distinct(ScenarioCatalog.All.Select(scenario => scenario.Name));
 

@@ -28,6 +28,9 @@ namespace AkkaRaft.Server.Applying;
 internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboundedStash, IApplierShell<Answer>
 #pragma warning restore CA1001
 {
+    /// <summary>How long answers wait for the rest of their batch. A batch is longer only if its cost was underestimated.</summary>
+    private static readonly TimeSpan MaxBatchTime = TimeSpan.FromMilliseconds(200);
+
     private readonly ServerDiagnostics _diagnostics;
     private readonly ITimeProvider _clock;
     private readonly LocalServer _server;
@@ -48,6 +51,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     /// <summary>The request of the entry that is being applied, or that has failed.</summary>
     private object? _request;
     private TimeSpan _requestStartedAt;
+    private TimeSpan? _batchStartedAt;
 
     /// <summary>The command that has made a rebuild necessary, if its client waits here, and when it threw.</summary>
     private (ProposeRequest Request, TimeSpan Since)? _rebuildFor;
@@ -101,6 +105,8 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 
     public IStash Stash { get; set; } = null!;
 
+    bool IApplierShell<Answer>.IsBatchOverdue => _clock.HighResMonotonicClock - _batchStartedAt > MaxBatchTime;
+
     public static Props PropsOf(
         IServerHost host, StateMachineFactory stateMachines, ServerDiagnostics diagnostics, ServerAvailability availability,
         OperatorCommands commands) =>
@@ -143,6 +149,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 
     void IApplierShell<Answer>.BeforeEntry(EntryBatch batch, LogEntry entry, object? request)
     {
+        _batchStartedAt ??= _clock.HighResMonotonicClock;
         _request = request;
         if (request is not null)
         {
@@ -183,6 +190,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 
     void IApplierShell<Answer>.AfterBatch(EntryBatch batch)
     {
+        _batchStartedAt = null;
         RaftTracing.End(_span, "failed");
         _span = null;
         if (RaftMetrics.ApplyDuration.Enabled && batch.CommittedAt is { } committedAt)
@@ -266,9 +274,16 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         }
 
         _replies.Term = serve.Term;
+        var flushedAt = _clock.HighResMonotonicClock;
         foreach (var query in serve.Queries)
         {
             var startedAt = _clock.HighResMonotonicClock;
+            if (startedAt - flushedAt > MaxBatchTime)
+            {
+                _replies.Flush();
+                flushedAt = startedAt;
+            }
+
             if (startedAt > query.Deadline)
             {
                 var expired = Rejected(RejectionReason.Overloaded, "the query has expired before it could run");
