@@ -5,7 +5,8 @@ using AkkaRaft.Testing.Linearizability;
 namespace AkkaRaft.Simulation;
 
 /// <summary>Starts requests whether or not earlier ones have ended, and sends them through the shipped queue. It never retries.</summary>
-internal sealed class FloodingClient(World world, int number, long cost)
+/// <remarks>The commands and the queries of a real client have separate windows, so that takes two of these with one number.</remarks>
+internal sealed class FloodingClient(World world, int number, long cost, bool isRead)
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
@@ -17,9 +18,9 @@ internal sealed class FloodingClient(World world, int number, long cost)
 
     private TimeSpan Now => TimeSpan.FromTicks(world.Now);
 
-    public FloodCall Start(bool isRead)
+    public FloodCall Start()
     {
-        var call = new FloodCall(world.Now, isRead);
+        var call = new FloodCall(world.Now);
         _queue.TryAdd(new(call) { Flow = 0, SizeBytes = 100, ArrivedAt = Now, Deadline = Deadlines.InClient(Now, Timeout) });
         SendQueued();
         return call;
@@ -41,7 +42,7 @@ internal sealed class FloodingClient(World world, int number, long cost)
         {
             _queue.Start(ticket, Now);
             _sent.Add(ticket);
-            RegisterInput input = ticket.Request.IsRead ? new ReadRegister("flood") : new WriteRegister("flood", $"{world.NextAttempt}");
+            RegisterInput input = isRead ? new ReadRegister("flood") : new WriteRegister("flood", $"{world.NextAttempt}");
             var timeLeft = Timeout - ticket.Waited;
             var attempt = world.NewAttempt(id => new Attempt(id, number, input) { Cost = cost, TimeLeft = timeLeft, AskedAt = world.Now });
             if (!attempt.IsRead)
@@ -78,7 +79,7 @@ internal sealed class FloodingClient(World world, int number, long cost)
 }
 
 /// <summary>A request of a flood. One that has neither succeeded nor been rejected is indeterminate.</summary>
-internal sealed record FloodCall(long StartedAt, bool IsRead)
+internal sealed record FloodCall(long StartedAt)
 {
     public long? SucceededAt { get; set; }
 
