@@ -14,7 +14,7 @@ internal static class EtcdErrors
 
     public static RpcException Stopped => Of(StatusCode.Unavailable, "server stopped");
 
-    public static RpcException TooManyRequests => Of(StatusCode.ResourceExhausted, "too many requests");
+    public static RpcException TooManyRequests => Of(StoreErrors.TooManyRequests);
 
     public static RpcException Of(StatusCode code, string text) => new(new Status(code, $"etcdserver: {text}"));
 

@@ -18,6 +18,7 @@ internal sealed class LocalClient : IDisposable
 
     // Larger reads run on a capture outside the store's lock, so that they do not delay writes.
     private const int MaxBytesUnderLock = 64 * 1024;
+    private const int MaxKeysUnderLock = 128;
     private const int MaxRevisionsUnderLock = 1000;
 
     // Well below the 4 MiB that gRPC clients accept by default.
@@ -120,7 +121,8 @@ internal sealed class LocalClient : IDisposable
             throw new KeyValueRefusedException(error);
         }
 
-        var selected = await _scans.RunAsync(caller, range.CalculateSize(), () => RangeReader.Select(keys, range)).ConfigureAwait(false);
+        var selected = await _scans.RunAsync(caller, range.CalculateSize(), () => RangeReader.Select(keys, range)).ConfigureAwait(false)
+            ?? throw new KeyValueRefusedException(StoreErrors.TooManyRequests);
         var part = new RangeResponse();
         var sizeBytes = 0;
         foreach (var record in selected.Records)
@@ -250,10 +252,10 @@ internal sealed class LocalClient : IDisposable
         }
 
         var sizeBytes = 0;
-        foreach (var record in keys.In(new(range.Key, range.RangeEnd)))
+        foreach (var (position, record) in keys.In(new(range.Key, range.RangeEnd)).Index())
         {
             sizeBytes += record.Bytes.Length;
-            if (sizeBytes > MaxBytesUnderLock)
+            if (sizeBytes > MaxBytesUnderLock || position == MaxKeysUnderLock)
             {
                 return false;
             }
@@ -274,7 +276,8 @@ internal sealed class LocalClient : IDisposable
         }
 
         using var capture = (VersionedKeys)outcome;
-        return await _scans.RunAsync(caller, request.CalculateSize(), () => read(capture, request)).ConfigureAwait(false);
+        return await _scans.RunAsync(caller, request.CalculateSize(), () => read(capture, request)).ConfigureAwait(false)
+            ?? new StoreResponse(StoreErrors.TooManyRequests, capture.Revision);
 
         object ReadOrCapture(KeyValueStore store, TRequest permitted)
         {

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using AkkaRaft.Core;
 using AkkaRaft.Core.Admission;
 
 namespace AkkaRaft.KeyValue.Client;
@@ -13,27 +12,35 @@ namespace AkkaRaft.KeyValue.Client;
 /// <param name="onRejected">Counts a rejection.</param>
 internal sealed class ScanQueue(int maxRunning, ITimeProvider clock, Action onRejected)
 {
-    private const long CapacityBytes = 64 << 20;
+    private const long CapacityBytes = 256 << 20;
+
+    /// <summary>About the memory that Kestrel and gRPC hold for a call.</summary>
+    private const int CallBytes = 20 << 10;
 
     private readonly Lock _gate = new();
     private int _running;
 
-    private RequestQueue<TaskCompletionSource> Queue => field ??= new(CapacityBytes, Deadlines.MaxClientDelay, Reject);
+    private RequestQueue<TaskCompletionSource<bool>> Queue => field ??= new(CapacityBytes, Deadlines.MaxClientDelay, Reject);
 
-    /// <summary>Runs a read on the thread pool when it is its turn.</summary>
-    /// <exception cref="QueryFailedException">It could not start in time.</exception>
-    public async Task<T> RunAsync<T>(Caller caller, int requestBytes, Func<T> read)
+    /// <summary>Runs a read on the thread pool when it is its turn. Returns null if it cannot start in time.</summary>
+    /// <remarks>An exception would make a rejection cost about as much as a read.</remarks>
+    public async Task<T?> RunAsync<T>(Caller caller, int requestBytes, Func<T> read)
+        where T : class
     {
         var now = clock.HighResMonotonicClock;
-        var ticket = new Ticket<TaskCompletionSource>(new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously))
+        var ticket = new Ticket<TaskCompletionSource<bool>>(new(TaskCreationOptions.RunContinuationsAsynchronously))
         {
             Flow = caller.Flow,
-            SizeBytes = requestBytes,
+            SizeBytes = CallBytes + requestBytes,
             ArrivedAt = now,
             Deadline = Deadlines.AtServer(now, caller.Timeout),
         };
         Enqueue(ticket);
-        await ticket.Request.Task.ConfigureAwait(false);
+        if (!await ticket.Request.Task.ConfigureAwait(false))
+        {
+            return null;
+        }
+
         try
         {
             // A pool thread prefers its own work. It would run one read after the other, and never get to the network.
@@ -46,7 +53,7 @@ internal sealed class ScanQueue(int maxRunning, ITimeProvider clock, Action onRe
         }
     }
 
-    private void Enqueue(Ticket<TaskCompletionSource> ticket)
+    private void Enqueue(Ticket<TaskCompletionSource<bool>> ticket)
     {
         using var scope = _gate.EnterScope();
         if (!Queue.TryAdd(ticket))
@@ -57,7 +64,7 @@ internal sealed class ScanQueue(int maxRunning, ITimeProvider clock, Action onRe
         StartWaiting();
     }
 
-    private void OnEnded(Ticket<TaskCompletionSource> ticket)
+    private void OnEnded(Ticket<TaskCompletionSource<bool>> ticket)
     {
         using var scope = _gate.EnterScope();
         _running--;
@@ -72,14 +79,13 @@ internal sealed class ScanQueue(int maxRunning, ITimeProvider clock, Action onRe
         {
             _running++;
             Queue.Start(ticket, now);
-            ticket.Request.SetResult();
+            ticket.Request.SetResult(true);
         }
     }
 
-    private void Reject(Ticket<TaskCompletionSource> ticket)
+    private void Reject(Ticket<TaskCompletionSource<bool>> ticket)
     {
         onRejected();
-        const string why = "this member has too many large reads";
-        ticket.Request.SetException(new QueryFailedException(why, RequestFacts.None, RejectionReason.Overloaded));
+        ticket.Request.SetResult(false);
     }
 }

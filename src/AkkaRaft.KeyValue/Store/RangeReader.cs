@@ -127,5 +127,5 @@ internal static class RangeReader
     });
 
     /// <summary>The records to return. <c>Count</c> includes those that filters and the limit have left out.</summary>
-    public readonly record struct Selection(List<KeyRecord> Records, long Count, bool More);
+    public sealed record Selection(List<KeyRecord> Records, long Count, bool More);
 }

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using AkkaRaft.Core;
 using AkkaRaft.KeyValue.Client;
 
 namespace AkkaRaft.KeyValue.Tests.Client;
@@ -9,7 +8,7 @@ public sealed class ScanQueueTests : ITimeProvider
 {
     private static readonly Caller Flooder = new(Token: default, Flow: 1, TimeSpan.FromSeconds(5));
 
-    private readonly TaskCompletionSource<int> _first = new();
+    private readonly TaskCompletionSource<string> _first = new();
     private readonly ScanQueue _queue;
     private int _reads;
     private int _rejections;
@@ -32,10 +31,10 @@ public sealed class ScanQueueTests : ITimeProvider
         var flood = Enumerable.Range(0, 100).Select(_ => ReadAsync(Flooder)).ToList();
         var quiet = ReadAsync(Flooder with { Flow = 2 });
 
-        _first.SetResult(0);
+        _first.SetResult("");
 
-        Assert.Equal(2, await quiet);
-        Assert.Equal(101, await flood[^1]);
+        Assert.Equal("2", await quiet);
+        Assert.Equal("101", await flood[^1]);
     }
 
     [Fact]
@@ -45,22 +44,22 @@ public sealed class ScanQueueTests : ITimeProvider
         var patient = ReadAsync(Flooder);
 
         HighResMonotonicClock = TimeSpan.FromSeconds(1);
-        _first.SetResult(0);
+        _first.SetResult("");
 
-        Assert.Equal(RejectionReason.Overloaded, (await Assert.ThrowsAsync<QueryFailedException>(() => late)).Reason);
-        Assert.Equal((1, 1), (await patient, _rejections));
+        Assert.Null(await late);
+        Assert.Equal(("1", 1), (await patient, _rejections));
     }
 
     [Fact]
-    public async Task A_connection_has_at_most_32_MiB_of_reads_waiting()
+    public async Task A_connection_has_at_most_128_MiB_of_reads_waiting()
     {
-        var flood = Enumerable.Range(0, 40).Select(_ => ReadAsync(Flooder, requestBytes: 1 << 20)).ToList();
+        var flood = Enumerable.Range(0, 40).Select(_ => ReadAsync(Flooder, requestBytes: 4 << 20)).ToList();
 
-        _first.SetResult(0);
+        _first.SetResult("");
 
-        Assert.Equal((32, 8), (await flood[31], _rejections));
+        Assert.Equal(("32", 8), (await flood[31], _rejections));
     }
 
-    private Task<int> ReadAsync(Caller caller, int requestBytes = 0) =>
-        _queue.RunAsync(caller, requestBytes, () => Interlocked.Increment(ref _reads));
+    private Task<string?> ReadAsync(Caller caller, int requestBytes = 0) =>
+        _queue.RunAsync(caller, requestBytes, () => $"{Interlocked.Increment(ref _reads)}");
 }
