@@ -28,6 +28,7 @@ internal static class BenchmarkCommands
             PersistenceCommand.Create(),
             RestartCommand.Create(),
             OverloadCommand.Create(),
+            FloodCommand.Create(),
             LoadCommand.Create(),
             ShardingHostCommand.Create(),
             PersistenceHostCommand.Create(),

@@ -30,4 +30,8 @@ internal static class Measures
 
     /// <summary>The size of values.</summary>
     public static Option<int> ValueBytes() => Number("--value-bytes", "How many bytes a value has.", 256, Load.KeySpace.LeastValueBytes);
+
+    /// <summary>An option with several values, separated by spaces.</summary>
+    public static Option<T[]> Many<T>(string name, string description, params T[] defaults) =>
+        new(name) { Description = description, DefaultValueFactory = _ => defaults, AllowMultipleArgumentsPerToken = true };
 }

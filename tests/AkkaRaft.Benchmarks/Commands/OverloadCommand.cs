@@ -19,20 +19,11 @@ internal static class OverloadCommand
     /// <summary>How much work the callers keep under way to measure the capacity.</summary>
     private const int CapacityMilliseconds = 400;
 
-    private static readonly Option<int[]> Costs = Many("--costs", "The milliseconds that a request takes.", 1, 50);
-    private static readonly Option<Kind[]> Kinds = Many("--kinds", "The requests.", Enum.GetValues<Kind>());
-    private static readonly Option<int[]> Clients = Many("--clients", "The numbers of clients.", 1, 50);
-    private static readonly Option<double[]> Loads = Many("--loads", "The multiples of the capacity.", 1.3, 3, 10);
-
-    private static readonly Option<double> Seconds =
-        new("--seconds") { Description = "The length of a flood.", DefaultValueFactory = _ => 20 };
-
-    private enum Kind
-    {
-        Commands,
-        Queries,
-        Mixed,
-    }
+    private static readonly Option<int[]> Costs = Measures.Many("--costs", "The milliseconds that a request takes.", 1, 50);
+    private static readonly Option<RequestMix[]> Kinds = Measures.Many("--kinds", "The requests.", Enum.GetValues<RequestMix>());
+    private static readonly Option<int[]> Clients = Measures.Many("--clients", "The numbers of clients.", 1, 50);
+    private static readonly Option<double[]> Loads = Measures.Many("--loads", "The multiples of the capacity.", 1.3, 3, 10);
+    private static readonly Option<double> Seconds = Measures.Number("--seconds", "The length of a flood.", 20.0, 1);
 
     public static Command Create()
     {
@@ -40,9 +31,6 @@ internal static class OverloadCommand
         command.SetAction(RunAsync);
         return command;
     }
-
-    private static Option<T[]> Many<T>(string name, string description, params T[] defaults) =>
-        new(name) { Description = description, DefaultValueFactory = _ => defaults, AllowMultipleArgumentsPerToken = true };
 
     private static async Task RunAsync(ParseResult parsed, CancellationToken cancellation)
     {
@@ -81,29 +69,30 @@ internal static class OverloadCommand
 
     private static async Task PrintTableAsync(ParseResult parsed, List<RaftClient> clients, string contact, CancellationToken cancellation)
     {
-        Console.WriteLine("| Requests | Cost | Clients | Capacity | Load | Successes | Rejected | Indeterminate | Recovery | Elections |");
+        Console.WriteLine($"| Requests | Cost | Clients | {FloodResult.Header} | Elections |");
         Console.WriteLine("| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |");
         var rows =
             from cost in parsed.GetRequiredValue(Costs)
             from kind in parsed.GetRequiredValue(Kinds)
             from count in parsed.GetRequiredValue(Clients)
             select (cost, kind, count);
+
+        // Only the first row has cold hosts.
+        var rounds = 7;
         foreach (var (cost, kind, count) in rows)
         {
-            var loop = new OpenLoop(number => kind == Kind.Queries || (kind == Kind.Mixed && number % 2 == 0)
-                ? clients[Random.Shared.Next(count)].QueryAsync(new Sleep(cost))
-                : clients[Random.Shared.Next(count)].ProposeAsync(new Sleep(cost)));
-
-            // The first run may still wait for the JIT, and a capacity that is too low would flatter the result.
-            var callers = 1 + (CapacityMilliseconds / Math.Max(cost, 1));
-            var capacity = Math.Max(await loop.MeasureCapacityAsync(callers), await loop.MeasureCapacityAsync(callers));
+            var loop = new OpenLoop(
+                kind,
+                command: () => clients[Random.Shared.Next(count)].ProposeAsync(new Sleep(cost)),
+                query: () => clients[Random.Shared.Next(count)].QueryAsync(new Sleep(cost)));
+            var capacity = await loop.MeasureCapacityAsync(callers: 1 + (CapacityMilliseconds / Math.Max(cost, 1)), rounds);
+            rounds = 2;
             foreach (var load in parsed.GetRequiredValue(Loads))
             {
                 var before = await clients[0].StatusAsync(contact, cancellationToken: cancellation);
                 var flood = await loop.FloodAsync(capacity, load, parsed.GetValue(Seconds), cancellation);
                 var after = await clients[0].StatusAsync(contact, cancellationToken: cancellation);
-                Console.WriteLine($"| {kind} | {cost} ms | {count} | {capacity:0}/s | {load} | {flood.Goodput:0.00} | {flood.Rejected} "
-                    + $"| {flood.Indeterminate} | {flood.RecoverySeconds:0.0} s | {after.Term.Value - before.Term.Value} |");
+                Console.WriteLine($"| {kind} | {cost} ms | {count} | {flood} | {after.Term.Value - before.Term.Value} |");
             }
         }
     }

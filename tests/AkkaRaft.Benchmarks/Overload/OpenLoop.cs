@@ -1,10 +1,17 @@
 using System.Diagnostics;
+using Grpc.Core;
 
 namespace AkkaRaft.Benchmarks.Overload;
 
+internal enum RequestMix
+{
+    Commands,
+    Queries,
+    Mixed,
+}
+
 /// <summary>Starts requests at a fixed rate, whether or not earlier ones have ended.</summary>
-/// <param name="send">Starts the request with a number.</param>
-internal sealed class OpenLoop(Func<int, Task> send)
+internal sealed class OpenLoop(RequestMix mix, Func<Task> command, Func<Task> query)
 {
     private const double CapacitySeconds = 3;
     private const double CalmSeconds = 4;
@@ -15,18 +22,16 @@ internal sealed class OpenLoop(Func<int, Task> send)
     private double Now => _clock.Elapsed.TotalSeconds;
 
     /// <summary>Returns the requests per second of callers who each wait for their answer.</summary>
-    public async Task<double> MeasureCapacityAsync(int callers)
+    /// <remarks>It takes the best round. The first ones wait for the JIT, and a low capacity would flatter the result.</remarks>
+    public async Task<double> MeasureCapacityAsync(int callers, int rounds)
     {
-        var start = Now;
-        var before = _sent;
-        await Task.WhenAll(Enumerable.Range(0, callers).Select(async _ =>
+        var best = 0.0;
+        for (var round = 0; round < rounds; round++)
         {
-            while (Now - start < CapacitySeconds)
-            {
-                await send(Interlocked.Increment(ref _sent));
-            }
-        }));
-        return (_sent - before) / (Now - start);
+            best = Math.Max(best, await RunCallersAsync(callers));
+        }
+
+        return best;
     }
 
     /// <summary>Offers a multiple of the capacity, and then half of the capacity.</summary>
@@ -38,13 +43,35 @@ internal sealed class OpenLoop(Func<int, Task> send)
         var all = await Task.WhenAll(flood.Concat(calm));
 
         // The queues hide a collapse in the first half.
-        var successes = all.Count(each => each.Failure is null && each.EndedAt > fellAt - (seconds / 2) && each.EndedAt <= fellAt);
-        var failed = all.Where(each => each.Failure is not null).ToList();
+        var successes = all.Count(each => each.HasSucceeded && each.EndedAt > fellAt - (seconds / 2) && each.EndedAt <= fellAt);
+        var failed = all.Where(each => !each.HasSucceeded).ToList();
         return new FloodResult(
+            capacity,
+            load,
             Goodput: successes / (seconds / 2) / capacity,
-            Rejected: failed.Count(each => each.Failure == typeof(ProposalRejectedException)),
-            Indeterminate: failed.Count(each => each.Failure == typeof(ProposalIndeterminateException)),
+            Rejected: failed.Count(each => each is { IsQuery: false, IsRejected: true }),
+            Indeterminate: failed.Count(each => each is { IsQuery: false, IsRejected: false }),
             RecoverySeconds: failed.Select(each => each.StartedAt - fellAt).Append(0).Max());
+    }
+
+    private async Task<double> RunCallersAsync(int callers)
+    {
+        var start = Now;
+        var before = _sent;
+        await Task.WhenAll(Enumerable.Range(0, callers).Select(async _ =>
+        {
+            while (Now - start < CapacitySeconds)
+            {
+                await (IsNextQuery() ? query() : command());
+            }
+        }));
+        return (_sent - before) / (Now - start);
+    }
+
+    private bool IsNextQuery()
+    {
+        var number = Interlocked.Increment(ref _sent);
+        return mix == RequestMix.Queries || (mix == RequestMix.Mixed && number % 2 == 0);
     }
 
     private async Task<List<Task<Outcome>>> OfferAsync(double perSecond, double seconds, CancellationToken cancellation)
@@ -67,22 +94,33 @@ internal sealed class OpenLoop(Func<int, Task> send)
     private async Task<Outcome> SendAsync()
     {
         var startedAt = Now;
-        try
+        var isQuery = IsNextQuery();
+        var request = isQuery ? query() : command();
+
+        // Throwing each failure again would take processor time from the nodes.
+        await request.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var isRejected = request.Exception?.InnerException switch
         {
-            await send(Interlocked.Increment(ref _sent));
-            return new Outcome(startedAt, Now, Failure: null);
-        }
-        catch (RaftRequestException failure)
-        {
-            return new Outcome(startedAt, Now, failure.GetType());
-        }
+            ProposalRejectedException or RpcException { StatusCode: StatusCode.ResourceExhausted } => true,
+            null or RaftRequestException or RpcException => false,
+            var other => throw new BenchmarkException($"A request has failed unexpectedly: {other.Message}", other),
+        };
+        return new Outcome(startedAt, Now, isQuery, request.IsCompletedSuccessfully, isRejected);
     }
 
-    private readonly record struct Outcome(double StartedAt, double EndedAt, Type? Failure);
+    private readonly record struct Outcome(double StartedAt, double EndedAt, bool IsQuery, bool HasSucceeded, bool IsRejected);
 }
 
+/// <param name="Capacity">The requests per second without overload.</param>
+/// <param name="Load">The multiple of the capacity that was offered.</param>
 /// <param name="Goodput">The successes per second in the flood's second half, relative to the capacity.</param>
 /// <param name="Rejected">The commands that were rejected.</param>
 /// <param name="Indeterminate">The commands whose outcome is unknown.</param>
 /// <param name="RecoverySeconds">How long after the flood the last failed request started.</param>
-internal sealed record FloodResult(double Goodput, int Rejected, int Indeterminate, double RecoverySeconds);
+internal sealed record FloodResult(double Capacity, double Load, double Goodput, int Rejected, int Indeterminate, double RecoverySeconds)
+{
+    public const string Header = "Capacity | Load | Successes | Rejected | Indeterminate | Recovery";
+
+    public override string ToString() =>
+        $"{Capacity:0}/s | {Load} | {Goodput:0.00} | {Rejected} | {Indeterminate} | {RecoverySeconds:0.0} s";
+}
