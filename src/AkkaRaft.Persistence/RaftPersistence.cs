@@ -39,7 +39,7 @@ public sealed class RaftPersistence : IExtension
         CheckLimits(config.WithFallback(Akka.Persistence.Persistence.DefaultConfig()), settings);
         Client = CreateClient(system, settings);
         Store = new StoreClient(Client, settings);
-        Queries = new StoreClient(CreateClient(system, settings), settings);
+        Queries = new StoreClient(CreateClient(system, settings), settings) { RetriesOnOverload = false };
         Writes = new WriteBatcher(Store);
     }
 

@@ -113,13 +113,22 @@ public sealed class RaftReadJournal
     /// <summary>The one source behind all queries. Each run of it opens a reader of its own.</summary>
     /// <remarks><c>UnfoldAsync</c> wraps a failure, and the application's handlers would not recognize it.</remarks>
     private Source<Proto.Event, NotUsed> Read(Func<Task<PageReader>> open, bool isLive) =>
-        Source.UnfoldAsync((PageReader?)null, reader => NextAsync(reader, open, isLive))
+        Source.Setup((_, _) => Pages(open, isLive))
+            .MapMaterializedValue(_ => NotUsed.Instance)
             .SelectError(failure => failure is AggregateException { InnerException: { } cause } ? cause : failure)
             .SelectMany(page => page);
 
-    /// <summary>Reads one page. It returns even if the page is empty, so that a stream that was canceled stops polling.</summary>
+    /// <summary>Cancels its last query when it ends. Under overload, the queries of abandoned streams would take the capacity.</summary>
+    private Source<IReadOnlyList<Proto.Event>, Task> Pages(Func<Task<PageReader>> open, bool isLive)
+    {
+        var end = new CancellationTokenSource();
+        return Source.UnfoldAsync((PageReader?)null, reader => NextAsync(reader, open, isLive, end.Token))
+            .WatchTermination((_, ended) => ended.ContinueWith(_ => end.Cancel(), TaskScheduler.Default));
+    }
+
+    /// <summary>Reads one page. It is empty if the query has to be repeated.</summary>
     private async Task<Option<(PageReader?, IReadOnlyList<Proto.Event>)>> NextAsync(
-        PageReader? reader, Func<Task<PageReader>> open, bool isLive)
+        PageReader? reader, Func<Task<PageReader>> open, bool isLive, CancellationToken end)
     {
         if (reader is { IsDone: true })
         {
@@ -128,25 +137,25 @@ public sealed class RaftReadJournal
 
         if (reader is { HasCaughtUp: true })
         {
-            await Task.Delay(_refreshInterval).ConfigureAwait(false);
+            await Task.Delay(_refreshInterval, end).ConfigureAwait(false);
         }
 
         IReadOnlyList<Proto.Event> events = [];
         try
         {
             reader ??= await open().ConfigureAwait(false);
-            events = await reader.NextAsync(CancellationToken.None).ConfigureAwait(false);
+            events = await reader.NextAsync(end).ConfigureAwait(false);
         }
         catch (QueryFailedException failure) when (failure.Reason == RejectionReason.Overloaded)
         {
             // A stream has no deadline, so even a current query waits for its turn.
-            await Task.Delay(_refreshInterval).ConfigureAwait(false);
+            await Task.Delay(_refreshInterval, end).ConfigureAwait(false);
         }
         catch (QueryFailedException failure) when (isLive && !failure.IsFinal)
         {
             // The client logs what it is waiting for. The delay is for a leader that is ready, but rejects this query.
-            await _store.Raft.WhenReadyAsync().ConfigureAwait(false);
-            await Task.Delay(_refreshInterval).ConfigureAwait(false);
+            await _store.Raft.WhenReadyAsync(end).ConfigureAwait(false);
+            await Task.Delay(_refreshInterval, end).ConfigureAwait(false);
         }
 
         return (reader, events);

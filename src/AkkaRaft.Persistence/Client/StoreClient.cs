@@ -25,6 +25,9 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
     /// <summary>Whether the requests are those of an import.</summary>
     public bool IsImport { get; init; }
 
+    /// <summary>False for streams. There may be thousands, so they repeat their queries at a slower pace.</summary>
+    public bool RetriesOnOverload { get; init; } = true;
+
     /// <summary>The limit of an atomic write. A command is never larger than an answer, so nodes with equal frames can read it.</summary>
     public int MaxWriteBytes => Math.Min(Settings.MaxCommandBytes - HeaderBytes, StoreLimits.MaxWriteBytes);
 
@@ -94,14 +97,14 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
             {
                 return await send().ConfigureAwait(false);
             }
-            catch (RaftRequestException failure) when (IsOverload(failure) && Stopwatch.GetElapsedTime(startedAt) < Settings.Timeout / 5)
+            catch (RaftRequestException failure) when (MayRetry(failure) && Stopwatch.GetElapsedTime(startedAt) < Settings.Timeout / 5)
             {
                 await Task.Delay(RetryPause).ConfigureAwait(false);
             }
         }
     }
 
-    private static bool IsOverload(RaftRequestException failure) => failure
+    private bool MayRetry(RaftRequestException failure) => RetriesOnOverload && failure
         is ProposalRejectedException { Reason: RejectionReason.Overloaded } or QueryFailedException { Reason: RejectionReason.Overloaded };
 
     private static Proto.Reply Checked(Proto.Reply reply) =>
