@@ -7,8 +7,8 @@ internal static class Deployments
 {
     public static IEnumerable<Fault> All =>
     [
-        new("deploy", Impact.Deployment, OneAtATimeAsync),
-        new("deploy-all", Impact.Deployment, AllAtOnceAsync),
+        new("deploy", Impact.Undisturbed, OneAtATimeAsync),
+        new("deploy-all", Impact.Undisturbed, AllAtOnceAsync),
     ];
 
     private static async Task OneAtATimeAsync(Strike strike)

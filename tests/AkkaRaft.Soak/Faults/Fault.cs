@@ -19,7 +19,7 @@ internal enum Impact
     Procedure,
 
     /// <summary>The same, and no link breaks meanwhile. The guide promises an orderly deployment only that way.</summary>
-    Deployment,
+    Undisturbed,
 }
 
 /// <summary>A kind of fault. When <c>RunAsync</c> returns, it has ended and all nodes have been started.</summary>

@@ -7,7 +7,7 @@ namespace AkkaRaft.Soak.Faults;
 internal sealed class Nemesis
 {
     private static readonly Fault[] AllFaults =
-        [.. ProcessFaults.All, .. DiskFaults.All, .. MemberFaults.All, .. Deployments.All, .. LinkFaults.All];
+        [.. ProcessFaults.All, .. DiskFaults.All, .. MemberFaults.All, .. Deployments.All, .. Floods.All, .. LinkFaults.All];
 
     private readonly Subject _subject;
     private readonly Workload _workload;
@@ -46,7 +46,7 @@ internal sealed class Nemesis
     {
         // If only listed faults of the links are left, they come alone. Otherwise a list of deployments would never let them in.
         var ofNodes = HasListedFaultsLeft && _nodes.HasDealtAll ? null : _nodes.Deal();
-        var isMixed = _random.Next(2) == 0 && ofNodes?.Impact != Impact.Deployment;
+        var isMixed = _random.Next(2) == 0 && ofNodes?.Impact != Impact.Undisturbed;
         return RunAsync(ofNodes, isMixed || ofNodes is null ? _links.Deal() : null);
     }
 
@@ -55,7 +55,7 @@ internal sealed class Nemesis
 
     private async Task RunAsync(Fault? ofNodes, Fault? ofLinks)
     {
-        var needsHealth = ofNodes?.Impact is Impact.Procedure or Impact.Deployment;
+        var needsHealth = ofNodes?.Impact is Impact.Procedure or Impact.Undisturbed;
         if (needsHealth)
         {
             await _subject.AwaitHealthAsync();

@@ -17,6 +17,8 @@ internal sealed class GroupSubject(Cluster cluster) : SingleGroupSubject(cluster
     public override Task FollowAsync(Action<string, Content> onChange, CancellationToken stop) =>
         LedgerClient.FollowAsync(Client, AnyMember, TimeSpan.FromSeconds(3), onChange, stop);
 
+    public override Task<bool> SendCostlyAsync(int number) => Ledger.SendCostlyAsync(number);
+
     public override Task StartTimersAsync() => Ledger.StartTimersAsync();
 
     public override Task AwaitTimersAsync() => Ledger.AwaitTimersAsync();

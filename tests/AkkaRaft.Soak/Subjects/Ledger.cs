@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using AkkaRaft.Soak.Load;
@@ -6,13 +7,16 @@ using AkkaRaft.Soak.Nodes;
 namespace AkkaRaft.Soak.Subjects;
 
 [JsonDerivedType(typeof(Change), "change"), JsonDerivedType(typeof(RiskyChange), "risky"), JsonDerivedType(typeof(LeaveTrace), "trace")]
-[JsonDerivedType(typeof(StartTicking), "start"), JsonDerivedType(typeof(Tick), "tick")]
+[JsonDerivedType(typeof(StartTicking), "start"), JsonDerivedType(typeof(Tick), "tick"), JsonDerivedType(typeof(SlowCommand), "slow")]
 internal abstract record LedgerCommand : IReturns<Content>;
 
 internal record Change(Request Request, string Padding) : LedgerCommand;
 
 /// <summary>A change that can throw. It has its own type, because a leader rejects a type that keeps causing rebuilds.</summary>
 internal sealed record RiskyChange(Request Request, string Padding) : Change(Request, Padding);
+
+/// <summary>It is slow once in each process, like a cache miss. Otherwise each of the many rebuilds would take seconds.</summary>
+internal sealed record SlowCommand(Guid Id) : LedgerCommand;
 
 internal sealed record StartTicking : LedgerCommand;
 
@@ -23,7 +27,10 @@ internal sealed record Tick : LedgerCommand;
 internal sealed record LeaveTrace : LedgerCommand;
 
 [JsonDerivedType(typeof(ReadRegister), "read"), JsonDerivedType(typeof(ReadLastTick), "last-tick")]
+[JsonDerivedType(typeof(SlowQuery), "slow-read")]
 internal abstract record LedgerQuery : IReturns<Content>;
+
+internal sealed record SlowQuery : LedgerQuery;
 
 internal sealed record ReadRegister(string Key) : LedgerQuery;
 
@@ -86,6 +93,8 @@ internal abstract class Ledger<TState>(TState initial, int fixes, bool isEntity)
 
     private static readonly Table<string, Row> Rows = new("registers");
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan SlowTime = TimeSpan.FromMilliseconds(20);
+    private static readonly ConcurrentDictionary<Guid, bool> SeenCommands = new();
 
     /// <summary>The timer's command throws for this long after each success. One that always failed would back off.</summary>
     private static readonly TimeSpan TickFailsFor = TimeSpan.FromSeconds(1);
@@ -100,6 +109,9 @@ internal abstract class Ledger<TState>(TState initial, int fixes, bool isEntity)
                 var before = Get(state, change.Request.Key);
                 var changed = Set(state, change, before);
                 return change.Request.NeedsFixes <= fixes ? (changed, before) : Fail(changed, command);
+            case SlowCommand slow:
+                Thread.Sleep(SeenCommands.TryAdd(slow.Id, true) ? SlowTime : TimeSpan.Zero);
+                return (state, Content.Empty);
             case StartTicking:
                 Timers.StartPeriodicTimer("tick", new Tick(), TickInterval);
                 return (state, Content.Empty);
@@ -112,8 +124,15 @@ internal abstract class Ledger<TState>(TState initial, int fixes, bool isEntity)
         }
     }
 
-    public override object? Query(TState state, LedgerQuery query) =>
-        query is ReadRegister read ? Get(state, read.Key) : state.GetValueOrDefault(state.ContainsKey(Trace) ? Trace : LastTick);
+    public override object? Query(TState state, LedgerQuery query)
+    {
+        if (query is SlowQuery)
+        {
+            Thread.Sleep(SlowTime);
+        }
+
+        return query is ReadRegister read ? Get(state, read.Key) : state.GetValueOrDefault(state.ContainsKey(Trace) ? Trace : LastTick);
+    }
 
     protected abstract TState With(TState state, string key, Content content);
 

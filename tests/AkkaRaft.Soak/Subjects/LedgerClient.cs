@@ -50,6 +50,13 @@ internal sealed class LedgerClient(
         _ => propose(request.Key, new Change(request, Request.Padding)),
     });
 
+    public async Task<bool> SendCostlyAsync(int number)
+    {
+        var entity = $"flooded{number % 7}";
+        var call = number % 2 == 0 ? propose(entity, new SlowCommand(Guid.NewGuid())) : query(entity, new SlowQuery());
+        return await ReplyOfAsync(request: null, call) is { Outcome: Outcome.Answered };
+    }
+
     public async Task StartTimersAsync()
     {
         foreach (var ticker in tickers)

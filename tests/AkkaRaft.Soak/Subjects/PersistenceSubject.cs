@@ -56,6 +56,14 @@ internal sealed class PersistenceSubject(Cluster cluster) : SingleGroupSubject(c
         throw new SoakFailure("The live query has ended.");
     }
 
+    /// <summary>Starts another reader, which gives up if its first page does not come in time.</summary>
+    public override async Task<bool> SendCostlyAsync(int number)
+    {
+        var events = System.ReadJournalFor<RaftReadJournal>(RaftReadJournal.Identifier).EventsByTag(RegisterActor.Tag, Offset.NoOffset());
+        var first = events.TakeWithin(TimeSpan.FromSeconds(5)).RunWith(Sink.FirstOrDefault<EventEnvelope>(), System.Materializer());
+        return await first is not null;
+    }
+
     protected override void Configure(AkkaConfigurationBuilder akka) => akka
         .WithRaftSerializer<Stored>(SerializerId, Serialize, bytes => JsonSerializer.Deserialize<Stored>(bytes)!)
         .WithRaftPersistenceClient(AddContacts);

@@ -40,6 +40,8 @@ internal sealed class RegionSubject(Cluster cluster) : Subject(cluster)
         return StopOnAsync([.. subscribers], stop);
     }
 
+    public override Task<bool> SendCostlyAsync(int number) => Ledger.SendCostlyAsync(number);
+
     public override Task StartTimersAsync() => Ledger.StartTimersAsync();
 
     public override Task AwaitTimersAsync() => Ledger.AwaitTimersAsync();

@@ -18,6 +18,8 @@ namespace AkkaRaft.Soak.Subjects;
 /// <summary>Nodes of <c>akkaraft</c>, with an etcd client that never retries. Each request goes to a random member.</summary>
 internal sealed class StoreSubject(Cluster cluster) : SingleGroupSubject(cluster)
 {
+    private const string FloodPrefix = "flood/";
+
     /// <summary>Shorter than a pause, so that a paused leader gets new requests, which it must not answer from its old state.</summary>
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(2);
 
@@ -78,6 +80,20 @@ internal sealed class StoreSubject(Cluster cluster) : SingleGroupSubject(cluster
         }
     }
 
+    public override async Task<bool> SendCostlyAsync(int number)
+    {
+        var txn = new TxnRequest { Success = { CostlyOperations(number) } };
+        try
+        {
+            await new KV.KVClient(AnyChannel()).TxnAsync(txn, deadline: DateTime.UtcNow + Deadline);
+            return true;
+        }
+        catch (RpcException failure) when (failure.StatusCode == StatusCode.ResourceExhausted || IsOutage(failure))
+        {
+            return false;
+        }
+    }
+
     public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
@@ -126,6 +142,22 @@ internal sealed class StoreSubject(Cluster cluster) : SingleGroupSubject(cluster
             var isFromServer = failure.Status is { DebugException: null, Detail.Length: > 0 };
             return new Reply(Outcome.Indeterminate, Reason: isFromServer ? failure.Status.Detail : $"{failure.StatusCode}");
         }
+    }
+
+    /// <summary>The first requests of a flood write many keys, and the others scan them. Every second one is a command.</summary>
+    private static IEnumerable<RequestOp> CostlyOperations(int number)
+    {
+        const int writers = 40;
+        if (number < writers)
+        {
+            return Enumerable.Range(0, 128).Select(key => Put($"{number}/{key}"));
+        }
+
+        var allKeys = ByteString.CopyFrom(0);
+        var scan = new RequestOp { RequestRange = new() { Key = allKeys, RangeEnd = allKeys, MinModRevision = long.MaxValue } };
+        return Enumerable.Repeat(scan, 15).Append(number % 2 == 0 ? Put("last") : scan);
+
+        static RequestOp Put(string key) => new() { RequestPut = new() { Key = ByteString.CopyFromUtf8(FloodPrefix + key) } };
     }
 
     private static bool WasNotSent(RpcException failure) => failure.Status.DebugException
@@ -185,6 +217,14 @@ internal sealed class StoreSubject(Cluster cluster) : SingleGroupSubject(cluster
 
             foreach (var change in response.Events)
             {
+                // A flood writes many keys in one revision, and none of them is a register.
+                var isOfFlood = change.Kv.Key.ToStringUtf8().StartsWith(FloodPrefix, StringComparison.Ordinal);
+                if (isOfFlood && _nextRevision - change.Kv.ModRevision is 0 or 1)
+                {
+                    _nextRevision = change.Kv.ModRevision + 1;
+                    continue;
+                }
+
                 if (change.Kv.ModRevision != _nextRevision)
                 {
                     throw new SoakFailure($"The watch delivered revision {change.Kv.ModRevision} instead of {_nextRevision}.");

@@ -113,6 +113,9 @@ internal abstract class Subject(Cluster cluster) : IAsyncDisposable
     public Task<string?> OperateAsync(IEnumerable<SoakNode> contacts, params string[] command) => Akkaraft.RunAsync(
         cluster, [.. command, .. Selection, .. cluster.Tls.Options(), .. contacts.SelectMany(node => new[] { "--contact", node.Address })]);
 
+    /// <summary>Sends a request of a flood, which costs the servers much and changes no register. Returns whether it succeeds.</summary>
+    public abstract Task<bool> SendCostlyAsync(int number);
+
     /// <summary>Passes each change to the callback, from the first on.</summary>
     public abstract Task FollowAsync(Action<string, Content> onChange, CancellationToken stop);
 

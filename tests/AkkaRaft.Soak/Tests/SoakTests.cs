@@ -58,6 +58,15 @@ public sealed class SoakTests(ITestOutputHelper output)
     public Task A_region_of_256_groups_ends_up_even_after_each_step() =>
         PassesAsync(new(SubjectKind.Region, Seed: 0) { Groups = 256 }, "deploy grow grow restart-with-one-dead shrink kill-all lose");
 
+    [Theory]
+    [Trait("Lane", "nightly-overload")]
+    [InlineData(SubjectKind.Store)]
+    [InlineData(SubjectKind.Group)]
+    [InlineData(SubjectKind.Region)]
+    [InlineData(SubjectKind.Persistence)]
+    public Task A_flood_loses_nothing_even_with_a_failover(SubjectKind subject) =>
+        PassesAsync(new(subject, Seed: 0), "overload overload-and-kill");
+
     private static SoakOptions Fresh(SubjectKind subject) => new(subject, SoakOptions.FreshSeed()) { Time = Night };
 
     private Task PassesAsync(SoakOptions options, string faults) => PassesAsync(options with { Faults = faults.Split(' ') });
