@@ -150,6 +150,7 @@ internal sealed class Contacts : IServerView
         foreach (var contact in _byPath.Values.Where(contact => contact.Address == address))
         {
             contact.Watch.RecordContact();
+            _associations.NoteAnswer(address);
             contact.HeardAt = now;
             if (contact.IsMember)
             {

@@ -91,8 +91,11 @@ internal sealed class Associations : IExtension
 
     public bool HasAliasOf(Address node) => _established.Keys.Any(other => NodeAddress.IsAlias(node, other));
 
-    /// <summary>The number of connection checks that a node has answered.</summary>
+    /// <summary>The number of connection checks and of messages from clients that a node has answered.</summary>
     public int EchoesOf(Address node) => _echoes.GetValueOrDefault(node);
+
+    /// <summary>Records an answer to any client of this system. On a full link, a check waits for seconds after their requests.</summary>
+    public void NoteAnswer(Address node) => _echoes.AddOrUpdate(node, 1, static (_, echoes) => echoes + 1);
 
     /// <summary>Records a request to a node. Reconnects only if the whole node is silent: other actors share the connection.</summary>
     public void NoteRequest(ContactGapWatch watch, Address node, TimeSpan now)

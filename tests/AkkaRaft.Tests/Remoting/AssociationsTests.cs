@@ -1,9 +1,12 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Akka.Actor;
+using Akka.Actor.Dsl;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote;
+using AkkaRaft.Client;
+using AkkaRaft.Core.Identity;
 using AkkaRaft.Remoting;
 using AkkaRaft.Testing;
 
@@ -144,6 +147,21 @@ public sealed class AssociationsTests : IAsyncLifetime
         }
 
         Assert.Equal(ContactGap.None, watch.Asked(TimeSpan.FromSeconds(2), associations.EchoesOf(There)));
+    }
+
+    /// <summary>Clients that shared a narrow link once closed it every two seconds, because each heard only its own answers.</summary>
+    [Fact]
+    public async Task An_answer_to_any_client_shows_that_the_connection_works()
+    {
+        var settings = RaftClientSettings.From(Raft.ClientConfig);
+        var client = _here.ActorOf(actor => actor.Receive<Address>((node, context) =>
+        {
+            var contacts = new Contacts(context, [$"{node}/user/raft"], nodes: null, settings, new(new HistoryChoice(TimeSpan.Zero)));
+            contacts.RecordContact(node, TimeSpan.Zero);
+            context.Sender.Tell(Associations.Of(_here).EchoesOf(node));
+        }));
+
+        Assert.Equal(1, await client.Ask<int>(There, Patience));
     }
 
     /// <summary>The test reports a connection that has no actors. That is what AkkaRaft would see if Akka renamed them.</summary>
