@@ -88,8 +88,9 @@ public sealed class RequestQueue<T>(long capacityBytes, TimeSpan maxDelay, Actio
 
     private bool IsLate(Ticket<T> ticket, TimeSpan now)
     {
-        // The last latency may be that of a stall or a failover. It must not take away most of a request's time.
-        var reserve = Math.Min(_window.Latency.Ticks, (ticket.Deadline - ticket.ArrivedAt).Ticks / 3);
+        // The last latency may be that of a stall or a failover. Only a standing one may take away most of a request's time.
+        var time = (ticket.Deadline - ticket.ArrivedAt).Ticks;
+        var reserve = Math.Max(Math.Min(_window.Latency.Ticks, time / 3), Math.Min(_window.StandingLatency.Ticks, time * 4 / 5));
         return _limit.IsExceeded(now - ticket.ArrivedAt, now) || (ticket.Deadline - now).Ticks < reserve
             || isCanceled?.Invoke(ticket.Request) == true;
     }

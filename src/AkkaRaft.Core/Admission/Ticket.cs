@@ -34,6 +34,9 @@ public sealed class Ticket<T>(T request)
     /// <summary>What the window had delivered when the request started.</summary>
     internal Delivered DeliveredBefore { get; set; }
 
+    /// <summary>The window's latency when the request started.</summary>
+    internal TimeSpan LatencyBefore { get; set; }
+
     /// <summary>The time that <see cref="Pacer"/> has set aside for the request.</summary>
     internal TimeSpan ExpectedCost { get; set; }
 

@@ -40,6 +40,9 @@ internal sealed class Window<T>
     /// <summary>The last round trip, without the wait in the server's queue.</summary>
     public TimeSpan Latency { get; private set; }
 
+    /// <summary>The lower latency of two round trips in a row. A single stall does not raise it.</summary>
+    public TimeSpan StandingLatency { get; private set; }
+
     /// <summary>When a server last served or dropped a request, or null.</summary>
     public TimeSpan? AnsweredAt { get; private set; }
 
@@ -53,11 +56,13 @@ internal sealed class Window<T>
             _requestLimit = InitialRequests;
             _byteLimit = MaxGrowth * SpareBytes;
             Latency = TimeSpan.Zero;
+            StandingLatency = TimeSpan.Zero;
         }
 
         ticket.Window = this;
         ticket.IsUnderWay = true;
         ticket.DeliveredBefore = _delivered;
+        ticket.LatencyBefore = Latency;
         _requests++;
         _requestBytes += ticket.SizeBytes;
     }
@@ -80,6 +85,7 @@ internal sealed class Window<T>
 
         var roundTrip = now - ticket.ArrivedAt - ticket.Waited;
         Latency = roundTrip > queueDelay ? roundTrip - queueDelay : TimeSpan.Zero;
+        StandingLatency = Latency < ticket.LatencyBefore ? Latency : ticket.LatencyBefore;
 
         var recent = _delivered.Since(ticket.DeliveredBefore);
         _bytesPerAnswer = recent.AnswerBytes / recent.Requests;

@@ -50,6 +50,9 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
     /// <summary>The call's place in <see cref="Queue"/>. It keeps its room between attempts, so a retry adds no load.</summary>
     public Ticket<Call>? Ticket { get; set; }
 
+    /// <summary>Whether the call has timed out, but keeps its room because its bytes may still be on their way.</summary>
+    public bool IsLate { get; set; }
+
     public long Id { get; set; }
 
     public TimeSpan AskedAt { get; set; }
@@ -141,7 +144,11 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
     private void End()
     {
         LeaveSession();
-        Ticket?.Release();
+        if (!IsLate)
+        {
+            Ticket?.Release();
+        }
+
         Ended?.Invoke();
         Ended = null;
     }

@@ -326,7 +326,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private void OnConnectionEnded(Address node)
     {
         // Answers were lost with the connection. With a client's certificate, so is the address for the answers of waiting queries.
-        _calls.Abandon(call => call.IsRepeatable && call.Server == node);
+        _calls.Abandon(call => (call.IsRepeatable || call.IsLate) && call.Server == node);
         if (Leader.Path is not { } path || _contacts.AddressOf(path) != node)
         {
             return;

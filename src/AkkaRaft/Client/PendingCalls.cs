@@ -19,6 +19,9 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     /// <summary>This many ids, and their answers, fit into the smallest frame.</summary>
     private const int MaxOverduePerMessage = 1024;
 
+    /// <summary>Requests of this size can fill a link for longer than their timeout.</summary>
+    private const int LargeBytes = 8 << 10;
+
     /// <summary>How long a call goes unanswered before the client asks whether its server has it. That costs a few bytes.</summary>
     private static readonly TimeSpan OverdueAfter = TimeSpan.FromMilliseconds(500);
 
@@ -196,6 +199,12 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         }
 
         FlowControl<Call>.OnAnswer(call.Queue, call.Ticket, answer, now);
+        if (call.IsLate)
+        {
+            call.Ticket!.Release();
+            return;
+        }
+
         switch (answer)
         {
             case ResultAnswer { Index.Value: 0, Result: { } refusal } when call.Request is ProposeRequest:
@@ -287,7 +296,11 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         foreach (var call in Sent.Values.Where(isLost))
         {
             Sent.Remove(call.Id);
-            if (call.IsRepeatable)
+            if (call.IsLate)
+            {
+                call.Ticket!.Release();
+            }
+            else if (call.IsRepeatable)
             {
                 call.MayBeInLog = call.IsCommand;
                 Waiting.Add(call);
@@ -302,11 +315,22 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     public void Expire(TimeSpan now)
     {
         Queued.DropLate(now);
+        Abandon(call => call.IsLate && call.Deadline <= now);
 
         // A canceled query that waits at a server could keep its place for minutes.
         foreach (var call in Sent.Values.Where(call => call.Deadline <= now || call is { WaitsAtServer: true, IsCanceled: true }))
         {
-            Sent.Remove(call.Id);
+            // If the next large command took this one's room, the link's backlog would grow, and all commands would time out.
+            if (call is { InSession: not null, Ticket.SizeBytes: >= LargeBytes })
+            {
+                call.IsLate = true;
+                call.Deadline += 2 * settings.Timeout;
+            }
+            else
+            {
+                Sent.Remove(call.Id);
+            }
+
             var asked = call.Attempt.SentTo ?? contacts.Leader.Id?.Value ?? "the leader";
             var silence = call.Request is ServerRequest ? "does not answer" : "did not answer in time";
             var before = call.Refusal is { } refusal ? $". An earlier attempt was rejected: {refusal.Text}" : "";
@@ -356,7 +380,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     {
         var first = call.Request is ServerRequest ? settings.ProbeInterval : OverdueAfter;
         var doublings = call.Payload is null ? call.Attempt.Count : call.Losses;
-        return call.IsRepeatable && !call.WaitsAtServer
+        return (call.IsRepeatable || call.IsLate) && !call.WaitsAtServer
             && now - (call.CheckedAt ?? call.Attempt.SentAt) >= first * (1 << Math.Min(doublings, MaxDoublings));
     }
 

@@ -34,8 +34,7 @@ public sealed class ResendTests : OverloadKit
     {
         await AwaitLeader();
         var client = CreateClient();
-        Intercept = delivery => delivery.Message is ClientMessage message && delivery.Receiver.Path.Name == "server"
-            && Carry(delivery, message.Requests.Sum(request => request.SizeBytes()) + (8 * message.Overdue.Count));
+        Intercept = CarryRequests;
 
         await Await(Task.WhenAll(Enumerable.Range(0, 64).Select(async _ =>
         {
@@ -44,6 +43,21 @@ public sealed class ResendTests : OverloadKit
         })));
 
         Assert.InRange(_linkBytes / (128.0 * ValueBytes), 1, 1.01);
+    }
+
+    [Fact]
+    [Trait("Lane", "ci")]
+    public async Task Many_clients_on_one_narrow_link_do_not_replace_commands_that_are_still_on_their_way()
+    {
+        await AwaitLeader();
+        var clients = Enumerable.Range(0, 50).Select(_ => CreateClient()).ToList();
+        Intercept = CarryRequests;
+
+        var flood = Offer(75, seconds: 30, number => Start(clients[number % clients.Count], new byte[ValueBytes]));
+        await Advance(Seconds(35));
+
+        // The link carries 250 commands in these ten seconds.
+        Assert.InRange(flood.TakeLast(750).Count(each => each.Ending == Ending.Succeeded), 200, 350);
     }
 
     [Fact]
@@ -103,6 +117,10 @@ public sealed class ResendTests : OverloadKit
         var answer = Assert.IsType<FailureAnswer>(Assert.Single(ExpectMsg<Answers>().Items));
         Assert.Equal("the query has expired before it could run", answer.Failure.Detail);
     }
+
+    private bool CarryRequests(SeededDispatcher.Delivery delivery) =>
+        delivery.Message is ClientMessage message && delivery.Receiver.Path.Name == "server"
+        && Carry(delivery, message.Requests.Sum(request => request.SizeBytes()) + (8 * message.Overdue.Count));
 
     private bool Carry(SeededDispatcher.Delivery delivery, int sizeBytes)
     {
