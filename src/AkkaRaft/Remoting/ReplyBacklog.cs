@@ -1,4 +1,3 @@
-using System.Globalization;
 using Akka.Actor;
 using Akka.Remote;
 using AkkaRaft.Core;
@@ -12,12 +11,15 @@ namespace AkkaRaft.Remoting;
 /// </summary>
 internal sealed class ReplyBacklog(IActorContext context)
 {
-    public const int MaxBytes = 32 << 20;
-
-    public const string WhyFull = "32 MiB of earlier replies have not reached the sender's actor system yet."
+    public const string WhyFull = "too many earlier replies have not reached the sender's actor system yet."
         + " Send fewer requests at once, or use a RaftClient or a region's proxy";
 
+    private const int MaxBytes = 32 << 20;
     private const int BytesPerProbe = 1 << 20;
+    private const int MaxProbes = 256;
+
+    /// <summary>A slow link gets only what it can carry in this time, because an <c>Ask</c> usually waits for five seconds.</summary>
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(3);
 
     /// <summary>A probe can be lost with its connection, so it is repeated while the backlog is full.</summary>
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(200);
@@ -63,20 +65,32 @@ internal sealed class ReplyBacklog(IActorContext context)
 
     public void OnProbeAnswered(ActorIdentity answer)
     {
-        if ($"{answer.MessageId}".Split(' ', count: 2) is [var count, var address] && _links.TryGetValue(address, out var link)
-            && long.TryParse(count, CultureInfo.InvariantCulture, out var bytes))
+        if ($"{answer.MessageId}".Split(' ', count: 2) is not [var id, var address] || !_links.TryGetValue(address, out var link)
+            || link.Probes.Find(each => each.Id == id) is not { } probe)
         {
-            link.ConfirmedBytes = Math.Clamp(bytes, link.ConfirmedBytes, link.SentBytes);
+            return;
         }
+
+        link.Probes.RemoveAll(each => each.SentBytes <= probe.SentBytes);
+        link.ConfirmedBytes = probe.SentBytes;
+        link.LimitBytes = Math.Clamp(probe.BacklogBytes * (MaxDelay / (Now - probe.At)), 2 * BytesPerProbe, MaxBytes);
     }
 
     /// <summary>Asks for an actor that does not exist. A client may only send an answer without a reference.</summary>
     private void Probe(Link link, Address address)
     {
+        if (link.Probes.Count == MaxProbes)
+        {
+            link.Probes.RemoveAt(0);
+        }
+
+        // The id cannot be guessed, so only a system that has read the replies can answer.
+        var id = $"{Guid.NewGuid()}";
+        link.Probes.Add(new SentProbe(id, Now, link.SentBytes, BacklogBytes: link.SentBytes - link.ConfirmedBytes));
         link.ProbedBytes = link.SentBytes;
         link.ProbedAt = Now;
         var nobody = ((ExtendedActorSystem)context.System).Provider.ResolveActorRef($"{address}/system/raft-probe");
-        nobody.Tell(new Identify($"{link.SentBytes} {address}"), context.Self);
+        nobody.Tell(new Identify($"{id} {address}"), context.Self);
     }
 
     private Link? LinkOf(IActorRef actor)
@@ -112,8 +126,14 @@ internal sealed class ReplyBacklog(IActorContext context)
         }
     }
 
+    private sealed record SentProbe(string Id, TimeSpan At, long SentBytes, long BacklogBytes);
+
     private sealed class Link
     {
+        public List<SentProbe> Probes { get; } = [];
+
+        public double LimitBytes { get; set; } = MaxBytes;
+
         public long SentBytes { get; set; }
 
         public long ProbedBytes { get; set; }
@@ -124,6 +144,6 @@ internal sealed class ReplyBacklog(IActorContext context)
 
         public TimeSpan UsedAt { get; set; }
 
-        public bool IsFull => SentBytes - ConfirmedBytes >= MaxBytes;
+        public bool IsFull => SentBytes - ConfirmedBytes >= LimitBytes;
     }
 }

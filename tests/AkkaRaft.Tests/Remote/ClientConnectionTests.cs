@@ -120,7 +120,7 @@ public sealed class ClientConnectionTests : IAsyncLifetime, IDisposable
         var server = _systems.Start("app", Io.Sockets, certificate).ActorSelection($"{Node}/user/raft");
 
         Assert.Equal(32, await server.Ask<int>(new GetStatus(), Eventually.Patience));
-        Assert.Equal(32, await server.Ask<int>(new GetStatus(), Eventually.Patience));
+        Assert.InRange(await server.Ask<int>(new GetStatus(), Eventually.Patience), 2, 32);
         Assert.Empty(_systems.Warnings);
     }
 

@@ -302,6 +302,11 @@ internal sealed class PendingAsks(
         _pending.Remove(ask.Request.Id);
         ask.Ticket?.Release();
         var passed = Backlog.Pass(reply with { CorrelationId = ask.CorrelationId }, ask.Asker);
+        if (reply is Raft.Answered && passed is Raft.QueryFailed)
+        {
+            _shed++;
+        }
+
         var outgoing = new OutgoingReply(ask.Request, passed, ask.Asker, context.Self);
         if (intercept is null)
         {
