@@ -19,6 +19,9 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, Secret 
     // etcd's limit on the size of a request includes the header of its log entry.
     private const int EntryHeaderBytes = 17;
 
+    /// <summary>With less time, even an idle member would drop a request, and report that as overload.</summary>
+    private static readonly TimeSpan MinTimeLeft = TimeSpan.FromMilliseconds(250);
+
     /// <summary>Cancelled when the call ends or the member stops serving. Set only for streams, locks and elections.</summary>
     public CancellationToken Ended { get; init; }
 
@@ -30,9 +33,12 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, Secret 
 
     public required AccessLog Log { get; init; }
 
+    /// <inheritdoc cref="ClientRequest.IsUrgent" />
+    public bool IsUrgent { get; init; }
+
     public LocalClient Store => Member.Store;
 
-    public Caller Caller => new(Token, Flow: EtcdConnection.Of(Http)!.GetHashCode(), TimeLeft);
+    public Caller Caller => new(Token, Flow: EtcdConnection.Of(Http)!.GetHashCode(), TimeLeft, IsUrgent);
 
     private TimeSpan TimeLeft
     {
@@ -40,7 +46,8 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, Secret 
         {
             // A lock or a campaign must still delete its key after its deadline.
             var deadline = Ended.CanBeCanceled ? null : Http.Features.Get<IServerCallContextFeature>()?.ServerCallContext.Deadline;
-            return deadline - DateTime.UtcNow is { } left && left < LocalClient.Timeout ? left : LocalClient.Timeout;
+            var left = deadline - DateTime.UtcNow ?? LocalClient.Timeout;
+            return TimeSpan.FromTicks(Math.Clamp(left.Ticks, MinTimeLeft.Ticks, LocalClient.Timeout.Ticks));
         }
     }
 

@@ -19,6 +19,8 @@ internal static class LockQueue
     /// <summary>How often a waiting caller rereads the queue, which keeps its token alive.</summary>
     private static readonly TimeSpan RereadAfter = TimeSpan.FromMinutes(1);
 
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(250);
+
     /// <summary>Joins the queue, and waits until this contender is the first. A lock has no <paramref name="value"/>.</summary>
     public static async Task<Turn> AcquireAsync(EtcdCall call, ByteString name, long lease, ByteString? value)
     {
@@ -48,7 +50,8 @@ internal static class LockQueue
         }
         catch
         {
-            await LeaveUnlessFirstAsync(call, own);
+            // If overload rejected this, the key would block all others when its turn comes.
+            await LeaveUnlessFirstAsync(call with { IsUrgent = true }, own);
             throw;
         }
     }
@@ -117,6 +120,13 @@ internal static class LockQueue
             // Keep the place in the queue while there is no quorum.
             await call.Store.WhenCaughtUpAsync(call.Ended);
             var read = await KeyService.RangeAsync(call, ownAndPredecessor);
+            if (read.Is(StoreErrors.TooManyRequests))
+            {
+                // This contender may have the lock by now, so an error would leave the lock with a caller who does not know it.
+                await Task.Delay(RetryAfter, call.Ended);
+                continue;
+            }
+
             var newestFirst = read.As<RangeResponse>().Kvs;
             if (newestFirst.FirstOrDefault()?.Key != own.Key)
             {

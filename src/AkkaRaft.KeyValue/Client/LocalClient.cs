@@ -82,7 +82,7 @@ internal sealed class LocalClient : IDisposable
 
     public async ValueTask<StoreResponse> WriteAsync(IMessage command, Caller caller)
     {
-        var request = new StoreRequest(command, caller.Token) { Flow = caller.Flow, Timeout = caller.Timeout };
+        var request = new StoreRequest(command, caller.Token) { Flow = caller.Flow, Timeout = caller.Timeout, IsUrgent = caller.IsUrgent };
         var committed = await RaftClient.ProposeAsync<StoreResponse>(request).ConfigureAwait(false);
         lock (_gate)
         {
@@ -332,7 +332,8 @@ internal sealed class LocalClient : IDisposable
 /// <param name="Token">Their token.</param>
 /// <param name="Flow">A hash of their connection. Under overload, each gets an equal share.</param>
 /// <param name="Timeout">How long they still wait.</param>
-internal readonly record struct Caller(Secret Token, int Flow, TimeSpan Timeout);
+/// <param name="IsUrgent">Whether their write passes the others.</param>
+internal readonly record struct Caller(Secret Token, int Flow, TimeSpan Timeout, bool IsUrgent = false);
 
 /// <summary>A hash of the keys and values at some revision, with the store's newest and oldest revisions.</summary>
 internal sealed record KeysHash(uint Hash, long Revision, long CompactedRevision);

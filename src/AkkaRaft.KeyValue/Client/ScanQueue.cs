@@ -17,8 +17,11 @@ internal sealed class ScanQueue(int maxRunning, ITimeProvider clock, Action onRe
     /// <summary>About the memory that Kestrel and gRPC hold for a call.</summary>
     private const int CallBytes = 20 << 10;
 
+    private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(100);
+
     private readonly Lock _gate = new();
     private int _running;
+    private TimeSpan _sweptAt;
 
     private RequestQueue<TaskCompletionSource<bool>> Queue => field ??= new(CapacityBytes, Deadlines.MaxClientDelay, Reject);
 
@@ -56,6 +59,14 @@ internal sealed class ScanQueue(int maxRunning, ITimeProvider clock, Action onRe
     private void Enqueue(Ticket<TaskCompletionSource<bool>> ticket)
     {
         using var scope = _gate.EnterScope();
+
+        // While long reads take all threads, nothing else would free the captures of the late ones.
+        if (ticket.ArrivedAt - _sweptAt >= SweepInterval)
+        {
+            _sweptAt = ticket.ArrivedAt;
+            Queue.DropLate(_sweptAt);
+        }
+
         if (!Queue.TryAdd(ticket))
         {
             Reject(ticket);
