@@ -38,6 +38,19 @@ public sealed class AdmissionTests
     }
 
     [Fact]
+    public void A_late_request_is_dropped_although_an_earlier_one_of_its_flow_has_time()
+    {
+        var queue = QueueWith(count: 1, sizeBytes: 10);
+        queue.TryAdd(new("hurried") { Flow = 1, SizeBytes = 10, ArrivedAt = At(0), Deadline = At(100) });
+        queue.TryAdd(TicketOf("last", flow: 1));
+
+        queue.DropLate(At(101));
+
+        Assert.Equal(["hurried"], _dropped);
+        Assert.Equal(["flood", "last"], queue.TakeAll());
+    }
+
+    [Fact]
     public void A_new_flow_goes_first()
     {
         var queue = QueueWith(count: 100, sizeBytes: 10);

@@ -39,10 +39,16 @@ internal sealed class DelayLimit(TimeSpan target)
         _startedAt = now;
     }
 
-    public void OnDropped(TimeSpan waited, TimeSpan now)
+    public void OnDropped(TimeSpan waited, bool hasGrown, TimeSpan now)
     {
         // This request came with little time left, so this queue is not the one that is too long.
         if (waited < target)
+        {
+            return;
+        }
+
+        // The queue is draining. At a low rate, one interval could still look like overload by chance.
+        if (_targetAt is null && !hasGrown)
         {
             return;
         }
@@ -58,9 +64,9 @@ internal sealed class DelayLimit(TimeSpan target)
     }
 
     /// <summary>Counts a request that has started, and that the next queue has then dropped.</summary>
-    public void OnShed(TimeSpan waited, TimeSpan now)
+    public void OnShed(TimeSpan waited, bool hasGrown, TimeSpan now)
     {
-        OnDropped(waited, now);
+        OnDropped(waited, hasGrown, now);
         _started--;
     }
 

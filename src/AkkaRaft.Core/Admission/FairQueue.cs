@@ -83,16 +83,24 @@ internal sealed class FairQueue<T>(long capacityBytes)
     /// <summary>Removes the request that <see cref="Peek"/> has returned. Its flow keeps its turn.</summary>
     public void Skip() => RemoveFirst(NextFlow);
 
-    /// <summary>Removes each flow's oldest requests for as long as they match, and returns them.</summary>
-    public List<Ticket<T>> RemoveWhile(Func<Ticket<T>, bool> matches)
+    /// <summary>Removes the matching requests, and returns them. The others keep their order.</summary>
+    public List<Ticket<T>> RemoveAll(Func<Ticket<T>, bool> matches)
     {
         List<Ticket<T>> removed = [];
         foreach (var flow in _flows.Values)
         {
-            while (flow.Tickets.TryPeek(out var ticket) && matches(ticket))
+            // The requests of one flow can have different timeouts, so a late one need not be the first.
+            for (var left = flow.Tickets.Count; left > 0; left--)
             {
-                RemoveFirst(flow);
-                removed.Add(ticket);
+                if (matches(flow.Tickets.Peek()))
+                {
+                    removed.Add(flow.Tickets.Peek());
+                    RemoveFirst(flow);
+                }
+                else
+                {
+                    flow.Tickets.Enqueue(flow.Tickets.Dequeue());
+                }
             }
         }
 

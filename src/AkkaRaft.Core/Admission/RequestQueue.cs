@@ -24,6 +24,7 @@ public sealed class RequestQueue<T>(long capacityBytes, TimeSpan maxDelay, Actio
     private readonly FairQueue<T> _queue = new(capacityBytes);
     private readonly Window<T> _window = new();
     private readonly DelayLimit _limit = new(maxDelay);
+    private long _starts;
 
     /// <summary>The number of waiting requests.</summary>
     public int Count => _queue.Count;
@@ -35,6 +36,7 @@ public sealed class RequestQueue<T>(long capacityBytes, TimeSpan maxDelay, Actio
     public bool TryAdd(Ticket<T> ticket)
     {
         _limit.OnArrived();
+        ticket.StartsBefore = _starts;
         return _queue.TryEnqueue(ticket);
     }
 
@@ -62,6 +64,7 @@ public sealed class RequestQueue<T>(long capacityBytes, TimeSpan maxDelay, Actio
         _queue.Dequeue(charge: (BaseCost + ticket.ExpectedCost).Ticks + (ticket.SizeBytes / BytesPerTick));
         _window.Start(ticket, now);
         _limit.OnStarted(now);
+        _starts++;
     }
 
     /// <summary>Shrinks the window, because the server has dropped a request. Release the ticket when that request ends.</summary>
@@ -71,20 +74,23 @@ public sealed class RequestQueue<T>(long capacityBytes, TimeSpan maxDelay, Actio
     public void OnShed(Ticket<T> ticket, TimeSpan now, TimeSpan queueDelay)
     {
         ticket.Window?.LimitRequests(ticket, now, queueDelay);
-        _limit.OnShed(ticket.Waited, now);
+        _limit.OnShed(ticket.Waited, HasGrownSince(ticket), now);
     }
 
     /// <summary>Drops the late requests of all flows. Call this several times a second while any request waits.</summary>
     public void DropLate(TimeSpan now)
     {
-        foreach (var ticket in _queue.RemoveWhile(ticket => IsLate(ticket, now)))
+        foreach (var ticket in _queue.RemoveAll(ticket => IsLate(ticket, now)))
         {
             Drop(ticket, now);
         }
     }
 
     /// <summary>Removes and returns all waiting requests. Those of one flow are in order.</summary>
-    public IEnumerable<T> TakeAll() => Count == 0 ? [] : _queue.RemoveWhile(_ => true).Select(ticket => ticket.Request);
+    public IEnumerable<T> TakeAll() => Count == 0 ? [] : _queue.RemoveAll(_ => true).Select(ticket => ticket.Request);
+
+    /// <summary>Whether more requests wait now than have started since this one arrived.</summary>
+    private bool HasGrownSince(Ticket<T> ticket) => Count > _starts - ticket.StartsBefore;
 
     private bool IsLate(Ticket<T> ticket, TimeSpan now)
     {
@@ -98,7 +104,7 @@ public sealed class RequestQueue<T>(long capacityBytes, TimeSpan maxDelay, Actio
     private void Drop(Ticket<T> ticket, TimeSpan now)
     {
         ticket.Waited = now - ticket.ArrivedAt;
-        _limit.OnDropped(ticket.Waited, now);
+        _limit.OnDropped(ticket.Waited, HasGrownSince(ticket), now);
         drop(ticket);
     }
 }

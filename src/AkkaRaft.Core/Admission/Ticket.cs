@@ -34,6 +34,9 @@ public sealed class Ticket<T>(T request)
     /// <summary>What the window had delivered when the request started.</summary>
     internal Delivered DeliveredBefore { get; set; }
 
+    /// <summary>How many requests of its queue had started when it arrived.</summary>
+    internal long StartsBefore { get; set; }
+
     /// <summary>The window's latency when the request started.</summary>
     internal TimeSpan LatencyBefore { get; set; }
 

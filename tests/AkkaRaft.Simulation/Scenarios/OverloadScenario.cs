@@ -11,6 +11,7 @@ internal sealed class OverloadScenario
 
     private const long Tick = 50 * Duration.Millisecond;
     private const long Phase = 10 * Duration.Second;
+    private const long Recovery = 2 * Duration.Second;
 
     private readonly Stage _stage;
     private readonly SimulationRandom _random;
@@ -52,14 +53,12 @@ internal sealed class OverloadScenario
         Offer(load: 0.5, Phase);
         Offer(load: 0, FloodingClient.Timeout.Ticks);
 
-        // The goal is 2 s. About one seed in a hundred misses it at the lowest load, where a slow client's queue stays long.
-        var recovery = (load < 3 ? 3 : 2) * Duration.Second;
         var setup = $"with {_clients.Length} windows, at {load} times the capacity and {Duration.Text(_cost)} s for each request";
         var goodput = _calls.Count(call => call.SucceededAt > fellAt - Phase && call.SucceededAt <= fellAt) * (double)_cost / Phase;
         var failed = _calls.FindAll(call => call.SucceededAt is null);
         var lastFailure = failed.Select(call => call.StartedAt - fellAt).Append(0).Max();
         _stage.Check(goodput >= 0.8, $"the successes are {goodput:0.00} of the capacity, {setup}");
-        _stage.Check(lastFailure <= recovery, $"a request fails {Duration.Text(lastFailure)} s after the load has fallen, {setup}");
+        _stage.Check(lastFailure <= Recovery, $"a request fails {Duration.Text(lastFailure)} s after the load has fallen, {setup}");
         if (!killsLeader)
         {
             var unknown = failed.Count(call => !call.IsRejected);
