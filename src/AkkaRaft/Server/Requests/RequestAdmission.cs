@@ -176,7 +176,11 @@ internal sealed class RequestAdmission
         _pending.Refuse(ticket.Request, Denial.Shed($"the request has waited in its queue for {ticket.Waited.TotalMilliseconds:0} ms"));
     }
 
-    private readonly record struct RequestKey(IActorRef Client, long Id);
+    private readonly record struct RequestKey(IActorRef Client, long Id)
+    {
+        /// <summary>Akka hashes an actor's whole address each time, and each request needs this hash three times.</summary>
+        public override int GetHashCode() => HashCode.Combine(Client.Path.Uid, Id);
+    }
 
     private readonly record struct CommittedCommand(ClientRequest Request, LogIndex Index);
 }
