@@ -43,12 +43,13 @@ internal sealed class ReplyBacklog(IActorContext context)
             return reply;
         }
 
-        if (link.SentBytes - link.ProbedBytes >= BytesPerProbe || (link.IsFull && Now - link.ProbedAt >= ProbeInterval))
+        var isFull = link.IsFull;
+        if (link.SentBytes - link.ProbedBytes >= BytesPerProbe || (isFull && Now - link.ProbedAt >= ProbeInterval))
         {
             Probe(link, receiver.Path.Address);
         }
 
-        if (link.IsFull && reply is Raft.Answered)
+        if (isFull && reply is Raft.Answered)
         {
             var failure = new Raft.QueryFailed(RejectionReason.Overloaded, $"The query failed: {WhyFull}.", RequestFacts.None);
             return failure with { CorrelationId = reply.CorrelationId };
@@ -144,6 +145,7 @@ internal sealed class ReplyBacklog(IActorContext context)
 
         public TimeSpan UsedAt { get; set; }
 
-        public bool IsFull => SentBytes - ConfirmedBytes >= LimitBytes;
+        /// <summary>Counts only the bytes before the last probe. Later ones stay unconfirmed even on an idle link.</summary>
+        public bool IsFull => ProbedBytes - ConfirmedBytes >= LimitBytes;
     }
 }

@@ -102,11 +102,12 @@ public sealed class ClientConnectionTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
-    [InlineData(TestTls.App)]
-    [InlineData("node2")]
-    public async Task Answers_stop_at_32_MiB_until_the_other_system_has_received_them(string certificate)
+    [InlineData(TestTls.App, 1, 33)]
+    [InlineData("node2", 1, 33)]
+    [InlineData("node2", 32, 2)]
+    public async Task Answers_stop_only_while_probes_for_32_MiB_are_unanswered(string certificate, int mebibytes, int passed)
     {
-        var answer = new Raft.Answered(LogIndex.Zero, new Payload(SerializerId: 4, "", new byte[1 << 20]));
+        var answer = new Raft.Answered(LogIndex.Zero, new Payload(SerializerId: 4, "", new byte[mebibytes << 20]));
         _node = _systems.Start("node", Io.Loop, "node1");
         ClientRights.Of(_node).Open(_node.ActorOf(
             (actor, context) =>
@@ -119,8 +120,8 @@ public sealed class ClientConnectionTests : IAsyncLifetime, IDisposable
             "raft"));
         var server = _systems.Start("app", Io.Sockets, certificate).ActorSelection($"{Node}/user/raft");
 
-        Assert.Equal(32, await server.Ask<int>(new GetStatus(), Eventually.Patience));
-        Assert.InRange(await server.Ask<int>(new GetStatus(), Eventually.Patience), 2, 32);
+        Assert.Equal(passed, await server.Ask<int>(new GetStatus(), Eventually.Patience));
+        Assert.InRange(await server.Ask<int>(new GetStatus(), Eventually.Patience), 2, passed);
         Assert.Empty(_systems.Warnings);
     }
 
