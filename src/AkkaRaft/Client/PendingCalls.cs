@@ -404,7 +404,11 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         }
 
         // A silent leader may be dead, and its successor must not report that as overload.
-        _shed += isMoving ? 1 : 0;
+        if (isMoving)
+        {
+            _shed++;
+        }
+
         var cause = isMoving ? "the cluster is overloaded. Reduce the load, or try again later" : "the earlier requests have no answer yet";
         Fail(call, new Refusal(RejectionReason.Overloaded, $"it was not sent, because {cause}"));
     }
