@@ -17,7 +17,7 @@ public sealed record RaftOptions
     public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
-    /// How long a leader waits for new entries before it sends the commit index in a separate message. Zero sends it immediately, which
+    /// How long a leader waits for new entries before it tells followers what it has applied. Zero tells them immediately, which
     /// doubles the messages for an isolated write. From <see cref="HeartbeatInterval"/> on, it is left to the next heartbeat.
     /// </summary>
     public TimeSpan CommitNoticeDelay { get; init; } = TimeSpan.FromMilliseconds(10);
@@ -143,6 +143,9 @@ public sealed record RaftOptions
     /// </summary>
     [Experimental("RAFT100")]
     public long SuccessionSeed { get; init; }
+
+    /// <summary>After this long, a state machine that has not finished an entry is taken to hang.</summary>
+    internal TimeSpan HangTimeout => 10 * MaxApplyDelay;
 
     internal void Check()
     {

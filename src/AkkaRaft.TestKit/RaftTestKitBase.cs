@@ -307,6 +307,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     }
 
     /// <summary>Blocks a server's state machine at its next command, until <see cref="ReleaseStateMachine"/>.</summary>
+    /// <remarks>Followers apply only what a leader has applied. So they wait for a blocked leader until it hands over.</remarks>
     protected void HoldStateMachine(ServerId server) => Time.BetweenMessages(_servers[server].HoldStateMachine);
 
     /// <summary>Ends <see cref="HoldStateMachine"/>.</summary>

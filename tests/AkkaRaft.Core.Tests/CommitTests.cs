@@ -59,7 +59,7 @@ public class CommitTests
         scene.Propose(7, 8);
         scene.DiskCatchesUp();
 
-        scene.Accept(S2, 3).ShouldBe("apply [2/2 3/2] #7 #8", "to s2: append [] behind 3/2, commit 3, term 2");
+        scene.Accept(S2, 3).ShouldBe("apply [2/2 3/2] #7 #8");
     }
 
     [Fact]
@@ -87,7 +87,8 @@ public class CommitTests
         var scene = Scene.SettledLeader(members: 3, term: 2);
         Assert.Equal((I(1), I(0)), (scene.Server.CommitIndex, scene.Server.LastApplied));
 
-        scene.Step(new Applied(scene.Now, I(1))).ShouldBe();
+        scene.Step(new Applied(scene.Now, I(1))).ShouldBe(
+            "to s2: append [] behind 1/2, commit 1, term 2", "to s3: append [] behind 1/2, commit 1, term 2");
         scene.Step(new Applied(scene.Now, I(0))).ShouldBe();
 
         Assert.Equal(I(1), scene.Server.LastApplied);

@@ -12,6 +12,25 @@ public class FitnessTests
 {
     private static readonly RaftOptions Impatient = Settings with { MaxApplyDelay = TimeSpan.FromMilliseconds(400) };
 
+    /// <summary>The leader needs 200 ms for each of 20 committed entries, so the follower never has a backlog.</summary>
+    [Theory]
+    [InlineData(50, Fitness.Fit)]
+    [InlineData(150, Fitness.Strained)]
+    public void A_follower_that_waits_for_a_slow_leader_is_fit_only_if_it_is_twice_as_fast(int milliseconds, Fitness expected)
+    {
+        var scene = Scene.Follower(log: [.. Enumerable.Repeat(1L, 20)]);
+        var heartbeat = scene.Append(S2, 20, 1, [], commit: 20);
+        for (var applied = 1; applied <= 15; applied++)
+        {
+            scene.Receive(heartbeat with { LeaderApplied = I(applied) });
+            scene.Pass(milliseconds);
+            scene.Step(new Applied(scene.Now, I(applied)));
+            scene.Pass(200 - milliseconds);
+        }
+
+        Assert.Equal(expected, scene.Receive(heartbeat).Sent<AppendEntriesReply>().Single().Fitness);
+    }
+
     [Fact]
     public void A_leader_whose_entries_wait_hands_over_to_the_follower_that_is_fit()
     {

@@ -44,12 +44,13 @@ public class LeaseTests
 
     /// <summary>A follower serves the read when it has applied what it must see, and once waited for that longer than for the answer.</summary>
     [Fact]
-    public void A_follower_that_asks_for_the_read_index_learns_at_once_that_it_is_committed()
+    public void A_follower_that_asks_for_the_read_index_learns_at_once_that_it_is_applied()
     {
         var scene = LeaderWithLease(Leases with { CommitNoticeDelay = TimeSpan.FromMilliseconds(10) });
         scene.Propose(1);
         scene.DiskCatchesUp();
         scene.Accept(S3, 2);
+        scene.Apply();
 
         scene.Receive(new ReadIndexRequest(S3, S1, T(2), 8)).ShouldBe(
             "to s3: append [] behind 2/2, commit 2, term 2", "to s3: read index 2, term 2");

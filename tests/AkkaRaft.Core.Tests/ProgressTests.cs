@@ -108,15 +108,16 @@ public class ProgressTests
     }
 
     [Fact]
-    public void It_remembers_the_commit_index_that_the_follower_could_use()
+    public void Its_reads_wait_until_it_may_apply_their_read_index()
     {
         var peer = Replicating(match: 10);
+        peer.ReadIndex = I(10);
 
-        peer.Sent(2, bytes: 10, I(50));
-        Assert.Equal(I(12), peer.SentCommit);
+        peer.Sent(2, bytes: 10, leaderApplied: I(9));
+        Assert.True(peer.HasWaitingReads);
 
-        peer.Sent(0, bytes: 10, I(5));
-        Assert.Equal(I(12), peer.SentCommit);
+        peer.Sent(0, bytes: 0, leaderApplied: I(10));
+        Assert.False(peer.HasWaitingReads);
     }
 
     private static Progress Fresh(long nextIndex) => new(S2, 0, I(nextIndex), FirstSequence, TimeSpan.Zero);

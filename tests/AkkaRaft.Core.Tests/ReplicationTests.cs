@@ -240,13 +240,14 @@ public class ReplicationTests
     }
 
     [Fact]
-    public void Followers_learn_a_new_commit_index_at_once_when_nothing_is_in_flight()
+    public void Followers_learn_what_is_applied_at_once_when_nothing_is_in_flight()
     {
         var scene = Scene.SettledLeader(members: 3, term: 2);
         scene.Propose(1);
         scene.DiskCatchesUp();
 
-        scene.Accept(S2, 2).ShouldBe("apply [2/2] #1", "to s2: append [] behind 2/2, commit 2, term 2");
+        scene.Accept(S2, 2).ShouldBe("apply [2/2] #1");
+        scene.Apply().ShouldBe("to s2: append [] behind 2/2, commit 2, term 2");
         scene.Accept(S3, 2).ShouldBe("to s3: append [] behind 2/2, commit 2, term 2");
         scene.Accept(S2, 2).ShouldBe();
     }
@@ -259,7 +260,8 @@ public class ReplicationTests
         scene.Propose(1);
         scene.DiskCatchesUp();
 
-        scene.Accept(S2, 2).ShouldBe("apply [2/2] #1", "timer CommitNotice");
+        scene.Accept(S2, 2).ShouldBe("apply [2/2] #1");
+        scene.Apply().ShouldBe("timer CommitNotice");
         scene.Accept(S3, 2).ShouldBe();
         scene.CommitNoticeTimeout().ShouldBe(
             "to s2: append [] behind 2/2, commit 2, term 2", "to s3: append [] behind 2/2, commit 2, term 2");
@@ -275,12 +277,14 @@ public class ReplicationTests
         scene.DiskCatchesUp();
         scene.Accept(S2, 2);
         scene.Accept(S3, 2);
+        scene.Apply();
 
         scene.Propose(2).ShouldBe(
             "write 4: entries [3/2]", "to s2: append [3/2] behind 2/2, commit 2, term 2", "to s3: append [3/2] behind 2/2, commit 2, term 2");
         scene.CommitNoticeTimeout().ShouldBe();
         scene.DiskCatchesUp();
-        scene.Accept(S2, 3).ShouldBe("apply [3/2] #2", "timer CommitNotice");
+        scene.Accept(S2, 3).ShouldBe("apply [3/2] #2");
+        scene.Apply().ShouldBe("timer CommitNotice");
     }
 
     [Fact]

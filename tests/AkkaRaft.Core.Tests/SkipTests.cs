@@ -67,17 +67,18 @@ public class SkipTests
     }
 
     [Fact]
-    public void A_member_that_catches_up_learns_that_the_entry_is_committed_only_with_the_decision()
+    public void A_member_that_catches_up_may_pass_the_entry_only_with_the_decision()
     {
         var scene = Scene.Leader(options: Settings with { MaxBatchEntries = 1 });
         scene.Propose(1);
         Commit(scene);
         Propose(scene, Skip);
         Commit(scene);
+        scene.Apply();
 
         var sent = scene.Accept(S3, 1).Sent<AppendEntries>().Where(append => append.To == S3);
 
-        Assert.Equal([(I(2), I(1)), (I(3), I(3))], sent.Select(append => (append.Entries[^1].Index, append.LeaderCommit)));
+        Assert.Equal([(I(2), I(1)), (I(3), I(3))], sent.Select(append => (append.Entries[^1].Index, append.LeaderApplied)));
     }
 
     [Fact]

@@ -8,7 +8,7 @@ namespace AkkaRaft.Core.Tests;
 /// <summary>How much of the log stays in memory ahead of the last snapshot, while the journal reaches back to the one before.</summary>
 public class SnapshotCatchUpTests
 {
-    private static readonly RaftOptions EachThreeEntries = Settings with { SnapshotEntries = 3, SnapshotCatchUpEntries = 1 };
+    private static readonly RaftOptions EachThreeEntries = WithoutNotices with { SnapshotEntries = 3, SnapshotCatchUpEntries = 1 };
 
     [Fact]
     public void After_the_first_snapshot_memory_releases_entries_that_the_journal_keeps()

@@ -9,7 +9,7 @@ namespace AkkaRaft.Core.Tests;
 /// <summary>When a snapshot is taken, and what may go once it is on disk (section 7; dissertation, section 5.1).</summary>
 public class SnapshotTests
 {
-    private static readonly RaftOptions EachThreeEntries = Settings with { SnapshotEntries = 3 };
+    private static readonly RaftOptions EachThreeEntries = WithoutNotices with { SnapshotEntries = 3 };
 
     /// <summary>Once its snapshot said that there were no members: seed 300385 of the simulation.</summary>
     [Fact]
@@ -38,7 +38,7 @@ public class SnapshotTests
     [Fact]
     public void Or_when_enough_bytes_were()
     {
-        var scene = Scene.ReadyLeader(options: Settings with { SnapshotBytes = 150 });
+        var scene = Scene.ReadyLeader(options: WithoutNotices with { SnapshotBytes = 150 });
         Commit(scene, 1).ShouldBe();
         Commit(scene, 2).ShouldBe();
 
@@ -48,7 +48,7 @@ public class SnapshotTests
     [Fact]
     public void None_is_taken_unless_it_is_wanted()
     {
-        var scene = Scene.ReadyLeader();
+        var scene = Scene.ReadyLeader(options: WithoutNotices);
         for (var request = 1; request < 20; request++)
         {
             Commit(scene, request).ShouldBe();
@@ -58,7 +58,7 @@ public class SnapshotTests
     [Fact]
     public void One_that_somebody_wants_is_taken_though_none_is_due_and_only_once_and_of_something_new()
     {
-        var scene = Scene.ReadyLeader();
+        var scene = Scene.ReadyLeader(options: WithoutNotices);
         Commit(scene, 1).ShouldBe();
 
         var asked = Assert.Single(scene.Step(new SnapshotWanted(scene.Now)).OfType<TakeSnapshot>());

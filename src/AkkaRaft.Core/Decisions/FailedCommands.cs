@@ -1,35 +1,32 @@
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Leader;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Replicated;
 
 namespace AkkaRaft.Core.Decisions;
 
 /// <summary>
-/// A leader's part in the agreement about a command that threw. It appends the decision once <see cref="FailedCommandRule"/> allows it,
-/// and records it if a decision turns out to be wrong.
+/// A leader's decision about a committed command at which its state machine has thrown. The Raft paper assumes that applying never fails.
 /// </summary>
+/// <remarks>
+/// Only leaders try a command whose outcome is unknown, and they answer at once. So the command can be skipped if no former leader has
+/// applied it, which each of them knows from its <see cref="AppliedMark"/>. A command of the current term has no former leaders.
+/// </remarks>
 internal sealed class FailedCommands(ServerState state, ProgressTracker followers, IOwnEntries log)
 {
-    /// <summary>How long the leader waits for a member that has the entry, but has neither applied it nor failed.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(250);
-
-    /// <summary>Members that have used up the patience once. The leader does not wait for them until they keep up again.</summary>
-    private readonly HashSet<ServerId> _slow = [];
+    /// <summary>Since when a former leader has not answered. It spans commands, so that a burst of them waits only once.</summary>
+    private TimeSpan? _waitingSince;
 
     private LogIndex _lastLossEntry;
 
-    private IEnumerable<Progress> Responding =>
-        followers.Peers.Where(peer => state.Now - peer.Contact.Last < state.Options.ElectionTimeoutMin);
-
-    /// <summary>
-    /// Appends the decision about a failed command, and the record of a loss, if they are due. Call this after each input.
-    /// </summary>
+    /// <summary>Appends the skip of a failed command, and the record of a loss, if they are due. Call this after each input.</summary>
     public void AppendDue()
     {
-        if (state.Failures is { MaySkip: true, Current: { } failure } && state.Skips.About(failure.Index) is null)
+        if (state.Failures is { IsBlocked: true, IsKnownSuccess: false, Current: { } failure })
         {
-            DecideIfAllowed(failure);
+            Decide(failure);
         }
 
         if (state.Machine.UpTo >= _lastLossEntry && state.Reports.TakeLoss() is { } loss && log.TryAppend(loss))
@@ -38,41 +35,110 @@ internal sealed class FailedCommands(ServerState state, ProgressTracker follower
         }
     }
 
-    private void DecideIfAllowed(EntryFailure failure)
+    private static bool IsFrom(StateReport report, FormerLeader leader) => report.MarkId != 0 && report.MarkId == leader.NoOp.LeaderMark;
+
+    private void Decide(EntryFailure failure)
     {
-        var rule = new FailedCommandRule(state, failure);
-        var verdict = rule.Judge();
-        var isPresumed = verdict == FailureVerdict.PresumedFailed && !FormerLeaderMayStillReport();
-        if ((isPresumed || verdict == FailureVerdict.Failed) && !MustWaitForOthers(failure, rule))
+        var reports = state.Reports.All.ToList();
+        var withOutcome = reports.FindAll(report => report.LeaderApplied >= failure.Index);
+
+        // This log has no skip, so the outcome is a success. Only a member in a later term can know of a skip that this log lacks.
+        if (withOutcome.Exists(report => report.Term <= state.CurrentTerm))
         {
-            log.TryAppend(new SkipEntry(failure.Index) { Error = failure.Error, IsPresumed = isPresumed });
+            state.Commits.LearnOutcomes(failure.Index);
+        }
+
+        if (withOutcome.Count > 0 || !state.Failures.MaySkip)
+        {
+            return;
+        }
+
+        var skip = new SkipEntry(failure.Index) { Error = failure.Error };
+        var unheard = FormerLeaders(failure).Where(leader => !reports.Exists(report => Denies(report, leader))).ToList();
+        if (unheard.Count == 0)
+        {
+            _waitingSince = null;
+            log.TryAppend(skip);
+            return;
+        }
+
+        _waitingSince ??= state.Now;
+        if (!AreAway(unheard, reports))
+        {
+            return;
+        }
+
+        if (unheard.TrueForAll(leader => MayPresumeFailure(leader, reports)))
+        {
+            log.TryAppend(skip with { IsPresumed = true });
+        }
+        else if (state.Now - _waitingSince >= state.Options.MaxApplyDelay)
+        {
+            state.Failures.OnLeaderUnheard();
         }
     }
 
-    /// <summary>
-    /// Whether a former leader may still send its report. It may be any member that answers heartbeats, or one that is still starting.
-    /// </summary>
-    private bool FormerLeaderMayStillReport() =>
-        state.Failures.IsStarting || Responding.Any(peer => state.Reports.Of(peer.Id)?.Term != state.CurrentTerm);
-
-    /// <summary>Whether the decision must wait for a member that has been sent the entry, and has not agreed yet.</summary>
-    /// <remarks>A member that has not been sent the entry is harmless: it will get the decision before it may apply the entry.</remarks>
-    private bool MustWaitForOthers(EntryFailure failure, FailedCommandRule rule)
+    /// <summary>Whether a report that has no outcome also proves that a former leader will not try the entry later.</summary>
+    private bool Denies(StateReport report, FormerLeader leader)
     {
-        _slow.RemoveWhere(member => Agrees(member) || followers.Of(member) is null);
-        var undecided = Responding
-            .Where(peer => peer.NextIndex > failure.Index)
-            .Select(peer => peer.Id)
-            .Where(member => !Agrees(member) && !_slow.Contains(member))
-            .ToList();
-        if (undecided.Count > 0 && !state.Alarm.IsDueElseSet(state.Failures.Since + Patience))
+        // A skip that the member has not committed yet would let its state machine continue.
+        var staysBlocked = report.IsBlocked && state.Skips.LastToApply(report.FailedAt, known: report.CommitIndex) == report.FailedAt;
+        return IsFrom(report, leader) && report.Term > leader.Term && (report.LastIssued < state.Failures.FailedAt || staysBlocked);
+    }
+
+    /// <summary>Whether these leaders cannot be asked, and all members that can be asked have answered.</summary>
+    private bool AreAway(List<FormerLeader> leaders, List<StateReport> reports)
+    {
+        // A member in an earlier term may still learn an outcome. Without a majority, it may be this leader that is away.
+        var answers = reports.FindAll(report => report.Term == state.CurrentTerm);
+        if (state.Failures.IsStarting || !Quorum.IsMajority(state.Configuration, [.. answers.Select(report => report.From)]))
         {
-            return true;
+            return false;
         }
 
-        _slow.UnionWith(undecided);
-        return false;
+        // A former leader that responds is still working towards the entry, unless its state machine hangs.
+        if (state.Now - _waitingSince < state.Options.HangTimeout)
+        {
+            answers.RemoveAll(report => leaders.Exists(leader => IsFrom(report, leader)));
+        }
 
-        bool Agrees(ServerId member) => state.Reports.Of(member) is { } report && rule.Agrees(report);
+        return followers.Peers
+            .Where(peer => state.Now - peer.Contact.Last < state.Options.ElectionTimeoutMin)
+            .All(peer => answers.Exists(report => report.From == peer.Id));
     }
+
+    /// <summary>The same build throws at the same command, unless <c>Apply</c> depends on something else, such as a setting.</summary>
+    private bool MayPresumeFailure(FormerLeader leader, List<StateReport> reports)
+    {
+        // Without any mark, a restart would leave nothing to protect the last commands with, however long ago they succeeded.
+        if (state.Machine.Profile.ForgetsMark && state.Failures.IsFromBeforeStart)
+        {
+            return false;
+        }
+
+        var code = leader.NoOp.LeaderCode;
+        return code != 0 && reports.Exists(report => report.Code == code && report.FailedAt == state.Failures.FailedAt && report.MaySkip);
+    }
+
+    /// <summary>The leaders of the entry's term and of all later terms, except the current one.</summary>
+    /// <remarks>A leader tries commands only after it has committed the no-op of its term, so that entry is in the log.</remarks>
+    private IEnumerable<FormerLeader> FormerLeaders(EntryFailure failure)
+    {
+        var term = state.Log.TermAt(failure.Index);
+        EntryPayload first = failure.Leader;
+        while (term < state.CurrentTerm)
+        {
+            // A restore or a recovery writes a configuration in a term that had no leader.
+            if (first is NoOp noOp)
+            {
+                yield return new FormerLeader(term, noOp);
+            }
+
+            var next = state.Log[state.Log.LastIndexWithTermAtMost(term, state.Log.LastIndex)!.Value.Next];
+            term = next.Term;
+            first = next.Payload;
+        }
+    }
+
+    private readonly record struct FormerLeader(Term Term, NoOp NoOp);
 }

@@ -73,6 +73,12 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
             return null;
         }
 
+        // If this leader's retry succeeds, it answers later commands, which a skip would then change.
+        if (state.Failures is { IsKnownSuccess: true, IsBlocked: false })
+        {
+            return null;
+        }
+
         _pending = null;
         var missing = string.Join(", ", silent);
         var why = silent.Count > 0
@@ -95,8 +101,7 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
     /// <summary>Skips an entry that an operator's earlier skip covers, after the same checks. Call this after each input.</summary>
     public void SkipIfCovered()
     {
-        var isCovered = state.Failures.Current is { } failure && state.Skips.About(failure.Index) is null
-            && state.Skips.Cover(failure.Index, failure.Kind);
+        var isCovered = state.Failures is { IsBlocked: true, Current: { } failure } && state.Skips.Cover(failure.Index, failure.Kind);
         if (isCovered && state.Configuration.Members.All(AgreesToSkip))
         {
             log.TryAppend(new SkipEntry(state.Failures.FailedAt));
@@ -178,9 +183,10 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
             return $"{member} has applied entry {entry}, so it cannot be skipped; deploy the same code on the failed servers";
         }
 
-        return Reports.IsHeldBefore(entry, report)
-            ? null
-            : $"{member} has not reached entry {entry}: it has applied up to {report.LastApplied}";
+        // A follower that has not been given the entry does not get it while its outcome is unknown.
+        var waitsForLeader = report.Term == state.CurrentTerm && report.LastIssued < entry
+            && state.Failures.FailedAt == entry && !state.Failures.IsKnownSuccess;
+        return waitsForLeader ? null : $"{member} has not reached entry {entry}: it has applied up to {report.LastApplied}";
     }
 
     private string? ObjectionToActivation(int version, StateReport report)

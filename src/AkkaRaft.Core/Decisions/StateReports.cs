@@ -48,9 +48,10 @@ internal sealed class StateReports(ServerState state)
             MarkId = machine.Profile.Mark.Id,
             EverApplied = machine.EverApplied,
             LastSkipped = machine.LastSkipped,
-            AnswersUpTo = state.Commits.AnswersUpTo,
+            LeaderApplied = machine.LeaderApplied,
+            LastIssued = state.Commits.LastIssued,
             MaySkip = state.Failures.MaySkip,
-            HasHalted = state.Fitness.HasHalted,
+            IsBlocked = state.Failures.IsBlocked,
             UnrecordedLoss = machine.Summary.UnrecordedLoss,
         };
     }
@@ -60,12 +61,9 @@ internal sealed class StateReports(ServerState state)
     {
         EverApplied = LogIndex.Max(mark.Applied, state.Machine.EverApplied),
         LastSkipped = LogIndex.Max(mark.Skipped, state.Machine.LastSkipped),
-        AnswersUpTo = LogIndex.Zero,
+        LeaderApplied = LogIndex.Max(mark.Applied, state.Machine.LeaderApplied),
+        LastIssued = LogIndex.Zero,
     });
-
-    /// <summary>Whether a member has other code than this leader, and so will not try an entry before the leader has applied it.</summary>
-    public bool IsHeldBefore(LogIndex index, StateReport report) =>
-        state.Machine.IsOtherCode(report.Code) && report.Term == state.CurrentTerm && report.CommitIndex < index;
 
     /// <summary>Returns a loss that a member or this server has found, or null. A member repeats it until the log has it.</summary>
     public CommandsLost? TakeLoss()
@@ -82,19 +80,6 @@ internal sealed class StateReports(ServerState state)
         foreach (var member in state.OtherMembers)
         {
             state.Emit(new SendReport(To(member, wantsReply: true)));
-        }
-    }
-
-    /// <summary>Sends this server's report to the leader. The leader itself asks for those of all members.</summary>
-    public void InformLeader()
-    {
-        if (state.Term.Leader == state.Id)
-        {
-            Exchange();
-        }
-        else if (state.Term.Leader is { } leader)
-        {
-            state.Emit(new SendReport(To(leader, wantsReply: false)));
         }
     }
 

@@ -14,16 +14,24 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     /// <summary>The index of the snapshot that the state machine started from.</summary>
     private LogIndex _applyBase = commitIndex;
 
-    /// <summary>The index up to which decisions are carried out. It exceeds the commit index only on a follower with other code.</summary>
-    private LogIndex _decidedUpTo = commitIndex;
-
     public LogIndex CommitIndex { get; private set; } = commitIndex;
 
-    /// <summary>The last entry passed to the state machine. It trails the commit index while a SkipEntry is uncommitted.</summary>
-    public LogIndex LastIssued { get; private set; } = commitIndex;
+    /// <summary>The last entry whose outcome this server knows: a leader has applied it, or this log has its skip.</summary>
+    public LogIndex LastOutcome { get; private set; } = commitIndex;
 
-    /// <summary>The last entry that this server has passed to the state machine as a leader. Only those have clients to answer.</summary>
-    public LogIndex AnswersUpTo { get; private set; }
+    /// <summary>The last entry that the state machine may get now. Only a leader tries entries whose outcome is unknown.</summary>
+    public LogIndex ApplyLimit
+    {
+        get
+        {
+            // The committed no-op tells later leaders that they must ask this one.
+            var mayTry = state.Term.Role == RaftRole.Leader && state.Log.Holds(CommitIndex, state.CurrentTerm);
+            return state.Rules.LastToApply(state.Skips, mayTry ? CommitIndex : LastOutcome, known: CommitIndex);
+        }
+    }
+
+    /// <summary>The last entry passed to the state machine.</summary>
+    public LogIndex LastIssued { get; private set; } = commitIndex;
 
     public LogIndex LastApplied { get; private set; }
 
@@ -41,7 +49,8 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
 
     public long UnappliedBytes(LogIndex upTo) => state.Log.BytesBetween(AppliedOrRestored, upTo);
 
-    public void CommitTo(LogIndex index, IProposers? proposers = null)
+    /// <summary>Advances the commit index, and carries out the decisions up to it. Call <see cref="Issue"/> next.</summary>
+    public void CommitTo(LogIndex index)
     {
         if (index <= CommitIndex)
         {
@@ -49,32 +58,16 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         }
 
         state.Require(index <= state.Log.LastIndex, $"entry {index} cannot be committed: it is beyond the end of the log");
-        CarryOutDecisions(index);
+        var decisions = state.Skips.Between(CommitIndex, index);
+        for (var i = 0; i < decisions.Count; i++)
+        {
+            OnDecided(decisions[i]);
+        }
+
         CommitIndex = index;
-        Issue(proposers);
     }
 
-    /// <summary>Carries out the decisions up to an index that the leader has committed, without committing any further entry.</summary>
-    public void DecideUpTo(LogIndex index)
-    {
-        if (index > _decidedUpTo)
-        {
-            CarryOutDecisions(index);
-            Issue(proposers: null);
-        }
-    }
-
-    /// <summary>
-    /// A former leader whose state machine has halted must say that it answers nobody. Otherwise the others could not skip a later entry,
-    /// and would halt too.
-    /// </summary>
-    public void OnRequestsAbandoned(LogIndex upTo)
-    {
-        if (upTo >= AnswersUpTo)
-        {
-            AnswersUpTo = LogIndex.Zero;
-        }
-    }
+    public void LearnOutcomes(LogIndex upTo) => LastOutcome = LogIndex.Max(LastOutcome, LogIndex.Min(upTo, CommitIndex));
 
     /// <summary>Gives the state machine the last snapshot and the entries after it again, with all decisions that are committed.</summary>
     public void Rebuild(RebuildWanted wanted, SnapshotKeeper snapshots)
@@ -103,28 +96,12 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         snapshots.ShortenNextRebuild();
     }
 
-    private void CarryOutDecisions(LogIndex upTo)
-    {
-        if (upTo <= _decidedUpTo)
-        {
-            return;
-        }
-
-        var decisions = state.Skips.Between(_decidedUpTo, upTo);
-        for (var i = 0; i < decisions.Count; i++)
-        {
-            OnDecided(decisions[i]);
-        }
-
-        _decidedUpTo = upTo;
-    }
-
     private void OnDecided(SkipDecision decision)
     {
         // This server has applied the entry, and may have to stop because of that. The leader must learn of the loss first.
         if (decision.Entry.IsPresumed && decision.Skipped > state.Machine.LastSkipped && decision.Skipped <= state.Machine.EverApplied)
         {
-            state.Reports.InformLeader();
+            state.Reports.Exchange();
         }
 
         if (decision.Skipped > _applyBase && decision.Skipped <= LastIssued)
@@ -133,20 +110,16 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         }
     }
 
-    private void Issue(IProposers? proposers)
+    /// <summary>Passes the entries up to <see cref="ApplyLimit"/> to the state machine.</summary>
+    public void Issue(IProposers? proposers = null)
     {
-        var end = state.Rules.LastToApply(state.Skips, CommitIndex, _decidedUpTo);
+        var end = ApplyLimit;
         var next = state.Rules.NextToApply(LastIssued);
         while (next <= end)
         {
             var last = LogIndex.Min(end, next.Previous + state.Options.MaxBatchEntries);
             state.Emit(CollectCommitted(next, last, proposers));
             Backlog.Add(last, last - next.Previous, state.Log.BytesBetween(next.Previous, last));
-            if (proposers is not null)
-            {
-                AnswersUpTo = last;
-            }
-
             next = last.Next;
         }
 
@@ -159,7 +132,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         CommitIndex = snapshot.LastIncludedIndex;
         LastIssued = CommitIndex;
         _applyBase = CommitIndex;
-        _decidedUpTo = LogIndex.Max(_decidedUpTo, CommitIndex);
+        LastOutcome = CommitIndex;
         Restore(snapshot);
         ServeReads();
     }
@@ -178,6 +151,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         // The state machine reports no progress while it waits for a rebuild.
         RebuildingFrom = null;
         LastApplied = LogIndex.Max(LastApplied, upTo);
+        LearnOutcomes(upTo);
         Backlog.RemoveUpTo(upTo);
         state.Log.PackUpTo(LastApplied);
         _restoring.RemoveAll(snapshot => snapshot.LastIncludedIndex <= LastApplied);
@@ -199,8 +173,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     {
         foreach (var (_, read) in _waiting.Where(waiting => waiting.Read.Since < oldest))
         {
-            state.Reject(
-                read.Request, RejectionReason.NotCaughtUp, $"the commit index of {state.Id} is only {CommitIndex}");
+            state.Reject(read.Request, RejectionReason.NotCaughtUp, $"{state.Id} has applied only up to entry {LastApplied}");
         }
 
         _waiting.RemoveAll(waiting => waiting.Read.Since < oldest);
@@ -235,7 +208,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         return new Apply(entries, requests);
     }
 
-    private LogEntry ToApply(LogEntry entry) => state.Skips.About(entry.Index) is { } decision && decision.At <= _decidedUpTo
+    private LogEntry ToApply(LogEntry entry) => state.Skips.About(entry.Index) is { } decision && decision.At <= CommitIndex
         ? entry with { Payload = SkippedPayload.InPlaceOf(entry.Payload, EffectOf(decision)) }
         : entry;
 

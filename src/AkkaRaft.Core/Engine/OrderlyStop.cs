@@ -26,17 +26,12 @@ public enum StopPhase
 internal sealed class OrderlyStop(ServerState state)
 {
     private TimeSpan _deadline;
-    private LogIndex _lastToApply;
 
     public StopPhase Phase { get; private set; }
 
-    private bool IsDone => state.Writes.AreAllDurable && (HasAppliedAll || IsStuck);
+    private bool IsDone => state.Writes.AreAllDurable && (state.Commits.LastApplied >= state.Commits.LastIssued || IsStuck);
 
-    private bool IsStuck => state.Failures.Halt is not null || state.Failures.IsAppliedElsewhere;
-
-    /// <summary>Whether the state machine has applied all that it must before the stop.</summary>
-    /// <remarks>A leader may commit more as its last writes complete.</remarks>
-    private bool HasAppliedAll => state.Commits.LastApplied >= LogIndex.Max(_lastToApply, state.Commits.AnswersUpTo);
+    private bool IsStuck => state.Failures.Halt is not null || state.Failures.IsKnownSuccess;
 
     public void Begin()
     {
@@ -59,7 +54,6 @@ internal sealed class OrderlyStop(ServerState state)
         if (Phase == StopPhase.HandingOver && (!isTransferring || state.Alarm.IsDueElseSet(_deadline)))
         {
             Phase = StopPhase.Finishing;
-            _lastToApply = state.Commits.CommitIndex;
             _deadline = state.Now + state.Options.MaxWriteStall;
         }
 

@@ -53,7 +53,7 @@ public sealed record RebuildState(long Number, SnapshotMetadata Snapshot, IReadO
 [Experimental("RAFT100")]
 public sealed record SendReport(StateReport Report) : RaftEffect;
 
-/// <summary>Report that a command has thrown on this server, and that the servers have skipped it.</summary>
+/// <summary>Report that a command has thrown on this server, and that a leader has skipped it.</summary>
 [Experimental("RAFT100")]
 public sealed record CommandSkipped(EntryFailure Failure) : RaftEffect;
 
@@ -71,21 +71,19 @@ public sealed record StateMachineHalted(
 [Experimental("RAFT100")]
 public enum HaltReason
 {
-    /// <summary>The kind of failure or a member's settings rule that out.</summary>
+    /// <summary>The kind of failure or the server's settings rule that out.</summary>
     CannotSkip,
 
-    /// <summary>A server has applied the entry, now or in an earlier run.</summary>
+    /// <summary>A leader has applied the entry, now or in an earlier run.</summary>
     WasApplied,
 
     /// <summary>A former leader may have applied the entry. It is away or has forgotten, and its code proves nothing.</summary>
     LeaderUnheard,
 }
 
-/// <summary>Stop the server, and start it again later: a majority with its code has applied an entry at which it has failed.</summary>
-/// <param name="Failure">The exception.</param>
-/// <param name="AppliedBy">The voters that have applied the entry.</param>
+/// <summary>Try an entry again that has thrown here and succeeded before. Pass this to <see cref="Applier{TAnswer}.Retry"/>.</summary>
 [Experimental("RAFT100")]
-public sealed record FaultIsLocal(EntryFailure Failure, IReadOnlyList<ServerId> AppliedBy) : RaftEffect;
+public sealed record RetryEntry(LogIndex Index) : RaftEffect;
 
 /// <summary>Answer a read. Emitted after the <see cref="Apply"/> effects for all entries up to the read index.</summary>
 [Experimental("RAFT100")]

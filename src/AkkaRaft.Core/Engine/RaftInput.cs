@@ -57,7 +57,7 @@ public readonly record struct Proposal(RequestId Request, EntryPayload Payload, 
 [Experimental("RAFT100")]
 public sealed record Decide(TimeSpan Now, RequestId Request, EntryPayload Decision) : RaftInput(Now);
 
-/// <summary>The state machine has thrown at the entry after the last applied one, and waits for an <see cref="ApplySkip"/>.</summary>
+/// <summary>The state machine has thrown at the entry after the last applied one, and waits for a skip or a retry.</summary>
 [Experimental("RAFT100")]
 public sealed record ApplyThrew(TimeSpan Now, EntryFailure Failure) : RaftInput(Now);
 
@@ -68,12 +68,6 @@ public sealed record ApplyThrew(TimeSpan Now, EntryFailure Failure) : RaftInput(
 /// <param name="Undone">An entry that has changed the state although it is skipped, or null.</param>
 [Experimental("RAFT100")]
 public sealed record RebuildWanted(TimeSpan Now, long Number, LogIndex UpTo, LogIndex? Undone) : RaftInput(Now);
-
-/// <summary>A halted state machine has failed all requests that waited for it. It will never report a success to their clients.</summary>
-/// <param name="Now">Monotonic time.</param>
-/// <param name="UpTo">The last entry that it had been given.</param>
-[Experimental("RAFT100")]
-public sealed record RequestsAbandoned(TimeSpan Now, LogIndex UpTo) : RaftInput(Now);
 
 /// <summary>A member's report on its state machine has arrived.</summary>
 [Experimental("RAFT100")]
@@ -199,7 +193,7 @@ public enum RaftTimer
     /// <summary>Any server: retry or expire pending local reads.</summary>
     Reads,
 
-    /// <summary>Leader: send the commit index to idle followers.</summary>
+    /// <summary>Leader: tell idle followers how far they may apply.</summary>
     CommitNotice,
 
     /// <summary>Any server: a replicated timer or a session is due, or the members must be asked about their state machines.</summary>

@@ -203,7 +203,7 @@ public sealed class RaftServer
     /// <summary>The entry at which the state machine has thrown and is waiting, or 0.</summary>
     public LogIndex FailedAt => _state.Failures.FailedAt;
 
-    /// <summary>Whether the state machine has thrown, and expects the servers to skip the entry.</summary>
+    /// <summary>Whether the state machine has thrown, and expects a leader to skip the entry.</summary>
     public bool AwaitsDecision => _state.Failures.AwaitsDecision;
 
     /// <summary>Why the state machine has halted, or null. It is set once the other members have had time to report.</summary>
@@ -286,8 +286,8 @@ public sealed class RaftServer
         }
 
         var newRole = NoteRoleChange();
-        _state.Failures.AskIfDue();
         (_role as LeaderState)?.AppendOwnEntries();
+        _state.Failures.AskIfDue();
         _state.Stop.Continue(isTransferring: _role is LeaderState { IsTransferring: true } or FollowerState { Transfer: not null });
         AssertInvariants(before);
         return DrainEffects(newRole);
@@ -425,13 +425,9 @@ public sealed class RaftServer
                 break;
             case ApplyThrew failed:
                 _state.Failures.OnFailed(failed.Failure);
-                _role.Handle(input);
                 break;
             case RebuildWanted wanted:
                 OnRebuildWanted(wanted);
-                break;
-            case RequestsAbandoned abandoned:
-                _state.Commits.OnRequestsAbandoned(abandoned.UpTo);
                 break;
             case ReportReceived { Report: var report }:
                 OnReport(report);
@@ -509,7 +505,7 @@ public sealed class RaftServer
         if (_state.Reports.Accepts(report))
         {
             _state.Reports.Add(report);
-            _state.Failures.Review();
+            _state.Failures.ReportHalt();
         }
     }
 
@@ -591,7 +587,7 @@ public sealed class RaftServer
 
         _knownRole = new RoleChanged(Role, CurrentTerm, Leader);
         _state.Machine.InheritedUpTo = LastLogIndex;
-        _state.Failures.OnLeaderChanged();
+        _state.Failures.AskNow();
         return _knownRole;
     }
 

@@ -70,6 +70,12 @@ internal sealed class ServerFitness(ServerState state)
                 return false;
             }
 
+            // Other members have applied the entry at which this one has halted.
+            if (state.Term.Role != RaftRole.Leader && state.Failures.Halt is { AppliedBy.Count: > 0 })
+            {
+                return false;
+            }
+
             // A decision can take as long as members are down. Reads would pile up behind the entry all that time.
             if (reasons.HasFlag(Unfitness.ApplyLagging) && state.Failures.AwaitsDecision)
             {
@@ -108,7 +114,7 @@ internal sealed class ServerFitness(ServerState state)
 
     /// <summary>
     /// Whether the state machine lags only because the log lacks the decision about a failed command. That says nothing about this server.
-    /// It must be able to take over from a leader whose state machine hangs, because only a leader that has failed too can decide.
+    /// A successor would have to wait for the same former leaders.
     /// </summary>
     private bool OnlyWaitsForDecision => state.Failures.Current is { } failure && state.Skips.About(failure.Index) is null
         && (Reasons & ~Unfitness.ApplyLagging) == Unfitness.None;
@@ -116,12 +122,6 @@ internal sealed class ServerFitness(ServerState state)
     /// <summary>Whether a follower would do better than this server, which is an unfit leader.</summary>
     public bool IsWorseThan(Fitness follower)
     {
-        // The followers reach a failing entry after the leader. Give them time to report that they have failed too.
-        if (HasHalted && state.Now - state.Failures.Since < state.Options.ElectionTimeoutMin)
-        {
-            return false;
-        }
-
         if (OnlyWaitsForDecision)
         {
             return false;
@@ -138,7 +138,8 @@ internal sealed class ServerFitness(ServerState state)
     /// </remarks>
     public void Observe()
     {
-        if (2 * state.Commits.Backlog.Delay.Ticks >= state.Options.MaxApplyDelay.Ticks && !OnlyWaitsForDecision)
+        state.Commits.Backlog.Observe();
+        if (state.Commits.Backlog.IsStrained && !OnlyWaitsForDecision)
         {
             _applyStrainEnds = state.Now + state.Options.MaxApplyDelay;
         }

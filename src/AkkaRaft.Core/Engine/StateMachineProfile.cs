@@ -7,10 +7,7 @@ namespace AkkaRaft.Core.Engine;
 [Experimental("RAFT100")]
 public sealed record StateMachineProfile
 {
-    /// <summary>
-    /// A fingerprint of the state machine's code, or 0 if it is unknown. A follower with other code than its leader's applies
-    /// only what the leader has applied.
-    /// </summary>
+    /// <summary>A fingerprint of the state machine's code, or 0 if it is unknown.</summary>
     public long Code { get; init; }
 
     /// <summary>The mark that the server has found at its start.</summary>
@@ -20,7 +17,7 @@ public sealed record StateMachineProfile
     public bool ForgetsMark { get; init; }
 
     /// <summary>
-    /// Whether the servers may agree to skip a command that throws. If not, every exception halts the state machine.
+    /// Whether a leader may skip a command that throws. If not, every exception halts the state machine.
     /// </summary>
     public bool FailsCommands { get; init; }
 

@@ -33,15 +33,22 @@ internal sealed class StateMachineView(ServerState state, StateMachineProfile pr
     /// <summary>The last entry that this server has applied or skipped, in this run or an earlier one.</summary>
     public LogIndex EverApplied => LogIndex.Max(profile.Mark.Applied, state.Commits.LastApplied);
 
+    /// <summary>
+    /// The last entry that a leader has applied or skipped, by all that this server knows. A follower may still lack those skips.
+    /// </summary>
+    public LogIndex LeaderApplied => LogIndex.Max(state.Commits.LastOutcome, LogIndex.Max(profile.Mark.Applied, state.LeaderApplied));
+
     /// <summary>The last entry that this server has skipped, in this run or an earlier one.</summary>
     public LogIndex LastSkipped { get; private set; } = profile.Mark.Skipped;
 
     public bool IsOtherCode(long code) => code != profile.Code && code != 0;
 
-    /// <summary>Adds what a leader records with a batch of new entries: the last applied entry, and the time if it is needed.</summary>
-    public void Stamp(List<LogEntry> batch, LogIndex applied)
+    /// <summary>Adds what a leader records with a batch of new entries: the last known outcome, and the time if it is needed.</summary>
+    public void Stamp(List<LogEntry> batch)
     {
-        if (profile.Code != 0 && applied > state.LeaderApplied)
+        // A new leader repeats the index, because the entry that had it may have been truncated.
+        var applied = state.Commits.LastOutcome;
+        if (profile.Code != 0 && (applied > state.LeaderApplied || batch[0].Payload is NoOp))
         {
             batch[0] = batch[0] with { LeaderApplied = applied };
         }

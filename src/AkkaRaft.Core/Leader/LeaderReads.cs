@@ -103,7 +103,8 @@ internal sealed class LeaderReads(ServerState state, ProgressTracker progress, R
         {
             if (progress.Of(from) is { } peer)
             {
-                replicator.SendCommitNow(peer);
+                peer.ReadIndex = readIndex;
+                replicator.SendNotice(peer);
             }
 
             state.Post(new ReadIndexReply(state.Id, from, state.CurrentTerm, read.ReadContext, readIndex));

@@ -8,7 +8,7 @@ namespace AkkaRaft.Core.Leader;
 /// </summary>
 internal sealed class LeaderSleep(ServerState state, ProgressTracker progress)
 {
-    /// <summary>The first heartbeat that said that the whole log is committed, or null.</summary>
+    /// <summary>The first heartbeat that said that the whole log is applied, or null.</summary>
     private LastHeartbeat? _last;
 
     public bool IsAsleep { get; private set; }
@@ -21,7 +21,7 @@ internal sealed class LeaderSleep(ServerState state, ProgressTracker progress)
         && state.Commits.LastApplied == state.Log.LastIndex
         && LinkedPeers.All(peer => peer.IsIdle && peer.MatchIndex == state.Log.LastIndex && !IsPromotable(peer));
 
-    /// <summary>Whether every linked follower knows the commit index.</summary>
+    /// <summary>Whether every linked follower knows that it may apply the whole log.</summary>
     public bool IsLastHeartbeatAnswered =>
         _last is { } last && last.Index == state.Log.LastIndex && LinkedPeers.All(peer => peer.Contact.AnsweredSequence >= last.Sequence);
 

@@ -145,7 +145,7 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
             return;
         }
 
-        if (PreferredTarget() is { } best && state.Fitness.IsWorseThan(best.Contact.Fitness) && !OnlyLooksFaster(best))
+        if (PreferredTarget() is { } best && state.Fitness.IsWorseThan(best.Contact.Fitness) && !IsSlowAtInheritedEntry())
         {
             // An attempt holds proposals back for up to one election timeout. If it fails, leave as much time for them.
             _nextAttemptIfUnfit = state.Now + (2 * state.Options.ElectionTimeoutMax);
@@ -161,14 +161,14 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
         }
     }
 
-    /// <summary>Whether the best follower looks fitter than this slow leader only because it runs other code.</summary>
-    /// <remarks>
-    /// A follower with other code waits for this leader's state machine, so it looks fit even if all state machines are slow. If it is the
-    /// best follower, the voters with this leader's code are in trouble too. It gets its chance only when the lag has become very long.
-    /// </remarks>
-    private bool OnlyLooksFaster(Progress best) => best.Contact.HasOtherCode && state.Fitness.Reasons == Unfitness.ApplyLagging
-        && RespondingVoters().Any(peer => peer.Contact is { HasOtherCode: false, Fitness: not Fitness.Fit })
-        && state.Commits.Backlog.Delay < 10 * state.Options.MaxApplyDelay;
+    /// <summary>Whether this leader lags only at an entry that its predecessor has not finished either, and does not hang yet.</summary>
+    /// <remarks>The followers look fit because they wait. A command that is slow everywhere would go from one leader to the next.</remarks>
+    private bool IsSlowAtInheritedEntry()
+    {
+        var entry = state.Commits.LastApplied.Next;
+        return state.Fitness.Reasons == Unfitness.ApplyLagging && entry > state.Machine.LeaderApplied && entry < proposals.FirstOwnIndex
+            && state.Commits.Backlog.Delay < state.Options.HangTimeout;
+    }
 
     private IEnumerable<Progress> RespondingVoters() => progress.Peers.Where(peer =>
         state.Configuration.Voters.Contains(peer.Id)

@@ -24,7 +24,13 @@ internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex
 
     public LogIndex NextIndex { get; private set; } = nextIndex;
 
-    public LogIndex SentCommit { get; private set; }
+    /// <summary>How far the follower has been allowed to apply.</summary>
+    public LogIndex SentApplied { get; private set; }
+
+    /// <summary>The last read index that the follower was given.</summary>
+    public LogIndex ReadIndex { get; set; }
+
+    public bool HasWaitingReads => State == ProgressState.Replicate && SentApplied < ReadIndex;
 
     public SnapshotInstall? Install { get; private set; }
 
@@ -44,10 +50,10 @@ internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex
         _ => false,
     };
 
-    public void Sent(int count, long bytes, LogIndex leaderCommit)
+    public void Sent(int count, long bytes, LogIndex leaderApplied)
     {
         var last = NextIndex.Previous + count;
-        SentCommit = LogIndex.Max(SentCommit, LogIndex.Min(leaderCommit, last));
+        SentApplied = leaderApplied;
         if (count > 0)
         {
             _inFlight.Enqueue(new SentBatch(last, bytes));

@@ -13,7 +13,7 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Sn
 {
     private bool _isNoticeDue;
 
-    /// <summary>Whether the next heartbeat carries the commit index at least as soon as a notice would.</summary>
+    /// <summary>Whether the next heartbeat is due at least as soon as a notice would be.</summary>
     private bool IsHeartbeatSooner => state.Options.HeartbeatInterval <= state.Options.CommitNoticeDelay;
 
     public void SendHeartbeats()
@@ -74,53 +74,42 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Sn
         }
     }
 
-    /// <summary>Sends the commit index to an idle follower after a delay. Under load, the next AppendEntries carries it anyway.</summary>
-    public void SendCommitIfIdle(Progress peer)
+    /// <summary>
+    /// Tells a follower how far it may apply: at once if its reads wait for that, and otherwise after a delay. Under load, the next
+    /// AppendEntries says it anyway.
+    /// </summary>
+    public void SendNotice(Progress peer)
     {
-        if (state.Options.CommitNoticeDelay == TimeSpan.Zero)
+        if (!NeedsNotice(peer))
         {
-            SendCommitNow(peer);
+            return;
         }
-        else if (!_isNoticeDue && !IsHeartbeatSooner && LacksCommit(peer))
+
+        if (state.Options.CommitNoticeDelay == TimeSpan.Zero || peer.HasWaitingReads)
+        {
+            Send(peer, []);
+        }
+        else if (!_isNoticeDue && !IsHeartbeatSooner)
         {
             _isNoticeDue = true;
             state.Emit(new SetTimer(RaftTimer.CommitNotice, state.Options.CommitNoticeDelay));
         }
     }
 
-    public void SendCommitNow(Progress peer)
+    public void SendNotices()
     {
-        if (LacksCommit(peer))
+        foreach (var peer in progress.Peers)
         {
-            Send(peer, []);
+            SendNotice(peer);
         }
     }
 
     public void OnCommitNoticeTimer()
     {
         _isNoticeDue = false;
-        foreach (var peer in progress.Peers)
+        foreach (var peer in progress.Peers.Where(NeedsNotice))
         {
-            SendCommitNow(peer);
-        }
-    }
-
-    public void SendCommit()
-    {
-        foreach (var peer in progress.Peers)
-        {
-            SendCommitIfIdle(peer);
-        }
-    }
-
-    public void OnApplied()
-    {
-        foreach (var peer in progress.Peers)
-        {
-            if (peer.Contact.HasOtherCode)
-            {
-                SendCommitIfIdle(peer);
-            }
+            Send(peer, []);
         }
     }
 
@@ -153,19 +142,17 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Sn
                     > Math.Max(snapshot.SizeBytes, (long)state.Options.MaxInFlight * state.Options.MaxBatchBytes));
     }
 
-    private bool LacksCommit(Progress peer) =>
-        peer.IsIdle && peer.SentCommit < LogIndex.Min(CommitFor(peer, peer.MatchIndex), peer.MatchIndex);
+    private bool NeedsNotice(Progress peer) =>
+        (peer.IsIdle || peer.HasWaitingReads) && peer.SentApplied < AppliedFor(held: peer.NextIndex.Previous);
 
     /// <summary>
-    /// The commit index that a follower can use. If an entry is skipped, the index stays below that entry until the follower also has the
-    /// SkipEntry. Otherwise the follower would apply the skipped entry.
+    /// How far a follower with the log up to an index may apply. If an entry is skipped, the result stays below that entry until the
+    /// follower can also commit the SkipEntry.
     /// </summary>
-    private LogIndex CommitFor(Progress peer, LogIndex held)
+    private LogIndex AppliedFor(LogIndex held)
     {
-        // A follower with other code would wait for the leader's state machine anyway, and then need a second notice.
-        var committed = state.Commits.CommitIndex;
-        var wanted = peer.Contact.HasOtherCode ? LogIndex.Min(committed, state.Machine.EverApplied) : committed;
-        return state.Rules.LastToApply(state.Skips, wanted, held);
+        var committed = LogIndex.Min(state.Commits.CommitIndex, held);
+        return state.Rules.LastToApply(state.Skips, LogIndex.Min(state.Machine.LeaderApplied, committed), known: committed);
     }
 
     private void Send(Progress peer, IReadOnlyList<LogEntry> entries)
@@ -173,19 +160,16 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Sn
         var previous = peer.Installing?.LastIncludedIndex ?? LogIndex.Max(peer.NextIndex.Previous, state.Log.LastIncludedIndex);
         var term = peer.Installing?.LastIncludedTerm ?? state.Log.TermAt(previous);
         var last = previous + entries.Count;
-        var commit = CommitFor(peer, last);
-
-        // A follower that can tell our code from its own holds itself back. It needs the full index for the decisions.
-        var announced = state.Machine.Profile.Code == 0 ? commit : state.Rules.LastToApply(state.Skips, state.Commits.CommitIndex, last);
-        state.Post(new AppendEntries(state.Id, peer.Id, state.CurrentTerm, previous, term, entries, announced, progress.Sequence)
+        var commit = state.Commits.CommitIndex;
+        var applied = AppliedFor(held: last);
+        state.Post(new AppendEntries(state.Id, peer.Id, state.CurrentTerm, previous, term, entries, commit, progress.Sequence)
         {
             Initial = previous == LogIndex.Zero ? state.Configurations.At(LogIndex.Zero) : null,
-            LeaderCode = state.Machine.Profile.Code,
-            LeaderApplied = state.Machine.EverApplied,
+            LeaderApplied = applied,
         });
         if (peer.Installing is null)
         {
-            peer.Sent(entries.Count, state.Log.BytesBetween(previous, last), commit);
+            peer.Sent(entries.Count, state.Log.BytesBetween(previous, last), applied);
         }
     }
 }

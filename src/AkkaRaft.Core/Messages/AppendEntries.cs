@@ -28,9 +28,9 @@ public sealed record AppendEntries(
     /// <summary>The initial configuration, for a follower without data. Null unless PrevLogIndex is 0.</summary>
     public ClusterConfiguration? Initial { get; init; }
 
-    /// <summary>The fingerprint of the leader's code, or 0 if it is unknown.</summary>
-    public long LeaderCode { get; init; }
-
-    /// <summary>The last entry that the leader has applied or skipped. A follower with other code goes no further.</summary>
+    /// <summary>
+    /// The last entry that this leader or an earlier one has applied or skipped. The follower applies no further, so that only leaders
+    /// find out whether a command throws.
+    /// </summary>
     public LogIndex LeaderApplied { get; init; }
 }

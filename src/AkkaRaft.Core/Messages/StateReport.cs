@@ -37,16 +37,17 @@ public sealed record StateReport(
     /// <summary>The last entry that the sender has skipped, in this run or an earlier one.</summary>
     public LogIndex LastSkipped { get; init; }
 
-    /// <summary>
-    /// The last entry that the sender has committed as a leader in this run. It may still answer the clients of such entries.
-    /// </summary>
-    public LogIndex AnswersUpTo { get; init; }
+    /// <summary>The last entry that a leader has applied or skipped, by all that the sender knows.</summary>
+    public LogIndex LeaderApplied { get; init; }
 
-    /// <summary>Whether the sender agrees to skip <see cref="FailedAt"/>.</summary>
+    /// <summary>The last entry that the sender has passed to its state machine, or 0 if that has ended.</summary>
+    public LogIndex LastIssued { get; init; }
+
+    /// <summary>Whether the failure at <see cref="FailedAt"/> is of a kind that the sender would skip as the leader.</summary>
     public bool MaySkip { get; init; }
 
-    /// <summary>Whether the sender no longer expects the servers to get past <see cref="FailedAt"/> by themselves.</summary>
-    public bool HasHalted { get; init; }
+    /// <summary>Whether its state machine waits at <see cref="FailedAt"/>, with no skip, snapshot or retry on its way.</summary>
+    public bool IsBlocked { get; init; }
 
     /// <summary>The commands that the sender has applied and the others have skipped, or null.</summary>
     /// <remarks>See <see cref="StateSummary.UnrecordedLoss"/>.</remarks>

@@ -6,7 +6,7 @@ namespace AkkaRaft.Core.Replicated;
 
 /// <summary>
 /// Applies committed entries and runs reads in their order, on the state machine's thread. If an entry throws, it holds all later work
-/// until the servers have decided about that entry.
+/// until that entry is skipped or a retry succeeds.
 /// </summary>
 /// <remarks>
 /// If the exception may have changed the state, the applier meanwhile rebuilds the state from the last snapshot and the log, up to the
@@ -43,23 +43,18 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
     /// <summary>The entries up to here have been applied before, with the same outcome.</summary>
     private LogIndex _repeatsUpTo;
 
-    /// <summary>The last entry that the server has passed to the applier.</summary>
-    private LogIndex _lastGiven;
-
     /// <summary>Whether the state is neither half changed nor older than one that was read before.</summary>
     public bool IsReadable => _readableFrom is null;
 
     /// <summary>Whether the applier waits for a decision or a rebuild.</summary>
-    public bool IsWaiting => _rebuild is not null || (_blocked?.At is { } index && !_decisions.ContainsKey(index));
+    public bool IsWaiting => _rebuild is not null || (_blocked is { IsRetrying: false, At: var index } && !_decisions.ContainsKey(index));
 
     /// <summary>Carries out an <see cref="Core.Engine.Apply"/> effect.</summary>
     public void Apply(EntryBatch batch)
     {
-        _lastGiven = batch.Entries[^1].Index;
         if (_blocked?.HaltedBecause is { } why)
         {
             batch = WithoutRequests(batch, why);
-            shell.Report(new RequestsAbandoned(default, _lastGiven));
         }
 
         _work.AddLast(batch);
@@ -115,7 +110,7 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
         Continue();
     }
 
-    /// <summary>Carries out a <see cref="StateMachineHalted"/> effect. It fails all requests until the entry is skipped.</summary>
+    /// <summary>Carries out a <see cref="StateMachineHalted"/> effect. It fails all requests until it is past the entry.</summary>
     /// <param name="index">The entry that has failed.</param>
     /// <param name="why">The text for clients.</param>
     /// <returns>False if the applier is no longer waiting at that entry.</returns>
@@ -126,10 +121,19 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
             return false;
         }
 
-        _blocked = new Blocked(index, why);
+        _blocked = _blocked with { HaltedBecause = why };
         AbandonAll(why);
-        shell.Report(new RequestsAbandoned(default, _lastGiven));
         return true;
+    }
+
+    /// <summary>Carries out a <see cref="RetryEntry"/> effect. A halt lasts until the entry has succeeded.</summary>
+    public void Retry(RetryEntry retry)
+    {
+        if (retry.Index == _blocked?.At)
+        {
+            _blocked = _blocked with { IsRetrying = true };
+            Continue();
+        }
     }
 
     /// <summary>Carries out a <see cref="RestoreSnapshot"/> effect, after the shell has restored the user's state.</summary>
@@ -250,6 +254,11 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
                 return failure;
             }
 
+            if (entry.Index == _blocked?.At)
+            {
+                _blocked = null;
+            }
+
             shell.AfterEntry(entry, request, outcome);
             if (entry.Index > _repeatsUpTo)
             {
@@ -273,11 +282,6 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
         if (_decisions.Count == 0 || !_decisions.Remove(entry.Index, out var decision))
         {
             return entry;
-        }
-
-        if (entry.Index == _blocked?.At)
-        {
-            _blocked = null;
         }
 
         return entry with { Payload = SkippedPayload.InPlaceOf(entry.Payload, decision) };
@@ -349,5 +353,5 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
     /// <summary>
     /// An entry that has thrown. Requests wait for the decision about it, or fail at once if there is a reason for a halt.
     /// </summary>
-    private sealed record Blocked(LogIndex At, string? HaltedBecause);
+    private sealed record Blocked(LogIndex At, string? HaltedBecause, bool IsRetrying = false);
 }

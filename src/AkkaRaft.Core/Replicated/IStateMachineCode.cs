@@ -58,7 +58,7 @@ public interface IStateMachineCode<TAnswer>
 [Experimental("RAFT100")]
 public sealed record EntryFailure(LogIndex Index, Exception Cause, string Error, string Description)
 {
-    /// <summary>Whether it came from a command's <c>Apply</c>. Only then can the servers agree to skip the entry.</summary>
+    /// <summary>Whether it came from a command's <c>Apply</c>. Only then can a leader skip the entry by itself.</summary>
     public bool IsOfCommand { get; init; }
 
     /// <summary>The type of the exception. One skip can cover the failures of one kind.</summary>

@@ -269,7 +269,7 @@ public sealed class ReplicatedState<TAnswer>
 
     /// <summary>Applies a decision, and throws if this state includes the effect of the failed command.</summary>
     /// <remarks>
-    /// A server with other code can apply a command on which the majority throws, and take a snapshot before it learns of the decision. It
+    /// A server that is away can apply a command that is presumed to fail, and take a snapshot before it learns of the decision. It
     /// must not go on: as a leader, it would tell the client that the command has succeeded.
     /// </remarks>
     private void OnDecision(SkipEntry decision)

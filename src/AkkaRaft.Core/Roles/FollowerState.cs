@@ -49,7 +49,7 @@ internal sealed class FollowerState(
             case TimerElapsed { Timer: RaftTimer.Election } when State.Links.VouchForLeader:
                 // The follower falls asleep, and the leader's next message sets the timer again. But its time passes only with inputs, so
                 // it must stay awake to notice a state machine that hangs.
-                if (State.Commits.LastApplied < State.Commits.CommitIndex)
+                if (State.Commits.LastApplied < State.Commits.LastIssued)
                 {
                     State.Timer.Reset();
                 }
@@ -127,7 +127,7 @@ internal sealed class FollowerState(
     private void OnAppendEntries(AppendEntries request)
     {
         FollowLeader(request.From);
-        State.Fitness.LeaderCommit = CommitIn(request);
+        State.Fitness.LeaderCommit = request.LeaderCommit;
         State.Fitness.IsLeaderCommitRecent = true;
         if (State.History.IsNew && request.Initial is { } initial)
         {
@@ -146,7 +146,8 @@ internal sealed class FollowerState(
             return;
         }
 
-        if (State.Commits.Backlog.IsFull && !LetsANewLeaderServe(request))
+        var mayNeedSkip = State.Failures.FailedAt > request.LeaderApplied;
+        if (State.Commits.Backlog.IsFull && !mayNeedSkip && !LetsANewLeaderServe(request))
         {
             // Drop the request, or the entries that wait for a slow state machine would fill the memory.
             return;
@@ -154,26 +155,18 @@ internal sealed class FollowerState(
 
         AppendNewEntries(request.Entries);
         var lastCovered = request.PrevLogIndex + request.Entries.Count;
-        State.Commits.CommitTo(LogIndex.Min(CommitIn(request), lastCovered));
-
-        // A leader with other code may be stuck before a decision, and need our word on a later entry that we have already committed.
-        State.Commits.DecideUpTo(LogIndex.Min(request.LeaderCommit, lastCovered));
+        State.Commits.CommitTo(LogIndex.Min(request.LeaderCommit, lastCovered));
+        State.Commits.LearnOutcomes(request.LeaderApplied);
+        State.Commits.Issue();
         Acknowledge(request, lastCovered);
     }
-
-    /// <summary>The commit index that this follower may take from a request.</summary>
-    /// <remarks>
-    /// Other code may apply a command at which the leader throws, so a follower with other code must wait for the leader's outcome.
-    /// </remarks>
-    private LogIndex CommitIn(AppendEntries request) =>
-        State.Machine.IsOtherCode(request.LeaderCode) ? LogIndex.Min(request.LeaderCommit, request.LeaderApplied) : request.LeaderCommit;
 
     private void OnInstallSnapshot(InstallSnapshot install)
     {
         FollowLeader(install.From);
 
-        // A snapshot would be restored only after the backlog, so it would not help.
-        if (!State.Commits.Backlog.IsFull)
+        // A snapshot would be restored only after the backlog, so it would not help. But it takes a state machine past a failed entry.
+        if (!State.Commits.Backlog.IsFull || State.Failures.Current is not null)
         {
             receiver.OnInstallSnapshot(install);
         }
@@ -184,7 +177,7 @@ internal sealed class FollowerState(
     /// even when its disk is full.
     /// </summary>
     private bool LetsANewLeaderServe(AppendEntries request) => request.Entries.All(
-        entry => entry.Index > CommitIn(request) && (entry.Term < request.Term || entry.Payload is NoOp));
+        entry => entry.Index > request.LeaderCommit && (entry.Term < request.Term || entry.Payload is NoOp));
 
     private void FollowLeader(ServerId leader)
     {

@@ -68,11 +68,10 @@ internal sealed class LeaderState : RoleState, IOwnEntries
     public bool MustYieldToStall => State.Writes.HasStalled && !_transfers.AreAllFollowersWorse;
 
     /// <summary>
-    /// Whether this leader is being removed, and a member with other code may follow it. That member could not ask this leader about a
-    /// command that throws. So this leader takes no further commands, and applies its log before it completes the removal.
+    /// Whether this leader is being removed, and its successor may skip commands. The successor could not ask it about a command that
+    /// throws. So this leader takes no further commands, and applies its log before it completes the removal.
     /// </summary>
-    private bool IsLeavingToOtherCode =>
-        !State.Configuration.Voters.Contains(State.Id) && Followers.Peers.Any(peer => peer.Contact.HasOtherCode);
+    private bool IsLeaving => State.Machine.Profile.FailsCommands && !State.Configuration.Voters.Contains(State.Id);
 
     /// <summary>Appends a no-op to learn which entries are committed (Raft paper, sections 5.4.2 and 8).</summary>
     public void Begin()
@@ -143,7 +142,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         }
 
         LeaveJointConsensusIfDue();
-        if (IsLeavingToOtherCode)
+        if (IsLeaving)
         {
             return;
         }
@@ -171,7 +170,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
     {
         switch (input)
         {
-            case Propose propose when IsLeavingToOtherCode:
+            case Propose propose when IsLeaving:
                 foreach (var proposal in propose.Proposals)
                 {
                     State.Reject(proposal.Request, RejectionReason.LeaderNotReady);
@@ -233,11 +232,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
                 _transfers.OnRequest(new TransferLeadership(State.Now, Request: null, Target: null, Forwarded: true));
                 break;
             case Applied:
-                _replicator.OnApplied();
-                break;
-            case ApplyThrew:
-                // Let the followers try the entry at once, to learn whether they fail too.
-                _replicator.SendHeartbeats();
+                _replicator.SendNotices();
                 break;
             case DiskSpaceChanged or DivergenceChanged:
                 _sleep.Wake();
@@ -362,7 +357,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         }
         else
         {
-            _replicator.SendCommitIfIdle(peer);
+            _replicator.SendNotice(peer);
         }
 
         _reads.ServeConfirmed();
@@ -370,8 +365,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
 
     private void Append(List<LogEntry> entries)
     {
-        // If another member has applied the entry at which this one fails, the log must say so. That member may be removed.
-        State.Machine.Stamp(entries, applied: LogIndex.Max(State.Commits.LastApplied, State.Failures.KnownAsApplied));
+        State.Machine.Stamp(entries);
         State.Append(entries);
         Followers.Update();
         _replicator.SendEntries();
@@ -397,7 +391,8 @@ internal sealed class LeaderState : RoleState, IOwnEntries
             return false;
         }
 
-        State.Commits.CommitTo(reached, _proposals);
+        State.Commits.CommitTo(reached);
+        State.Commits.Issue(_proposals);
         ContinueMembershipChange();
         return true;
     }
@@ -405,7 +400,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
     private void AnnounceCommit()
     {
         _reads.SendHeartbeatsIfReadsWait();
-        _replicator.SendCommit();
+        _replicator.SendNotices();
     }
 
     /// <summary>Joint consensus: appends C-new once C-old,new commits, and drops the former members once C-new commits.</summary>
@@ -430,7 +425,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
             return;
         }
 
-        var mustApplyFirst = IsLeavingToOtherCode && State.Commits.LastApplied < State.Log.LastIndex && State.Fitness.IsFit;
+        var mustApplyFirst = IsLeaving && State.Commits.LastApplied < State.Log.LastIndex && State.Fitness.IsFit;
         if (!mustApplyFirst)
         {
             Append([_membership.EntryAfterJoint()]);

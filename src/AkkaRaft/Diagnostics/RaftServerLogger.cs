@@ -154,8 +154,7 @@ internal sealed class RaftServerLogger(BoundedLog log, RaftSettings settings, Lo
         "{Server} term unknown: rejected a {Type} from {Sender} ({Count} so far). {Advice}", _server, type.Name, sender, count, advice);
 
     public void Stops(Term term, string why, Exception? cause) =>
-        (cause is ApplyFailedException failed ? At(failed.Index) : _log).Error(
-            cause ?? new InvalidOperationException(why), "{Server} term {Term}: stops: {Why}", _server, term.Value, why);
+        _log.Error(cause ?? new InvalidOperationException(why), "{Server} term {Term}: stops: {Why}", _server, term.Value, why);
 
     public void StateMachineHalted(Term term, StateMachineFailure failure, Exception cause) =>
         At(failure.Index).Error(cause, "{Server} term {Term}: {Failure}", _server, term.Value, failure.ToString());

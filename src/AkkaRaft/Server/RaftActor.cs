@@ -208,9 +208,6 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             case ApplyThrew or RebuildWanted:
                 OnStuck((RaftInput)message);
                 break;
-            case RequestsAbandoned abandoned:
-                Step(abandoned with { Now = _server.Now });
-                break;
             case IMonitorMessage monitored:
                 OnMonitorMessage(monitored);
                 break;
@@ -500,7 +497,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             case Apply apply:
                 _stateMachine.Apply(apply.Entries, _requests.Pending.Commit(apply));
                 break;
-            case ApplySkip or RestoreSnapshot or RebuildState:
+            case ApplySkip or RetryEntry or RestoreSnapshot or RebuildState:
                 _stateMachine.Queue.Tell(effect);
                 break;
             case SendReport send:
@@ -511,9 +508,6 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
                 break;
             case StateMachineHalted halt:
                 _stateMachine.OnHalted(halt);
-                break;
-            case FaultIsLocal fault:
-                _stateMachine.OnLocalFault(fault);
                 break;
             case Serve serve:
                 _requests.OnReadAllowed(serve);

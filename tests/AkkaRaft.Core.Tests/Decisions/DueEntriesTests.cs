@@ -115,7 +115,7 @@ public class DueEntriesTests
 
     private static Scene Leader(StateMachineProfile profile)
     {
-        var scene = new Scene(Disk(Members(3), term: 1), Settings with { PreVote = false }, stateMachine: profile);
+        var scene = new Scene(Disk(Members(3), term: 1), WithoutNotices with { PreVote = false }, stateMachine: profile);
         scene.ElectionTimeout();
         scene.DiskCatchesUp();
         scene.Receive(new RequestVoteReply(S2, S1, T(2), Granted: true));

@@ -8,7 +8,7 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 namespace AkkaRaft.Core.Tests.Decisions;
 
 /// <summary>
-/// The agreement about a command that throws. Entry 2 is the command, from s2 in term 1. Entry 3 begins the term 2 of s3, and
+/// The decision about a command that throws. Entry 2 is the command, from s2 in term 1. Entry 3 begins the term 2 of s3, and
 /// s1 leads term 3 from entry 4.
 /// </summary>
 public class FailedCommandTests
@@ -34,7 +34,7 @@ public class FailedCommandTests
     }
 
     [Fact]
-    public void Members_with_other_code_need_not_try_the_entry()
+    public void Former_leaders_that_never_got_to_the_entry_need_not_try_it()
     {
         var scene = FailedLeader();
         Send(scene, Held(S2));
@@ -46,43 +46,41 @@ public class FailedCommandTests
     [InlineData(1, 0, 0)]
     [InlineData(3, 2, 0)]
     [InlineData(3, 0, 99)]
-    public void A_former_leader_proves_nothing_while_it_may_still_answer_or_after_it_has_forgotten(long term, long answersUpTo, long mark)
+    public void A_former_leader_proves_nothing_while_it_may_still_answer_or_after_it_has_forgotten(long term, long issued, long mark)
     {
         var scene = FailedLeader(first: Other);
         Report(scene, S3, Ours);
 
-        var report = Held(S2) with { Term = T(term), AnswersUpTo = I(answersUpTo), MarkId = MarkOf(S2) + mark };
+        var report = Held(S2) with { Term = T(term), LastIssued = I(issued), MarkId = MarkOf(S2) + mark };
 
         Assert.Empty(Decisions([.. Send(scene, report), .. Wait(scene, seconds: 10)]));
     }
 
-    [Theory]
-    [InlineData(3, 4)]
-    [InlineData(4, 0)]
-    public void A_leader_answers_nobody_once_its_halt_has_failed_the_requests_of_all_its_entries(long abandonedUpTo, long answersUpTo)
+    [Fact]
+    public void A_leader_skips_a_command_of_its_own_term_at_once_and_asks_nobody()
     {
-        var scene = FailedLeader();
-        scene.Step(new RequestsAbandoned(scene.Now, I(abandonedUpTo)));
+        var scene = LeaderOfMixedBuilds();
+        scene.Propose(1);
+        scene.DiskCatchesUp();
+        Accept(scene, S3, Ours);
 
-        var reply = Send(scene, Held(S2) with { WantsReply = true }).OfType<SendReport>().Single();
+        var effects = Throw(scene, 5);
 
-        Assert.Equal(I(answersUpTo), reply.Report.AnswersUpTo);
+        Assert.Equal([Decision with { Skipped = I(5) }], Decisions(effects));
+        Assert.Empty(effects.OfType<SendReport>());
     }
 
-    [Fact]
-    public void A_halted_leader_still_answers_nobody_after_a_commit_that_a_pending_decision_holds_back()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_former_leader_that_has_halted_at_an_earlier_entry_counts_unless_it_is_retrying(bool isBlocked)
     {
         var scene = FailedLeader();
-        scene.Propose(1);
-        Send(scene, Held(S2));
-        Send(scene, Held(S3));
-        scene.DiskCatchesUp();
-        scene.Step(new RequestsAbandoned(scene.Now, I(4)));
+        Report(scene, S3, Ours);
 
-        scene.Accept(S2, 5);
+        var effects = Send(scene, Failed(S2, Ours) with { FailedAt = I(1), IsBlocked = isBlocked });
 
-        var reply = Send(scene, Held(S2) with { WantsReply = true }).OfType<SendReport>().Single();
-        Assert.Equal((I(5), I(6), I(0)), (scene.Server.CommitIndex, scene.Server.LastLogIndex, reply.Report.AnswersUpTo));
+        Assert.Equal(isBlocked, Decisions(effects).Any());
     }
 
     [Fact]
@@ -149,7 +147,7 @@ public class FailedCommandTests
         var scene = FailedLeader(leaderApplied: inLog);
         Report(scene, S2, Ours);
 
-        Assert.Empty(Decisions([.. Send(scene, Failed(S3, Ours) with { EverApplied = I(inMark) }), .. Wait(scene, seconds: 4)]));
+        Assert.Empty(Decisions([.. Send(scene, Failed(S3, Ours) with { LeaderApplied = I(inMark) }), .. Wait(scene, seconds: 4)]));
         Assert.Equal(HaltReason.WasApplied, scene.Server.Halt!.Reason);
     }
 
@@ -157,7 +155,7 @@ public class FailedCommandTests
     public void The_entry_that_removes_a_member_records_what_only_that_member_has_applied()
     {
         var scene = FailedLeader();
-        Send(scene, Failed(S2, Ours) with { EverApplied = I(2) });
+        Send(scene, Failed(S2, Ours) with { LeaderApplied = I(2) });
 
         var entries = scene.Change(1, new RemoveMember(S2)).Written<EntriesAppended>().SelectMany(written => written.Entries);
 
@@ -179,13 +177,13 @@ public class FailedCommandTests
     }
 
     [Fact]
-    public void The_leader_waits_only_briefly_for_a_member_that_has_the_entry_but_has_not_failed()
+    public void The_leader_waits_for_a_former_leader_that_responds_until_its_state_machine_counts_as_hung()
     {
         var scene = FailedLeader();
-        Send(scene, Held(S3) with { Code = Ours, CommitIndex = I(4) });
+        Send(scene, Held(S3) with { Code = Ours, LastIssued = I(3) });
 
-        Assert.Empty(Decisions(Report(scene, S2, Ours)));
-        Assert.Equal([Decision], Decisions(Wait(scene, seconds: 0.3)));
+        Assert.Empty(Decisions([.. Report(scene, S2, Ours), .. Wait(scene, seconds: 29)]));
+        Assert.Equal([Decision with { IsPresumed = true }], Decisions(Wait(scene, seconds: 2)));
     }
 
     [Fact]
@@ -203,38 +201,29 @@ public class FailedCommandTests
         Assert.Equal([Decision], Decisions([.. effects, .. Wait(scene, seconds: 1), .. Report(scene, S2, Ours)]));
     }
 
-    [Theory]
-    [InlineData(Ours, 2)]
-    [InlineData(0, 2)]
-    [InlineData(Other, 1)]
-    public void A_follower_with_other_code_commits_only_what_its_leader_has_applied(long leaderCode, long commit)
+    [Fact]
+    public void A_follower_applies_only_what_a_leader_has_applied()
     {
         var scene = new Scene(Disk(Members(3), term: 1), Settings, stateMachine: Profile);
-        LogEntry[] log = [new(I(1), T(1), NoOp.Instance), new(I(2), T(1), Bad)];
+        var append = scene.Append(S2, 0, 0, [new(I(1), T(1), NoOp.Instance), new(I(2), T(1), Bad)], commit: 2);
 
-        scene.Receive(scene.Append(S2, 0, 0, log) with { LeaderCommit = I(2), LeaderApplied = I(1), LeaderCode = leaderCode });
-
-        Assert.Equal(I(commit), scene.Server.CommitIndex);
+        Assert.Equal([I(1)], scene.Receive(append with { LeaderApplied = I(1) }).Applied());
+        Assert.Equal(I(2), scene.Server.CommitIndex);
+        Assert.Equal([I(2)], scene.Receive(append).Applied());
     }
 
     [Fact]
-    public void A_follower_with_other_code_carries_out_a_decision_while_its_leader_is_stuck_at_the_next_command()
+    public void A_former_leader_carries_out_a_skip_before_the_leader_has_applied_it()
     {
-        var scene = new Scene(Disk(Members(3), term: 1), Settings, stateMachine: Profile);
-        LogEntry[] log = [new(I(1), T(1), NoOp.Instance), new(I(2), T(1), Bad), new(I(3), T(1), Bad)];
-        scene.Receive(scene.Append(S2, 0, 0, log) with { LeaderCommit = I(3), LeaderCode = Ours });
-        LogEntry[] next = [new(I(4), T(2), NoOp.Instance), new(I(5), T(2), Decision)];
-        var append = new AppendEntries(S3, S1, T(2), I(3), T(1), next, I(4), 1) { LeaderCode = Other, LeaderApplied = I(1) };
-        Assert.Empty(scene.Receive(append).OfType<ApplySkip>());
+        var scene = FailedLeader();
 
-        var effects = scene.Receive(append with { LeaderCommit = I(5), LeaderApplied = I(2) });
+        var effects = scene.Receive(scene.Append(S3, 4, 3, [new(I(5), T(4), Decision)], commit: 5, term: 4) with { LeaderApplied = I(1) });
 
         Assert.Equal([new ApplySkip(I(2), Decision.Error)], effects.OfType<ApplySkip>());
-        Assert.Equal(I(3), scene.Server.CommitIndex);
     }
 
     [Fact]
-    public void A_heartbeat_tells_a_follower_with_other_code_what_is_committed_and_what_is_applied()
+    public void A_heartbeat_tells_a_follower_what_is_committed_and_what_is_applied()
     {
         var scene = LeaderOfMixedBuilds();
         scene.Propose(1);
@@ -247,20 +236,27 @@ public class FailedCommandTests
     }
 
     [Fact]
-    public void A_follower_with_other_code_gets_one_notice_of_a_commit_like_any_other_but_later()
+    public void Followers_get_one_notice_of_an_entry_once_the_leader_has_applied_it()
     {
         var scene = LeaderOfMixedBuilds();
         scene.Propose(1);
         scene.DiskCatchesUp();
 
-        List<RaftEffect> atCommit = [.. Accept(scene, S2, Other), .. Accept(scene, S3, Ours), .. scene.CommitNoticeTimeout()];
-        List<RaftEffect> atApply = [.. scene.Apply(), .. scene.CommitNoticeTimeout()];
+        Assert.Empty(Notices([.. Accept(scene, S2, Other), .. Accept(scene, S3, Ours), .. scene.CommitNoticeTimeout()]));
+        Assert.Equal([(S2, I(5)), (S3, I(5))], Notices([.. scene.Apply(), .. scene.CommitNoticeTimeout()]));
+    }
 
-        Assert.Equal([(S3, I(5))], Notices(atCommit));
-        Assert.Equal([(S2, I(5))], Notices(atApply));
+    [Fact]
+    public void A_follower_whose_read_waits_gets_its_notice_without_a_timer_even_with_entries_in_flight()
+    {
+        var scene = LeaderOfMixedBuilds();
+        scene.Propose(1);
+        scene.DiskCatchesUp();
+        Accept(scene, S3, Ours);
+        var round = scene.Receive(new ReadIndexRequest(S2, S1, T(3), 1)).Sent<AppendEntries>().First().HeartbeatSequence;
+        Assert.Single(scene.Accept(S3, 5, round).Sent<ReadIndexReply>());
 
-        static IEnumerable<(ServerId, LogIndex)> Notices(List<RaftEffect> effects) =>
-            effects.OfType<Send>().Select(send => send.Message).OfType<AppendEntries>().Select(append => (append.To, append.LeaderCommit));
+        Assert.Equal([(S2, I(5))], Notices(scene.Apply()));
     }
 
     [Fact]
@@ -322,75 +318,57 @@ public class FailedCommandTests
         scene.Read(1).ShouldBe("reject #1: Unfit, leader s1");
     }
 
-    [Theory]
-    [InlineData(0, 4, true)]
-    [InlineData(2, 4, false)]
-    [InlineData(0, 5, false)]
-    public void The_fault_is_local_if_a_majority_has_applied_the_entry_and_cannot_have_skipped_it(long skipped, long commit, bool isLocal)
+    [Fact]
+    public void A_server_that_throws_at_a_known_success_halts_and_retries_with_a_bounded_backoff()
     {
         var scene = FailedLeader();
-        scene.Receive(new AppendEntries(S2, S1, T(4), I(4), T(3), [], I(4), HeartbeatSequence: 1));
-        var report = PastTheEntry(S2) with { LastSkipped = I(skipped), CommitIndex = I(commit) };
-        Send(scene, report);
+        var failedAt = scene.Now;
+        List<int> seconds = [];
 
-        var effects = Send(scene, report with { From = S3 });
+        for (var second = 0; second < 100; second++)
+        {
+            if (FollowForASecond(scene, applied: 4).Contains(new RetryEntry(I(2))))
+            {
+                seconds.Add((int)(scene.Now - failedAt).TotalSeconds);
+                Throw(scene, 2);
+            }
+        }
 
-        Assert.Equal(isLocal, effects.OfType<FaultIsLocal>().Any());
+        Assert.Equal([1, 3, 7, 15, 31, 61, 91], seconds);
+        Assert.Equal(HaltReason.WasApplied, scene.Server.Halt!.Reason);
+        scene.Step(new Applied(scene.Now, I(4)));
+        Assert.Equal(Unfitness.None, scene.Server.Unfitness);
     }
 
-    /// <summary>If s3 has the old build too, it has got past the entry with a snapshot from s2.</summary>
-    [Theory]
-    [InlineData(Other)]
-    [InlineData(Ours)]
-    public void A_server_with_an_old_build_halts_until_its_turn_and_never_blames_itself(long codeOfS3)
+    [Fact]
+    public void A_former_leader_retries_only_once_all_entries_in_its_state_machine_have_an_outcome()
     {
         var scene = FailedLeader();
-        scene.Receive(new AppendEntries(S2, S1, T(4), I(4), T(3), [], I(4), HeartbeatSequence: 1));
-        scene.DiskCatchesUp();
-        Send(scene, PastTheEntry(S2) with { Code = Other });
-        Send(scene, PastTheEntry(S3) with { Code = codeOfS3 });
 
-        scene.Pass(Settings.MaxApplyDelay.TotalMilliseconds);
+        Assert.Empty(FollowForASecond(scene, applied: 3).OfType<RetryEntry>());
+        Assert.Single(FollowForASecond(scene, applied: 4).OfType<RetryEntry>());
+    }
 
-        Assert.Empty(Send(scene, PastTheEntry(S3) with { Code = codeOfS3 }).OfType<FaultIsLocal>());
-        Assert.Equal(HaltReason.WasApplied, scene.Server.Halt!.Reason);
+    [Fact]
+    public void A_halted_follower_sends_its_clients_to_the_members_that_have_applied_the_entry()
+    {
+        var scene = FailedLeader();
+        FollowForASecond(scene, applied: 4);
+        Assert.True(scene.Server.Serves);
+
+        Send(scene, PastTheEntry(S2));
+
+        Assert.False(scene.Server.Serves);
         scene.Step(new Stopping(scene.Now));
         Assert.Equal(StopPhase.Finished, scene.Server.StopPhase);
     }
 
     [Fact]
-    public void A_halted_server_blames_itself_once_a_majority_has_its_build()
+    public void A_leader_that_throws_at_a_known_success_hands_over()
     {
-        var scene = FailedLeader();
-        scene.Receive(new AppendEntries(S2, S1, T(4), I(4), T(3), [], I(4), HeartbeatSequence: 1));
-        Send(scene, PastTheEntry(S2) with { Code = Other });
-        Send(scene, PastTheEntry(S3));
-        scene.Pass(Settings.MaxApplyDelay.TotalMilliseconds);
-        Send(scene, PastTheEntry(S3));
-        Assert.NotNull(scene.Server.Halt);
+        var scene = FailedLeader(leaderApplied: 2);
 
-        Assert.Single(Send(scene, PastTheEntry(S2)).OfType<FaultIsLocal>());
-    }
-
-    [Fact]
-    public void The_fault_is_not_local_during_a_change_of_members_unless_the_old_voters_agree_too()
-    {
-        var scene = FailedLeader();
-        var joint = new ClusterConfiguration([S2, S3, S4], [S1, S2, S5], [], []);
-        scene.Receive(new AppendEntries(S2, S1, T(4), I(4), T(3), [new(I(5), T(4), new ConfigurationChange(joint))], I(4), 1));
-        var report = PastTheEntry(S3);
-
-        Assert.Empty(new[] { S2, S3, S4 }.SelectMany(member => Send(scene, report with { From = member })).OfType<FaultIsLocal>());
-        Assert.Single(Send(scene, report with { From = S5 }).OfType<FaultIsLocal>());
-    }
-
-    [Fact]
-    public void The_last_report_of_a_member_that_once_halted_and_is_now_down_halts_nothing()
-    {
-        var scene = FailedLeader();
-        scene.Step(new ReportReceived(scene.Now, new StateReport(S2, S1, 0, I(0), I(1), 1, WantsReply: false) { HasHalted = true }));
-
-        Assert.Empty(Wait(scene, seconds: 10).OfType<StateMachineHalted>());
+        Assert.Single(scene.HeartbeatTimeout().Sent<TimeoutNow>());
     }
 
     [Fact]
@@ -410,7 +388,7 @@ public class FailedCommandTests
     {
         var scene = Leader(first, second, leaderApplied, options);
         scene.Step(new Applied(scene.Now, I(1)));
-        scene.Step(new ApplyThrew(scene.Now, Failure(2) with { IsOfCommand = true, Leader = (NoOp)scene.Server.EntryAt(I(1))!.Payload }));
+        Throw(scene, 2);
         return scene;
     }
 
@@ -448,6 +426,19 @@ public class FailedCommandTests
         scene.Accept(S3, last);
     }
 
+    private static IReadOnlyList<RaftEffect> Throw(Scene scene, long index) => scene.Step(
+        new ApplyThrew(scene.Now, Failure(index) with { IsOfCommand = true, Leader = (NoOp)scene.Server.EntryAt(I(1))!.Payload }));
+
+    private static IReadOnlyList<RaftEffect> FollowForASecond(Scene scene, long applied)
+    {
+        scene.Pass(1000);
+        var heartbeat = scene.Append(S2, 4, 3, [], commit: 4, term: 4) with { LeaderApplied = I(applied) };
+        return [.. scene.Receive(heartbeat), .. scene.DiskCatchesUp()];
+    }
+
+    private static IEnumerable<(ServerId, LogIndex)> Notices(IReadOnlyList<RaftEffect> effects) =>
+        effects.Sent<AppendEntries>().Select(append => (append.To, append.LeaderApplied));
+
     private static long MarkOf(ServerId server) => server.Value[^1];
 
     private static StateReport Held(ServerId member) =>
@@ -456,7 +447,7 @@ public class FailedCommandTests
     private static StateReport PastTheEntry(ServerId member) => Held(member) with { Code = Ours, LastApplied = I(4), EverApplied = I(4) };
 
     private static StateReport Failed(ServerId member, long code) =>
-        Held(member) with { FailedAt = I(2), MaySkip = true, Code = code, CommitIndex = I(4) };
+        Held(member) with { FailedAt = I(2), MaySkip = true, IsBlocked = true, Code = code, CommitIndex = I(4), LastIssued = I(4) };
 
     private static IReadOnlyList<RaftEffect> Send(Scene scene, StateReport report) => scene.Step(new ReportReceived(scene.Now, report));
 

@@ -163,7 +163,10 @@ internal sealed class Scene
         long commit = 0,
         long? term = null,
         long round = 1) =>
-        new(leader, S1, term is { } given ? T(given) : Server.CurrentTerm, I(prevIndex), T(prevTerm), entries, I(commit), round);
+        new(leader, S1, term is { } given ? T(given) : Server.CurrentTerm, I(prevIndex), T(prevTerm), entries, I(commit), round)
+        {
+            LeaderApplied = I(commit),
+        };
 
     /// <summary>A follower acknowledges up to an index, in answer to the leader's latest round unless told otherwise.</summary>
     public IReadOnlyList<RaftEffect> Accept(ServerId follower, long match, long round = 1) =>

@@ -28,6 +28,9 @@ internal static class Story
         ElectionTimeoutMax = TimeSpan.FromMilliseconds(200),
     };
 
+    /// <summary>For tests of what else follows from an applied entry: the followers learn of it with the next heartbeat.</summary>
+    public static readonly RaftOptions WithoutNotices = Settings with { CommitNoticeDelay = Settings.HeartbeatInterval };
+
     public static ServerId S(int number) => new($"s{number}");
 
     public static ClusterConfiguration Members(int count) => ClusterConfiguration.Of(Enumerable.Range(1, count).Select(S));

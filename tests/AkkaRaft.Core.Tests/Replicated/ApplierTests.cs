@@ -20,6 +20,7 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
     private Applier<string> _applier;
     private AppliedMark _stored;
     private bool _isSlow;
+    private bool _isFixed;
 
     public ApplierTests()
     {
@@ -89,7 +90,23 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
         Read();
 
         Assert.Equal(["1: a", "2: unknown, halted", "refused, halted", "3: unknown, halted", "read a b"], _told);
-        Assert.Equal([I(2), I(3)], _reports.OfType<RequestsAbandoned>().Select(abandoned => abandoned.UpTo));
+    }
+
+    [Fact]
+    public void A_halt_lasts_until_a_retry_succeeds_on_a_rebuilt_state()
+    {
+        Commit(Put("a"), Put("bad"));
+        Rebuild(_log[0]);
+        _applier.Halt(I(2), "halted");
+        _applier.Retry(new RetryEntry(I(2)));
+        Read();
+
+        _isFixed = true;
+        _applier.Retry(new RetryEntry(I(2)));
+        Rebuild(_log[0]);
+        Read();
+
+        Assert.Equal(["1: a", "2: unknown, halted", "refused, halted", "read a bad"], _told);
     }
 
     [Fact]
@@ -238,7 +255,7 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
             _state.Context.StartTimer("timer", Put("fired"), TimeSpan.Zero, TimeSpan.Zero);
         }
 
-        return command is "bad" ? throw new InvalidOperationException() : command;
+        return command is "bad" && !_isFixed ? throw new InvalidOperationException() : command;
     }
 
     void IStateMachineCode<string>.AdvanceTime(LogIndex index, TimeSpan now) => _list.Add($"time {now}");

@@ -70,7 +70,8 @@ public sealed class WireSamples : IDisposable
         MarkId = 22,
         EverApplied = Index,
         LastSkipped = new LogIndex(3),
-        AnswersUpTo = new LogIndex(4),
+        LeaderApplied = Index,
+        LastIssued = new LogIndex(9),
         MaySkip = true,
     };
 
@@ -171,9 +172,9 @@ public sealed class WireSamples : IDisposable
         ["backup-part"] = new BackupPart("part"u8.ToArray()),
         ["timed-entries"] = Peer(new AppendEntries(A, B, Term, Index, Earlier, TimedEntries, new LogIndex(6), 99)),
         ["failure-report"] = new ReportMessage("app", FailureReport, []),
-        ["halt-report"] = new ReportMessage("app", Report with { HasHalted = true, UnrecordedLoss = new(new LogIndex(3), Index) }, []),
+        ["halt-report"] = new ReportMessage("app", Report with { IsBlocked = true, UnrecordedLoss = new(new LogIndex(3), Index) }, []),
         ["decisions"] = Peer(
-            new AppendEntries(A, B, Term, Index, Earlier, Decisions, new LogIndex(6), 99) { LeaderCode = 21, LeaderApplied = new(5) }),
+            new AppendEntries(A, B, Term, Index, Earlier, Decisions, new LogIndex(6), 99) { LeaderApplied = new(5) }),
         ["leader-entries"] = Peer(new AppendEntries(A, B, Term, Index, Earlier, LeaderEntries, new LogIndex(6), 99)),
         ["read-events"] = new ReadEvents(After: -1, MaxBytes: 1000) { Handler = "mail" },
         ["event-page"] = new EventPage([new StoredEvent(5, Index, Time, 13, Command)], Oldest: 2, Last: 6),

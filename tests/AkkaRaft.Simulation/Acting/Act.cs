@@ -22,8 +22,14 @@ internal enum Bug
     /// <summary>A bad deployment: in each build that is newer than the command.</summary>
     InLaterBuilds,
 
-    /// <summary>The command is not deterministic. Each run of a server draws its own outcome.</summary>
+    /// <summary>Each run of a server draws its own outcome. This bug and all below are not deterministic.</summary>
     InSomeRuns,
+
+    /// <summary>A transient fault: a server draws the outcome again every two seconds.</summary>
+    AtTimes,
+
+    /// <summary>On each server without <see cref="SimulatedServer.HasSetting"/>.</summary>
+    WithoutSetting,
 }
 
 /// <summary>A command that uses timers and events, and may throw. It leaves the registers alone.</summary>
@@ -56,9 +62,6 @@ internal sealed class Act
     /// <summary>The first build without the bug.</summary>
     public long FixedInBuild { get; set; } = long.MaxValue;
 
-    /// <summary>A server on which it succeeds whatever its build, as if that had another setting.</summary>
-    public SimulatedServer? SucceedsOn { get; set; }
-
     public TimeSpan Period => Timer == TimerUse.Periodic ? Delay : TimeSpan.Zero;
 
     /// <summary>A timer carries the number of the attempt that started it.</summary>
@@ -68,12 +71,14 @@ internal sealed class Act
 
     public static bool IsOfTimer(Command command) => command.SerializerId == TimerSerializer;
 
-    public bool ThrowsOn(SimulatedServer server) => server != SucceedsOn && server.Build.Number < FixedInBuild && Bug switch
+    public bool ThrowsOn(SimulatedServer server) => server.Build.Number < FixedInBuild && Bug switch
     {
         Bug.Everywhere => true,
         Bug.InSomeBuilds => new SimulationRandom(Salt + (ulong)server.Build.Number).Chance(0.6),
         Bug.InLaterBuilds => server.Build.Number > SentInBuild,
         Bug.InSomeRuns => new SimulationRandom(Salt + (ulong)server.Index + (16 * (ulong)server.Life)).Chance(0.6),
+        Bug.AtTimes => new SimulationRandom(Salt + (ulong)(server.LocalTime.TotalSeconds / 2)).Chance(0.4),
+        Bug.WithoutSetting => !server.HasSetting,
         _ => false,
     };
 

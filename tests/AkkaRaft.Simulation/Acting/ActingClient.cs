@@ -121,7 +121,6 @@ internal sealed class ActingClient(World world, SimulationRandom random, bool us
                 _sequence = 0;
                 break;
             case null:
-                attempt.History!.Invariants.Successes.OnSeen(attempt);
                 LastAnswer = answer;
                 break;
             case Rejection { Reason: RejectionReason.CommandFailed }:

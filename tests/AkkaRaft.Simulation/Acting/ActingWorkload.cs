@@ -50,13 +50,14 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
 
     public CodeChanges Code => code;
 
-    public FailureIsNotShown Shown { get; } = new(code);
+    /// <summary>Whether the servers run with <c>on-exception = halt</c>.</summary>
+    public bool Halts { get; set; }
 
-    /// <summary>The entries that any server has ever applied, in any history.</summary>
-    public HashSet<LogEntry> Applied { get; } = [];
+    /// <summary>Whether there is no event handler, no clock and no crash after a success. Only what a search chooses then happens.</summary>
+    public bool IsQuiet { get; set; }
 
     /// <summary>Whether a command that throws leaves the state changed.</summary>
-    public bool HasMutableState { get; } = random.Chance(0.5);
+    public bool HasMutableState { get; set; } = random.Chance(0.5);
 
     /// <summary>Whether the faults have ended. No new command is sent.</summary>
     public bool IsOver { get; private set; }
@@ -67,7 +68,7 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
     {
         CodeChanges.Never or CodeChanges.InOrder => [Bug.Everywhere],
         CodeChanges.WithBuilds => [Bug.Everywhere, Bug.InSomeBuilds, Bug.InLaterBuilds],
-        CodeChanges.AtRandom => [Bug.Everywhere, Bug.InSomeRuns],
+        CodeChanges.AtRandom => [Bug.Everywhere, Bug.InSomeRuns, Bug.InSomeRuns, Bug.AtTimes],
         _ => [Bug.Everywhere, Bug.InSomeBuilds, Bug.InLaterBuilds, Bug.InSomeRuns],
     };
 
@@ -135,11 +136,6 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
     /// <summary>Releases a build that can apply an entry at which a server has failed.</summary>
     public void Fix(LogEntry entry, SimulatedServer server)
     {
-        if (code == CodeChanges.InOrder)
-        {
-            return;
-        }
-
         world.Statistics.Deployments++;
         var act = world.AttemptOf(entry.Payload)?.Act;
         var timers = server.StateMachine.State.Context.Timers.Capture();
@@ -149,7 +145,8 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
     /// <summary>The worst moment for a leader to die is when only it knows of a success at which others may throw.</summary>
     public void OnSucceeded(SimulatedServer server, Act act)
     {
-        if (code > CodeChanges.InOrder && act.Bug != Bug.None && !IsOver && random.Chance(act.Bug == Bug.InSomeRuns ? 0.8 : 0.2))
+        var mayDie = code > CodeChanges.InOrder && act.Bug != Bug.None && !IsOver && !IsQuiet;
+        if (mayDie && random.Chance(act.Bug == Bug.InSomeRuns ? 0.8 : 0.2))
         {
             // A leader that lives a little longer records the success with its next entry.
             var mayDieLater = code == CodeChanges.AtRandomWithBuilds || world.CoreFaults == RaftFault.IgnoreLeadersProgress;

@@ -28,8 +28,8 @@ internal sealed class SimulatedHandler(World world, SimulatedServer server, Simu
         }
 
         var page = events.After(Math.Max(committed, _handled), PageBytes) ?? [];
-        world.Acting!.Shown.OnShown(server, page);
-        foreach (var stored in page.TakeWhile(_ => !world.Acting.HandlerFails(random)))
+        server.OnShown(page);
+        foreach (var stored in page.TakeWhile(_ => !world.Acting!.HandlerFails(random)))
         {
             server.History.Invariants.Events.OnHandled(server, stored);
             _handled = stored.Position;

@@ -19,9 +19,6 @@ internal sealed class Link
 
     /// <summary>When the last message that kept its order arrives.</summary>
     public long LastArrival;
-
-    /// <summary>When it last lost a message, or when the last message arrives that was late.</summary>
-    public long TroubledUntil = long.MinValue;
 }
 
 /// <summary>A message on its way, and what its sender says of itself.</summary>
@@ -47,6 +44,8 @@ internal sealed class SimulatedNetwork(World world, int servers, SimulationRando
     /// <summary>A scenario's say over a message: true to drop it.</summary>
     public Func<RaftMessage, bool>? Drops { get; set; }
 
+    public bool DropsReports { get; set; }
+
     public IReadOnlyList<Link> Links => _links;
 
     public Link this[int from, int to] => _links[(from * servers) + to];
@@ -70,8 +69,13 @@ internal sealed class SimulatedNetwork(World world, int servers, SimulationRando
     public void Forward(Attempt attempt, int from, int to) =>
         Transmit(from, to, new SimulatedEvent(EventKind.ForwardedRequest, to, 0, attempt), mayBeDuplicated: false);
 
-    public void Report(StateReport report, int from, int to) =>
-        Transmit(from, to, new SimulatedEvent(EventKind.StateReport, to, 0, report), mayBeDuplicated: true);
+    public void Report(StateReport report, int from, int to)
+    {
+        if (!DropsReports)
+        {
+            Transmit(from, to, new SimulatedEvent(EventKind.StateReport, to, 0, report), mayBeDuplicated: true);
+        }
+    }
 
     public void Request(Attempt attempt, int to) => TransmitClient(to, new SimulatedEvent(EventKind.Request, to, 0, attempt));
 
@@ -114,7 +118,6 @@ internal sealed class SimulatedNetwork(World world, int servers, SimulationRando
         if (link.Cuts > 0 || random.Chance(link.Loss))
         {
             world.Statistics.MessagesLost++;
-            link.TroubledUntil = Math.Max(link.TroubledUntil, world.Now);
             return;
         }
 
@@ -127,11 +130,6 @@ internal sealed class SimulatedNetwork(World world, int servers, SimulationRando
         {
             at = Math.Max(at, link.LastArrival);
             link.LastArrival = at;
-        }
-
-        if (at - world.Now > SimulatedServer.Late)
-        {
-            link.TroubledUntil = Math.Max(link.TroubledUntil, at);
         }
 
         world.Schedule(at, arrival);

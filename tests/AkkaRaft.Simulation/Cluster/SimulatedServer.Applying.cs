@@ -31,6 +31,9 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
     /// <summary>The code that it runs.</summary>
     public Build Build { get; private set; } = Build.First;
 
+    /// <summary>Whether commands with <see cref="Bug.WithoutSetting"/> succeed here.</summary>
+    public bool HasSetting { get; set; }
+
     /// <summary>When its state machine halted; null if it has not.</summary>
     public long? HaltedAt { get; private set; }
 
@@ -48,11 +51,20 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
         Mark = _mark,
         LatestRulesVersion = Build.LatestRules,
         ActivatesRules = Index % 4 != 3,
-        FailsCommands = _world.Acting is not null,
-        UsesTime = _world.Acting is not null,
-        EventHandlers = _world.Acting is null ? [] : [SimulatedHandler.Name],
+        FailsCommands = _world.FailsCommands,
+        UsesTime = _world.Acting is { IsQuiet: false },
+        EventHandlers = _world.Acting is { IsQuiet: false } ? [SimulatedHandler.Name] : [],
         MaxEventBacklogBytes = _world.Acting?.MaxBacklogBytes ?? long.MaxValue,
     };
+
+    /// <summary>The server hands out events. If it no longer has them, its answer shows the position of its last one.</summary>
+    public void OnShown(IReadOnlyList<StoredEvent>? events)
+    {
+        if (events is not [])
+        {
+            History.Invariants.Outcomes.OnShown(this, events?[^1].Index ?? StateMachine.State.LastApplied);
+        }
+    }
 
     void IApplierShell<StoredAnswer>.BeforeEntry(EntryBatch batch, LogEntry entry, object? request) =>
         History.Invariants.BeforeApply(this, entry);
@@ -106,6 +118,7 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
     {
         if (effect is Apply apply)
         {
+            History.Invariants.LeaderFirst.OnIssued(this, apply);
             OnCommitted(apply);
             EntriesWaitSince ??= LocalTime;
         }
@@ -118,7 +131,6 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
         _forStateMachine.Enqueue(effect);
         if (_forStateMachine.Count == 1)
         {
-            _workWaitsSince = _world.Now;
             ScheduleStateMachine();
         }
     }
@@ -134,11 +146,6 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
         if (StateMachineHangs)
         {
             return;
-        }
-
-        if (IsStateMachineLate)
-        {
-            _backAt = _world.Now;
         }
 
         EntriesWaitSince = null;
@@ -193,6 +200,10 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
             case ApplySkip decision:
                 _applier.Skip(decision);
                 break;
+            case RetryEntry retry:
+                _world.Statistics.EntriesRetried++;
+                _applier.Retry(retry);
+                break;
             case StateMachineHalted halt:
                 _applier.Halt(halt.Failure.Index, halt.Failure.Description);
                 break;
@@ -234,13 +245,6 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
         HandToStateMachine(halt);
     }
 
-    private void OnLocalFault(FaultIsLocal fault)
-    {
-        History.Invariants.Halts.OnLocalFault(this, fault);
-        _world.Acting?.Fix(History.Ledger.EntryAt(fault.Failure.Index.Value), this);
-        Stop("a majority has applied the entry at which it fails", restartAfter: 200 * Duration.Millisecond);
-    }
-
     private void NoteSession(LogEntry entry, Outcome<StoredAnswer> outcome)
     {
         if (((entry.Payload as SkippedPayload)?.Original ?? entry.Payload) is not SessionCommand command)
@@ -276,7 +280,6 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
 
         if (attempt.First.Act is not null)
         {
-            History.Invariants.Successes.OnAnswered(this, attempt.First, entry);
             _world.Acting!.OnSucceeded(this, attempt.First.Act);
             return new Answer(default, null, entry.Index.Value);
         }
@@ -303,8 +306,7 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
 
         var log = StateMachine.State.Context.Events;
         var events = log.After(position, PageBytes);
-        _world.Acting!.Shown.OnShown(this, new LogIndex(events is null ? StateMachine.LastIndex : 0), "a position");
-        _world.Acting.Shown.OnShown(this, events);
+        OnShown(events);
         return new EventPage(events, log.DiscardedUpTo, log.Last);
     }
 }

@@ -210,14 +210,11 @@ internal sealed partial class SimulatedServer
             case Serve serve when CostOf(serve) > 0:
                 Enqueue(serve.Request, _requests[serve.Request.Value], serve);
                 break;
-            case Apply or ApplySkip or Serve or TakeSnapshot or RestoreSnapshot or RebuildState:
+            case Apply or ApplySkip or RetryEntry or Serve or TakeSnapshot or RestoreSnapshot or RebuildState:
                 HandToStateMachine(effect);
                 break;
             case StateMachineHalted halt:
                 OnHalted(halt);
-                break;
-            case FaultIsLocal fault:
-                OnLocalFault(fault);
                 break;
             case SendReport { Report: var report }:
                 _world.Network.Report(report, Index, _world.IndexOf(report.To));

@@ -43,7 +43,7 @@ internal sealed partial class SimulatedServer
         }
 
         History.Invariants.Snapshots.OnTaken(this, snapshot);
-        _world.Acting?.Shown.OnShown(this, snapshot.LastIncludedIndex, "a snapshot");
+        History.Invariants.Outcomes.OnShown(this, snapshot.LastIncludedIndex);
         Disk.BeginSnapshot(snapshot, content);
         Schedule(EventKind.SnapshotWritten, Duration.Millisecond + _random.Exponential(MeanSnapshotTime), snapshot);
     }

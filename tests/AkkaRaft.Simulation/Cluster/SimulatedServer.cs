@@ -160,7 +160,6 @@ internal sealed partial class SimulatedServer
     private void TakePart()
     {
         IsAsking = false;
-        _backAt = _world.Now;
         Step(new Started(LocalTime));
         if (Absent.Count > 0 && Core is { History: 0 })
         {
@@ -301,7 +300,6 @@ internal sealed partial class SimulatedServer
         }
 
         Process = ProcessState.Running;
-        _backAt = _world.Now;
         StartSync();
         HandleBacklog();
     }

@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
@@ -42,8 +43,8 @@ internal sealed class StateMachine : IStateMachineCode<StoredAnswer>
     /// <summary>A hash of the entries that were skipped. Two tallies can be compared only if it is the same.</summary>
     public ulong Lineage { get; private set; }
 
-    /// <summary>The risky entries that have run since the state was last shown to anybody.</summary>
-    public List<RiskyEntry> Unshown { get; } = [];
+    /// <summary>The entries with a bug that have succeeded since the state was last shown to anybody.</summary>
+    public List<LogIndex> Unshown { get; } = [];
 
     public int Rules { get; private set; } = 1;
 
@@ -59,7 +60,7 @@ internal sealed class StateMachine : IStateMachineCode<StoredAnswer>
 
     public bool ApplyIsAtomic => _world.Acting is { HasMutableState: false };
 
-    public bool NeedsTime => Tally % 4 == 1;
+    public bool NeedsTime => _world.Acting is { IsQuiet: false } && Tally % 4 == 1;
 
     public static ulong Mix(ulong hash, ulong value) => (hash ^ value) * 1099511628211;
 
@@ -116,6 +117,11 @@ internal sealed class StateMachine : IStateMachineCode<StoredAnswer>
     /// <summary>Any other exception is a finding.</summary>
     public EntryFailure Describe(LogEntry entry, object? command, Exception cause)
     {
+        if (cause is InvariantBrokenException or KnownLimitException)
+        {
+            ExceptionDispatchInfo.Throw(cause);
+        }
+
         if (cause is not SimulatedBugException)
         {
             throw new InvalidOperationException($"{_server.Id} cannot apply entry {entry.Index}.", cause);
@@ -221,15 +227,13 @@ internal sealed class StateMachine : IStateMachineCode<StoredAnswer>
 
         if (act.Bug != Bug.None)
         {
-            Unshown.Add(new RiskyEntry(index, act.Bug));
+            Unshown.Add(index);
+            _server.History.Invariants.Outcomes.OnSucceeded(_server, index, act.Bug);
         }
     }
 
     private sealed record ActCommand(Act Act, long Attempt);
 }
-
-/// <summary>An entry that a server has applied, although its command has a bug.</summary>
-internal readonly record struct RiskyEntry(LogIndex Index, Bug Bug);
 
 /// <summary>A bug in the simulated user's code.</summary>
 internal sealed class SimulatedBugException : Exception;

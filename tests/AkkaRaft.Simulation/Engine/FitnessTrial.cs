@@ -18,18 +18,8 @@ internal sealed class FitnessTrial(World world, IReadOnlyList<SimulatedServer> h
             return;
         }
 
-        // Followers with other builds wait for the leader. Without one of its own build, it cannot know that they are slow too.
-        if (successors.Exists(server => server.Build == leader.Build))
-        {
-            RequireStableLeader(leader);
-        }
-
-        // A command that throws is skipped only once a majority has failed at it, and a state machine that hangs does not count.
-        var working = healed.Where(server => server != leader && server.CanJoin).Select(server => server.Id).ToList();
-        if (world.Acting is null || Majorities.Has(leader.Log.Configuration, working.Contains))
-        {
-            RequireHandover(leader);
-        }
+        RequireStableLeader(leader);
+        RequireHandover(leader);
     }
 
     private void RequireStableLeader(SimulatedServer leader)
@@ -37,20 +27,23 @@ internal sealed class FitnessTrial(World world, IReadOnlyList<SimulatedServer> h
         var term = leader.Core!.CurrentTerm;
         var limit = leader.Options.MaxApplyDelay.Ticks;
 
-        // A follower that has applied an entry for which the leader still waits would really be faster.
-        world.RunUntil(() => leader.EntriesWaitSince is null, world.Now + Bound);
-
         // A server that the administrator has added since the healing could take over too.
         var members = world.Servers.Where(server => leader.Log.Configuration.IsMember(server.Id)).Union(healed).ToList();
-        foreach (var server in members)
+        var followers = members.FindAll(server => server != leader);
+        foreach (var follower in followers)
         {
-            server.HangStateMachine();
+            follower.HangStateMachine();
         }
+
+        // Followers get only what the leader has applied, so they must be at work before it stalls.
+        var voters = followers.FindAll(server => server.Core?.Leader == leader.Id && leader.Log.Configuration.IsVoter(server.Id));
+        world.RunUntil(() => voters.TrueForAll(voter => voter.EntriesWaitSince is not null), world.Now + Bound);
+        leader.HangStateMachine();
 
         // The leader is the last to finish, a little after the limit.
         world.RunUntil(() => leader.EntriesWaitSince is not null, world.Now + Bound);
         world.RunUntil(world.Now + (limit * 11 / 10));
-        foreach (var follower in members.Where(server => server != leader))
+        foreach (var follower in followers)
         {
             follower.ReleaseStateMachine();
         }
@@ -74,7 +67,10 @@ internal sealed class FitnessTrial(World world, IReadOnlyList<SimulatedServer> h
         }
 
         var completed = world.Clients.Select(client => client.Completed).ToList();
-        if (!world.RunUntil(HasRecovered, world.Now + leader.Options.MaxApplyDelay.Ticks + Bound))
+
+        // If the next leader throws at one of this leader's entries, it waits until this state machine counts as hung.
+        var mayThrow = world.Acting is not null;
+        if (!world.RunUntil(HasRecovered, world.Now + ((mayThrow ? 11 : 1) * leader.Options.MaxApplyDelay.Ticks) + Bound))
         {
             throw new InvariantBrokenException("Liveness", $"the state machine of {leader.Id} hangs, and no other server has taken over");
         }

@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 
 namespace AkkaRaft.Simulation;
@@ -21,6 +22,12 @@ internal sealed class Histories
     public IReadOnlyList<ClusterHistory> All => _all;
 
     public ClusterHistory Latest { get; private set; }
+
+    /// <summary>Who has applied each command that has a bug. A restored history has the entries of the former, so all share this.</summary>
+    public Dictionary<LogEntry, HashSet<Success>> Successes { get; } = [];
+
+    /// <summary>Those of these commands whose effect is in a snapshot, or in an event that was handed out.</summary>
+    public HashSet<LogEntry> Shown { get; } = [];
 
     /// <summary>A name that is larger than all before.</summary>
     public long NewName() => ++_lastName;

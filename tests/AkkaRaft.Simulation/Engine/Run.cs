@@ -181,7 +181,7 @@ internal sealed class Run
     /// <summary>A third of the seeds have acts, and the kinds of change of code share those.</summary>
     private static CodeChanges? ActsOf(RunSettings settings) => settings.CoreFaults switch
     {
-        RaftFault.SkipOnMajority or RaftFault.IgnoreFormerLeaders or RaftFault.ForgetMarkAtRestart => CodeChanges.WithBuilds,
+        RaftFault.IgnoreKnownSuccess or RaftFault.IgnoreFormerLeaders or RaftFault.ForgetMarkAtRestart => CodeChanges.WithBuilds,
         RaftFault.ApplyBeforeTheLeader => CodeChanges.InOrder,
         RaftFault.ForgetPresumedFailures or RaftFault.IgnoreLeadersProgress => CodeChanges.AtRandom,
         >= RaftFault.TimeGoesBack => CodeChanges.Never,

@@ -41,7 +41,7 @@ internal sealed class Statistics
     public long BatchesRetried;
     public long OrderlyStops;
     public long Rebuilds;
-    public long LocalFaults;
+    public long EntriesRetried;
     public long MayHaveSucceeded;
     public long FailuresSeen;
     public long Undone;
@@ -96,7 +96,7 @@ internal sealed class Statistics
         BatchesRetried += other.BatchesRetried;
         OrderlyStops += other.OrderlyStops;
         Rebuilds += other.Rebuilds;
-        LocalFaults += other.LocalFaults;
+        EntriesRetried += other.EntriesRetried;
         MayHaveSucceeded += other.MayHaveSucceeded;
         FailuresSeen += other.FailuresSeen;
         Undone += other.Undone;
@@ -122,7 +122,7 @@ internal sealed class Statistics
         + $"{ClockJumps} jumps of clocks, {StampedAheadOfClock} commands under a clock that was behind; "
         + $"{EventsReceived} events received, {EventsNotKept} positions not kept, {EventsHandled} handled, {EventsHandledAgain} again, "
         + $"{BacklogRejections} commands rejected for the backlog; {Skipped} entries skipped, {RepeatedDecisions} decisions repeated, "
-        + $"{BatchesRetried} batches retried, {OrderlyStops} orderly stops, {Rebuilds} rebuilds, {LocalFaults} local faults, "
+        + $"{BatchesRetried} batches retried, {OrderlyStops} orderly stops, {Rebuilds} rebuilds, {EntriesRetried} entries retried, "
         + $"{FailuresSeen} failures reported, {MayHaveSucceeded} kept as they may have succeeded, {Undone} undone, "
         + $"{Presumed} presumed to fail, {Lost} of them lost, {LossesRecorded} losses recorded, {Rollouts} orderly deployments, "
         + $"{Deployments} deployments of fixed code, {EndedAtKnownLimit} runs ended at the known limit; "

@@ -34,7 +34,6 @@ internal static class TraceText
         DiskSpaceChanged space => space.IsFull ? "disk full" : "disk has space",
         ApplyThrew failed => $"has failed at {failed.Failure.Index}",
         RebuildWanted wanted => $"wants rebuild {wanted.Number} up to {wanted.UpTo}, undoing {wanted.Undone?.ToString() ?? "nothing"}",
-        RequestsAbandoned abandoned => $"answers nobody up to {abandoned.UpTo}",
         ReportReceived received => $"{received.Report.From} reports {Of(received.Report)}",
         SnapshotWanted => "is asked for a snapshot",
         _ => input.ToString(),
@@ -64,7 +63,7 @@ internal static class TraceText
         SendReport send => $"to {send.Report.To} report {Of(send.Report)}",
         CommandSkipped left => $"entry {left.Failure.Index} is skipped",
         StateMachineHalted halt => $"halt at {halt.Failure.Index} with {string.Join(" ", halt.Servers)}",
-        FaultIsLocal fault => $"stop: {string.Join(" ", fault.AppliedBy)} applied {fault.Failure.Index}",
+        RetryEntry retry => $"retry {retry.Index}",
         _ => effect.ToString(),
     };
 
@@ -76,7 +75,7 @@ internal static class TraceText
         RequestVoteReply reply => $"RequestVoteReply t{reply.Term} {(reply.Granted ? "yes" : "no")}",
         AppendEntries append =>
             $"Append t{append.Term} prev {append.PrevLogIndex}:t{append.PrevLogTerm} {Of(append.Entries)} "
-            + $"commit {append.LeaderCommit} sequence {append.HeartbeatSequence}",
+            + $"commit {append.LeaderCommit} applied {append.LeaderApplied} sequence {append.HeartbeatSequence}",
         InstallSnapshot install =>
             $"Install t{install.Term} {install.Data.Length} bytes at {install.Offset} of {install.Snapshot} "
             + $"sequence {install.HeartbeatSequence}",
@@ -103,7 +102,8 @@ internal static class TraceText
 
     private static string Of(StateReport report) =>
         $"applied {report.LastApplied} commit {report.CommitIndex} rules {report.LatestRulesVersion} failed {report.FailedAt}"
-        + $" build {report.Code} term {report.Term} ever {report.EverApplied} answers {report.AnswersUpTo}";
+        + $" build {report.Code} term {report.Term} ever {report.EverApplied} known {report.LeaderApplied}"
+        + $" issued {report.LastIssued}{(report.IsBlocked ? " blocked" : "")}";
 
     private static string Of(MemberChange change) => change switch
     {

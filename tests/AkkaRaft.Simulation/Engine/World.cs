@@ -56,6 +56,9 @@ internal sealed class World
     /// <summary>Null unless the state machines have time, timers and events.</summary>
     public ActingWorkload? Acting { get; }
 
+    /// <summary>Whether a leader skips commands that throw. If not, each exception halts a state machine.</summary>
+    public bool FailsCommands => Acting is { Halts: false };
+
     /// <summary>The code that a server gets when it starts.</summary>
     public Build LatestBuild { get; set; } = Build.First;
 

@@ -25,7 +25,8 @@ internal sealed class InvariantSet
         OlderDisks = new OnlyOlderDisksAreRefused { World = world, History = history };
         Acts = new ActsFollowTheLog { World = world, History = history };
         Events = new EventsArriveInOrder { World = world, History = history };
-        Successes = new SuccessIsNotSkipped { World = world, History = history };
+        Outcomes = new OutcomesStay { World = world, History = history };
+        LeaderFirst = new LeaderAppliesFirst { World = world, History = history };
         Answers = new AnswersWhatWasAsked { World = world, History = history };
         Halts = new NothingHalts { World = world, History = history };
         _all =
@@ -61,7 +62,8 @@ internal sealed class InvariantSet
             OlderDisks,
             Acts,
             Events,
-            Successes,
+            Outcomes,
+            LeaderFirst,
             Halts,
         ];
     }
@@ -84,7 +86,9 @@ internal sealed class InvariantSet
 
     public EventsArriveInOrder Events { get; }
 
-    public SuccessIsNotSkipped Successes { get; }
+    public OutcomesStay Outcomes { get; }
+
+    public LeaderAppliesFirst LeaderFirst { get; }
 
     public AnswersWhatWasAsked Answers { get; }
 

@@ -82,16 +82,12 @@ internal static class MutationTable
         RaftFault.FailedCommandActs => [new("Replicated/ReplicatedState.cs", "Context.Discard();", "")],
         RaftFault.KeepChangedState => [new("Replicated/ReplicatedState.cs", "isOfCommand && _code.ApplyIsAtomic", "isOfCommand")],
         RaftFault.StopAtRepeatedDecision => [new("Replicated/ReplicatedState.cs", "decision.Skipped <= _lastDecided", "false")],
-        RaftFault.IgnoreFormerLeaders => [new("Decisions/FailedCommandRule.cs", "unheard.Count == 0", "true")],
-        RaftFault.SkipOnMajority =>
-        [
-            new("Decisions/FailedCommandRule.cs", "unheard.Count == 0", "true"),
-            new("Decisions/FailedCommandRule.cs", "WasApplied() || ", ""),
-        ],
-        RaftFault.IgnoreLeadersProgress => [new("Decisions/FailedCommandRule.cs", "Index <= state.LeaderApplied || ", "")],
-        RaftFault.ForgetPresumedFailures => [new("Decisions/FailedCommands.cs", "IsPresumed = isPresumed", "IsPresumed = false")],
+        RaftFault.IgnoreFormerLeaders => [new("Decisions/FailedCommands.cs", "unheard.Count == 0", "true")],
+        RaftFault.IgnoreKnownSuccess => [new("Decisions/FailedCommands.cs", "report.LeaderApplied >= failure.Index", "false")],
+        RaftFault.IgnoreLeadersProgress => [new("Engine/StateMachineView.cs", "{ LeaderApplied = applied }", "{ }")],
+        RaftFault.ForgetPresumedFailures => [new("Replicated/ReplicatedState.cs", "if (failed.IsPresumed && ", "if (false && ")],
         RaftFault.ForgetMarkAtRestart => [new("Replicated/Applier.cs", "shell.Store(_keeper.Mark);", "")],
-        RaftFault.ApplyBeforeTheLeader => [new("Engine/StateMachineView.cs", "code != profile.Code && code != 0", "false")],
+        RaftFault.ApplyBeforeTheLeader => [new("Roles/FollowerState.cs", "(request.LeaderApplied)", "(request.LeaderCommit)")],
         _ => [],
     };
 

@@ -132,8 +132,8 @@ internal enum RaftFault
     /// <summary>A mutable state keeps what a command has changed before it threw.</summary>
     KeepChangedState,
 
-    /// <summary>A leader skips each command at which a majority has failed.</summary>
-    SkipOnMajority,
+    /// <summary>A leader skips a command although a member reports its success.</summary>
+    IgnoreKnownSuccess,
 
     /// <summary>A leader skips a command without the word of the former leaders.</summary>
     IgnoreFormerLeaders,
@@ -147,12 +147,12 @@ internal enum RaftFault
     /// <summary>A server does not store how far it has applied, and denies its successes after a restart.</summary>
     ForgetMarkAtRestart,
 
-    /// <summary>A follower with other code applies an entry before its leader has.</summary>
+    /// <summary>A follower applies an entry before its leader has.</summary>
     ApplyBeforeTheLeader,
 
     /// <summary>The state does not keep a command that was presumed to fail, so its loss goes unnoticed.</summary>
     ForgetPresumedFailures,
 
-    /// <summary>A leader skips a command that an earlier leader has recorded as applied.</summary>
+    /// <summary>A leader's entries do not record what it has applied.</summary>
     IgnoreLeadersProgress,
 }

@@ -15,7 +15,11 @@ internal static class FailedCommandScenarios
         new("command-fails-after-an-upgrade-once-its-leader-is-back", FailsAfterUpgradeOnceItsLeaderIsBack),
         new("command-fails-during-a-transfer", FailsDuringTransfer),
         new("command-fails-while-its-leader-hangs", FailsWhileItsLeaderHangs),
-        new("minority-undoes-a-failed-command", MinorityUndoesFailedCommand),
+        new("leader-that-was-away-undoes-a-lost-command", LeaderThatWasAwayUndoesLostCommand),
+        new("follower-never-snapshots-a-failed-command", FollowerNeverSnapshotsFailedCommand),
+        new("success-of-a-slow-leader-stays", SuccessOfSlowLeaderStays),
+        new("former-leader-passes-two-failed-commands", FormerLeaderPassesTwoFailedCommands),
+        new("halted-follower-catches-up-from-a-snapshot", HaltedFollowerCatchesUpFromSnapshot),
         new("follower-with-the-fix-waits-for-its-leader", FollowerWithTheFixWaitsForItsLeader),
         new("success-survives-a-bad-deployment", SuccessSurvivesBadDeployment),
     ];
@@ -37,7 +41,7 @@ internal static class FailedCommandScenarios
     private static void FailsAfterItsLeaderAndClientDie(Script script)
     {
         var stage = script.Stage(3, acts: CodeChanges.Never);
-        FailOnFollowers(stage, stage.StartWithLeader());
+        CommitWhileLeaderHangs(stage, stage.StartWithLeader());
 
         foreach (var server in stage.Servers)
         {
@@ -77,7 +81,7 @@ internal static class FailedCommandScenarios
         var leader = stage.StartWithLeader();
         var down = stage.Others(leader).First();
         down.Stop("it is down", restartAfter: -1);
-        var client = FailOnFollowers(stage, leader);
+        var client = CommitWhileLeaderHangs(stage, leader);
 
         stage.World.Administrator.Transfer(leader, down.Id);
         stage.RunFor(20 * Duration.Millisecond);
@@ -93,30 +97,126 @@ internal static class FailedCommandScenarios
         var stage = script.Stage(3, acts: CodeChanges.Never);
         var leader = stage.StartWithLeader();
 
-        FailOnFollowers(stage, leader);
+        CommitWhileLeaderHangs(stage, leader);
 
-        stage.Await(() => stage.World.Ledger.Skips.Count == 1, Bound, "a follower takes over, and skips the command");
+        var bound = leader.Options.HangTimeout.Ticks + Bound;
+        stage.Await(() => stage.World.Ledger.Skips.Count == 1, bound, "a follower takes over, and skips the command");
         RequireNoTrace(stage);
         stage.End();
     }
 
-    private static void MinorityUndoesFailedCommand(Script script)
+    /// <summary>The server restarts before the log has its loss. It must then report no command that has failed in the meantime.</summary>
+    private static void LeaderThatWasAwayUndoesLostCommand(Script script)
     {
-        var stage = script.Stage(3, acts: CodeChanges.AtRandom);
-        var lucky = stage.Others(stage.StartWithLeader()).First();
-        var client = Send(stage, Bug.Everywhere);
-        stage.World.Attempts[^1].Act!.SucceedsOn = lucky;
-        lucky.HangStateMachine();
-        stage.Await(() => lucky.EntriesWaitSince is not null, Bound, "a follower learns that the command is committed");
-        stage.CutOff(lucky);
+        var stage = QuietStage(script, CodeChanges.AtRandom);
+        var away = stage.StartWithLeader();
+        away.HasSetting = true;
+        away.HangStateMachine();
+        var lost = Commit(stage, away, Bug.WithoutSetting);
+        Commit(stage, away, Bug.Everywhere);
+        stage.CutOff(away);
+        away.ReleaseStateMachine();
+        stage.Await(() => stage.World.Ledger.Skips.Count == 2, Bound, "the next leader presumes that both commands have failed");
+        stage.Check(away.StateMachine.Facts.LastEvent == 1, "the former leader has applied the first");
+
+        stage.World.Network.DropsReports = true;
+        stage.Rejoin(away);
+        stage.Await(() => away.Core!.State.UnrecordedLoss is not null, Bound, "it finds the loss");
+        stage.Check(away.StateMachine.Facts is { Tally: 0, LastEvent: 0 }, "it has undone the command");
+        away.Stop("it restarts", restartAfter: Duration.Millisecond);
+        stage.World.Network.DropsReports = false;
+        stage.RunFor(Bound);
+        var reported = stage.AwaitLeader().Core!.State.Presumed.Where(each => each.IsLost).Select(each => each.Index);
+        stage.Check(reported.SequenceEqual([lost]), "only the first command is reported as lost");
+        stage.End();
+    }
+
+    /// <summary>
+    /// The fault of seed 88001000863: the command would succeed on one follower, which takes a snapshot after each entry, and whose
+    /// messages take longer than the other follower's.
+    /// </summary>
+    private static void FollowerNeverSnapshotsFailedCommand(Script script)
+    {
+        var stage = QuietStage(script, CodeChanges.AtRandom, new RaftOptions { SnapshotEntries = 1 });
+        var leader = stage.StartWithLeader();
+        var follower = stage.Others(leader).First();
+        follower.HasSetting = true;
+        stage.World.Network[follower.Index, leader.Index].MinDelay = 20 * Duration.Millisecond;
+        var client = CommitWhileLeaderHangs(stage, leader, Bug.WithoutSetting);
+        stage.RunFor(Duration.Second);
+        leader.ReleaseStateMachine();
         RequireFailure(stage, client);
+        stage.AwaitCommonLeader();
+        stage.Check(stage.World.Histories.Successes.Count == 0, "no server has applied the command");
+        stage.End();
+    }
 
-        lucky.ReleaseStateMachine();
-        stage.Await(() => lucky.StateMachine.Facts.LastEvent == 1, Bound, "that follower applies it");
-        stage.Rejoin(lucky);
+    private static void SuccessOfSlowLeaderStays(Script script)
+    {
+        var stage = QuietStage(script, CodeChanges.AtRandom);
+        var slow = stage.StartWithLeader();
+        slow.HasSetting = true;
+        slow.HangStateMachine();
+        var index = Commit(stage, slow, Bug.WithoutSetting);
+        stage.Await(() => stage.World.Leader?.Core!.FailedAt == index, Bound, "the next leader throws");
+        stage.RunFor(2 * Bound);
+        slow.ReleaseStateMachine();
+        stage.Await(() => stage.Others(slow).All(server => server.Core!.Halt is not null), Bound, "the others halt");
+        stage.Await(() => slow.IsLeader, Bound, "the first leader takes over again");
+        stage.Write(slow, "x", "1");
 
-        stage.Await(() => lucky.StateMachine.Read("x").Value == "1", Bound, "it catches up");
-        stage.Check(lucky.StateMachine.Facts is { Tally: 0, Timers: 0, LastEvent: 0 }, "it has undone the command");
+        foreach (var server in stage.Servers)
+        {
+            server.HasSetting = true;
+        }
+
+        stage.AwaitCommonLeader();
+        stage.Check(stage.Servers.All(server => server.StateMachine.Facts.LastEvent == 1), "a retry has applied the command everywhere");
+        stage.End();
+    }
+
+    /// <summary>The new leader needs its answer about the second command, which it reaches only with the skip of the first.</summary>
+    private static void FormerLeaderPassesTwoFailedCommands(Script script)
+    {
+        var stage = QuietStage(script, CodeChanges.InOrder);
+        var former = stage.StartWithLeader();
+        foreach (var follower in stage.Others(former))
+        {
+            Upgrade(stage, follower);
+        }
+
+        former.HangStateMachine();
+        Commit(stage, former, Bug.Everywhere);
+        Commit(stage, former, Bug.Everywhere);
+        stage.Await(() => !former.IsLeader, Bound, "the leader hands over");
+        former.ReleaseStateMachine();
+        stage.Await(() => stage.World.Ledger.Skips.Count == 2, Bound, "both commands are skipped");
+        stage.AwaitCommonLeader();
+        RequireNoTrace(stage);
+        stage.End();
+    }
+
+    private static void HaltedFollowerCatchesUpFromSnapshot(Script script)
+    {
+        var options = new RaftOptions { MaxUnappliedEntries = 10, SnapshotEntries = 50, SnapshotCatchUpEntries = 0 };
+        var stage = QuietStage(script, CodeChanges.AtRandom, options);
+        var leader = stage.StartWithLeader();
+        var halted = stage.Others(leader).First();
+        foreach (var server in stage.Others(halted))
+        {
+            server.HasSetting = true;
+        }
+
+        Commit(stage, leader, Bug.WithoutSetting);
+        stage.Await(() => halted.Core!.Halt is { AppliedBy.Count: 2 }, Bound, "the follower halts");
+        for (var i = 0; i < 60; i++)
+        {
+            stage.Write(leader, "x", $"{i}");
+            stage.Check(halted.Core!.UnappliedEntries < 30, "its unapplied entries stay bounded");
+        }
+
+        stage.AwaitCommonLeader();
+        stage.Check(halted.Core!.Halt is null, "the snapshot has ended the halt");
         stage.End();
     }
 
@@ -155,6 +255,24 @@ internal static class FailedCommandScenarios
         stage.End();
     }
 
+    private static Stage QuietStage(Script script, CodeChanges code, RaftOptions? options = null)
+    {
+        var stage = script.Stage(3, options, acts: code);
+        stage.World.Acting!.IsQuiet = true;
+        return stage;
+    }
+
+    /// <summary>Commits a command that publishes an event, and returns its index.</summary>
+    private static LogIndex Commit(Stage stage, SimulatedServer leader, Bug bug)
+    {
+        var act = new Act { Events = 1, Bug = bug };
+        var attempt = stage.World.NewAttempt(number => new Attempt(number, Administrator.Number, null) { Act = act });
+        attempt.MakeCommand(padding: 0);
+        stage.World.Network.Request(attempt, leader.Index);
+        stage.Await(() => attempt.CommittedAt > 0, Bound, "the command is committed");
+        return new LogIndex(attempt.CommittedAt);
+    }
+
     private static void Upgrade(Stage stage, SimulatedServer follower)
     {
         stage.World.LatestBuild = Build.First.Next;
@@ -163,11 +281,11 @@ internal static class FailedCommandScenarios
     }
 
     /// <summary>Sends a command that throws, and holds the leader's state machine before it.</summary>
-    private static ActingClient FailOnFollowers(Stage stage, SimulatedServer leader)
+    private static ActingClient CommitWhileLeaderHangs(Stage stage, SimulatedServer leader, Bug bug = Bug.Everywhere)
     {
-        var client = Send(stage, Bug.Everywhere);
+        var client = Send(stage, bug);
         leader.HangStateMachine();
-        stage.Await(() => stage.Others(leader).All(server => server.Core?.AwaitsDecision != false), Bound, "the followers fail");
+        stage.Await(() => leader.EntriesWaitSince is not null, Bound, "the command is committed");
         return client;
     }
 

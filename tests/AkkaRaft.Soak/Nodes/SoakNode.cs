@@ -15,7 +15,7 @@ internal sealed partial class SoakNode(string name, string logFile, RunLog log) 
     public const string Leads = "The application has become the leader as";
 
     private static readonly string[] Alarms =
-        ["InvariantViolationException", "Unhandled exception", "states diverged", "fault is local", "failed unexpectedly"];
+        ["InvariantViolationException", "Unhandled exception", "states diverged", "state machine has halted", "failed unexpectedly"];
 
     private static readonly string[] Stops = [": stops: ", "restarting from its journal", "will not be restarted", "region has stopped"];
     private static readonly string[] Halts = ["the state machine has halted", "the state machine failed"];

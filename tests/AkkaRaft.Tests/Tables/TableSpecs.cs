@@ -71,8 +71,8 @@ public abstract class TableSpecs : ShelfKit
         await Put(1, "one");
         await AwaitConvergence();
 
-        // The followers apply the command, but the leader cannot answer.
-        HoldStateMachine(Node1);
+        // The followers apply the command, but the leader's answer is lost.
+        var unanswered = Network.DropReplies(Node1);
         var retried = Client.ProposeAsync(new Put(2, "two"));
         await Await(() => Applied(Node2).Count == 2 && Applied(Node3).Count == 2, "the followers to apply the command");
         var operators = CreateClient();
@@ -80,6 +80,7 @@ public abstract class TableSpecs : ShelfKit
         Assert.False(retried.IsCompleted);
         var rule = Network.Drop<PreVote>(when: message => message.From == Node1);
         await RestartAll();
+        Network.Heal(unanswered);
 
         Assert.Equal(2, await Await(retried));
         Assert.Equal(3, await Put(3, "three"));

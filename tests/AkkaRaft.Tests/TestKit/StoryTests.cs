@@ -39,7 +39,7 @@ public sealed partial class StoryTests() : RaftTestKit(stateMachine: () => new A
             ],
             story);
         Assert.DoesNotContain("AppendEntries", Network.Trace.ToMermaid(view: TraceView.Application));
-        Assert.Equal(3, Failure().Count(Network.Trace.ToString()));
+        Assert.Equal(1, Failure().Count(Network.Trace.ToString()));
         Assert.Contains($"{leader}", Network.Trace.ToText(view: TraceView.Application));
     }
 

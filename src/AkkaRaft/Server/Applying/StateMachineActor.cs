@@ -92,6 +92,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         Receive<ServeQueries>(serve => _applier.Read(new StateReader(() => Serve(serve), why => Refuse(serve, why))));
         Receive<CaptureState>(OnCapture);
         Receive<ApplySkip>(OnDecision);
+        Receive<RetryEntry>(retry => _applier.Retry(retry));
         Receive<StateMachineFailure>(OnHalted);
         Receive<RestoreSnapshot>(OnRestore);
         Receive<RebuildState>(OnRebuild);

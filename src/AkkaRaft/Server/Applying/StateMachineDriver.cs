@@ -149,15 +149,6 @@ internal sealed class StateMachineDriver
         PublishGauges();
     }
 
-    /// <summary>Stops the server, by throwing. The supervisor starts it again later.</summary>
-    public void OnLocalFault(FaultIsLocal fault)
-    {
-        var cause = new ApplyFailedException(fault.Failure);
-        var appliedBy = string.Join(", ", fault.AppliedBy);
-        _server.ReportFailure($"{cause.Message}; {appliedBy} applied it, so the fault is local to this server", cause);
-        throw cause;
-    }
-
     public IReadOnlyList<RaftInput> OnMessage(IMonitorMessage message)
     {
         List<RaftInput> inputs = [];

@@ -138,8 +138,8 @@ internal sealed class ProblemMonitor(
         {
             return new(
                 ProblemKind.ApplyLagging,
-                $"the command at entry {next} has thrown on {Id}, and later ones wait until it is skipped. That needs a leader, a"
-                + " majority that has reached the entry, and the word of its former leaders. A mutable state must also be rebuilt");
+                $"the command at entry {next} has thrown on {Id}, and later ones wait until it is skipped. That needs a leader, and an"
+                + " answer from each former leader that may have applied it. A mutable state must also be rebuilt");
         }
 
         var limit = SettingsReader.ToText(host.Settings.Protocol.MaxApplyDelay);

@@ -104,22 +104,24 @@ public sealed class DeploymentTests : AgendaKit
     }
 
     [Fact]
-    public async Task A_failure_on_one_server_is_that_servers_fault()
+    public async Task A_follower_that_throws_at_a_success_halts_keeps_voting_and_heals_by_itself()
     {
-        var isFixed = true;
-        await Deploy(() => new Agenda(isFixed));
-        var faulty = Members[0];
-        await Stop(faulty);
-        isFixed = false;
-        await Restart(faulty);
+        var isBroken = true;
+        await Deploy(isFixed: true);
+        var leader = await AwaitLeader();
+        var others = Members.Except([leader]).ToList();
+        await Upgrade(others[0], () => new Agenda { MayStumble = () => !isBroken });
         await Announce("before");
-        await Lead(faulty);
+        await AwaitMembers();
 
-        var proposal = Client.ProposeAsync(new Stumble());
-        await Await(() => Status(faulty).Down is not null, "the server to stop");
+        Assert.True(await Await(Client.ProposeAsync(new Stumble())));
+        await AwaitHalt([others[0]]);
+        await Crash(others[1]);
+        await Announce("needs its vote");
+        isBroken = false;
 
-        Assert.EndsWith("so the fault is local to this server", Status(faulty).Down);
-        Assert.True(await Await(proposal));
+        await Await(() => Status(others[0]).LastEventPosition == 3, "a retry to succeed");
+        Assert.Equal((null, null), (Status(others[0]).StateMachineFailure, Status(others[0]).LastFailure));
     }
 
     [Theory]
@@ -178,7 +180,7 @@ public sealed class DeploymentTests : AgendaKit
     }
 
     [Fact]
-    public async Task A_slow_leader_does_not_take_a_follower_that_waits_for_it_for_a_fast_one_unless_it_hangs_for_long()
+    public async Task A_slow_leader_tries_its_own_build_first_and_another_only_if_that_hangs_too()
     {
         var leader = await AwaitLeader();
         var others = Members.Except([leader]).ToList();
@@ -188,10 +190,10 @@ public sealed class DeploymentTests : AgendaKit
         HoldStateMachine(others[1]);
         Propose(leader, new Announce("slow"));
 
-        await Advance(TimeSpan.FromSeconds(10));
-        Assert.Equal(leader, await AwaitLeader());
+        await Advance(TimeSpan.FromSeconds(30));
+        Assert.Equal(others[1], await AwaitLeader());
 
-        await Advance(TimeSpan.FromSeconds(21));
+        await Advance(TimeSpan.FromSeconds(5));
         Assert.Equal(others[0], await AwaitLeader());
     }
 

@@ -1,9 +1,7 @@
-using AkkaRaft.Core.Log;
-using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Tests.Server.Effects;
 
-/// <summary>A follower with the same build but another setting applies a command that the cluster then skips.</summary>
+/// <summary>A leader with the same build but another setting applies a command, and is away when the others skip it.</summary>
 public sealed class SkippedInSnapshotTests : AgendaKit
 {
     /// <summary>The states differ on purpose.</summary>
@@ -14,6 +12,7 @@ public sealed class SkippedInSnapshotTests : AgendaKit
     [InlineData(true)]
     public async Task It_undoes_the_command_or_stops_if_its_snapshot_has_it(bool takesSnapshot)
     {
+        AllowExceptions<OverflowException>();
         var isFixed = false;
         await Deploy(() => new Agenda(isFixed));
         await Announce("before");
@@ -22,10 +21,16 @@ public sealed class SkippedInSnapshotTests : AgendaKit
         await Stop(other);
         isFixed = true;
         await Restart(other);
-        await Advance(TimeSpan.FromSeconds(1));
-        Network.Cut(from: other, to: leader);
-        Network.Drop<AppendEntries>(to: other, when: append => append.Entries.Any(entry => entry.Payload is SkipEntry));
-        await Assert.ThrowsAsync<CommandFailedException>(() => Await(Client.ProposeAsync(new Stumble())));
+        await Lead(other);
+        await AwaitMembers();
+
+        HoldStateMachine(other);
+        Propose(other, new Stumble());
+        await Await(() => Status(other).UnappliedEntries > 0, "the commit");
+        var index = Status(other).CommitIndex;
+        Network.CutOff(other);
+        ReleaseStateMachine(other);
+        await Await(() => Status(leader).LastApplied > index, "the skip");
         Assert.Equal(1, Status(other).PendingTimers);
         if (takesSnapshot)
         {

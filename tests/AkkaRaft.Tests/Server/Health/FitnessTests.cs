@@ -43,7 +43,7 @@ public sealed class FitnessTests : LedgerKit
     }
 
     [Fact]
-    public async Task When_all_state_machines_hang_the_leader_stays_and_no_restart_is_asked_for()
+    public async Task When_all_state_machines_hang_each_voter_leads_once_and_no_restart_is_asked_for()
     {
         await Deposit(1);
         var leader = await AwaitLeader();
@@ -52,9 +52,11 @@ public sealed class FitnessTests : LedgerKit
         Members.ToList().ForEach(HoldStateMachine);
         Propose(leader, new Deposit("a", 1));
 
-        await Advance(TimeSpan.FromSeconds(40));
+        await Advance(TimeSpan.FromSeconds(30));
+        Assert.Equal(term.Next, Status(leader).Term);
+        await Advance(TimeSpan.FromSeconds(50));
 
-        Assert.Equal((RaftRole.Leader, term), (Status(leader).Role, Status(leader).Term));
+        Assert.Equal(term.Next.Next, Status(leader).Term);
         Assert.All(Members, server => Assert.Equal([ProblemKind.ApplyLagging], KindsOn(server)));
         Members.ToList().ForEach(ReleaseStateMachine);
     }

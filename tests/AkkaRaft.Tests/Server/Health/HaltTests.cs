@@ -14,7 +14,7 @@ public sealed class HaltTests : LedgerKit
         : base("akka-raft.on-exception = halt") => AllowExceptions<DivideByZeroException>();
 
     [Fact]
-    public async Task The_servers_keep_their_leader_and_all_report_the_entry_and_the_exception()
+    public async Task Each_voter_tries_the_entry_as_leader_and_the_last_one_stays()
     {
         var (leader, index) = await ProposePoison();
         var term = Status(leader).Term;
@@ -164,6 +164,6 @@ public sealed class HaltTests : LedgerKit
         var leader = await AwaitLeader();
         Propose(leader, Poison);
         await Await(() => Members.All(server => Status(server).StateMachineFailure?.Servers.Count == 3), "all servers to report the failure");
-        return (leader, Status(leader).StateMachineFailure!.Index);
+        return (await AwaitLeader(), Status(leader).StateMachineFailure!.Index);
     }
 }
