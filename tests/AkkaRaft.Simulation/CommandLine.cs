@@ -14,11 +14,13 @@ internal sealed record CommandLine
           --seeds N            as many runs, from seed 1 on; lists all seeds that fail
           --minutes N          runs until so much time of the wall clock is over
           --scenario NAME      one scripted scenario; `list` names them
+          --search NAMES       visits every state of these small cases: `quick`, `all`, or names with commas between them
           --mutations          checks the recorded seed of each deliberate bug, and records a new one if it no longer finds it
 
           --regions            with --seed, --seeds or --minutes: simulates a region whose replicas move, instead of a single group
           --region-fault NAME  with --regions: leaves out one of its rules
 
+          --max-states N       with --search: a case with more states fails (12000000)
           --first N            the first seed of --seeds and --minutes (1)
           --threads N          runs at the same time (one for each core)
           --seconds S          virtual seconds of faults in a run (60)
@@ -41,6 +43,10 @@ internal sealed record CommandLine
     public double? Minutes { get; private init; }
 
     public string? Scenario { get; private init; }
+
+    public string? Search { get; private init; }
+
+    public int MaxStates { get; private init; } = ModelChecker.DefaultMaxStates;
 
     /// <summary>Where a history that is not linearizable is drawn.</summary>
     public string Timeline { get; private init; } = "artifacts/history.html";
@@ -76,6 +82,8 @@ internal sealed record CommandLine
                 "--seeds" => line with { Seeds = (int)Whole(name, Value()) },
                 "--minutes" => line with { Minutes = Number(name, Value()) },
                 "--scenario" => line with { Scenario = Value() },
+                "--search" => line with { Search = Value() },
+                "--max-states" => line with { MaxStates = (int)Whole(name, Value()) },
                 "--mutations" => line with { Mutations = true },
                 "--regions" => line with { Regions = true },
                 "--region-fault" => line with { GroupFault = Mutation<GroupFault>(Value()) },

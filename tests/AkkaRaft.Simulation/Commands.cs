@@ -13,6 +13,11 @@ internal static class Commands
             return PlacementCampaign.Execute(line, output) ? 0 : 1;
         }
 
+        if (line.Search is { } cases)
+        {
+            return SearchCommand.Execute(cases, line, output) ? 0 : 1;
+        }
+
         if (line.Scenario is { } scenario)
         {
             return Play(ScenarioCatalog.Named(scenario), line, output);
@@ -35,7 +40,7 @@ internal static class Commands
 
         return line.Mutations
             ? MutationSeeds.RecordAll(line, output) ? 0 : 1
-            : throw new ArgumentException("Nothing to do: say --seed, --seeds, --minutes, --scenario or --mutations.");
+            : throw new ArgumentException("Nothing to do: say --seed, --seeds, --minutes, --scenario, --search or --mutations.");
     }
 
     private static int Single(CommandLine line, RunSettings settings, TextWriter output)
@@ -74,7 +79,7 @@ internal static class Commands
         for (var seed = first; seed < first + (ulong)seeds; seed++)
         {
             using var trace = new Trace(line.TraceLines ?? Failure.ShownSteps);
-            if (ScenarioCatalog.Play(scenario, seed, trace) is { } broken)
+            if (ScenarioCatalog.Play(scenario, seed, trace, line.Run.CoreFaults) is { } broken)
             {
                 output.WriteLine($"Scenario {scenario.Name}, seed {seed}: {broken.Message}");
                 output.WriteLine();

@@ -63,6 +63,9 @@ internal sealed class Attempt
     /// <summary>When it was asked.</summary>
     public long AskedAt { get; set; }
 
+    /// <summary>For a read in a search, where the time stands still: the last entry that was committed when it was asked.</summary>
+    public long? MustSee { get; set; }
+
     /// <summary>Of a first try: the operation in the history of its clients.</summary>
     public Operation<RegisterInput, RegisterOutput>? Operation { get; set; }
 

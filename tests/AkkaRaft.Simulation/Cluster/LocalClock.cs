@@ -14,6 +14,9 @@ internal sealed class LocalClock(long origin)
 
     public TimeSpan At(long now) => TimeSpan.FromTicks(_at + (long)((now - _since) * Rate));
 
+    /// <summary>Moves this clock alone, while the time of the world stands still.</summary>
+    public void Advance(long time) => _at += time;
+
     public void SetRate(long now, double rate)
     {
         _at = At(now).Ticks;

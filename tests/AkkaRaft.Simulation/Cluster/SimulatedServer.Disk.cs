@@ -77,6 +77,7 @@ internal sealed partial class SimulatedServer
         }
 
         var upTo = _synced[^1].Sequence;
+        _synced.Clear();
         if (Process == ProcessState.Running)
         {
             StartSync();
@@ -89,7 +90,7 @@ internal sealed partial class SimulatedServer
     {
         if (Disk.TryStartSync(_world.Now, out var doneAt))
         {
-            _world.Schedule(doneAt, new SimulatedEvent(EventKind.DiskSynced, Index, Life, null, ++_sync));
+            _world.Schedule(doneAt, new SimulatedEvent(EventKind.DiskSynced, Index, Life, null, _sync));
         }
     }
 

@@ -12,13 +12,16 @@ internal sealed partial class SimulatedServer
     private readonly List<Proposal> _batch = [];
     private readonly long[] _timerSettings = new long[Enum.GetValues<RaftTimer>().Length];
     private long _nextRequest;
-    private long _nextTimerSetting;
 
     /// <summary>How long proposals are gathered to be handed in together; 0 for not at all.</summary>
     public long BatchTime { get; set; }
 
     /// <summary>Some timers that were set again meanwhile fire all the same, as they may.</summary>
     public bool HasLateTimers { get; set; }
+
+    public static RaftTimer TimerOf(long setting) => (RaftTimer)(setting & 7);
+
+    public bool IsTimerSet(long setting) => _timerSettings[(int)TimerOf(setting)] == setting;
 
     /// <summary>Proposes an entry that nobody waits for, and that the server does not check.</summary>
     public void ProposeUnchecked(EntryPayload payload) =>
@@ -38,8 +41,14 @@ internal sealed partial class SimulatedServer
 
     private void OnTimer(long number)
     {
-        var timer = (RaftTimer)(number & 7);
-        if (_timerSettings[(int)timer] == number || (HasLateTimers && _random.Chance(0.3)))
+        var timer = TimerOf(number);
+        var isSet = IsTimerSet(number);
+        if (isSet)
+        {
+            _timerSettings[(int)timer] = 0;
+        }
+
+        if (isSet || (HasLateTimers && _random.Chance(0.3)))
         {
             Step(new TimerElapsed(LocalTime, timer));
         }
@@ -289,10 +298,11 @@ internal sealed partial class SimulatedServer
 
     private void Set(SetTimer timer)
     {
-        // The number names the setting, and in its lowest bits the timer.
-        var number = (++_nextTimerSetting << 3) | (long)timer.Timer;
+        // The number has the time, and in its lowest bits the timer. A counter would make equal states of a search differ.
+        var due = _world.Now + Clock.RealTime(timer.After);
+        var number = (due << 3) | (long)timer.Timer;
         _timerSettings[(int)timer.Timer] = number;
-        _world.Schedule(_world.Now + Clock.RealTime(timer.After), new SimulatedEvent(EventKind.Timer, Index, Life, null, number));
+        _world.Schedule(due, new SimulatedEvent(EventKind.Timer, Index, Life, null, number));
     }
 
     private void OnReply(Reply reply)

@@ -1,5 +1,6 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
@@ -32,7 +33,7 @@ internal sealed partial class SimulatedServer
     private readonly List<SimulatedEvent> _backlog = [];
     private readonly List<JournalRecord> _synced = [];
 
-    /// <summary>Numbers the fsyncs: one that is to be done at another time than it was first said is another.</summary>
+    /// <summary>Rises when the fsync under way gets another time, which makes its first event void.</summary>
     private long _sync;
 
     /// <summary>How long it will be down after the orderly stop that is under way; null if there is none.</summary>
@@ -188,6 +189,12 @@ internal sealed partial class SimulatedServer
         }
 
         _world.Trace?.Note($"{Id} stops: {why}");
+        EndProcess(powerLost);
+        RestartAfter(restartAfter);
+    }
+
+    public void EndProcess(bool powerLost)
+    {
         if (powerLost)
         {
             Disk.PowerLost();
@@ -214,7 +221,17 @@ internal sealed partial class SimulatedServer
         _fromStateMachine.Clear();
         HaltedAt = null;
         _toStore.Clear();
-        RestartAfter(restartAfter);
+    }
+
+    /// <summary>Clears what is left of a process that has ended, so that a search takes servers with equal disks for equal.</summary>
+    public void ClearMemory()
+    {
+        StateMachine = null!;
+        _applier = null!;
+        _startCheck = new StartCheck(Id, LatestStart, onDisk: default, isNew: false);
+        _nextRequest = 0;
+        Array.Clear(_timerSettings);
+        Log.Clear();
     }
 
     /// <summary>Begins an orderly stop. The process ends when the protocol says so.</summary>

@@ -41,7 +41,7 @@ internal sealed class World
     public long Now { get; private set; }
 
     /// <summary>All servers that there are, members or not, started or not.</summary>
-    public IReadOnlyList<SimulatedServer> Servers { get; }
+    public IReadOnlyList<SimulatedServer> Servers { get; set; }
 
     /// <summary>How many servers the cluster began with; they are the first.</summary>
     public int InitialServers { get; }
@@ -151,6 +151,16 @@ internal sealed class World
     }
 
     public void Schedule(long time, in SimulatedEvent simulatedEvent) => _events.Add(time, simulatedEvent);
+
+    /// <summary>Removes the next event without running it, for a search that chooses the order itself.</summary>
+    public bool TryTakeEvent(out SimulatedEvent next, out long delay)
+    {
+        var time = Now;
+        var hasEvent = _events.Count > 0;
+        next = hasEvent ? _events.Take(out time) : default;
+        delay = time - Now;
+        return hasEvent;
+    }
 
     public void Start()
     {

@@ -16,7 +16,7 @@ internal sealed class ReadFreshness : Invariant
         var maxAge = attempt.Consistency == ReadConsistency.Stale ? attempt.MaxAge : TimeSpan.Zero;
         var needed = attempt.Consistency is ReadConsistency.AtIndex or ReadConsistency.Local
             ? attempt.AtIndex
-            : Ledger.LastIndexAt(attempt.AskedAt - maxAge.Ticks);
+            : attempt.MustSee ?? Ledger.LastIndexAt(attempt.AskedAt - maxAge.Ticks);
         Require(index >= needed, server, $"{attempt}, {attempt.Consistency}, is answered from entry {index}, and needs {needed}");
     }
 }

@@ -1,3 +1,5 @@
+using AkkaRaft.Core;
+
 namespace AkkaRaft.Simulation;
 
 /// <summary>All scripted scenarios.</summary>
@@ -7,7 +9,8 @@ internal static class ScenarioCatalog
         [
             .. ElectionScenarios.All, .. ReplicationScenarios.All, .. ClientScenarios.All, .. OverloadScenario.All,
             .. SessionScenarios.All, .. MembershipScenarios.All, .. DecisionScenarios.All, .. FailedCommandScenarios.All,
-            .. SnapshotScenarios.All, .. LeadScenarios.All, .. DiskScenarios.All, .. HistoryScenarios.All];
+            .. SnapshotScenarios.All, .. LeadScenarios.All, .. DiskScenarios.All, .. HistoryScenarios.All, .. SearchScenarios.All,
+        ];
 
     public static Scenario Named(string name) => All.FirstOrDefault(scenario => scenario.Name == name)
         ?? throw new ArgumentException(
@@ -17,11 +20,11 @@ internal static class ScenarioCatalog
         $"dotnet run --project tests/AkkaRaft.Simulation -- --scenario {name} --seed {seed}";
 
     /// <summary>Plays a scenario with a seed; null if all is as it must be.</summary>
-    public static InvariantBrokenException? Play(Scenario scenario, ulong seed, Trace? trace = null)
+    public static InvariantBrokenException? Play(Scenario scenario, ulong seed, Trace? trace = null, RaftFault mutation = RaftFault.None)
     {
         try
         {
-            scenario.Play(new Script(seed, trace));
+            scenario.Play(new Script(seed, trace, mutation));
             return null;
         }
         catch (InvariantBrokenException broken)

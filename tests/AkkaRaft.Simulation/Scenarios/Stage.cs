@@ -12,23 +12,22 @@ namespace AkkaRaft.Simulation;
 internal sealed record Scenario(string Name, Action<Script> Play);
 
 /// <summary>The seed of a scenario's play, from which its stages are made.</summary>
-internal sealed class Script(ulong seed, Trace? trace)
+internal sealed record Script(ulong Seed, Trace? Trace, RaftFault Mutation = RaftFault.None)
 {
-    public ulong Seed => seed;
-
     /// <summary>A cluster in the scenario's hands. Its clients ask only what the scenario says, unless they are let loose.</summary>
     public Stage Stage(
         int servers, RaftOptions? options = null, Func<int, RaftOptions>? optionsOf = null, int clients = 4, ulong salt = 0,
         int spares = 0, CodeChanges? acts = null) =>
         new(new World(new WorldSettings
         {
-            Seed = (seed * 1_000_003) + salt,
+            Seed = (Seed * 1_000_003) + salt,
             Servers = servers,
             Spares = spares,
             Acts = acts,
             Clients = clients,
             OptionsOf = optionsOf ?? (_ => options ?? new RaftOptions()),
-            Trace = trace,
+            Trace = Trace,
+            CoreFaults = Mutation,
         }));
 }
 

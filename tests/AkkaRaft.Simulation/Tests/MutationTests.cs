@@ -1,11 +1,15 @@
 using AkkaRaft.Core;
+using Xunit.Abstractions;
 
 namespace AkkaRaft.Simulation;
 
 /// <summary>The simulator's invariants catch each bug that is put into a copy of the core on purpose.</summary>
-public class MutationTests
+public class MutationTests(ITestOutputHelper output)
 {
     public static TheoryData<string> All => [.. MutationSeeds.All.Select(mutation => mutation.ToString())];
+
+    public static TheoryData<string> InCases =>
+        [.. MutationSeeds.All.Where(mutation => MutationCases.CaseOf(mutation) is not null).Select(mutation => $"{mutation}")];
 
     [Fact]
     public void Each_has_a_recorded_seed_among_the_first_200()
@@ -41,5 +45,24 @@ public class MutationTests
 
         Assert.True(found is not null, $"The recorded seed no longer finds {mutation}. Find a new one:\n  {MutationSeeds.RecordCommand}");
         Assert.DoesNotContain(found.Invariant, new[] { "CoreAssertion", "Unexpected" });
+    }
+
+    [Fact]
+    [Trait("Lane", "nightly-mutations")]
+    public void A_copy_without_a_bug_passes_a_search() => Assert.Null(MutationCases.Search(RaftFault.None, "throws").Found);
+
+    [Theory]
+    [Trait("Lane", "nightly-mutations")]
+    [MemberData(nameof(InCases))]
+    public void Is_found_by_a_search_whose_path_fails_as_a_scenario(string name)
+    {
+        var mutation = Enum.Parse<RaftFault>(name);
+
+        var (found, replayed, moves) = MutationCases.Search(mutation, MutationCases.CaseOf(mutation)!);
+
+        output.WriteLine($"{name}: {found} after {moves} moves");
+        Assert.DoesNotContain(found, new[] { null, "Incomplete", "CoreAssertion", "Unexpected", "Scenario" });
+        Assert.True(moves >= 0, "The bug shows before the search begins. Choose another case.");
+        Assert.Equal(found, replayed);
     }
 }

@@ -1,0 +1,56 @@
+using System.Diagnostics;
+using AkkaRaft.Core;
+
+namespace AkkaRaft.Simulation;
+
+/// <summary>Runs the model checker from the command line, and explains its failures.</summary>
+internal static class SearchCommand
+{
+    private const int MovesPerLine = 8;
+
+    public static bool Execute(string names, CommandLine line, TextWriter output)
+    {
+        var cases = names switch
+        {
+            "all" => SearchCases.All,
+            "quick" => SearchCases.Quick,
+            _ => [.. names.Split(',').Select(SearchCases.Named)],
+        };
+        var hasPassed = true;
+        foreach (var (result, time) in line.InParallel(cases).Select(Timed))
+        {
+            output.WriteLine(FormattableString.Invariant(
+                $"{result.Case.Name}: {result.States:N0} states, {result.Steps:N0} steps, {result.Recoveries:N0} recoveries, {time.TotalSeconds:0.0} s"));
+            output.WriteLine($"  {result.Bounds}");
+            if (result.Broken is not null)
+            {
+                hasPassed = false;
+                Explain(result, line.Run.CoreFaults, line.TraceLines ?? Failure.ShownSteps, output);
+            }
+        }
+
+        return hasPassed;
+
+        (SearchResult, TimeSpan) Timed(SearchCase each)
+        {
+            var watch = Stopwatch.StartNew();
+            return (new ModelChecker(each, line.Run.CoreFaults).Search(line.MaxStates), watch.Elapsed);
+        }
+    }
+
+    public static void Explain(SearchResult result, RaftFault mutation, int traceLines, TextWriter output)
+    {
+        output.WriteLine(result.Broken!.Message);
+        if (result.Broken.Invariant == "Incomplete")
+        {
+            return;
+        }
+
+        using var trace = new Trace(traceLines);
+        ScenarioCatalog.Play(SearchScenarios.Path("failure", result.Case.Name, [.. result.Path]), seed: 1, trace, mutation);
+        Failure.PrintTrace(trace, output);
+        var lines = result.Path.Chunk(MovesPerLine).Select(moves => $",\n    \"{string.Join("\", \"", moves)}\"");
+        output.WriteLine($"To keep these {result.Path.Count} moves as a scenario, name it and add it to {nameof(SearchScenarios)}:");
+        output.WriteLine($"Path(\n    \"NAME\", \"{result.Case.Name}\"{string.Concat(lines)}),");
+    }
+}
