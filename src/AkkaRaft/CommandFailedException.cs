@@ -3,7 +3,7 @@ using AkkaRaft.Diagnostics;
 namespace AkkaRaft;
 
 /// <summary>
-/// The state machine threw an exception, and the servers agreed to skip the command. It has changed nothing, started no timer and
+/// The state machine threw an exception on the leader, which skipped the command. It has changed nothing, started no timer and
 /// published no event. Sending it again is safe, but will probably fail again.
 /// </summary>
 public sealed class CommandFailedException : RaftRequestException

@@ -219,7 +219,7 @@ public sealed record SkippedPayload(EntryPayload Original, string Error) : Entry
 public sealed record SkipEntry(LogIndex Skipped) : EntryPayload
 {
     /// <summary>
-    /// The error for the command's client, if the servers decided to fail the command. Null if an operator skips the entry.
+    /// The error for the command's client, if a leader decided to fail the command. Null if an operator skips the entry.
     /// </summary>
     public string? Error { get; init; }
 

@@ -13,17 +13,14 @@ internal sealed class CommittedOnQuorum : Invariant
 {
     public override void OnFirstCommitted(SimulatedServer server, LogEntry entry)
     {
-        var before = server.Change.Configuration;
-        var after = server.Log.Configuration;
-        if (Majorities.Has(after, id => IsOnDisk(after, id, entry))
-            || (!ReferenceEquals(before, after) && Majorities.Has(before, id => IsOnDisk(before, id, entry))))
+        // A configuration that the leader appends in the same step follows the commit, and must not excuse it.
+        var configuration = server.Change.Configuration;
+        if (!Majorities.Has(configuration, HasIt))
         {
-            return;
+            throw Broken(server, $"it commits {entry.Index}, which is on the disks of {Majorities.Describe(configuration, HasIt)}");
         }
 
-        throw Broken(
-            server,
-            $"it commits {entry.Index}, which is on the disks of {Majorities.Describe(after, id => IsOnDisk(after, id, entry))}");
+        bool HasIt(ServerId id) => IsOnDisk(configuration, id, entry);
     }
 
     public override void AfterStep(SimulatedServer server, RaftInput input)

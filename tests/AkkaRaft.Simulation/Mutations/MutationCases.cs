@@ -10,19 +10,20 @@ internal static class MutationCases
     public static string? CaseOf(RaftFault mutation) => mutation switch
     {
         ForgetVoteAtRestart or AnswerBeforeWrite => "election",
-        LetMatchFall or CutOnPrefix or ApplyTwice or LeaderCountsUnwrittenEntries => "replication",
+        LetMatchFall or CutOnPrefix or ApplyTwice => "replication",
         KeepLeadingWithoutQuorum => "check-quorum",
-        CommitEarlierTerm or SkipLogCheck or SkipUpToDateCheck or AcknowledgeBeyondRequest => "figure-8",
+        CommitEarlierTerm or SkipLogCheck or SkipUpToDateCheck or AcknowledgeBeyondRequest or LeaderCountsUnwrittenEntries => "figure-8",
         ChangeAtCommit => "remove-leader",
         CountVoteTwice => "remove-leader-large",
         DecideByOneMajority or CountLearners => "replace-voter",
         ReadWithoutQuorum => "read-index",
         LeaseOutlivesTransfer => "lease",
         InstallOverNewerCommit or AnswerFormerLeadersRound or SnapshotWithoutSessions or SnapshotWithoutRules => "snapshot",
-        FormWithMajority or IgnoreHistories => "forming",
+        FormWithMajority => "forming",
         IgnoreIncarnations or ReadmitAsVoter => "lost-disk",
         FailedCommandActs or SnapshotWithoutLeaderCode or ApplyBeforeTheLeader => "throws",
-        ApplyBeforeSkip or KeepChangedState or ForgetPresumedFailures or IgnoreLeadersProgress => "throws-by-setting",
+        ApplyBeforeSkip or KeepChangedState or ForgetPresumedFailures => "throws-by-setting",
+        IgnoreLeadersProgress => "throws-after-restarts",
         IgnoreKnownSuccess or IgnoreFormerLeaders or ForgetMarkAtRestart => "throws-in-new-build",
         UnfitLeaderStays => "throws-and-halts",
 
@@ -33,8 +34,9 @@ internal static class MutationCases
         TimeGoesBack or FireTimerEarly or PeriodicTimerCatchesUp or SnapshotWithoutTimers => null,
         ActivateWithoutAll or StopAtRepeatedDecision => null,
 
-        // No case has an outdated list of members, clients that choose a history, or a learner that must campaign.
-        FormWithoutListening or SecondClusterContinues or ClientFollowsNewestHistory or LearnerCountsOwnVote => null,
+        // No case has two clusters at once, or a learner that must campaign.
+        FormWithoutListening or SecondClusterContinues or ClientFollowsNewestHistory or IgnoreHistories => null,
+        LearnerCountsOwnVote => null,
         _ => throw new ArgumentException($"Add {mutation} to {nameof(MutationCases)}."),
     };
 

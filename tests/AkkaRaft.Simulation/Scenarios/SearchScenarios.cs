@@ -5,6 +5,12 @@ internal static class SearchScenarios
 {
     public static IEnumerable<Scenario> All =>
     [
+        // The one loss that the guide names. n1 is silent for an election timeout, and applies the command after n2 has given up on it.
+        Path(
+            "leader-that-was-away-reports-its-loss", "throws-by-setting",
+            "n1 risky command", "n1>n3", "n3>n1", "n1>n2", "n2>n1", "n2 timeout", "n2>n3", "n3>n2",
+            "n2>n3", "n3>n2", "n2>n3", "n3>n2", "n2>n1", "n1>n2", "n2>n1", "n1>n2",
+            "n2 alarm", "n2>n3", "n3>n2", "n1 apply", "n1 crash"),
     ];
 
     public static Scenario Path(string name, string searchCase, params string[] moves) =>

@@ -15,7 +15,23 @@ internal static class SnapshotScenarios
         new("slow-linked-transfer-under-load-catches-up", script => SlowLinkedTransfer(script, maxLogBytes: 500_000, slowsDown: false)),
         new("slow-linked-transfer-slows-commands-down", script => SlowLinkedTransfer(script, maxLogBytes: 8000, slowsDown: true)),
         new("stalled-linked-transfer-releases-the-log", StalledLinkedTransferReleasesTheLog),
+        new("slow-disk-finishes-its-snapshot", SlowDiskFinishesItsSnapshot),
     ];
+
+    /// <summary>Each chunk takes longer than an election timeout to store, while the leader keeps taking newer snapshots.</summary>
+    private static void SlowDiskFinishesItsSnapshot(Script script)
+    {
+        var stage = script.Stage(3, new RaftOptions { SnapshotEntries = 3, SnapshotCatchUpEntries = 0, SnapshotChunkBytes = 16 });
+        var leader = stage.StartWithLeader();
+        var slow = stage.Others(leader).First();
+        stage.CutOff(slow);
+        stage.LetClientsLoose(leader.Index);
+        stage.RunFor(2 * Duration.Second);
+        slow.MeanSnapshotTime = 10 * Duration.Second;
+        stage.Rejoin(slow);
+        stage.Await(() => slow.Core!.Snapshot is not null, 60 * Duration.Second, "the follower has a snapshot");
+        stage.End();
+    }
 
     /// <summary>A follower has missed more than the log holds. Each chunk of a snapshot will take it about 40 ms.</summary>
     private static (Stage Stage, SimulatedServer Leader, SimulatedServer Follower) WithSlowFollower(Script script, long maxLogBytes)

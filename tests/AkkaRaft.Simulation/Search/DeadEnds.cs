@@ -40,7 +40,7 @@ internal static class DeadEnds
         // A shutdown may end at any time.
         foreach (var server in world.Servers)
         {
-            server.RestartAfter(bounds.StaysDown ? -1 : 0);
+            server.RestartAfter(IsLost(server) ? -1 : 0);
         }
 
         if (!world.RunUntil(() => world.Leader is not null, world.Now + RetryInterval))
@@ -53,8 +53,10 @@ internal static class DeadEnds
         world.Network.Request(write, world.Leader!.Index);
         return world.RunUntil(() => write.CommittedAt > 0 && world.Servers.All(HasApplied), world.Now + RetryInterval);
 
+        bool IsLost(SimulatedServer server) => bounds.LosesN1 && server.Index == 0;
+
         bool HasApplied(SimulatedServer server) => !world.Ledger.Configuration.IsMember(server.Id)
-            || (server.IsUp ? server.StateMachine.LastIndex >= write.CommittedAt : bounds.StaysDown);
+            || (server.IsUp ? server.StateMachine.LastIndex >= write.CommittedAt : IsLost(server));
     }
 
     private static string Describe(World world) => string.Join("; ", world.Servers.Select(server => server.Core is { } core

@@ -149,4 +149,8 @@ internal sealed class ModelChecker(SearchCase searched, RaftFault mutation = Raf
 /// <param name="Broken">The invariant that did not hold, or null. A search that did not end counts as a failure.</param>
 /// <param name="Path">The moves that lead to the failure.</param>
 internal sealed record SearchResult(
-    SearchCase Case, string Bounds, int States, long Steps, int Recoveries, InvariantBrokenException? Broken, IReadOnlyList<string> Path);
+    SearchCase Case, string Bounds, int States, long Steps, int Recoveries, InvariantBrokenException? Broken, IReadOnlyList<string> Path)
+{
+    /// <summary>The case's row in the guide.</summary>
+    public string Row => FormattableString.Invariant($"| `{Case.Name}` | {Bounds} | {States:N0} |");
+}

@@ -20,8 +20,8 @@ internal sealed record SearchBounds(Stage Stage, params IReadOnlyList<Choice> Ch
     /// <summary>How many messages can arrive a second time, after the later messages on their link.</summary>
     public int Duplicates { get; init; }
 
-    /// <summary>Whether the cluster must recover without the servers that are down. Otherwise they start again.</summary>
-    public bool StaysDown { get; init; }
+    /// <summary>Whether the cluster must recover without n1 if that has crashed. Other servers always start again.</summary>
+    public bool LosesN1 { get; init; }
 
     /// <summary>What an operator does for a halted server during the recovery; null if the case must need no operator.</summary>
     public Action<SimulatedServer>? Repair { get; init; }

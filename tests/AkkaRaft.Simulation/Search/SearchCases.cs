@@ -11,7 +11,6 @@ internal static class SearchCases
 {
     private const string N1AndN2 = "n1>n2 n2>n1";
     private const string FromN1 = "n1>n2 n1>n3";
-    private const string ToN3 = "n1>n3 n2>n3";
 
     /// <summary>These run for each change.</summary>
     public static IReadOnlyList<SearchCase> Quick { get; } =
@@ -20,16 +19,17 @@ internal static class SearchCases
         new("replication", script => Replication(script, Crash) with { Duplicates = 1 }),
         new("failover", script => Failover(script)),
         new("check-quorum", script => new(Led(script, Guarded), QuorumCheck.Times(3), Heartbeat, Election.On(2))),
-        new("figure-8", script => Figure8(script) with { Slow = "n1>n2 n1>n3 n3>n1" }),
+        new("figure-8", script => Figure8(script, Sync.On(1)) with { Slow = "n1>n3 n3>n1" }),
         new("remove-leader", script => RemoveLeader(script, Election.On(2, 3), Crash.On(1))),
         new("replace-voter", script => ReplaceVoter(script, Election.On(2, 3), Crash)),
         new("read-index", script => Reads(script) with { Slow = "n1>n2 n2>n1 n3>n1" }),
         new("lease", Lease),
-        new("snapshot", script => Snapshot(script, Crash.On(3)) with { Slow = ToN3 }),
+        new("snapshot", script => Snapshot(script) with { Slow = "n1>n3 n2>n3 n3>n2" }),
         new("forming", script => Forming(script) with { Slow = "n1>n3 n3>n1" }),
         new("lost-disk", script => DiskLoss(script) with { Slow = N1AndN2 }),
-        new("throws", script => Throws(script, Election.On(2)) with { Slow = N1AndN2 }),
+        new("throws", script => Throws(script, Election.On(2), Crash.On(3)) with { Slow = N1AndN2 }),
         new("throws-by-setting", script => BySetting(script, Election.On(2), Crash.On(1)) with { Slow = N1AndN2 }),
+        new("throws-after-restarts", script => BySetting(script, Crash.Times(3)) with { Slow = FromN1, LosesN1 = true }),
         new("throws-in-old-build", script => Deployment(script, Shutdown.On(1), Apply.On(1)) with { Slow = FromN1 }),
         new("throws-in-new-build", script => BadBuild(script, Election.On(2), Crash.On(1), Restart) with { Slow = N1AndN2 }),
         new("throws-and-halts", script => Halts(script) with { Slow = N1AndN2 }),
@@ -40,12 +40,13 @@ internal static class SearchCases
         new("election-large", Elections),
         new("failover-large", script => Failover(script, Sync.On(1, 2))),
         new("figure-8-large", script => Figure8(script) with { Slow = "n1>n2 n1>n3 n3>n1 n3>n2" }),
-        new("remove-leader-large", script => RemoveLeader(script, Election, Crash.On(1), Restart) with { Slow = "n1>n3 n3>n1", Duplicates = 1 }),
+        new("remove-leader-large", script => RemoveLeader(script, Election, Crash.On(1), Restart) with { Slow = "n1>n2 n1>n3 n3>n1", Duplicates = 1 }),
         new("read-index-large", Reads),
-        new("snapshot-large", script => Snapshot(script, Crash.On(3), Sync.On(3)) with { Slow = ToN3, Losses = 1 }),
-        new("forming-large", script => Forming(script) with { Slow = "n1>n2 n1>n3 n3>n1" }),
-        new("throws-large", script => Throws(script, Election.On(2), Election.On(3)) with { Slow = "n2>n1" }),
-        new("throws-by-setting-large", script => BySetting(script, Election.On(2), PowerLoss.On(1), Restart, Setting) with { Slow = FromN1 }),
+        new("snapshot-large", script => Snapshot(script, Crash.On(3), Sync.On(3)) with { Slow = "n1>n3 n2>n3", Losses = 1 }),
+        new("forming-large", script => Forming(script) with { Slow = FromN1 }),
+        new("throws-large", script => Throws(script, Election.On(2), Election.On(3)) with { Slow = N1AndN2 }),
+        new("throws-by-setting-large", script => BySetting(script, Election.On(2), PowerLoss.On(1), Restart, Setting) with { Slow = N1AndN2 }),
+        new("throws-on-slow-links", script => AnyOrder(SettingOnLeader(script))),
         new("throws-and-retries", script => Retries(script) with { Slow = "n2>n1" }),
         new("throws-in-old-build-large", script => Deployment(script, Shutdown.On(1, 3).Times(2), Restart, Apply.On(1, 3)) with { Slow = "n1>n2" }),
         new("throws-in-new-build-large", script => BadBuild(script, Election.On(2, 3).Times(2), Crash.On(1), Restart) with { Slow = FromN1 }),
@@ -59,7 +60,8 @@ internal static class SearchCases
     private static SearchBounds Elections(Script script) =>
         new(Leaderless(script), Election.On(1), Election.On(2), Crash.On(3), Restart, Sync.On(3));
 
-    private static SearchBounds Figure8(Script script) => new(Diverged(script), Election.On(1), Election.On(3).Times(2), Crash.On(1));
+    private static SearchBounds Figure8(Script script, params Choice[] delays) =>
+        new(Diverged(script), [Election.On(1), Election.On(3).Times(2), Crash.On(1), .. delays]);
 
     private static SearchBounds Replication(Script script, params Choice[] faults)
     {
@@ -70,7 +72,7 @@ internal static class SearchCases
     private static SearchBounds Failover(Script script, params Choice[] delays)
     {
         var stage = Led(script, Guarded);
-        return new(stage, [Write(stage).On(1), Crash.On(1), Election.On(2), Election.On(3), .. delays]) { StaysDown = true };
+        return new(stage, [Write(stage).On(1), Crash.On(1), Election.On(2), Election.On(3), .. delays]) { LosesN1 = true };
     }
 
     private static SearchBounds RemoveLeader(Script script, params Choice[] faults)
@@ -112,11 +114,11 @@ internal static class SearchCases
     }
 
     /// <summary>The cluster must get past the command without an operator, and without the leader that has crashed.</summary>
-    private static SearchBounds Throws(Script script, params Choice[] elections)
+    private static SearchBounds Throws(Script script, params Choice[] faults)
     {
         var stage = OneBuild(script, Plain with { SnapshotEntries = 1 });
         stage.World.Acting!.HasMutableState = false;
-        return new(stage, [Risky(stage, Bug.Everywhere).On(1), .. elections, Crash.On(1), Alarm, Apply.On(1, 2)]) { StaysDown = true };
+        return new(stage, [Risky(stage, Bug.Everywhere).On(1), .. faults, Crash.On(1), Alarm, Apply.On(1, 2)]) { LosesN1 = true };
     }
 
     private static SearchBounds BySetting(Script script, params Choice[] faults)
@@ -125,6 +127,9 @@ internal static class SearchCases
         Choice[] commands = [Risky(stage, Bug.WithoutSetting), Write(stage).On(1)];
         return new(stage, [.. commands, .. faults, Alarm.On(2), Apply.On(1)]) { Repair = AddSetting };
     }
+
+    private static SearchBounds AnyOrder(Stage stage) =>
+        new(stage, Risky(stage, Bug.WithoutSetting).On(1), Election.On(2), Alarm.On(2), Apply.On(1)) { Repair = AddSetting };
 
     /// <summary>A former leader halts at one command and retries it, while its successor decides about the next one.</summary>
     private static SearchBounds Retries(Script script)

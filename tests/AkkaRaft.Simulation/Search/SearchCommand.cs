@@ -19,9 +19,8 @@ internal static class SearchCommand
         var hasPassed = true;
         foreach (var (result, time) in line.InParallel(cases).Select(Timed))
         {
-            output.WriteLine(FormattableString.Invariant(
-                $"{result.Case.Name}: {result.States:N0} states, {result.Steps:N0} steps, {result.Recoveries:N0} recoveries, {time.TotalSeconds:0.0} s"));
-            output.WriteLine($"  {result.Bounds}");
+            output.WriteLine(result.Row);
+            output.WriteLine($"  {result.Steps} steps and {result.Recoveries} recoveries in {time.TotalSeconds:0} s");
             if (result.Broken is not null)
             {
                 hasPassed = false;

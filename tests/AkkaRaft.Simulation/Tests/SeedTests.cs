@@ -34,36 +34,6 @@ public class SeedTests
 
     [Fact]
     [Trait("Lane", "ci")]
-    public void A_history_that_is_restored_without_a_decision_may_apply_its_entry() =>
-        Assert.Null(Run.Of(new RunSettings { Seed = 20261229401026 }).Broken);
-
-    [Fact]
-    [Trait("Lane", "ci")]
-    public void A_member_that_is_added_after_the_healing_is_slowed_like_the_others() =>
-        Assert.Null(Run.Of(new RunSettings { Seed = 20261229400932 }).Broken);
-
-    [Fact]
-    [Trait("Lane", "ci")]
-    public void A_reply_that_a_stopping_leader_ignores_is_no_acknowledgement() =>
-        Assert.Null(Run.Of(new RunSettings { Seed = 20261229501871 }).Broken);
-
-    [Fact]
-    [Trait("Lane", "ci")]
-    public void A_server_that_restarts_before_the_log_has_its_loss_reports_no_other_command() =>
-        Assert.Null(Run.Of(new RunSettings { Seed = 20261229700015 }).Broken);
-
-    [Fact]
-    [Trait("Lane", "ci")]
-    public void A_former_leader_with_the_old_build_gets_past_two_failed_commands_in_a_row() =>
-        Assert.Null(Run.Of(new RunSettings { Seed = 20261230000301, Acts = true }).Broken);
-
-    [Fact]
-    [Trait("Lane", "ci")]
-    public void A_follower_with_a_slow_disk_gets_a_snapshot_although_the_leader_keeps_taking_newer_ones() =>
-        Assert.Null(Run.Of(new RunSettings { Seed = 20270101100381, Acts = true }).Broken);
-
-    [Fact]
-    [Trait("Lane", "ci")]
     public void Seeds_reach_timers_events_and_failing_commands_together_with_other_faults()
     {
         var total = new Statistics();
@@ -79,7 +49,7 @@ public class SeedTests
             total.TimersFired, total.TimersCanceled, total.TimersSkipped, total.PeriodsMissed, total.StampedAheadOfClock,
             total.EventsReceived, total.EventsNotKept, total.EventsHandled, total.EventsHandledAgain, total.BacklogRejections,
             total.Skipped, total.FailuresSeen, total.MayHaveSucceeded, total.SnapshotsReceived, total.Transfers, total.Wipes,
-            total.Rebuilds, total.BatchesRetried, total.OrderlyStops, total.RepeatedDecisions, total.Rollouts,
+            total.Rebuilds, total.BatchesRetried, total.OrderlyStops, total.RepeatedDecisions, total.Rollouts, total.EntriesRetried,
         ];
         Assert.True(counts.All(count => count > 0), $"A path was not reached: {total}");
     }

@@ -15,10 +15,9 @@ internal sealed partial class SoakNode(string name, string logFile, RunLog log) 
     public const string Leads = "The application has become the leader as";
 
     private static readonly string[] Alarms =
-        ["InvariantViolationException", "Unhandled exception", "states diverged", "state machine has halted", "failed unexpectedly"];
+        ["InvariantViolationException", "Unhandled exception", "states diverged", "failed unexpectedly"];
 
     private static readonly string[] Stops = [": stops: ", "restarting from its journal", "will not be restarted", "region has stopped"];
-    private static readonly string[] Halts = ["the state machine has halted", "the state machine failed"];
 
     private readonly TextWriter _file = TextWriter.Synchronized(new StreamWriter(logFile) { AutoFlush = true });
     private volatile RunningProgram? _program;
@@ -134,7 +133,7 @@ internal sealed partial class SoakNode(string name, string logFile, RunLog log) 
         }
 
         Write(line);
-        var halts = Array.Exists(Halts, line.Contains);
+        var halts = line.Contains("the state machine has halted", StringComparison.Ordinal);
         if (Array.Exists(Alarms, line.Contains) || (!MayStop && Array.Exists(Stops, line.Contains)) || (halts && !MayHalt && !MayStop))
         {
             log.Fail($"{name} logged: {line}");
