@@ -31,13 +31,15 @@ internal static class SearchCases
         new("throws-by-setting", script => BySetting(script, Election.On(2), Crash.On(1)) with { Slow = N1AndN2 }),
         new("throws-after-restarts", script => BySetting(script, Crash.Times(3)) with { Slow = FromN1, LosesN1 = true }),
         new("throws-in-old-build", script => Deployment(script, Shutdown.On(1), Apply.On(1)) with { Slow = FromN1 }),
-        new("throws-in-new-build", script => BadBuild(script, Election.On(2), Crash.On(1), Restart) with { Slow = N1AndN2 }),
+        new("throws-in-new-build", script => BadBuild(script, Election.On(2), Crash.On(1), Restart) with { Slow = N1AndN2, Losses = 1 }),
+        new("throws-twice", script => Twice(script) with { Slow = N1AndN2 }),
         new("throws-and-halts", script => Halts(script) with { Slow = N1AndN2 }),
     ];
 
     public static IReadOnlyList<SearchCase> Nightly { get; } =
     [
         new("election-large", Elections),
+        new("replication-large", script => Replication(script, Crash, Heartbeat) with { Losses = 1 }),
         new("failover-large", script => Failover(script, Sync.On(1, 2))),
         new("figure-8-large", script => Figure8(script) with { Slow = "n1>n2 n1>n3 n3>n1 n3>n2" }),
         new("remove-leader-large", script => RemoveLeader(script, Election, Crash.On(1), Restart) with { Slow = "n1>n2 n1>n3 n3>n1", Duplicates = 1 }),
@@ -130,6 +132,14 @@ internal static class SearchCases
 
     private static SearchBounds AnyOrder(Stage stage) =>
         new(stage, Risky(stage, Bug.WithoutSetting).On(1), Election.On(2), Alarm.On(2), Apply.On(1)) { Repair = AddSetting };
+
+    /// <summary>Both builds throw at one command, and only the new one at the other.</summary>
+    private static SearchBounds Twice(Script script)
+    {
+        var stage = TwoBuilds(script, CodeChanges.WithBuilds);
+        Choice[] commands = [Risky(stage, Bug.Everywhere).On(1), Risky(stage, Bug.InLaterBuilds, "other risky command").On(1)];
+        return new(stage, [.. commands, Election.On(2), Apply.On(1)]) { Repair = server => RollBack(stage, server) };
+    }
 
     /// <summary>A former leader halts at one command and retries it, while its successor decides about the next one.</summary>
     private static SearchBounds Retries(Script script)
