@@ -17,7 +17,6 @@ internal sealed class FailedEntry(ServerState state)
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(30);
 
     private readonly LogIndex _lastIndexAtStart = state.Log.LastIndex;
-    private TimeSpan _since;
     private TimeSpan _nextExchange;
     private TimeSpan _backoff;
 
@@ -27,6 +26,9 @@ internal sealed class FailedEntry(ServerState state)
     public EntryFailure? Current { get; private set; }
 
     public LogIndex FailedAt => Current?.Index ?? LogIndex.Zero;
+
+    /// <summary>When the state machine first threw at the entry.</summary>
+    public TimeSpan Since { get; private set; }
 
     /// <summary>Whether the kind of failure and this server's settings allow a skip without an operator.</summary>
     public bool MaySkip => Current is { IsOfCommand: true } && state.Machine.Profile.FailsCommands;
@@ -57,14 +59,14 @@ internal sealed class FailedEntry(ServerState state)
 
     /// <summary>How often the members are asked: often at first, and then rarely, because a node may have many groups.</summary>
     private TimeSpan ExchangeInterval =>
-        AwaitsDecision && state.Now - _since < state.Options.MaxApplyDelay ? UndecidedInterval : StateReports.Interval;
+        AwaitsDecision && state.Now - Since < state.Options.MaxApplyDelay ? UndecidedInterval : StateReports.Interval;
 
     public void OnFailed(EntryFailure failure)
     {
         if (failure.Index != FailedAt)
         {
             Clear();
-            _since = state.Now;
+            Since = state.Now;
             _backoff = StateReports.Interval;
             AskNow();
         }
@@ -121,7 +123,7 @@ internal sealed class FailedEntry(ServerState state)
     public void ReportHalt()
     {
         var isFinal = !MaySkip && state.Configuration.Members.All(HasFailed);
-        if (IsUnresolved && HasHalted && (isFinal || state.Now - _since >= StateReports.Interval))
+        if (IsUnresolved && HasHalted && (isFinal || state.Now - Since >= StateReports.Interval))
         {
             Announce();
         }

@@ -122,6 +122,12 @@ internal sealed class ServerFitness(ServerState state)
     /// <summary>Whether a follower would do better than this server, which is an unfit leader.</summary>
     public bool IsWorseThan(Fitness follower)
     {
+        // Followers that have the entry reach it a moment later. Give them time to report that they have failed too.
+        if (HasHalted && state.Now - state.Failures.Since < state.Options.ElectionTimeoutMin)
+        {
+            return false;
+        }
+
         if (OnlyWaitsForDecision)
         {
             return false;

@@ -205,7 +205,7 @@ public sealed record SkippedPayload(EntryPayload Original, string Error) : Entry
 
     /// <summary>Returns what the state machine receives for an entry that is skipped.</summary>
     internal static EntryPayload InPlaceOf(EntryPayload original, ApplySkip decision) =>
-        decision.Error is null && original is not FireTimer
+        decision.Error is null && original is not (FireTimer or SessionCommand)
             ? NoOp.Instance
             : new SkippedPayload(original, decision.Error ?? ByOperator) { IsPresumed = decision.IsPresumed };
 }

@@ -96,11 +96,7 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
         {
             // This server may have reported that a later entry has failed. After the rebuild, it must not report a success instead.
             AbandonAll(haltedBecause: null);
-        }
 
-        // An entry that an operator skips must leave no trace at all, but the attempt has already used its session.
-        if (decision.Index <= state.LastApplied || (decision.Index == _blocked?.At && decision.Error is null))
-        {
             // A later entry may have failed only because of this one.
             _blocked = null;
             _repeatsUpTo = LogIndex.Min(_repeatsUpTo, decision.Index.Previous);

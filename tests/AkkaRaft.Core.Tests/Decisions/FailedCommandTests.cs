@@ -368,7 +368,7 @@ public class FailedCommandTests
     {
         var scene = FailedLeader(leaderApplied: 2);
 
-        Assert.Single(scene.HeartbeatTimeout().Sent<TimeoutNow>());
+        Assert.Single(Wait(scene, seconds: 0.3).Sent<TimeoutNow>());
     }
 
     [Fact]

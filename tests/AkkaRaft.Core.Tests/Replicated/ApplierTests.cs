@@ -86,7 +86,6 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
         _applier.Halt(I(2), "halted");
         Commit(Put("b"));
         _applier.Skip(new ApplySkip(I(2), Error: null));
-        Rebuild(_log[0]);
         Read();
 
         Assert.Equal(["1: a", "2: unknown, halted", "refused, halted", "3: unknown, halted", "read a b"], _told);

@@ -98,6 +98,18 @@ public sealed class HaltTests : LedgerKit
     }
 
     [Fact]
+    public async Task One_skip_is_enough_for_a_command_that_its_client_has_sent_to_each_leader()
+    {
+        await Deposit(5);
+        await Assert.ThrowsAsync<ProposalIndeterminateException>(() => Await(Client.ProposeAsync(Poison)));
+        await Advance(TimeSpan.FromSeconds(3));
+
+        await Await(Client.SkipEntryAsync(Status(Members[0]).StateMachineFailure!.Index));
+
+        Assert.Equal(6, await Deposit(1));
+    }
+
+    [Fact]
     public async Task Fixed_code_resumes_at_the_entry_and_prevents_a_skip()
     {
         var (leader, index) = await ProposePoison();
