@@ -201,10 +201,10 @@ public sealed record StateMachineFailure(LogIndex Index, string Error, IReadOnly
             if (AppliedBy.Count > 0)
             {
                 var members = string.Join(", ", AppliedBy);
-                return $"{members} applied it, so it cannot be skipped. Run the same build and settings on this server";
+                return $"{members} applied it, so it cannot be skipped. Restart this server with the same build and settings";
             }
 
-            var condition = Servers.Count < Members ? "A skip needs all members, so start or remove those that are down. " : "";
+            var condition = Servers.Count < Members ? "If a member is down, start or remove it before a skip. " : "";
             var skip = new OperatorCommands(CommandOptions).Quote($"skip {Index}");
             return $"{condition}Deploy code that can apply the entry, or skip it with {skip}";
         }

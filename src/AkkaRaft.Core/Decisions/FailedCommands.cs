@@ -79,12 +79,8 @@ internal sealed class FailedCommands(ServerState state, ProgressTracker follower
     }
 
     /// <summary>Whether a report that has no outcome also proves that a former leader will not try the entry later.</summary>
-    private bool Denies(StateReport report, FormerLeader leader)
-    {
-        // A skip that the member has not committed yet would let its state machine continue.
-        var staysBlocked = report.IsBlocked && state.Skips.LastToApply(report.FailedAt, known: report.CommitIndex) == report.FailedAt;
-        return IsFrom(report, leader) && report.Term > leader.Term && (report.LastIssued < state.Failures.FailedAt || staysBlocked);
-    }
+    private bool Denies(StateReport report, FormerLeader leader) =>
+        IsFrom(report, leader) && report.Term > leader.Term && state.Reports.WillNotTry(report, state.Failures.FailedAt);
 
     /// <summary>Whether these leaders cannot be asked, and all members that can be asked have answered.</summary>
     private bool AreAway(List<FormerLeader> leaders, List<StateReport> reports)

@@ -172,6 +172,12 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
 
     private string? ObjectionToSkip(LogIndex entry, StateReport report)
     {
+        var hasNoOutcome = state.Failures.FailedAt == entry && !state.Failures.IsKnownSuccess;
+        if (hasNoOutcome && report.Term == state.CurrentTerm && Reports.WillNotTry(report, entry))
+        {
+            return null;
+        }
+
         var member = report.From;
         if (report.FailedAt != LogIndex.Zero)
         {
@@ -183,10 +189,7 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
             return $"{member} has applied entry {entry}, so it cannot be skipped; deploy the same code on the failed servers";
         }
 
-        // A follower that has not been given the entry does not get it while its outcome is unknown.
-        var waitsForLeader = report.Term == state.CurrentTerm && report.LastIssued < entry
-            && state.Failures.FailedAt == entry && !state.Failures.IsKnownSuccess;
-        return waitsForLeader ? null : $"{member} has not reached entry {entry}: it has applied up to {report.LastApplied}";
+        return $"{member} has not reached entry {entry}: it has applied up to {report.LastApplied}";
     }
 
     private string? ObjectionToActivation(int version, StateReport report)

@@ -65,6 +65,14 @@ internal sealed class StateReports(ServerState state)
         LastIssued = LogIndex.Zero,
     });
 
+    /// <summary>Whether a follower will not try an entry, or not again, while that entry has no outcome.</summary>
+    public bool WillNotTry(StateReport report, LogIndex entry)
+    {
+        // A skip that the member has not committed yet would let its state machine continue.
+        var staysBlocked = report.IsBlocked && state.Skips.LastToApply(report.FailedAt, known: report.CommitIndex) == report.FailedAt;
+        return report.LastIssued < entry || staysBlocked;
+    }
+
     /// <summary>Returns a loss that a member or this server has found, or null. A member repeats it until the log has it.</summary>
     public CommandsLost? TakeLoss()
     {

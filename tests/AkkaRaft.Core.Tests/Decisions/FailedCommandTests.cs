@@ -84,6 +84,17 @@ public class FailedCommandTests
     }
 
     [Fact]
+    public void An_operator_can_skip_an_entry_whose_outcome_a_halted_former_leader_awaits_for_its_retry()
+    {
+        var scene = FailedLeader();
+        scene.Step(new ApplyThrew(scene.Now, Failure(2)));
+        scene.Step(new Decide(scene.Now, R(1), new SkipEntry(I(2))));
+        Send(scene, Held(S3));
+
+        Assert.Equal([new SkipEntry(I(2))], Decisions(Send(scene, Failed(S2, Ours) with { FailedAt = I(1) })));
+    }
+
+    [Fact]
     public void A_failure_from_before_a_term_says_nothing_about_the_leader_of_that_term()
     {
         var scene = FailedLeader(second: Other);

@@ -139,7 +139,8 @@ internal sealed class ProblemMonitor(
             return new(
                 ProblemKind.ApplyLagging,
                 $"the command at entry {next} has thrown on {Id}, and later ones wait until it is skipped. That needs a leader, and an"
-                + " answer from each former leader that may have applied it. A mutable state must also be rebuilt");
+                + " answer from each former leader that may have applied it. Restart one whose state machine hangs. A mutable state must"
+                + " also be rebuilt");
         }
 
         var limit = SettingsReader.ToText(host.Settings.Protocol.MaxApplyDelay);

@@ -235,7 +235,7 @@ public sealed class DeploymentTests : AgendaKit
         await AwaitHalt([Members[1], Members[2]]);
 
         Assert.EndsWith(
-            $"{Members[0]} applied it, so it cannot be skipped. Run the same build and settings on this server",
+            $"{Members[0]} applied it, so it cannot be skipped. Restart this server with the same build and settings",
             $"{Status(Members[1]).StateMachineFailure}");
         await Upgrade(Members[1], next);
         await Upgrade(Members[2], next);
@@ -326,7 +326,7 @@ public sealed class DeploymentTests : AgendaKit
         var failure = Status(others[0]).StateMachineFailure!;
 
         Assert.Contains("on a former leader that is down or has forgotten it", $"{failure}");
-        Assert.Contains("start or remove those that are down", $"{failure}");
+        Assert.Contains("If a member is down, start or remove it", $"{failure}");
         var admin = CreateClient([.. others.Select(AddressOf)]);
         await Await(admin.RemoveMemberAsync(leader));
         await Await(admin.SkipEntryAsync(failure.Index));
