@@ -19,6 +19,7 @@ internal sealed class FailedEntry(ServerState state)
     private readonly LogIndex _lastIndexAtStart = state.Log.LastIndex;
     private TimeSpan _nextExchange;
     private TimeSpan _backoff;
+    private TimeSpan _caughtUpBy;
 
     /// <summary>When the state machine last threw at the entry; null while it is trying again.</summary>
     private TimeSpan? _lastThrownAt;
@@ -49,6 +50,9 @@ internal sealed class FailedEntry(ServerState state)
     /// <summary>Whether a majority is up and past the entry, so that the cluster does not need this server.</summary>
     public bool IsLeftBehind => Quorum.IsMajority(
         state.Configuration, [.. state.Reports.Recent.Where(report => report.LastApplied >= FailedAt).Select(report => report.From)]);
+
+    /// <summary>Whether the state machine is rebuilding its state after an exception, or has only just finished.</summary>
+    public bool IsRebuilding => Current is { NeedsRebuild: true } ? state.Now - Since < state.Options.HangTimeout : state.Now < _caughtUpBy;
 
     public bool IsFromBeforeStart => FailedAt <= _lastIndexAtStart;
 
@@ -85,6 +89,11 @@ internal sealed class FailedEntry(ServerState state)
         if (state.Skips.About(failure.Index) is { Entry.Error: not null })
         {
             state.Emit(new CommandSkipped(failure));
+        }
+
+        if (failure.NeedsRebuild)
+        {
+            _caughtUpBy = state.Now + state.Options.MaxApplyDelay;
         }
 
         Clear();

@@ -145,7 +145,7 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
             return;
         }
 
-        if (PreferredTarget() is { } best && state.Fitness.IsWorseThan(best.Contact.Fitness) && !IsSlowAtInheritedEntry())
+        if (PreferredTarget() is { } best && state.Fitness.IsWorseThan(best.Contact.Fitness) && !WouldAnyLeaderLag())
         {
             // An attempt holds proposals back for up to one election timeout. If it fails, leave as much time for them.
             _nextAttemptIfUnfit = state.Now + (2 * state.Options.ElectionTimeoutMax);
@@ -161,13 +161,14 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
         }
     }
 
-    /// <summary>Whether this leader lags only at an entry that its predecessor has not finished either, and does not hang yet.</summary>
-    /// <remarks>The followers look fit because they wait. A command that is slow everywhere would go from one leader to the next.</remarks>
-    private bool IsSlowAtInheritedEntry()
+    /// <summary>Whether this leader lags only because of a rebuild, or at an entry that its predecessor has not finished either.</summary>
+    /// <remarks>The followers look fit because they wait. The leadership would go from one to the next, and each would start over.</remarks>
+    private bool WouldAnyLeaderLag()
     {
         var entry = state.Commits.LastApplied.Next;
-        return state.Fitness.Reasons == Unfitness.ApplyLagging && entry > state.Machine.LeaderApplied && entry < proposals.FirstOwnIndex
-            && state.Commits.Backlog.Delay < state.Options.HangTimeout;
+        var isInherited = entry > state.Machine.LeaderApplied && entry < proposals.FirstOwnIndex;
+        var hangs = state.Commits.Backlog.Delay >= state.Options.HangTimeout;
+        return state.Fitness.Reasons == Unfitness.ApplyLagging && (state.Failures.IsRebuilding || (isInherited && !hangs));
     }
 
     private IEnumerable<Progress> RespondingVoters() => progress.Peers.Where(peer =>

@@ -382,6 +382,22 @@ public class FailedCommandTests
         Assert.Single(Wait(scene, seconds: 0.3).Sent<TimeoutNow>());
     }
 
+    [Theory]
+    [InlineData(false, 2)]
+    [InlineData(true, 29)]
+    public void A_leader_does_not_hand_over_for_a_slow_rebuild_unless_it_hangs(bool needsRebuild, int staysForSeconds)
+    {
+        var scene = LeaderOfMixedBuilds();
+        scene.Propose(1);
+        scene.DiskCatchesUp();
+        Accept(scene, S3, Ours);
+        scene.Step(new ApplyThrew(scene.Now, Failure(5) with { IsOfCommand = true, NeedsRebuild = needsRebuild }));
+        scene.DiskCatchesUp();
+
+        Assert.Empty(Wait(scene, staysForSeconds, last: 6).Sent<TimeoutNow>());
+        Assert.NotEmpty(Wait(scene, seconds: 2, last: 6).Sent<TimeoutNow>());
+    }
+
     [Fact]
     public void A_leader_records_its_code_once_and_its_progress_with_the_next_batch()
     {

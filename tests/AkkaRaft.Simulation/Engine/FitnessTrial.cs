@@ -68,9 +68,9 @@ internal sealed class FitnessTrial(World world, IReadOnlyList<SimulatedServer> h
 
         var completed = world.Clients.Select(client => client.Completed).ToList();
 
-        // If the next leader throws at one of this leader's entries, it waits until this state machine counts as hung.
+        // A hang in a rebuild takes ten delays to notice. The next leader waits as long if it throws at one of this leader's entries.
         var mayThrow = world.Acting is not null;
-        if (!world.RunUntil(HasRecovered, world.Now + ((mayThrow ? 11 : 1) * leader.Options.MaxApplyDelay.Ticks) + Bound))
+        if (!world.RunUntil(HasRecovered, world.Now + ((mayThrow ? 21 : 1) * leader.Options.MaxApplyDelay.Ticks) + Bound))
         {
             throw new InvariantBrokenException("Liveness", $"the state machine of {leader.Id} hangs, and no other server has taken over");
         }
