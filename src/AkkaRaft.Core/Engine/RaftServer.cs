@@ -425,6 +425,7 @@ public sealed class RaftServer
                 break;
             case ApplyThrew failed:
                 _state.Failures.OnFailed(failed.Failure);
+                _role.Handle(input);
                 break;
             case RebuildWanted wanted:
                 OnRebuildWanted(wanted);

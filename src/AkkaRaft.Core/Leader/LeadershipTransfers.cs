@@ -127,11 +127,11 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
         .ThenByDescending(peer => peer.Contact.Priority)
         .FirstOrDefault()?.Id;
 
-    /// <summary>Hands over to a voter with a higher priority, once it has caught up.</summary>
-    public void BeginIfAnotherIsPreferred()
+    /// <summary>Hands over to a voter that has caught up, if it has a higher priority or all commands fail here.</summary>
+    public void BeginIfAnotherIsPreferred(bool failsAllCommands)
     {
         if (MayBeginUnasked && PreferredTarget() is { Contact: { Fitness: Fitness.Fit, HasOtherCode: false } } best
-            && best.MatchIndex >= state.Commits.CommitIndex && best.Contact.Priority > state.Options.Priority)
+            && best.MatchIndex >= state.Commits.CommitIndex && (failsAllCommands || best.Contact.Priority > state.Options.Priority))
         {
             Begin(best.Id, null);
         }

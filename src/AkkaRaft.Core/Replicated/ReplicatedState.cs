@@ -293,11 +293,11 @@ public sealed class ReplicatedState<TAnswer>
     private object? Run(LogIndex index, Command command, object? request, ReplicatedTimer? timer = null)
     {
         _command = _code.Decode(command, request);
-        _lastCommand = index;
         Context.Begin(timer);
         _isInApply = true;
         var result = _code.Apply(index, _command);
         _isInApply = false;
+        _lastCommand = index;
         Commit(index);
         return result;
     }

@@ -18,7 +18,7 @@ public sealed record StateSummary
     /// <summary>The active version of the rules.</summary>
     public int RulesVersion { get; init; } = 1;
 
-    /// <summary>The index of the last command or restored snapshot, or 0.</summary>
+    /// <summary>The index of the last successful command or restored snapshot, or 0.</summary>
     public LogIndex LastCommand { get; init; }
 
     /// <summary>The index of the last <see cref="Log.CompareStates"/> entry since the state was restored, or 0.</summary>

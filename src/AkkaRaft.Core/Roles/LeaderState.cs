@@ -26,6 +26,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
     private readonly MembershipChanges _membership;
     private readonly LeaderSleep _sleep;
     private readonly FailedCommands _failedCommands;
+    private readonly FailureStreak _streak;
     private readonly StateMachineDecisions _decisions;
     private readonly DueEntries _due;
 
@@ -41,6 +42,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         _membership = new MembershipChanges(state, Followers, _transfers, _proposals);
         _sleep = new LeaderSleep(state, Followers);
         _failedCommands = new FailedCommands(state, Followers, this);
+        _streak = new FailureStreak(state);
         _decisions = new StateMachineDecisions(state, this);
         _due = new DueEntries(state, this);
     }
@@ -234,6 +236,9 @@ internal sealed class LeaderState : RoleState, IOwnEntries
             case Applied:
                 _replicator.SendNotices();
                 break;
+            case ApplyThrew:
+                _streak.OnFailed();
+                break;
             case DiskSpaceChanged or DivergenceChanged:
                 _sleep.Wake();
                 _transfers.BeginIfUnfit();
@@ -272,7 +277,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
 
         AppendConfiguration(_membership.Readmission(), null);
         _transfers.BeginIfUnfit();
-        _transfers.BeginIfAnotherIsPreferred();
+        _transfers.BeginIfAnotherIsPreferred(failsAllCommands: _streak.IsLong);
         _reads.SendHeartbeats();
     }
 

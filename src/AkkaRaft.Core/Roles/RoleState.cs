@@ -62,7 +62,7 @@ internal abstract class RoleState(ServerState state, RaftServer server)
             case MessageReceived { Message: TimeoutNow or ReadIndexRequest or ReadIndexReply }:
             case TimerElapsed { Timer: RaftTimer.Heartbeat or RaftTimer.CommitNotice }:
             case Persisted or PeerDisconnected or TransferLeadership or SnapshotUnreadable or SnapshotFailed:
-            case DiskSpaceChanged or DivergenceChanged or Applied or Stopping or LinksChanged or LeaderGone or LeaderMissed:
+            case DiskSpaceChanged or DivergenceChanged or Applied or ApplyThrew or Stopping or LinksChanged or LeaderGone or LeaderMissed:
                 // Ignore inputs that are meant for another role or come from a former member.
                 break;
             default:

@@ -19,6 +19,8 @@ internal static class FailedCommandScenarios
         new("follower-never-snapshots-a-failed-command", FollowerNeverSnapshotsFailedCommand),
         new("success-of-a-slow-leader-stays", SuccessOfSlowLeaderStays),
         new("former-leader-passes-two-failed-commands", FormerLeaderPassesTwoFailedCommands),
+        new("leader-that-fails-all-commands-hands-over", script => AllCommandsFail(script, Bug.WithoutSetting)),
+        new("commands-that-fail-everywhere-change-the-leader-once", script => AllCommandsFail(script, Bug.Everywhere)),
         new("halted-follower-catches-up-from-a-snapshot", HaltedFollowerCatchesUpFromSnapshot),
         new("follower-with-the-fix-waits-for-its-leader", FollowerWithTheFixWaitsForItsLeader),
         new("success-survives-a-bad-deployment", SuccessSurvivesBadDeployment),
@@ -193,6 +195,26 @@ internal static class FailedCommandScenarios
         stage.Await(() => stage.World.Ledger.Skips.Count == 2, Bound, "both commands are skipped");
         stage.AwaitCommonLeader();
         RequireNoTrace(stage);
+        stage.End();
+    }
+
+    private static void AllCommandsFail(Script script, Bug bug)
+    {
+        var stage = QuietStage(script, CodeChanges.AtRandom);
+        foreach (var follower in stage.Others(stage.StartWithLeader()))
+        {
+            follower.HasSetting = true;
+        }
+
+        var leaders = stage.LeadersElected;
+        for (var i = 0; i < 100; i++)
+        {
+            Commit(stage, stage.AwaitLeader(), bug);
+            stage.RunFor(200 * Duration.Millisecond);
+        }
+
+        stage.Check(stage.LeadersElected == leaders + 1, "the leader has changed once");
+        stage.Check(bug == Bug.Everywhere || stage.World.Ledger.Skips.Count < 20, "commands succeed again within four seconds");
         stage.End();
     }
 
