@@ -53,7 +53,7 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
     /// <summary>Whether the servers run with <c>on-exception = halt</c>.</summary>
     public bool Halts { get; set; }
 
-    /// <summary>Whether there is no event handler, no clock and no crash after a success. Only what a search chooses then happens.</summary>
+    /// <summary>Whether there is no event handler, no clock and no crash after a success. A search needs that.</summary>
     public bool IsQuiet { get; set; }
 
     /// <summary>Whether a command that throws leaves the state changed.</summary>

@@ -21,7 +21,7 @@ internal sealed class OutcomesStay : Invariant
     private readonly List<CommandsLost> _recorded = [];
     private LogIndex _safeUpTo;
 
-    /// <summary>The ids of the marks that a leader can ask for. Once it has led for long, a state machine that owes an answer hangs.</summary>
+    /// <summary>The ids of the marks that a leader can ask for. After a long time, a member that owes an answer hangs.</summary>
     public long[] PresentFor(SimulatedServer leader)
     {
         var mayHang = leader.LocalTime - _electedAt[leader.Id] >= 10 * leader.Options.MaxApplyDelay;
@@ -73,7 +73,8 @@ internal sealed class OutcomesStay : Invariant
         {
             foreach (var loss in _losses.Where(loss => loss.MarkId == server.MarkId && applied.UpTo >= loss.Decision))
             {
-                var isReported = applied.State.UnrecordedLoss?.Covers(loss.Index) == true || _recorded.Exists(each => each.Covers(loss.Index));
+                var isReported = applied.State.UnrecordedLoss?.Covers(loss.Index) == true
+                    || _recorded.Exists(each => each.Covers(loss.Index));
                 Require(isReported, server, $"it has applied entry {loss.Index}, and does not report its loss");
             }
         }

@@ -3,7 +3,7 @@ using static AkkaRaft.Core.RaftFault;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>Names the case of the model checker that catches each deliberate bug. Unlike a seed, it still does when the core changes.</summary>
+/// <summary>Names the case of the model checker that catches each deliberate bug. A change of the core does not undo that.</summary>
 internal static class MutationCases
 {
     /// <summary>Returns null if the bug lies outside all cases.</summary>

@@ -67,7 +67,9 @@ internal sealed record Choice(string Name, Func<SearchedServer, bool> IsPossible
     private static Choice OfLeader(string name, RaftTimer timer) =>
         new(name, each => each.Server.IsLeader && each.Has(timer), each => each.Fire(timer));
 
-    private static Choice WhileRunning(string name, Action<SimulatedServer> run) => new(name, each => each.IsRunning, each => run(each.Server));
+    private static Choice WhileRunning(string name, Action<SimulatedServer> run) =>
+        new(name, each => each.IsRunning, each => run(each.Server));
 
-    private static Choice Work(string name, EventKind kind) => new(name, each => each.Has(kind), each => each.Run(kind)) { Finishes = kind };
+    private static Choice Work(string name, EventKind kind) =>
+        new(name, each => each.Has(kind), each => each.Run(kind)) { Finishes = kind };
 }

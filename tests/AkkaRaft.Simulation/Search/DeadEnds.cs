@@ -23,7 +23,7 @@ internal static class DeadEnds
         {
             if (world.Now >= deadline)
             {
-                throw new InvariantBrokenException("Liveness", $"the faults have ended, but not all members apply a new command: {Describe(world)}");
+                throw new InvariantBrokenException("Liveness", $"not all members apply a new command: {Describe(world)}");
             }
 
             foreach (var halted in world.Servers.Where(server => server.HaltedAt is not null))

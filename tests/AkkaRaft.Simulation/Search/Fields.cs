@@ -18,7 +18,7 @@ internal static class Fields
 
     private static DynamicMethod Generate(Type type, Type parameter)
     {
-        var method = new DynamicMethod($"Move{type.Name}", null, [typeof(Archive), parameter], typeof(Archive).Module, skipVisibility: true);
+        var method = new DynamicMethod(type.Name, null, [typeof(Archive), parameter], typeof(Archive).Module, skipVisibility: true);
         var code = method.GetILGenerator();
         foreach (var field in All(type).Where(field => !CountsChanges(field)))
         {

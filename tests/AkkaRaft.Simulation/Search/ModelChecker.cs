@@ -38,7 +38,7 @@ internal sealed class ModelChecker(SearchCase searched, RaftFault mutation = Raf
             {
                 script.Trace?.Note(name);
                 moves.RemoveAll(move => space.NameOf(move) != name);
-                space.Bounds.Stage.Check(moves.Count > 0, $"'{name}' is no longer possible, {names.Count} moves before the end of the path");
+                space.Bounds.Stage.Check(moves.Count > 0, $"'{name}' is no longer possible, {names.Count} moves before the end");
                 continue;
             }
 

@@ -19,7 +19,8 @@ internal sealed class Numbering<T>(IEqualityComparer<T>? equality = null)
 
 internal static class Numbering
 {
-    public static Numbering<byte[]> OfBytes() => new(EqualityComparer<byte[]>.Create((x, y) => x.AsSpan().SequenceEqual(y), x => HashOf(x)));
+    public static Numbering<byte[]> OfBytes() =>
+        new(EqualityComparer<byte[]>.Create((x, y) => x.AsSpan().SequenceEqual(y), x => HashOf(x)));
 
     public static int HashOf(ReadOnlySpan<byte> bytes)
     {

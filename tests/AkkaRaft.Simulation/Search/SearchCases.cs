@@ -42,16 +42,20 @@ internal static class SearchCases
         new("replication-large", script => Replication(script, Crash, Heartbeat) with { Losses = 1 }),
         new("failover-large", script => Failover(script, Sync.On(1, 2))),
         new("figure-8-large", script => Figure8(script) with { Slow = "n1>n2 n1>n3 n3>n1 n3>n2" }),
-        new("remove-leader-large", script => RemoveLeader(script, Election, Crash.On(1), Restart) with { Slow = "n1>n2 n1>n3 n3>n1", Duplicates = 1 }),
+        new("remove-leader-large", script =>
+            RemoveLeader(script, Election, Crash.On(1), Restart) with { Slow = "n1>n2 n1>n3 n3>n1", Duplicates = 1 }),
         new("read-index-large", Reads),
         new("snapshot-large", script => Snapshot(script, Crash.On(3), Sync.On(3)) with { Slow = "n1>n3 n2>n3", Losses = 1 }),
         new("forming-large", script => Forming(script) with { Slow = FromN1 }),
         new("throws-large", script => Throws(script, Election.On(2), Election.On(3)) with { Slow = N1AndN2 }),
-        new("throws-by-setting-large", script => BySetting(script, Election.On(2), PowerLoss.On(1), Restart, Setting) with { Slow = N1AndN2 }),
+        new("throws-by-setting-large", script =>
+            BySetting(script, Election.On(2), PowerLoss.On(1), Restart, Setting) with { Slow = N1AndN2 }),
         new("throws-on-slow-links", script => AnyOrder(SettingOnLeader(script))),
         new("throws-and-retries", script => Retries(script) with { Slow = "n2>n1" }),
-        new("throws-in-old-build-large", script => Deployment(script, Shutdown.On(1, 3).Times(2), Restart, Apply.On(1, 3)) with { Slow = "n1>n2" }),
-        new("throws-in-new-build-large", script => BadBuild(script, Election.On(2, 3).Times(2), Crash.On(1), Restart) with { Slow = FromN1 }),
+        new("throws-in-old-build-large", script =>
+            Deployment(script, Shutdown.On(1, 3).Times(2), Restart, Apply.On(1, 3)) with { Slow = "n1>n2" }),
+        new("throws-in-new-build-large", script =>
+            BadBuild(script, Election.On(2, 3).Times(2), Crash.On(1), Restart) with { Slow = FromN1 }),
     ];
 
     public static IEnumerable<SearchCase> All => Quick.Concat(Nightly);
@@ -181,7 +185,8 @@ internal static class SearchCases
     private static SearchBounds Halts(Script script)
     {
         var stage = SettingOnLeader(script, halts: true);
-        return new(stage, Risky(stage, Bug.WithoutSetting), Election.On(2), PowerLoss.On(1), Alarm.On(2), Apply.On(1)) { Repair = AddSetting };
+        var command = Risky(stage, Bug.WithoutSetting);
+        return new(stage, command, Election.On(2), PowerLoss.On(1), Alarm.On(2), Apply.On(1)) { Repair = AddSetting };
     }
 
     /// <summary>The server must then continue without a restart.</summary>

@@ -33,7 +33,7 @@ internal static class SearchStages
 
     public static Stage Leaderless(Script script) => WithLogs(script, Plain, term: 1, [1], [1], [1]);
 
-    /// <summary>Step (b) of figure 8 in the Raft paper, for three servers: two former leaders each have an entry that is theirs alone.</summary>
+    /// <summary>Step (b) of figure 8 in the Raft paper, for three servers: two former leaders each have an entry of their own.</summary>
     public static Stage Diverged(Script script) => WithLogs(script, Plain with { MaxBatchEntries = 1 }, term: 3, [1, 2], [1], [1, 3]);
 
     public static Stage Led(Script script, RaftOptions? options = null) => Elect(script.Stage(3, options ?? Plain, clients: 0));

@@ -56,7 +56,8 @@ internal abstract class Shape
         private readonly Action<Archive, object>? _moveFields = isZeroed ? null : Fields.OfObject(type);
 
         /// <summary>The compiler gives each record a clone method, and wraps a collection expression in a type of its own.</summary>
-        public override bool HasIdentity { get; } = type.GetMethod("<Clone>$") is null && !type.Name.StartsWith("<>z", StringComparison.Ordinal);
+        public override bool HasIdentity { get; } =
+            type.GetMethod("<Clone>$") is null && !type.Name.StartsWith("<>z", StringComparison.Ordinal);
 
         public override void Write(Archive archive, object value) => _moveFields?.Invoke(archive, value);
 

@@ -162,7 +162,8 @@ internal sealed class StepRunner
         var number = _serverImages.NumberOf(_archive.Save(searched, searched.Server));
         if (number == _facts.Count)
         {
-            var choices = _bounds.Choices.Select(choice => choice.Servers.Contains(searched.Server.Index + 1) && choice.IsPossible(searched));
+            var choices = _bounds.Choices
+                .Select(choice => choice.Servers.Contains(searched.Server.Index + 1) && choice.IsPossible(searched));
             _facts.Add(new ServerFacts(searched.Server.IsUp, [.. choices]));
         }
 

@@ -91,7 +91,7 @@ public class SearchTests
         var start = $"| `{name}` | {result.Bounds} |";
         var row = File.ReadLines(Path.Combine(Checkout.Root, "docs", "guide", "what-is-tested.md"))
             .FirstOrDefault(line => line.StartsWith(start, StringComparison.Ordinal));
-        var listed = row is null ? 0 : int.Parse(row[start.Length..].Trim(' ', '|'), NumberStyles.AllowThousands, CultureInfo.InvariantCulture);
+        var listed = int.Parse(row?[start.Length..].Trim(' ', '|') ?? "0", NumberStyles.AllowThousands, CultureInfo.InvariantCulture);
         Assert.True(Math.Abs(listed - result.States) <= result.States / 10, $"Update what-is-tested.md:\n{result.Row}");
     }
 }
