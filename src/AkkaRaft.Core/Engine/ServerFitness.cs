@@ -18,6 +18,8 @@ internal sealed class ServerFitness(ServerState state)
 
     public bool HasHalted => state.Failures.HasHalted;
 
+    public bool IsRebuilding => state.Failures.IsRebuilding;
+
     public bool HasDiverged { get; set; }
 
     public bool IsDraining { get; set; }

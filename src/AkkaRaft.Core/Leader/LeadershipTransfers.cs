@@ -168,7 +168,7 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
         var entry = state.Commits.LastApplied.Next;
         var isInherited = entry > state.Machine.LeaderApplied && entry < proposals.FirstOwnIndex;
         var hangs = state.Commits.Backlog.Delay >= state.Options.HangTimeout;
-        return state.Fitness.Reasons == Unfitness.ApplyLagging && (state.Failures.IsRebuilding || (isInherited && !hangs));
+        return state.Fitness.Reasons == Unfitness.ApplyLagging && (state.Fitness.IsRebuilding || (isInherited && !hangs));
     }
 
     private IEnumerable<Progress> RespondingVoters() => progress.Peers.Where(peer =>
