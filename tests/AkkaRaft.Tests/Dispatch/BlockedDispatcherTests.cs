@@ -45,9 +45,10 @@ public sealed class BlockedDispatcherTests
             return Task.Delay(Time);
         });
 
+    /// <summary>After <c>max-apply-delay</c>, the leader hands over on purpose: it cannot tell a slow command from a hang.</summary>
     [Fact]
-    public async Task A_state_machine_that_blocks_costs_no_election() =>
-        await CostsNoElectionAsync("", async (_, client) => await client.ProposeAsync<long>($"{Time}"));
+    public async Task A_state_machine_that_blocks_holds_up_no_heartbeat() =>
+        await CostsNoElectionAsync("\nakka-raft.max-apply-delay = 20 s", async (_, client) => await client.ProposeAsync<long>($"{Time}"));
 
     private static async Task CostsNoElectionAsync(string overrides, Func<RemoteCluster, RaftClient, Task> block)
     {
