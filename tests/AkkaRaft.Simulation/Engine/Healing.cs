@@ -199,7 +199,10 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
     {
         // One that still speaks, or hears, may unsettle servers that ask nobody before they campaign: nothing is promised then.
         var fate = random.Below(IsProtected ? 4 : 2);
-        if (fate == 0)
+
+        // A restore that needs none of the healed servers would begin a later history, in which they could not be required to serve.
+        var mayRestoreAlone = server.HoldsRestoredData && !_healed.Exists(healed => server.Members.Contains(healed.Id));
+        if (fate == 0 || mayRestoreAlone)
         {
             server.Stop("it goes away for good", restartAfter: -1);
             server.RestartAfter(-1);
