@@ -144,7 +144,7 @@ public sealed record RaftOptions
     [Experimental("RAFT100")]
     public long SuccessionSeed { get; init; }
 
-    /// <summary>After this long, a state machine that has not finished an entry is taken to hang.</summary>
+    /// <summary>After this long, a state machine that has not finished an entry counts as hung.</summary>
     internal TimeSpan HangTimeout => 10 * MaxApplyDelay;
 
     internal void Check()

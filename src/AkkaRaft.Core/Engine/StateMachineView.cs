@@ -34,7 +34,7 @@ internal sealed class StateMachineView(ServerState state, StateMachineProfile pr
     public LogIndex EverApplied => LogIndex.Max(profile.Mark.Applied, state.Commits.LastApplied);
 
     /// <summary>
-    /// The last entry that a leader has applied or skipped, by all that this server knows. A follower may still lack those skips.
+    /// The last entry that a leader is known to have applied or skipped. A follower may still lack those skips.
     /// </summary>
     public LogIndex LeaderApplied => LogIndex.Max(state.Commits.LastOutcome, LogIndex.Max(profile.Mark.Applied, state.LeaderApplied));
 

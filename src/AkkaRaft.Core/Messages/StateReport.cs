@@ -37,7 +37,7 @@ public sealed record StateReport(
     /// <summary>The last entry that the sender has skipped, in this run or an earlier one.</summary>
     public LogIndex LastSkipped { get; init; }
 
-    /// <summary>The last entry that a leader has applied or skipped, by all that the sender knows.</summary>
+    /// <summary>The last entry that the sender knows a leader has applied or skipped.</summary>
     public LogIndex LeaderApplied { get; init; }
 
     /// <summary>The last entry that the sender has passed to its state machine, or 0 if that has ended.</summary>

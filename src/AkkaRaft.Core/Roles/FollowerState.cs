@@ -146,6 +146,7 @@ internal sealed class FollowerState(
             return;
         }
 
+        // A halted follower keeps accepting entries while one of them may skip its failed entry.
         var mayNeedSkip = State.Failures.FailedAt > request.LeaderApplied;
         if (State.Commits.Backlog.IsFull && !mayNeedSkip && !LetsANewLeaderServe(request))
         {

@@ -134,7 +134,7 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
     }
 
     /// <summary>Releases a build that can apply an entry at which a server has failed.</summary>
-    public void Fix(LogEntry entry, SimulatedServer server)
+    private void Fix(LogEntry entry, SimulatedServer server)
     {
         world.Statistics.Deployments++;
         var act = world.AttemptOf(entry.Payload)?.Act;
