@@ -65,11 +65,28 @@ public class PersistentStateTests
         Assert.Equal((I(5), I(6)), (state.LastIncludedIndex, state.LastIndex));
     }
 
+    /// <summary>A replay used to take the first snapshot's index for the end of the log, and refused the next record.</summary>
+    [Fact]
+    public void A_journal_may_be_trimmed_at_any_record_that_its_snapshots_cover()
+    {
+        RaftEvent[] covered = [new Bootstrapped(Members(3)), new EntriesAppended(LogOfTerms(1, 1, 1, 1, 1)), Taken(2), Taken(3)];
+        RaftEvent[] needed = [new EntriesAppended(LogFrom(6, 1, 1)), Taken(5), Taken(6)];
+
+        for (var trimmed = 0; trimmed <= covered.Length; trimmed++)
+        {
+            var state = Completed([.. covered[trimmed..], .. needed]);
+
+            Assert.Equal([SnapshotAt(5), SnapshotAt(6)], state.Snapshots);
+            Assert.Equal(LogFrom(6, 1, 1), state.Entries);
+        }
+    }
+
     [Fact]
     public void A_journal_whose_head_is_missing_and_whose_snapshot_does_not_cover_it_is_refused()
     {
         Assert.Throws<InvariantViolationException>(() => Completed(new EntriesAppended(LogFrom(5, 1, 1))));
         Assert.Throws<InvariantViolationException>(() => Completed(new EntriesAppended(LogFrom(5, 1, 1)), Taken(3)));
+        Assert.Throws<InvariantViolationException>(() => Completed(Taken(3), new EntriesAppended(LogFrom(5, 1, 1))));
     }
 
     [Fact]

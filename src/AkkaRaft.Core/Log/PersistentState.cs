@@ -12,6 +12,7 @@ public sealed class PersistentState
     private readonly List<Slot> _entries = [];
     private readonly List<SnapshotMetadata> _snapshots = [];
     private long _history;
+    private bool _hasReplayedEntries;
 
     /// <summary>The latest term that the server has seen.</summary>
     public Term CurrentTerm { get; private set; }
@@ -63,7 +64,7 @@ public sealed class PersistentState
             case EntriesAppended { Entries.Count: > 0 } appended when CanFollow(appended.GetFirstIndex()):
                 Append(appended.GetFirstIndex(), appended.Entries);
                 break;
-            case SnapshotRecorded recorded when recorded.Installed || recorded.Snapshot.LastIncludedIndex <= LastIndex || IsEmpty:
+            case SnapshotRecorded recorded when CanFollow(recorded):
                 Record(recorded);
                 break;
             default:
@@ -115,27 +116,36 @@ public sealed class PersistentState
 
     private bool IsAnchored => Bootstrap is not null || _snapshots.Exists(snapshot => snapshot.LastIncludedIndex >= LastIncludedIndex);
 
+    /// <summary>
+    /// Whether the end of the log is still unknown. A snapshot's record does not show it: the log may have grown while the snapshot was
+    /// taken, and those entries may be trimmed. <see cref="Complete"/> checks that a later snapshot covers them.
+    /// </summary>
+    private bool IsLastIndexUnknown => Bootstrap is null && !_hasReplayedEntries;
+
     private bool IsFirstVote(TermAndVote termAndVote) =>
         termAndVote.CurrentTerm == CurrentTerm && (VotedFor is null || termAndVote.VotedFor == VotedFor);
 
     private static string At(RaftEvent raftEvent) =>
         raftEvent is EntriesAppended { Entries.Count: > 0 } appended ? $" at {appended.GetFirstIndex()}" : "";
 
+    private bool CanFollow(SnapshotRecorded recorded) =>
+        recorded.Installed || recorded.Snapshot.LastIncludedIndex <= LastIndex || IsEmpty || IsLastIndexUnknown;
+
     private bool CanFollow(LogIndex at) =>
-        at >= new LogIndex(1)
-        && ((at > LastIncludedIndex && at <= LastIndex.Next)
-            || (IsEmpty && _entries.Count == 0)
-            || (at <= LastIncludedIndex && !IsAnchored));
+        at > LastIncludedIndex
+            ? at <= LastIndex.Next || IsLastIndexUnknown
+            : at > LogIndex.Zero && !IsAnchored;
 
     private void Append(LogIndex at, IReadOnlyList<LogEntry> entries)
     {
-        if ((_entries.Count == 0 && IsEmpty) || at <= LastIncludedIndex)
+        if (IsLastIndexUnknown || at <= LastIncludedIndex)
         {
             // Start the log here. In a trimmed journal, a later write may start before the first entry replayed so far.
             _entries.Clear();
             LastIncludedIndex = at.Previous;
         }
 
+        _hasReplayedEntries = true;
         var kept = (int)(at.Previous - LastIncludedIndex);
         _entries.RemoveRange(kept, _entries.Count - kept);
         for (var position = 0; position < entries.Count; position++)

@@ -72,8 +72,6 @@ internal sealed class JournalExtent
 
         _snapshots.RemoveAll(recorded => recorded.SequenceNr <= upTo);
 
-        // The server may stop after any step, so what remains must begin with entries. If it began with the record of an older snapshot,
-        // a replay would start the log there, and miss the entries that were written while that snapshot was taken.
         _deletedUpTo = _entries.TryPeek(out var next) && next.SequenceNr <= upTo ? next.SequenceNr - 1 : upTo;
         return _deletedUpTo;
     }
