@@ -24,6 +24,10 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
     private const long CalmTime = 2 * Duration.Second;
 
     private readonly int[] _completedBefore = [.. world.Clients.Select(client => client.Completed)];
+
+    /// <summary>The last entry that each server has applied since the healing. A restart does not undo that progress.</summary>
+    private readonly long[] _mostApplied = new long[world.Servers.Count];
+
     private List<SimulatedServer> _healed = [];
 
     /// <summary>Whether all ask before they campaign, so that a server that cannot win unsettles nobody.</summary>
@@ -64,6 +68,7 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
     private void RequireService(long commitBefore, long settledFrom)
     {
         var since = Duration.Text(world.Now);
+        NoteProgress();
         var slowest = Slowest();
         for (var tries = 1; !world.RunUntil(IsLive, world.Now + Bound); tries++)
         {
@@ -91,7 +96,11 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
             throw new InvariantBrokenException("Liveness", $"healed servers have left the leader of term {term}: {Describe()}");
         }
 
-        bool IsLive() => world.Now >= settledFrom && world.Leader is { } leader && IsSettled(leader, commitBefore) && HaveServedAll();
+        bool IsLive()
+        {
+            NoteProgress();
+            return world.Now >= settledFrom && world.Leader is { } leader && IsSettled(leader, commitBefore) && HaveServedAll();
+        }
     }
 
     /// <summary>Without a majority that has the data nothing is committed, and who checks its quorum does not lead.</summary>
@@ -109,10 +118,18 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
         long Committed() => world.Histories.All.Where(history => !history.IsSecond).Sum(history => history.Ledger.LastIndex);
     }
 
+    private void NoteProgress()
+    {
+        foreach (var server in _healed)
+        {
+            _mostApplied[server.Index] = Math.Max(_mostApplied[server.Index], server.Core?.LastApplied.Value ?? 0);
+        }
+    }
+
     /// <summary>How far the member has come that lags most.</summary>
     private long Slowest() =>
         _healed.Where(server => world.Ledger.Configuration.IsMember(server.Id) && !server.History.IsSecond)
-            .Select(server => server.Core?.LastApplied.Value ?? 0).DefaultIfEmpty().Min();
+            .Select(server => _mostApplied[server.Index]).DefaultIfEmpty().Min();
 
     /// <summary>
     /// Whether no change of members is under way, all members that are healed follow the leader and have what was committed, and none of
