@@ -151,6 +151,12 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Sn
     /// </summary>
     private LogIndex AppliedFor(LogIndex held)
     {
+        // A transfer can outlast the entries after its snapshot. One of them may skip an entry that the follower has in its log.
+        if (held < state.Log.LastIncludedIndex)
+        {
+            return LogIndex.Zero;
+        }
+
         var committed = LogIndex.Min(state.Commits.CommitIndex, held);
         return state.Rules.LastToApply(state.Skips, LogIndex.Min(state.Machine.LeaderApplied, committed), known: committed);
     }

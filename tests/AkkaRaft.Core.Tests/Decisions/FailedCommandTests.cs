@@ -246,6 +246,33 @@ public class FailedCommandTests
         Assert.Equal((I(5), I(4)), (heartbeat.LeaderCommit, heartbeat.LeaderApplied));
     }
 
+    /// <summary>The follower has the command, but its replies are lost. It used to take the command for a success, and to halt.</summary>
+    [Fact]
+    public void A_follower_learns_no_outcome_from_a_leader_that_has_compacted_a_skip_that_it_lacks()
+    {
+        var scene = FailedLeader(options: Settings with { SnapshotCatchUpEntries = 0 });
+        scene.Propose(1);
+        Report(scene, S2, Ours);
+        Assert.Equal([Decision], Decisions(Report(scene, S3, Ours)));
+        scene.DiskCatchesUp();
+        scene.Accept(S2, match: 6);
+        scene.Apply();
+        CompactUpTo(5);
+        scene.Refuse(S3, rejected: 5, hint: 4, conflictTerm: 3);
+        Wait(scene, seconds: 1, silent: S3, last: 6);
+
+        CompactUpTo(6);
+
+        Assert.Equal([(S2, I(6)), (S3, I(0))], Notices(scene.HeartbeatTimeout()));
+
+        void CompactUpTo(long index)
+        {
+            scene.Step(new SnapshotTaken(scene.Now, Snapshot(index, term: 3, Members(3))));
+            scene.DiskCatchesUp();
+            Assert.Equal(I(index), scene.Server.LastIncludedIndex);
+        }
+    }
+
     [Fact]
     public void Followers_get_one_notice_of_an_entry_once_the_leader_has_applied_it()
     {
