@@ -158,7 +158,7 @@ internal sealed partial class SimulatedServer
         History.Invariants.SecondClusters.OnBegun(this, input);
         if (HoldsRestoredData)
         {
-            _world.Histories.BeginRestored(name, History, Log, Members);
+            _world.Histories.BeginRestored(name, History, Log, Members.Except(Absent));
         }
         else
         {

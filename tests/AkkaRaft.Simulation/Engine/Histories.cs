@@ -49,10 +49,10 @@ internal sealed class Histories
     }
 
     /// <summary>A history begins with restored data. All that they have is committed by that, and what came later is lost.</summary>
-    public void BeginRestored(long name, ClusterHistory former, SimulatedLog restored, IEnumerable<ServerId> members)
+    public void BeginRestored(long name, ClusterHistory former, SimulatedLog restored, IEnumerable<ServerId> awaited)
     {
-        // Empty founders may have just formed a cluster of their own. If the restored server lists none of them, neither side can know.
-        if (Latest != former && !members.Any(Latest.Ledger.Configuration.IsMember))
+        // Empty founders may have just formed a cluster of their own. If the restored server waits for none of them, it cannot know.
+        if (Latest != former && !awaited.Any(Latest.Ledger.Configuration.IsMember))
         {
             Latest.IsSecond = true;
         }

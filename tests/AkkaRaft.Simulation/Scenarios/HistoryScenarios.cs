@@ -15,6 +15,7 @@ internal static class HistoryScenarios
         new("empty-members-join-a-restored-backup", EmptyMembersJoinARestoredBackup),
         new("two-restored-backups-form-no-cluster", TwoRestoredBackupsFormNoCluster),
         new("member-formed-alone-keeps-its-data", MemberFormedAloneKeepsItsData),
+        new("restore-without-a-member-that-formed-alone", RestoreWithoutAMemberThatFormedAlone),
         new("copy-of-another-disk-does-not-vote", CopyOfAnotherDiskDoesNotVote),
         new("disk-lost-during-catch-up-stops-writes", DiskLostDuringCatchUpStopsWrites),
     ];
@@ -125,6 +126,31 @@ internal static class HistoryScenarios
         stage.AwaitVoters(0, 1, 2);
         RequireData(stage);
         stage.End();
+    }
+
+    /// <summary>An operator restores without a member that is in fact running, and whose file lists only itself.</summary>
+    private static void RestoreWithoutAMemberThatFormedAlone(Script script)
+    {
+        var stage = script.Stage(2);
+        var backup = Backup.Of(StartWithData(stage));
+        var (alone, restored) = (stage.Servers[0], stage.Servers[1]);
+        stage.CutOff(alone);
+        restored.Wipe(restartAfter: -1);
+
+        // A late message from the old cluster would stop the new one.
+        stage.RunFor(Duration.Second);
+        alone.Members = [alone.Id];
+        alone.Wipe(restartAfter: 0);
+        stage.Await(() => alone.IsLeader, LongEnough, "the empty member forms a cluster and leads it");
+
+        Restore(restored, backup);
+        restored.Absent = [alone.Id];
+        stage.Await(() => restored.IsLeader, LongEnough, "the restored member leads without it");
+        stage.Rejoin(alone);
+        stage.RunFor(LongEnough);
+
+        stage.Check(alone.History.IsSecond, "the empty member's cluster is the one that was formed by mistake");
+        stage.Check(stage.Servers.All(server => server.Core!.OtherHistories.Count == 1), "both sides report the other's history");
     }
 
     /// <summary>
