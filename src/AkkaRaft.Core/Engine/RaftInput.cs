@@ -127,7 +127,9 @@ public sealed record SnapshotReceptionFailed(TimeSpan Now, SnapshotMetadata Snap
 [Experimental("RAFT100")]
 public sealed record TransferLeadership(TimeSpan Now, RequestId? Request, ServerId? Target, bool Forwarded) : RaftInput(Now)
 {
-    /// <summary>Whether the transfer only spreads the load. It is then refused while the target runs other code.</summary>
+    /// <summary>
+    /// Whether the transfer only spreads the load. It is then refused while the target runs other code, or while all commands fail.
+    /// </summary>
     public bool IsOptional { get; init; }
 }
 

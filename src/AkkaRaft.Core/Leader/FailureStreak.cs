@@ -16,6 +16,19 @@ internal sealed class FailureStreak(ServerState state)
     public bool IsLong => _streak is { Failures: >= MinFailures } streak && streak.Last - streak.First >= state.Options.MaxApplyDelay
         && streak.After == state.Machine.Summary.LastCommand;
 
+    /// <summary>
+    /// Whether a streak continues, under any leader. The leadership must not go to a preferred member then. That may be the one that has
+    /// handed over, and it looks fit until a command has succeeded elsewhere.
+    /// </summary>
+    public bool IsInLog
+    {
+        get
+        {
+            var lastSuccess = state.Machine.Summary.LastCommand;
+            return state.Skips.Between(lastSuccess, state.Log.LastIndex).Count(skip => skip.Skipped > lastSuccess) >= MinFailures;
+        }
+    }
+
     public void OnFailed()
     {
         // A streak that has begun under another leader is not counted, so the leadership moves only once.

@@ -8,7 +8,8 @@ namespace AkkaRaft.Core.Leader;
 /// During a deployment, leadership stays with the leader's code for as long as it can. A leader with the new code might apply a command
 /// that the old code cannot, and the members that still run the old code would have to wait for their turn.
 /// </remarks>
-internal sealed class LeadershipTransfers(ServerState state, ProgressTracker progress, Replicator replicator, ProposalTracker proposals)
+internal sealed class LeadershipTransfers(
+    ServerState state, ProgressTracker progress, Replicator replicator, ProposalTracker proposals, FailureStreak streak)
 {
     private TimeSpan _since = state.Now;
     private TimeSpan _nextAttemptIfUnfit;
@@ -52,6 +53,10 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
         else if (transfer.IsOptional && progress.Of(id) is { Contact.HasOtherCode: true })
         {
             Refuse($"{id} runs another build");
+        }
+        else if (transfer.IsOptional && streak.IsInLog)
+        {
+            Refuse($"the latest commands have all failed, and {id} may have been the cause");
         }
         else
         {
@@ -128,10 +133,10 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
         .FirstOrDefault()?.Id;
 
     /// <summary>Hands over to a voter that has caught up, if it has a higher priority or all commands fail here.</summary>
-    public void BeginIfAnotherIsPreferred(bool failsAllCommands)
+    public void BeginIfAnotherIsPreferred()
     {
         if (MayBeginUnasked && PreferredTarget() is { Contact: { Fitness: Fitness.Fit, HasOtherCode: false } } best
-            && best.MatchIndex >= state.Commits.CommitIndex && (failsAllCommands || best.Contact.Priority > state.Options.Priority))
+            && best.MatchIndex >= state.Commits.CommitIndex && IsPreferred(best))
         {
             Begin(best.Id, null);
         }
@@ -160,6 +165,8 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
             Begin(successor, null);
         }
     }
+
+    private bool IsPreferred(Progress peer) => streak.IsLong || (peer.Contact.Priority > state.Options.Priority && !streak.IsInLog);
 
     /// <summary>Whether this leader lags only because of a rebuild, or at an entry that its predecessor has not finished either.</summary>
     /// <remarks>The followers look fit because they wait. The leadership would go from one to the next, and each would start over.</remarks>

@@ -37,12 +37,12 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         _snapshots = new SnapshotSender(state, keeper, Followers);
         _replicator = new Replicator(state, Followers, keeper, _snapshots);
         _proposals = new ProposalTracker(state, Followers);
-        _transfers = new LeadershipTransfers(state, Followers, _replicator, _proposals);
+        _streak = new FailureStreak(state);
+        _transfers = new LeadershipTransfers(state, Followers, _replicator, _proposals, _streak);
         _reads = new LeaderReads(state, Followers, _replicator, _proposals);
         _membership = new MembershipChanges(state, Followers, _transfers, _proposals);
         _sleep = new LeaderSleep(state, Followers);
         _failedCommands = new FailedCommands(state, Followers, this);
-        _streak = new FailureStreak(state);
         _decisions = new StateMachineDecisions(state, this);
         _due = new DueEntries(state, this);
     }
@@ -277,7 +277,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
 
         AppendConfiguration(_membership.Readmission(), null);
         _transfers.BeginIfUnfit();
-        _transfers.BeginIfAnotherIsPreferred(failsAllCommands: _streak.IsLong);
+        _transfers.BeginIfAnotherIsPreferred();
         _reads.SendHeartbeats();
     }
 

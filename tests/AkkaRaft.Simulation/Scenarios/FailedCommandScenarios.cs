@@ -21,6 +21,7 @@ internal static class FailedCommandScenarios
         new("former-leader-passes-two-failed-commands", FormerLeaderPassesTwoFailedCommands),
         new("leader-that-fails-all-commands-hands-over", script => AllCommandsFail(script, Bug.WithoutSetting)),
         new("commands-that-fail-everywhere-change-the-leader-once", script => AllCommandsFail(script, Bug.Everywhere)),
+        new("priority-waits-until-a-command-succeeds", PriorityWaitsUntilACommandSucceeds),
         new("halted-follower-catches-up-from-a-snapshot", HaltedFollowerCatchesUpFromSnapshot),
         new("follower-with-the-fix-waits-for-its-leader", FollowerWithTheFixWaitsForItsLeader),
         new("success-survives-a-bad-deployment", SuccessSurvivesBadDeployment),
@@ -215,6 +216,28 @@ internal static class FailedCommandScenarios
 
         stage.Check(stage.LeadersElected == leaders + 1, "the leader has changed once");
         stage.Check(bug == Bug.Everywhere || stage.World.Ledger.Skips.Count < 20, "commands succeed again within four seconds");
+        stage.End();
+    }
+
+    /// <summary>With few commands, the faulty member used to get the leadership back before its successor had tried one.</summary>
+    private static void PriorityWaitsUntilACommandSucceeds(Script script)
+    {
+        var stage = script.Stage(3, optionsOf: index => new RaftOptions { Priority = index == 0 ? 1 : 0 }, acts: CodeChanges.AtRandom);
+        stage.World.Acting!.IsQuiet = true;
+        var preferred = stage.Servers[0];
+        stage.StartWithLeader();
+        stage.Await(() => preferred.IsLeader, 10 * Duration.Second, "the preferred member leads");
+        for (var i = 0; i < 10; i++)
+        {
+            Commit(stage, preferred, Bug.Everywhere);
+            stage.RunFor(Duration.Second);
+        }
+
+        stage.RunFor(20 * Duration.Second);
+        stage.Check(!preferred.IsLeader, "its successor stays");
+
+        Commit(stage, stage.AwaitLeader(), Bug.None);
+        stage.Await(() => preferred.IsLeader, 10 * Duration.Second, "the preferred member leads again");
         stage.End();
     }
 
