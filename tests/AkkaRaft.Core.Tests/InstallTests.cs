@@ -185,6 +185,37 @@ public class InstallTests
         Assert.Equal([9L, 10L], sent.OfType<SendSnapshotChunk>().Select(chunk => chunk.Snapshot.LastIncludedIndex.Value).Distinct());
     }
 
+    /// <summary>Each newer snapshot used to restart the transfer. Its chunks waited for the earlier ones, so they were late too.</summary>
+    [Theory]
+    [InlineData(1_000_000, 10)]
+    [InlineData(1, 19)]
+    public void A_linked_transfer_waits_for_a_slow_first_chunk_and_delays_no_command(long maxLogBytes, long discardedUpTo)
+    {
+        var scene = LeaderBehindSnapshot(SmallParts with { SnapshotEntries = 1, MaxTransferLogBytes = maxLogBytes });
+        TakeLinkedSnapshot(10);
+        RefuseAll(scene, S3);
+
+        for (var index = 11; index <= 20; index++)
+        {
+            scene.Propose(index);
+            scene.DiskCatchesUp();
+            TakeLinkedSnapshot(index);
+            scene.HeartbeatTimeout();
+            RefuseAll(scene, S3);
+        }
+
+        Assert.Equal(I(10), MemberOf(scene, S3).Installing!.LastIncludedIndex);
+        Assert.Equal(I(discardedUpTo), scene.Server.LastIncludedIndex);
+
+        void TakeLinkedSnapshot(long index)
+        {
+            scene.Accept(S2, index);
+            scene.Apply();
+            scene.Step(new SnapshotTaken(scene.Now, Snapshot(index, 2, Members(3)) with { LinkedBytes = 50 }));
+            scene.DiskCatchesUp();
+        }
+    }
+
     [Fact]
     public void A_snapshot_in_transit_and_the_entries_after_it_are_kept()
     {

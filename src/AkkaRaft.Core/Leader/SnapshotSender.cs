@@ -17,9 +17,10 @@ internal sealed class SnapshotSender(ServerState state, SnapshotKeeper keeper, P
     {
         if (peer.Install is { } install && state.Now - install.LastProgress >= state.Options.ElectionTimeoutMin)
         {
-            if (!progress.IsResponsive(peer) || peer.Transfer is { IsOutdated: true })
+            if (!progress.IsResponsive(peer) || peer.Transfer is { IsOutdated: true, IsAdvancing: false })
             {
-                // After a long outage, the follower would need the newest snapshot anyway.
+                // After a long outage, the follower would need the newest snapshot anyway. One that is only slow must reply first, or
+                // each switch would add a window of chunks to those that wait for its disk.
                 BeginWithNewest(peer);
             }
 
@@ -56,7 +57,7 @@ internal sealed class SnapshotSender(ServerState state, SnapshotKeeper keeper, P
     private void BeginInstall(Progress peer, SnapshotMetadata snapshot)
     {
         peer.BeginInstall(snapshot, state.Now);
-        peer.Transfer = snapshot.LinkedBytes > 0 ? new LinkedTransfer(state, snapshot) : null;
+        peer.Transfer = snapshot.LinkedBytes > 0 ? new LinkedTransfer(state, snapshot, progress.IsResponsive(peer)) : null;
     }
 
     private void BeginWithNewest(Progress peer)
