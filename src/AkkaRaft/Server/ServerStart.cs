@@ -276,7 +276,7 @@ internal sealed class ServerStart(
         }
 
         var founders = FoundersFor(state);
-        RefuseIfFails(() => host.Mark.Open(journal.Incarnation, settings.PersistenceId, host.Hooks.NewId));
+        RefuseIfFails(() => host.Mark.Open(journal.Incarnation, settings.PersistenceId, host.Hooks.NewId, hasLog: !state.IsEmpty));
         var mark = host.Mark.Current;
         stateMachine.Tell(new MarkOpened(mark));
         if (state.IsEmpty)

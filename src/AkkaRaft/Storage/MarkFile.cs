@@ -6,8 +6,8 @@ using Microsoft.Win32.SafeHandles;
 namespace AkkaRaft.Storage;
 
 /// <summary>
-/// The file <c>applied</c>, with a slot for the <see cref="MarkSlot"/> of each server that uses the directory. It is synced only when it
-/// is opened and closed. In between it survives the end of the process, but not a loss of power. Thread-safe.
+/// The file <c>applied</c>, with a slot for the <see cref="MarkSlot"/> of each server that uses the directory. It is synced when it is
+/// opened and closed. Writes in between survive the end of the process, but not a loss of power. Thread-safe.
 /// </summary>
 /// <remarks>
 /// Each record is a row of 64-bit numbers and their CRC-32C. The first has the epoch, and the boot of the machine during which the file is
@@ -116,9 +116,8 @@ internal sealed class MarkFile : IDisposable
         }
     }
 
-    private static long OffsetOf(int slot) => (long)(slot - Header) * RecordBytes;
-
-    private void Sync()
+    /// <exception cref="IOException">The file cannot be synced. It is then deleted.</exception>
+    public void Sync()
     {
         if (_isAbandoned)
         {
@@ -136,6 +135,8 @@ internal sealed class MarkFile : IDisposable
             throw;
         }
     }
+
+    private static long OffsetOf(int slot) => (long)(slot - Header) * RecordBytes;
 
     /// <summary>
     /// Deletes the file, and ignores all later writes. A file that has missed a write would deny a success at the next start. A missing

@@ -31,11 +31,15 @@ internal sealed class MarkSlot(Func<MarkFile>? file = null, int slot = 0)
     /// <param name="incarnation">The id of the server's data.</param>
     /// <param name="persistenceId">Its stream in the journal. A region's replicas have the incarnation of their node.</param>
     /// <param name="newId">Draws a random number.</param>
+    /// <param name="hasLog">
+    /// False if the journal is empty. A new follower may have applied entries, and crashed before its first sync. It can now join another
+    /// history, about which its mark says nothing.
+    /// </param>
     /// <exception cref="RaftJournalException">The mark has another format.</exception>
-    public AppliedMark Open(long incarnation, string persistenceId, Func<long> newId)
+    public AppliedMark Open(long incarnation, string persistenceId, Func<long> newId, bool hasLog = true)
     {
         var owner = MarkFile.NumberOf($"{incarnation} {persistenceId}");
-        if (owner == _owner)
+        if (owner == _owner && hasLog)
         {
             return Current;
         }
@@ -48,12 +52,19 @@ internal sealed class MarkSlot(Func<MarkFile>? file = null, int slot = 0)
                 $"The file '{MarkFile.Name}' has format {format}; this program supports format {Format}. Use the version that wrote it.");
         }
 
-        var stored = found is not null && found[1] == owner ? found : [Format, owner, newId(), 0, 0, 0, 0];
+        var own = found?[1] == owner ? found : null;
+        var stored = own is not null && hasLog ? own : [Format, owner, newId(), 0, 0, 0, 0];
         _id = stored[2];
 
         // Messages carry only numbers up to half of the range, and 0 means none.
         var id = (long)((ulong)(_id ^ (_file?.Epoch ?? 0)) >> 2) | 1;
         _file?.Write(slot, stored);
+        if (!hasLog && own?[3] > 0)
+        {
+            // A loss of power must not bring the old mark back next to a new log.
+            _file!.Sync();
+        }
+
         _owner = owner;
         Current = new AppliedMark(id, new LogIndex(stored[3]), new LogIndex(stored[4]))
         {

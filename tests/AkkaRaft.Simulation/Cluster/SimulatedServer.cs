@@ -145,6 +145,13 @@ internal sealed partial class SimulatedServer
 
         var onDisk = new Promise(state.CurrentTerm, state.LastIndex);
         var isNew = state.IsEmpty;
+        if (isNew)
+        {
+            // As in MarkSlot.Open: the server may now join another history.
+            _mark = default;
+            _syncedMark = default;
+        }
+
         Build = _world.LatestBuild;
         NewStateMachine();
         StateMachine.State.Configuration = state.Bootstrap ?? ClusterConfiguration.Empty;

@@ -52,6 +52,25 @@ public sealed class MarkFileTests : IDisposable
         Assert.NotEqual(stored.Id, found.Id);
     }
 
+    /// <summary>As the leader of a new history, such a server used to announce entries as applied that nobody had tried.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_server_whose_first_entries_were_never_synced_begins_a_new_mark(bool isSameProcess)
+    {
+        using var file = new MarkFile(_folder.Path, Boot);
+        var slot = new MarkSlot(() => file);
+        var stored = slot.Open(incarnation: 5, "stream", NewId) with { Applied = new LogIndex(7) };
+        slot.Store(stored);
+
+        var restarted = isSameProcess ? slot : new MarkSlot(() => file);
+        var found = restarted.Open(incarnation: 5, "stream", NewId, hasLog: false);
+
+        Assert.Equal(LogIndex.Zero, found.Applied);
+        Assert.NotEqual(stored.Id, found.Id);
+        Assert.Equal(found, new MarkSlot(() => file).Open(incarnation: 5, "stream", NewId));
+    }
+
     [Fact]
     public void Any_damage_leaves_the_mark_as_it_was_or_gives_it_a_new_id()
     {
