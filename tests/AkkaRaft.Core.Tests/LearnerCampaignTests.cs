@@ -75,6 +75,25 @@ public class LearnerCampaignTests
     }
 
     [Fact]
+    public void A_learner_that_is_asked_while_it_leads_does_not_campaign_after_it_has_handed_over()
+    {
+        var scene = Learner(Settings with { PreVote = false, CheckQuorum = false });
+        scene.Receive(FromOlderLog);
+        scene.ElectionTimeout();
+        scene.DiskCatchesUp();
+        scene.Receive(new RequestVoteReply(S2, S1, T(3), Granted: true));
+        scene.Receive(new RequestVoteReply(S3, S1, T(3), Granted: true));
+        scene.DiskCatchesUp();
+        scene.Pass(Settings.ElectionTimeoutMin.TotalMilliseconds);
+
+        scene.Receive(FromOlderLog with { Term = T(3) });
+        scene.Accept(S2, 3);
+
+        Assert.Single(scene.Accept(S3, 3).Sent<TimeoutNow>());
+        AssertDoesNotCampaign(scene);
+    }
+
+    [Fact]
     public void A_learner_does_not_campaign_if_the_candidate_means_another_data_directory()
     {
         var scene = Learner();

@@ -148,7 +148,9 @@ internal abstract class RoleState(ServerState state, RaftServer server)
     /// </remarks>
     private void NoteCandidate(LogIndex lastLogIndex, Term lastLogTerm, long incarnation)
     {
-        if (!HasLiveLeader && State.MayVoteAs(incarnation) && !State.Rules.IsUpToDate(State.Log, lastLogIndex, lastLogTerm))
+        // A leader sends its log to the candidate anyway, even if its quorum is late.
+        var hasLeader = HasLiveLeader || State.Term.Role == RaftRole.Leader;
+        if (!hasLeader && State.MayVoteAs(incarnation) && !State.Rules.IsUpToDate(State.Log, lastLogIndex, lastLogTerm))
         {
             State.BlocksCandidate = true;
         }
