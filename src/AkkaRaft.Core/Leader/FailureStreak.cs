@@ -17,7 +17,7 @@ internal sealed class FailureStreak(ServerState state)
         && streak.After == state.Machine.Summary.LastCommand;
 
     /// <summary>
-    /// Whether a streak continues, under any leader. The leadership must not go to a preferred member then. That may be the one that has
+    /// Whether the log ends with a streak, under any leader. A preferred member must not take over then. It may be the one that has
     /// handed over, and it looks fit until a command has succeeded elsewhere.
     /// </summary>
     public bool IsInLog
