@@ -133,13 +133,28 @@ public class DisconnectTests
     }
 
     [Fact]
-    public void A_server_that_waits_for_an_election_timeout_does_not_yield()
+    public void A_pre_candidate_also_yields_after_an_election_timeout()
     {
         var scene = Scene.PreCandidate();
 
-        scene.Receive(new PreVote(new ServerId("s0"), S1, T(1), LogIndex.Zero, Term.Zero)).ShouldBe("to s0: pre-vote yes for 1, term 1");
+        scene.Receive(new PreVote(new ServerId("s0"), S1, T(1), LogIndex.Zero, Term.Zero));
+        scene.Receive(new PreVoteReply(S3, S1, T(1), T(1), true)).ShouldBe();
 
-        Assert.Equal(RaftRole.PreCandidate, scene.Server.Role);
+        Assert.Equal((RaftRole.Follower, T(1)), (scene.Server.Role, scene.Server.CurrentTerm));
+    }
+
+    [Fact]
+    public void A_candidate_waits_for_votes_that_take_longer_than_its_hurried_timeout()
+    {
+        var scene = Asking(Settings with { ElectionTimeoutMin = TimeSpan.FromSeconds(1), ElectionTimeoutMax = TimeSpan.FromSeconds(1) });
+        scene.Receive(new PreVoteReply(S3, S1, T(1), T(1), true));
+        scene.DiskCatchesUp();
+
+        scene.Pass(300);
+        Elapse(scene);
+        scene.Receive(new RequestVoteReply(S3, S1, T(2), true));
+
+        Assert.Equal((RaftRole.Leader, T(2)), (scene.Server.Role, scene.Server.CurrentTerm));
     }
 
     [Fact]
@@ -147,9 +162,9 @@ public class DisconnectTests
     {
         var scene = Asking(Settings with { ElectionTimeoutMin = TimeSpan.FromSeconds(1), ElectionTimeoutMax = TimeSpan.FromSeconds(1) });
         scene.Receive(new PreVoteReply(S3, S1, T(1), T(1), true)).ShouldBe(
-            "Candidate in term 2, leader none", "write 1: term 2 vote s1", "timer Election");
+            "Candidate in term 2, leader none", "write 1: term 2 vote s1");
         scene.DiskCatchesUp();
-        scene.Receive(new RequestVoteReply(S3, S1, T(2), false)).ShouldBe();
+        scene.Receive(new RequestVoteReply(S3, S1, T(2), false));
 
         scene.Pass(200);
 

@@ -19,8 +19,11 @@ internal sealed class ElectionTimer(ServerState state, SeededRandom random)
     public void Reset()
     {
         _hurriedUntil = null;
-        SetDeadline(state.Now + random.Between(state.Options.ElectionTimeoutMin, state.Options.ElectionTimeoutMax));
+        AwaitWholeTimeout();
     }
+
+    public void AwaitWholeTimeout() =>
+        SetDeadline(state.Now + random.Between(state.Options.ElectionTimeoutMin, state.Options.ElectionTimeoutMax));
 
     public void Hurry(TimeSpan least, TimeSpan spread)
     {

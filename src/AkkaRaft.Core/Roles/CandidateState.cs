@@ -14,7 +14,7 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
 
     public void RequestVotes(bool isTransfer)
     {
-        State.Timer.AwaitOutcome();
+        AwaitOutcome();
         var term = State.CurrentTerm;
         var log = State.Log;
         foreach (var voter in State.OtherVoters)
@@ -39,6 +39,12 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
                 Count(reply.From, reply.Granted);
                 break;
             case MessageReceived { Message: RequestVoteReply reply } when !isPreVote:
+                if (!reply.Granted && State.Timer.IsHurried)
+                {
+                    // The vote may be split. The other replies are due by now, so a short timeout is enough for them.
+                    State.Timer.AwaitOutcome();
+                }
+
                 Count(reply.From, reply.Granted);
                 break;
             case MessageReceived { Message: AppendEntries or InstallSnapshot } received:
@@ -46,7 +52,7 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
                 break;
             case Persisted when !isPreVote && State.Writes.TermAndVoteAreDurable && !_votes.ContainsKey(State.Id):
                 // The vote requests were held until this write was durable, so the election timeout starts now.
-                State.Timer.AwaitOutcome();
+                AwaitOutcome();
                 Count(State.Id, granted: true);
                 break;
             case TimerElapsed { Timer: RaftTimer.Election }
@@ -61,16 +67,39 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
     }
 
     /// <summary>
-    /// Yields to a rival pre-candidate that comes first in the order of succession. Otherwise, after the leader disconnects, both could
-    /// win the pre-vote and then split the real vote. The rival sends its own request before it answers ours, so we yield before we can
-    /// count its pre-vote.
+    /// Yields to a rival pre-candidate that comes first in the order of succession. Otherwise two servers that time out within one round
+    /// trip would both win the pre-vote, and then split the real vote. The rival sends its own request before it answers ours, so we yield
+    /// before we can count its pre-vote.
     /// </summary>
     protected override void OnPreVoteGranted(ServerId asking)
     {
-        if (isPreVote && State.Timer.IsHurried && State.Precedes(asking, State.Id))
+        if (!isPreVote || !State.Precedes(asking, State.Id))
         {
-            Server.BecomeFollower(State.CurrentTerm, null);
+            return;
+        }
+
+        // Becoming a follower resets the timer.
+        var isHurried = State.Timer.IsHurried;
+        Server.BecomeFollower(State.CurrentTerm, null);
+        if (isHurried)
+        {
             State.Timer.Hurry(2 * State.Options.HeartbeatInterval, 2 * State.Options.HeartbeatInterval);
+        }
+    }
+
+    /// <summary>
+    /// Sets the timeout. After a pre-vote, the voters are known to be willing, so a candidate waits for a whole election timeout. A
+    /// shorter one would end before the votes have crossed a long link.
+    /// </summary>
+    private void AwaitOutcome()
+    {
+        if (!isPreVote && State.Options.PreVote)
+        {
+            State.Timer.AwaitWholeTimeout();
+        }
+        else
+        {
+            State.Timer.AwaitOutcome();
         }
     }
 
