@@ -42,7 +42,9 @@ public sealed record RaftOptions
     /// <summary>The maximum size of the entries in one <see cref="AppendEntries"/>. A single entry may be larger.</summary>
     public int MaxBatchBytes { get; init; } = 64 * 1024;
 
-    /// <summary>The maximum number of unacknowledged <see cref="AppendEntries"/> per follower, excluding heartbeats.</summary>
+    /// <summary>
+    /// The number of unacknowledged <see cref="AppendEntries"/> per follower, excluding heartbeats, above which a batch must be full.
+    /// </summary>
     public int MaxInFlight { get; init; } = 16;
 
     /// <summary>The maximum size of a command. Larger commands are rejected.</summary>
@@ -78,7 +80,7 @@ public sealed record RaftOptions
     /// <summary>The maximum number of messages waiting for a write to become durable. Further messages are dropped.</summary>
     public int MaxHeldMessages { get; init; } = 1024;
 
-    /// <summary>The maximum total size of unacknowledged entries per follower.</summary>
+    /// <summary>The most unacknowledged bytes of entries or of a snapshot per follower. A slow link gets fewer.</summary>
     public long MaxInFlightBytes { get; init; } = 8 * 1024 * 1024;
 
     /// <summary>The number of applied entries that triggers a snapshot. 0 disables this trigger.</summary>
@@ -109,8 +111,8 @@ public sealed record RaftOptions
     /// <summary>The size of the chunks in which a snapshot is sent.</summary>
     public int SnapshotChunkBytes { get; init; } = 64 * 1024;
 
-    /// <summary>The maximum number of unacknowledged snapshot chunks per follower.</summary>
-    public int MaxSnapshotChunksInFlight { get; init; } = 4;
+    /// <summary>The number of unacknowledged snapshot chunks with which a transfer begins. A fast or long link gets more.</summary>
+    public int MinSnapshotChunksInFlight { get; init; } = 4;
 
     /// <summary>
     /// Whether a leader serves reads from a lease that its heartbeats renew (dissertation, section 6.4.1). Must be the same on all servers.
@@ -168,7 +170,7 @@ public sealed record RaftOptions
         ArgumentOutOfRangeException.ThrowIfNegative(SnapshotCatchUpEntries);
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxTransferLogBytes, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(SnapshotChunkBytes, 1);
-        ArgumentOutOfRangeException.ThrowIfLessThan(MaxSnapshotChunksInFlight, 1);
+        ArgumentOutOfRangeException.ThrowIfLessThan(MinSnapshotChunksInFlight, 1);
         ArgumentOutOfRangeException.ThrowIfNegative(MaxClockDrift);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(MaxClockDrift, 0.5);
         if (Sleeps && (LeaseReads || !CheckQuorum || !PreVote))

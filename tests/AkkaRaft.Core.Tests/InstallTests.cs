@@ -10,7 +10,7 @@ namespace AkkaRaft.Core.Tests;
 public class InstallTests
 {
     /// <summary>A snapshot of 100 bytes goes in parts of 10, at most two at a time.</summary>
-    private static readonly RaftOptions SmallParts = Settings with { SnapshotChunkBytes = 10, MaxSnapshotChunksInFlight = 2 };
+    private static readonly RaftOptions SmallParts = Settings with { SnapshotChunkBytes = 10, MinSnapshotChunksInFlight = 2 };
 
     private static readonly SnapshotMetadata Nine = Snapshot(9, 1, Members(3), size: 30);
 
@@ -32,6 +32,18 @@ public class InstallTests
         Stored(scene, S3, 20).ShouldBe();
         Stored(scene, S3, 30).ShouldBe();
         Assert.Equal((30, Nine), (MemberOf(scene, S3).InstalledBytes, MemberOf(scene, S3).Installing));
+    }
+
+    [Fact]
+    public void The_window_doubles_while_the_round_trip_stays_the_same()
+    {
+        var scene = LeaderBehindSnapshot(SmallParts with { SnapshotChunkBytes = 2 });
+        RefuseAll(scene, S3);
+
+        scene.Pass(30);
+        Assert.Equal(4, Stored(scene, S3, 4).Count);
+        scene.Pass(30);
+        Assert.Equal(8, Stored(scene, S3, 12).Count);
     }
 
     [Fact]
@@ -343,7 +355,7 @@ public class InstallTests
     /// <summary>S3 has missed so much that no other server has the entries.</summary>
     private static ScriptedCluster Lagging(out ServerId leader)
     {
-        var options = new RaftOptions { SnapshotEntries = 5, SnapshotChunkBytes = 10, MaxSnapshotChunksInFlight = 3 };
+        var options = new RaftOptions { SnapshotEntries = 5, SnapshotChunkBytes = 10, MinSnapshotChunksInFlight = 3 };
         var cluster = new ScriptedCluster(3, id => id == S3 ? options with { Priority = -1 } : options);
         cluster.RunFor(TimeSpan.FromSeconds(2));
         cluster.CutOff(S3);

@@ -1,3 +1,4 @@
+using AkkaRaft.Core.Admission;
 using AkkaRaft.Core.Leader;
 using static AkkaRaft.Core.Tests.Harness.Story;
 
@@ -12,10 +13,10 @@ public class ProgressTests
     {
         var peer = Fresh(nextIndex: 11);
 
-        Assert.True(peer.MaySendEntries(16, maxInFlightBytes: 1000));
-        peer.Sent(1, bytes: 10, I(0));
+        Assert.True(peer.MaySendEntries(16, isBatchFull: false));
+        peer.Sent(1, bytes: 10, I(0), TimeSpan.Zero);
 
-        Assert.False(peer.MaySendEntries(16, maxInFlightBytes: 1000));
+        Assert.False(peer.MaySendEntries(16, isBatchFull: false));
         Assert.Equal((ProgressState.Probe, I(11)), (peer.State, peer.NextIndex));
     }
 
@@ -24,27 +25,27 @@ public class ProgressTests
     {
         var peer = Replicating(match: 10);
 
-        peer.Sent(3, bytes: 10, I(0));
-        peer.Sent(2, bytes: 10, I(0));
+        peer.Sent(3, bytes: 10, I(0), TimeSpan.Zero);
+        peer.Sent(2, bytes: 10, I(0), TimeSpan.Zero);
 
         Assert.Equal((I(10), I(16)), (peer.MatchIndex, peer.NextIndex));
-        Assert.True(peer.MaySendEntries(3, maxInFlightBytes: 1000));
-        Assert.False(peer.MaySendEntries(2, maxInFlightBytes: 1000));
+        Assert.True(peer.MaySendEntries(3, isBatchFull: false));
+        Assert.False(peer.MaySendEntries(2, isBatchFull: false));
     }
 
     [Fact]
     public void An_answer_frees_all_requests_that_it_covers()
     {
         var peer = Replicating(match: 10);
-        peer.Sent(3, bytes: 10, I(0));
-        peer.Sent(2, bytes: 10, I(0));
-        peer.Sent(1, bytes: 10, I(0));
+        peer.Sent(3, bytes: 10, I(0), TimeSpan.Zero);
+        peer.Sent(2, bytes: 10, I(0), TimeSpan.Zero);
+        peer.Sent(1, bytes: 10, I(0), TimeSpan.Zero);
 
-        Assert.True(peer.Accepted(FirstSequence, I(15)));
+        Assert.True(peer.Accepted(FirstSequence, I(15), TimeSpan.Zero));
 
         Assert.False(peer.IsIdle);
-        Assert.True(peer.MaySendEntries(2, maxInFlightBytes: 1000));
-        Assert.False(peer.MaySendEntries(1, maxInFlightBytes: 1000));
+        Assert.True(peer.MaySendEntries(2, isBatchFull: false));
+        Assert.False(peer.MaySendEntries(1, isBatchFull: false));
     }
 
     [Fact]
@@ -52,7 +53,7 @@ public class ProgressTests
     {
         var peer = Replicating(match: 10);
 
-        Assert.False(peer.Accepted(FirstSequence, I(4)));
+        Assert.False(peer.Accepted(FirstSequence, I(4), TimeSpan.Zero));
 
         Assert.Equal((I(10), I(11)), (peer.MatchIndex, peer.NextIndex));
     }
@@ -65,7 +66,7 @@ public class ProgressTests
     public void A_refusal_counts_unless_it_is_late(long round, long rejected, bool counts)
     {
         var peer = Replicating(match: 10);
-        peer.Sent(5, bytes: 10, I(0));
+        peer.Sent(5, bytes: 10, I(0), TimeSpan.Zero);
 
         Assert.Equal(!counts, peer.IsStaleReply(round, I(rejected)));
     }
@@ -84,12 +85,12 @@ public class ProgressTests
     public void A_new_probe_forgets_what_was_under_way_and_never_goes_below_the_match_index()
     {
         var peer = Replicating(match: 10);
-        peer.Sent(5, bytes: 10, I(0));
+        peer.Sent(5, bytes: 10, I(0), TimeSpan.Zero);
 
         peer.Probe(I(4), newSequence: 6);
 
         Assert.Equal((ProgressState.Probe, I(11)), (peer.State, peer.NextIndex));
-        Assert.True(peer.MaySendEntries(1, maxInFlightBytes: 1000));
+        Assert.True(peer.MaySendEntries(1, isBatchFull: false));
         Assert.True(peer.IsStaleReply(5, I(15)));
     }
 
@@ -97,13 +98,13 @@ public class ProgressTests
     public void A_success_from_before_the_probe_does_not_end_it()
     {
         var peer = Replicating(match: 10);
-        peer.Sent(5, bytes: 10, I(0));
+        peer.Sent(5, bytes: 10, I(0), TimeSpan.Zero);
         peer.Probe(I(12), newSequence: 6);
 
-        Assert.True(peer.Accepted(sequence: 5, I(11)));
+        Assert.True(peer.Accepted(sequence: 5, I(11), TimeSpan.Zero));
         Assert.Equal((ProgressState.Probe, I(11), I(13)), (peer.State, peer.MatchIndex, peer.NextIndex));
 
-        Assert.False(peer.Accepted(sequence: 6, I(11)));
+        Assert.False(peer.Accepted(sequence: 6, I(11), TimeSpan.Zero));
         Assert.Equal((ProgressState.Replicate, I(13)), (peer.State, peer.NextIndex));
     }
 
@@ -113,19 +114,20 @@ public class ProgressTests
         var peer = Replicating(match: 10);
         peer.ReadIndex = I(10);
 
-        peer.Sent(2, bytes: 10, leaderApplied: I(9));
+        peer.Sent(2, bytes: 10, leaderApplied: I(9), TimeSpan.Zero);
         Assert.True(peer.HasWaitingReads);
 
-        peer.Sent(0, bytes: 0, leaderApplied: I(10));
+        peer.Sent(0, bytes: 0, leaderApplied: I(10), TimeSpan.Zero);
         Assert.False(peer.HasWaitingReads);
     }
 
-    private static Progress Fresh(long nextIndex) => new(S2, 0, I(nextIndex), FirstSequence, TimeSpan.Zero);
+    private static Progress Fresh(long nextIndex) =>
+        new(S2, 0, I(nextIndex), FirstSequence, new SendWindow(minBytes: 1000, maxBytes: 1000, TimeSpan.Zero), TimeSpan.Zero);
 
     private static Progress Replicating(long match)
     {
         var peer = Fresh(match + 1);
-        peer.Accepted(FirstSequence, I(match));
+        peer.Accepted(FirstSequence, I(match), TimeSpan.Zero);
         Assert.Equal(ProgressState.Replicate, peer.State);
         return peer;
     }

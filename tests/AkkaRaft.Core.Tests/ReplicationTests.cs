@@ -50,6 +50,16 @@ public class ReplicationTests
     }
 
     [Fact]
+    public void Full_batches_are_limited_only_by_their_bytes()
+    {
+        var scene = Scene.SettledLeader(members: 2, term: 2, options: Settings with { MaxBatchBytes = 1, MaxInFlight = 2 });
+        var narrow = Scene.SettledLeader(members: 2, term: 2, options: Settings with { MaxBatchBytes = 1, MaxInFlightBytes = 1 });
+
+        Assert.Equal(4, scene.Propose(1, 2, 3, 4).Sent<AppendEntries>().Count());
+        Assert.Single(narrow.Propose(1, 2, 3, 4).Sent<AppendEntries>());
+    }
+
+    [Fact]
     public void A_batch_is_cut_by_entries_and_the_next_follows_at_once()
     {
         var scene = Scene.SettledLeader(members: 2, term: 2, options: Settings with { MaxBatchEntries = 2 });

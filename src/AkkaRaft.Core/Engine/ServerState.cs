@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using AkkaRaft.Core.Admission;
 using AkkaRaft.Core.Decisions;
 using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Log;
@@ -132,6 +133,9 @@ internal sealed class ServerState
 
     public ulong RankOf(ServerId id) =>
         Options.SuccessionSeed == 0 ? 0 : new SeededRandom(StableHash.Empty.Add(Options.SuccessionSeed).Add(id.Value).Value).Next();
+
+    /// <summary>Returns a window for one follower. Heartbeats wait in its queue, which must stay far below the election timeout.</summary>
+    public SendWindow NewWindow(long minBytes) => new(minBytes, Options.MaxInFlightBytes, queueDelay: Options.ElectionTimeoutMin / 4);
 
     public long IncarnationOf(ServerId id) => Configuration.Incarnations.GetValueOrDefault(id);
 

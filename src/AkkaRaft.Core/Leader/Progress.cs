@@ -1,3 +1,4 @@
+using AkkaRaft.Core.Admission;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Snapshots;
@@ -5,10 +6,8 @@ using AkkaRaft.Core.Snapshots;
 namespace AkkaRaft.Core.Leader;
 
 /// <summary>The leader's view of one follower (Raft paper, figure 2, "volatile state on leaders").</summary>
-internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex, long firstSequence, TimeSpan now)
+internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex, long firstSequence, SendWindow window, TimeSpan now)
 {
-    private readonly Queue<SentBatch> _inFlight = new();
-    private long _inFlightBytes;
     private long _probeSinceSequence = firstSequence;
 
     public ServerId Id { get; } = id;
@@ -41,23 +40,23 @@ internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex
 
     public CatchUpRound CatchUp { get; set; }
 
-    public bool IsIdle => State == ProgressState.Replicate && _inFlight.Count == 0;
+    public bool IsIdle => State == ProgressState.Replicate && window.Count == 0;
 
-    public bool MaySendEntries(int maxInFlight, long maxInFlightBytes) => State switch
+    /// <summary>The limit on requests makes small entries share a batch. A full batch gains nothing by waiting.</summary>
+    public bool MaySendEntries(int maxInFlight, bool isBatchFull) => State switch
     {
-        ProgressState.Probe => _inFlight.Count == 0,
-        ProgressState.Replicate => _inFlight.Count < maxInFlight && _inFlightBytes < maxInFlightBytes,
+        ProgressState.Probe => window.Count == 0,
+        ProgressState.Replicate => window.HasRoom && (window.Count < maxInFlight || isBatchFull),
         _ => false,
     };
 
-    public void Sent(int count, long bytes, LogIndex leaderApplied)
+    public void Sent(int count, long bytes, LogIndex leaderApplied, TimeSpan time)
     {
         var last = NextIndex.Previous + count;
         SentApplied = leaderApplied;
         if (count > 0)
         {
-            _inFlight.Enqueue(new SentBatch(last, bytes));
-            _inFlightBytes += bytes;
+            window.OnSent(last.Value, bytes, time);
 
             // A probe may be rejected, so only its reply moves the next index.
             if (State != ProgressState.Probe)
@@ -68,14 +67,14 @@ internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex
     }
 
     /// <summary>Records a successful reply, which may start pipelining. Returns whether the match index advanced.</summary>
-    public bool Accepted(long sequence, LogIndex matchIndex)
+    public bool Accepted(long sequence, LogIndex matchIndex, TimeSpan time)
     {
         var risen = matchIndex > MatchIndex;
         MatchIndex = LogIndex.Max(MatchIndex, matchIndex);
         NextIndex = LogIndex.Max(NextIndex, MatchIndex.Next);
-        while (State == ProgressState.Replicate && _inFlight.TryPeek(out var oldest) && oldest.Last <= MatchIndex)
+        if (State == ProgressState.Replicate)
         {
-            _inFlightBytes -= _inFlight.Dequeue().Bytes;
+            window.OnAcknowledged(MatchIndex.Value, time);
         }
 
         if ((State == ProgressState.Probe && sequence >= _probeSinceSequence) || MatchIndex >= Installing?.LastIncludedIndex)
@@ -99,17 +98,14 @@ internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex
         _probeSinceSequence = newSequence;
     }
 
-    public void BeginInstall(SnapshotMetadata snapshot, TimeSpan time) => Enter(ProgressState.Snapshot, new(snapshot, time));
+    public void BeginInstall(SnapshotInstall install) => Enter(ProgressState.Snapshot, install);
 
     private void Enter(ProgressState next, SnapshotInstall? install = null)
     {
         State = next;
         Install = install;
-        _inFlight.Clear();
-        _inFlightBytes = 0;
+        window.Reset();
     }
-
-    private readonly record struct SentBatch(LogIndex Last, long Bytes);
 }
 
 /// <summary>How the leader sends entries to a follower. The names are those of etcd.</summary>

@@ -8,6 +8,9 @@ namespace AkkaRaft.Core.Leader;
 /// <summary>Tracks the progress of all followers, and computes how far a quorum of them has advanced.</summary>
 internal sealed class ProgressTracker : ISnapshotInstalls
 {
+    /// <summary>Acknowledgements of entries wait for the disk. A slow one looks like a narrow link, but needs large writes.</summary>
+    private const long MinWindowBytes = 1 << 20;
+
     private readonly ServerState _state;
     private ClusterConfiguration _configuration;
 
@@ -98,7 +101,7 @@ internal sealed class ProgressTracker : ISnapshotInstalls
     public Progress? WithFullTransfer() => Array.Find(Peers, static peer => peer is { Install: not null, Transfer.IsFull: true });
 
     private Progress ProgressOf(ServerId member) =>
-        new(member, _state.IncarnationOf(member), _state.Log.LastIndex.Next, Sequence, _state.Now);
+        new(member, _state.IncarnationOf(member), _state.Log.LastIndex.Next, Sequence, _state.NewWindow(MinWindowBytes), _state.Now);
 
     private long SequenceOf(ServerId id) => id == _state.Id ? Sequence : Of(id)?.Contact.AnsweredSequence ?? 0;
 

@@ -51,7 +51,7 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Sn
 
         while (peer.NextIndex <= state.Log.LastIndex
             && peer.NextIndex > state.Log.LastIncludedIndex
-            && peer.MaySendEntries(state.Options.MaxInFlight, state.Options.MaxInFlightBytes))
+            && peer.MaySendEntries(state.Options.MaxInFlight, IsBatchFull(peer)))
         {
             Send(peer, state.Log.Batch(peer.NextIndex, state.Options.MaxBatchEntries, state.Options.MaxBatchBytes));
         }
@@ -142,6 +142,9 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Sn
                     > Math.Max(snapshot.SizeBytes, (long)state.Options.MaxInFlight * state.Options.MaxBatchBytes));
     }
 
+    private bool IsBatchFull(Progress peer) =>
+        state.Log.BytesBetween(peer.NextIndex.Previous, state.Log.LastIndex) >= state.Options.MaxBatchBytes;
+
     private bool NeedsNotice(Progress peer) =>
         (peer.IsIdle || peer.HasWaitingReads) && peer.SentApplied < AppliedFor(held: peer.NextIndex.Previous);
 
@@ -175,7 +178,7 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Sn
         });
         if (peer.Installing is null)
         {
-            peer.Sent(entries.Count, state.Log.BytesBetween(previous, last), applied);
+            peer.Sent(entries.Count, state.Log.BytesBetween(previous, last), applied, state.Now);
         }
     }
 }

@@ -56,7 +56,8 @@ internal sealed class SnapshotSender(ServerState state, SnapshotKeeper keeper, P
 
     private void BeginInstall(Progress peer, SnapshotMetadata snapshot)
     {
-        peer.BeginInstall(snapshot, state.Now);
+        var window = state.NewWindow((long)state.Options.MinSnapshotChunksInFlight * state.Options.SnapshotChunkBytes);
+        peer.BeginInstall(new SnapshotInstall(snapshot, window, state.Now));
         peer.Transfer = snapshot.LinkedBytes > 0 ? new LinkedTransfer(state, snapshot, progress.IsResponsive(peer)) : null;
     }
 
@@ -74,12 +75,12 @@ internal sealed class SnapshotSender(ServerState state, SnapshotKeeper keeper, P
         var install = peer.Install!;
         var snapshot = install.Snapshot;
         var answers = state.Now - peer.Contact.Last < state.Options.ElectionTimeoutMax;
-        var window = (long)(answers ? state.Options.MaxSnapshotChunksInFlight : 1) * state.Options.SnapshotChunkBytes;
+        var window = answers ? install.WindowBytes : state.Options.SnapshotChunkBytes;
         while (install.SentBytes < snapshot.SizeBytes && install.SentBytes - install.StoredBytes < window)
         {
             var length = (int)Math.Min(state.Options.SnapshotChunkBytes, snapshot.SizeBytes - install.SentBytes);
             state.Emit(new SendSnapshotChunk(peer.Id, snapshot, install.SentBytes, length, state.CurrentTerm, progress.Sequence));
-            install.SentChunk(length);
+            install.SentChunk(length, state.Now);
         }
     }
 }

@@ -336,7 +336,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
 
     private void OnMatch(Progress peer, long sequence, LogIndex match)
     {
-        var hasRisen = peer.Accepted(sequence, match);
+        var hasRisen = peer.Accepted(sequence, match, State.Now);
         _snapshots.OnMatch(peer);
         var hasCommitted = hasRisen && AdvanceCommit();
         if (hasCommitted && IsRemoved)

@@ -1,18 +1,24 @@
+using AkkaRaft.Core.Admission;
 using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Core.Snapshots;
 
 /// <summary>How much of a snapshot the leader has sent to a follower, and how much of that is stored.</summary>
-internal sealed class SnapshotInstall(SnapshotMetadata snapshot, TimeSpan now)
+internal sealed class SnapshotInstall(SnapshotMetadata snapshot, SendWindow window, TimeSpan now)
 {
     /// <summary>Whether a chunk was just resent. If so, the next reply is accepted even if it reports less progress.</summary>
     private bool _isResent;
+
+    /// <summary>The end of the furthest chunk that was sent. Chunks before it are retransmissions.</summary>
+    private long _furthestBytes;
 
     public SnapshotMetadata Snapshot => snapshot;
 
     public long StoredBytes { get; private set; }
 
     public long SentBytes { get; private set; }
+
+    public long WindowBytes => window.LimitBytes;
 
     public TimeSpan LastProgress { get; private set; } = now;
 
@@ -22,6 +28,7 @@ internal sealed class SnapshotInstall(SnapshotMetadata snapshot, TimeSpan now)
         {
             StoredBytes = bytes;
             SentBytes = Math.Max(SentBytes, bytes);
+            window.OnAcknowledged(bytes, time);
             LastProgress = time;
             _isResent = false;
         }
@@ -29,11 +36,20 @@ internal sealed class SnapshotInstall(SnapshotMetadata snapshot, TimeSpan now)
         {
             // The follower restarted or discarded its chunks, or a late reply overstated its progress.
             SendAgainFrom(bytes, time);
+            _furthestBytes = bytes;
             _isResent = false;
         }
     }
 
-    public void SentChunk(int bytes) => SentBytes += bytes;
+    public void SentChunk(int bytes, TimeSpan time)
+    {
+        SentBytes += bytes;
+        if (SentBytes > _furthestBytes)
+        {
+            _furthestBytes = SentBytes;
+            window.OnSent(SentBytes, bytes, time);
+        }
+    }
 
     /// <summary>Rewinds to the first unacknowledged chunk. If all are acknowledged, rewinds to the last one to prompt a reply.</summary>
     public void Resend(int chunkBytes, TimeSpan time)
@@ -46,6 +62,7 @@ internal sealed class SnapshotInstall(SnapshotMetadata snapshot, TimeSpan now)
     {
         StoredBytes = offset;
         SentBytes = offset;
+        window.Reset();
         LastProgress = time;
     }
 }

@@ -1,5 +1,7 @@
+using System.Diagnostics;
 using System.Security.Cryptography;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Admission;
 using AkkaRaft.Messages;
 
 namespace AkkaRaft.Client;
@@ -9,7 +11,11 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
 {
     /// <summary>The size of one part of the download. It is well within Akka.Remote's default frame.</summary>
     private const int BackupPartBytes = 48 * 1024;
-    private const int BackupPartsInFlight = 8;
+    private const int MinWindowBytes = 8 * BackupPartBytes;
+    private const int MaxWindowBytes = 8 << 20;
+
+    /// <summary>How much a download may delay other messages. In a region, it shares its link with the heartbeats.</summary>
+    private static readonly TimeSpan QueueDelay = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
     /// Identifies the backup at the server. Only taking a backup needs permission. Reading it needs this number, so the number must be
@@ -90,16 +96,22 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var parts = new Queue<Task<BackupPart>>();
         var asked = 0L;
+        var received = 0L;
+        var window = new SendWindow(MinWindowBytes, MaxWindowBytes, QueueDelay);
+        var clock = Stopwatch.StartNew();
         while (asked < taken.SizeBytes || parts.Count > 0)
         {
-            while (asked < taken.SizeBytes && parts.Count < BackupPartsInFlight)
+            while (asked < taken.SizeBytes && window.HasRoom)
             {
                 var length = (int)Math.Min(BackupPartBytes, taken.SizeBytes - asked);
                 parts.Enqueue(read(new ReadBackup(token, asked, length)));
                 asked += length;
+                window.OnSent(asked, length, clock.Elapsed);
             }
 
             var part = await parts.Dequeue().ConfigureAwait(false);
+            received += BackupPartBytes;
+            window.OnAcknowledged(received, clock.Elapsed);
             hash.AppendData(part.Data.Span);
             await write(part.Data, taken.SizeBytes).ConfigureAwait(false);
         }

@@ -140,7 +140,7 @@ internal sealed class Run
             SnapshotBytes = random.Pick([0, 0, 2000]),
             SnapshotChunkBytes = IsOfSnapshots(coreFaults) ? 64 : random.Pick([64, 300, 64 * 1024]),
             ElectionTimeoutMax = TimeSpan.FromMilliseconds(random.Pick([300, 300, 600])),
-            MaxSnapshotChunksInFlight = random.Pick([1, 2, 4]),
+            MinSnapshotChunksInFlight = random.Pick([1, 2, 4]),
             MaxWriteStall = TimeSpan.FromMilliseconds(random.Pick([600, 2000])),
             MaxApplyDelay = TimeSpan.FromMilliseconds(random.Pick([400, 400, 3000])),
             MaxUnappliedEntries = random.Pick([50, 64 * 1024]),

@@ -41,7 +41,7 @@ internal static class SnapshotScenarios
             SnapshotEntries = 10,
             SnapshotCatchUpEntries = 0,
             SnapshotChunkBytes = 8,
-            MaxSnapshotChunksInFlight = 1,
+            MinSnapshotChunksInFlight = 1,
             MaxTransferLogBytes = maxLogBytes,
         });
         var leader = stage.StartWithLeader();
@@ -162,7 +162,7 @@ internal static class SnapshotScenarios
 
     private static void InstallWhileTheLogIsCutConverges(Script script)
     {
-        var options = new RaftOptions { SnapshotEntries = 5, SnapshotChunkBytes = 16, MaxSnapshotChunksInFlight = 1 };
+        var options = new RaftOptions { SnapshotEntries = 5, SnapshotChunkBytes = 16, MinSnapshotChunksInFlight = 1 };
         var stage = script.Stage(3, options);
         var conflicting = stage.Servers[2];
         stage.Journal(0, 3, 1, 2, 2);

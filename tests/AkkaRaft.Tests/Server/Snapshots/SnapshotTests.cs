@@ -269,7 +269,7 @@ public sealed class SnapshotTests : RaftTestKit
     private void Want(LogIndex index) => RaftOf(Node1).Tell(new TakeSnapshotRequest(index), TestActor);
 
     private protected override RaftSettings Adjust(RaftSettings settings) =>
-        settings with { Protocol = settings.Protocol with { SnapshotChunkBytes = 64, MaxSnapshotChunksInFlight = 2 } };
+        settings with { Protocol = settings.Protocol with { SnapshotChunkBytes = 64, MinSnapshotChunksInFlight = 2 } };
 
     private static void Damage(string file)
     {
