@@ -60,13 +60,16 @@ public sealed class TestAuthority : IDisposable
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
         var hosts = new SubjectAlternativeNameBuilder();
-        if (IPAddress.TryParse(host, out var ip))
+        foreach (var each in host.Split(','))
         {
-            hosts.AddIpAddress(ip);
-        }
-        else
-        {
-            hosts.AddDnsName(host);
+            if (IPAddress.TryParse(each, out var ip))
+            {
+                hosts.AddIpAddress(ip);
+            }
+            else
+            {
+                hosts.AddDnsName(each);
+            }
         }
 
         request.CertificateExtensions.Add(hosts.Build());

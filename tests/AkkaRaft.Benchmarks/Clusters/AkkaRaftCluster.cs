@@ -6,7 +6,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.Benchmarks.Clusters;
 
 /// <summary>Nodes of <c>akkaraft</c>, with the settings of the <c>hocon/cluster.conf</c> that lies beside their program.</summary>
-internal sealed class AkkaRaftCluster : BenchmarkCluster
+internal class AkkaRaftCluster : BenchmarkCluster
 {
     private static readonly TimeSpan StatusPatience = TimeSpan.FromSeconds(2);
     private readonly List<string> _files = [];
@@ -19,11 +19,11 @@ internal sealed class AkkaRaftCluster : BenchmarkCluster
     {
         var free = (settings.Ports ?? Ports.Free(ClusterSettings.PortCount)).Chunk(ClusterSettings.Nodes).ToList();
         var ports = free[0];
-        Contacts = [.. ports.Select(port => ContactPoint.Parse($"127.0.0.1:{port}", settings.Tls))];
+        Contacts = [.. ports.Select((port, i) => ContactPoint.Parse($"{settings.HostOf(i)}:{port}", settings.Tls))];
         var httpPorts = system.IsScraped ? free[1] : [];
         _etcdPorts = system.ServesEtcd ? free[2] : [];
         var members = string.Concat(ports.Select((port, i) =>
-            $"    {{ id = node{i + 1}, address = \"{ContactPoint.AddressAt("127.0.0.1", port, settings.Tls)}\" }}\n"));
+            $"    {{ id = node{i + 1}, address = \"{ContactPoint.AddressAt(settings.HostOf(i), port, settings.Tls)}\" }}\n"));
         var common = Path.Combine(Path.GetDirectoryName(Path.GetFullPath(system.Program))!, "hocon", "cluster.conf");
         foreach (var (i, port) in ports.Index())
         {
@@ -34,7 +34,7 @@ internal sealed class AkkaRaftCluster : BenchmarkCluster
                 akkaraft.data-directory = "{{Path.Combine(Folder, $"node{i + 1}")}}"
                 akkaraft.http.port = {{httpPorts.ElementAtOrDefault(i)}}
                 akkaraft.etcd.port = {{_etcdPorts.ElementAtOrDefault(i)}}
-                akka.remote.dot-netty.tcp.port = {{port}}
+                akka.remote.dot-netty.tcp { hostname = "{{settings.HostOf(i)}}", port = {{port}} }
                 akka-raft {
                   cluster-id = "benchmark"
                   server-id = node{{i + 1}}
@@ -42,6 +42,7 @@ internal sealed class AkkaRaftCluster : BenchmarkCluster
                 {{members}}  ]
                 }
                 {{TlsHocon($"node{i + 1}")}}
+                {{(settings.SnapshotEntries is { } entries ? $"akka-raft.snapshot-entries = {entries}" : "")}}
                 {{system.Hocon}}
                 {{settings.Hocon}}
 
@@ -71,6 +72,10 @@ internal sealed class AkkaRaftCluster : BenchmarkCluster
         }, cancellation);
         return Settings.AllEtcdEndpoints ? urls : [urls[await LeaderAsync(cancellation)]];
     }
+
+    public override string BackupCommand(string file) =>
+        $"'{System.Program}' backup '{file}' --contact {Contacts[0]} --tls-ca '{Certificates!.Ca}'"
+        + $" --tls-cert '{Certificates.CertificateOf("node1")}' --tls-key '{Certificates.KeyOf("node1")}'";
 
     public override async Task<NodeState> StateAsync(int node, CancellationToken cancellation)
     {

@@ -26,7 +26,7 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
         Settings = settings;
         var name = $"akkaraft-benchmark-{Guid.NewGuid():n}";
         Folder = Directory.CreateDirectory(Path.GetFullPath(Path.Combine(settings.Directory ?? Path.GetTempPath(), name))).FullName;
-        Certificates = settings.Tls ? Certificates.Issue(Path.Combine(Folder, "certificates")) : null;
+        Certificates = settings.Tls ? Certificates.Issue(Path.Combine(Folder, "certificates"), settings) : null;
     }
 
     /// <summary>What runs.</summary>
@@ -99,7 +99,8 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
     {
         _processes[node]?.Dispose();
         var (program, arguments) = CommandOf(node);
-        _processes[node] = new RunningProgram("", [program, .. arguments], ClusterSettings.NodeEnvironment);
+        string[] command = [program, .. arguments];
+        _processes[node] = new RunningProgram("", Settings.Machines?[node].Enter(command) ?? command, ClusterSettings.NodeEnvironment);
     }
 
     /// <summary>Ends a node's process as <c>kill -9</c> does, and waits until it is gone.</summary>
@@ -191,10 +192,13 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
     }
 
     /// <summary>Opens a client of the cluster in this process.</summary>
-    public Task<IStoreClient> ConnectAsync() => Task.FromResult(StoreClient.Open(System.Kind, Contacts, Certificates));
+    public virtual Task<IStoreClient> ConnectAsync() => Task.FromResult(StoreClient.Open(System.Kind, Contacts, Certificates));
 
     /// <summary>Where a client that carries load connects to.</summary>
     public virtual Task<IReadOnlyList<string>> LoadContactsAsync(CancellationToken cancellation) => Task.FromResult(Contacts);
+
+    /// <summary>The shell command with which an operator saves a backup from the first node, with TLS.</summary>
+    public abstract string BackupCommand(string file);
 
     /// <summary>Asks a node; fails where it does not answer.</summary>
     public abstract Task<NodeState> StateAsync(int node, CancellationToken cancellation);

@@ -17,7 +17,7 @@ internal sealed record Certificates(string Folder)
     public string ClientCa => CertificateOf("client-ca");
 
     /// <summary>Creates the folder and its files.</summary>
-    public static Certificates Issue(string folder)
+    public static Certificates Issue(string folder, ClusterSettings? settings = null)
     {
         var files = new Certificates(Directory.CreateDirectory(folder).FullName);
         using var authority = new TestAuthority("benchmark");
@@ -27,7 +27,7 @@ internal sealed record Certificates(string Folder)
         ofClients.Issue(folder, Client, Host);
         for (var node = 1; node <= ClusterSettings.Nodes; node++)
         {
-            authority.Issue(folder, $"node{node}", Host);
+            authority.Issue(folder, $"node{node}", settings?.Machines is null ? Host : $"{Host},{settings.HostOf(node - 1)}");
         }
 
         return files;

@@ -1,3 +1,5 @@
+using AkkaRaft.Testing.Machines;
+
 namespace AkkaRaft.Benchmarks.Clusters;
 
 /// <summary>What a cluster is started with.</summary>
@@ -30,4 +32,12 @@ internal sealed record ClusterSettings
 
     /// <summary>HOCON that nodes of AkkaRaft get on top of that of their system.</summary>
     public string Hocon { get; init; } = "";
+
+    /// <summary>After how many entries a node takes a snapshot; null for each system's default.</summary>
+    public int? SnapshotEntries { get; init; }
+
+    /// <summary>A machine for each node; null to run them all on loopback.</summary>
+    public IReadOnlyList<TestMachine>? Machines { get; init; }
+
+    public string HostOf(int node) => Machines?[node].Ipv4 ?? Certificates.Host;
 }

@@ -18,7 +18,7 @@ internal sealed class EtcdCluster : BenchmarkCluster
         : base(system, settings)
     {
         _ports = settings.Ports ?? Ports.Free(ClusterSettings.PortCount);
-        Contacts = [.. _ports.Take(ClusterSettings.Nodes).Select(port => $"{Scheme}://127.0.0.1:{port}")];
+        Contacts = [.. _ports.Take(ClusterSettings.Nodes).Select((port, node) => $"{Scheme}://{settings.HostOf(node)}:{port}")];
         _clients = [.. Contacts.Select(contact => EtcdStore.Open([contact], Certificates))];
     }
 
@@ -28,6 +28,10 @@ internal sealed class EtcdCluster : BenchmarkCluster
 
     public override async Task<IReadOnlyList<string>> LoadContactsAsync(CancellationToken cancellation) =>
         Settings.AllEtcdEndpoints ? Contacts : [Contacts[await LeaderAsync(cancellation)]];
+
+    public override string BackupCommand(string file) =>
+        $"'{System.Program}ctl' snapshot save '{file}' --endpoints {Contacts[0]} --cacert '{Certificates!.Ca}'"
+        + $" --cert '{Certificates.CertificateOf(Certificates.Client)}' --key '{Certificates.KeyOf(Certificates.Client)}'";
 
     public override async Task<NodeState> StateAsync(int node, CancellationToken cancellation)
     {
@@ -67,6 +71,7 @@ internal sealed class EtcdCluster : BenchmarkCluster
             "--initial-cluster", string.Join(',', peers), "--initial-cluster-token", Path.GetFileName(Folder),
             "--logger=zap", "--log-level", "error",
             .. TlsArguments(node),
+            .. Settings.SnapshotEntries is { } entries ? [$"--snapshot-count={entries}"] : Array.Empty<string>(),
         ]);
     }
 
@@ -89,7 +94,7 @@ internal sealed class EtcdCluster : BenchmarkCluster
         ];
     }
 
-    private string PeerUrl(int node) => $"{Scheme}://127.0.0.1:{_ports[ClusterSettings.Nodes + node]}";
+    private string PeerUrl(int node) => $"{Scheme}://{Settings.HostOf(node)}:{_ports[ClusterSettings.Nodes + node]}";
 
     private string HttpUrl(int node) => Settings.Tls ? $"http://127.0.0.1:{_ports[(2 * ClusterSettings.Nodes) + node]}" : Contacts[node];
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using AkkaRaft.Benchmarks.LongLinks;
 
 namespace AkkaRaft.Benchmarks.Commands;
 
@@ -29,10 +30,12 @@ internal static class BenchmarkCommands
             RestartCommand.Create(),
             OverloadCommand.Create(),
             FloodCommand.Create(),
+            LongLinksCommand.Create(),
             LoadCommand.Create(),
             ShardingHostCommand.Create(),
             PersistenceHostCommand.Create(),
             OverloadHostCommand.Create(),
+            RowsCluster.CreateHostCommand(),
         };
         var parsed = root.Parse(WithCommand(arguments));
         if (parsed.Errors.Count > 0)
