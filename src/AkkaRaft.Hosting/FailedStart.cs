@@ -32,7 +32,7 @@ internal static class FailedStart
         return cause.GetBaseException() is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse }
             ? $"The address {address} is in use by another process. Stop that process, or give this host another port."
             : $"The host cannot listen on {address}: {cause.GetBaseException().Message}. Use an address of this machine."
-                + " To advertise another one, pass hostname and publicHostname to WithRemoting.";
+                + " To advertise another one, set BindAddress, or pass hostname and publicHostname to WithRemoting.";
     }
 
     /// <summary>

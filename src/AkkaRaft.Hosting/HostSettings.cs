@@ -1,3 +1,4 @@
+using System.Net;
 using Akka.Configuration;
 using Akka.Hosting;
 using AkkaRaft.Settings;
@@ -53,6 +54,7 @@ internal static class HostSettings
     private static void ListenAtOwnAddress(RaftServerOptions options, AkkaConfigurationBuilder akka)
     {
         var own = options.MemberList.FirstOrDefault(member => member.Id.Value == options.ServerId)?.Address;
+        var bound = BoundEndpoint(options, own);
         if (own is null || !SystemConfig.IsShort(own))
         {
             return;
@@ -67,8 +69,31 @@ internal static class HostSettings
         const string tcp = "akka.remote.dot-netty.tcp";
         var remoting = new HoconLines()
             .Add("akka.actor.provider", "remote")
-            .Add($"{tcp}.hostname", address.Host)
-            .Add($"{tcp}.port", address.Port);
+            .Add($"{tcp}.hostname", bound?.Address.ToString() ?? address.Host)
+            .Add($"{tcp}.port", bound?.Port ?? address.Port);
+        if (bound is not null)
+        {
+            remoting.Add($"{tcp}.public-hostname", address.Host).Add($"{tcp}.public-port", address.Port);
+        }
+
         akka.WithRaftDefaults(remoting.ToConfig());
+    }
+
+    private static IPEndPoint? BoundEndpoint(RaftServerOptions options, string? own)
+    {
+        const string key = $"{nameof(RaftServerOptions)}.{nameof(options.BindAddress)}";
+        if (options.BindAddress is not { Length: > 0 } text)
+        {
+            return null;
+        }
+
+        if (own is null || !SystemConfig.IsShort(own))
+        {
+            throw new RaftConfigurationException(key, $"'{text}'", $"it needs the ServerId '{options.ServerId}' in Members, as host:port");
+        }
+
+        return IPEndPoint.TryParse(text, out var endpoint) && endpoint.Port > 0
+            ? endpoint
+            : throw new RaftConfigurationException(key, $"'{text}'", "it must be an IP address and a port, such as 0.0.0.0:5001");
     }
 }

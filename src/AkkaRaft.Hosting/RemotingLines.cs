@@ -90,6 +90,6 @@ internal sealed partial class RemotingLines(IEnumerable<string> seeds)
     /// Matches the lines about a node that does not listen yet. A name that does not resolve, or a failed handshake, is more likely a
     /// mistake than a late start.
     /// </summary>
-    [GeneratedRegex("Connection refused|actively refused|^Removing receive buffers")]
+    [GeneratedRegex("Connection refused|connection was refused|actively refused|^Removing receive buffers")]
     private static partial Regex NotListening();
 }

@@ -9,14 +9,15 @@ using Envelope = AkkaRaft.Wire.AkkaProto.Envelope;
 namespace AkkaRaft.Remote;
 
 /// <summary>
-/// Stands between Akka.Remote and a connection with a client's certificate. Akka gets only the frames that <see cref="ClientRights"/>
-/// allows, and knows the client only by its <see cref="ClientAddress"/>.
+/// Stands between Akka.Remote and a caller that has a client's certificate, or has dialed an alias of this node. Akka gets only the frames
+/// that <see cref="ClientRights"/> allows, and knows the caller only by its <see cref="ClientAddress"/>. The caller knows this node only by
+/// the address that it has dialed.
 /// </summary>
 /// <remarks>
 /// Akka.Remote believes the address in a handshake, and drops an older connection with the same address. So the claimed address is used
 /// only to address the replies, on this connection.
 /// </remarks>
-internal sealed class ClientConnection : AssociationHandle, IHandleEventListener
+internal sealed class ClientConnection : IHandleEventListener
 {
     private const int SelectionSerializerId = 6;
 
@@ -35,7 +36,11 @@ internal sealed class ClientConnection : AssociationHandle, IHandleEventListener
     private readonly Address _address;
     private readonly ClientRights _rights;
     private readonly AccessLog _log;
-    private readonly string _caller;
+    private readonly RemoteCaller _caller;
+    private readonly IHandleEventListener _akka;
+
+    /// <summary>This node's own address.</summary>
+    private readonly Address _node;
 
     /// <summary>A little less than the silence after which Akka would end the link itself, and keep its actors for days.</summary>
     private readonly TimeSpan _maxSilence;
@@ -46,34 +51,32 @@ internal sealed class ClientConnection : AssociationHandle, IHandleEventListener
     /// <summary>How they begin on the connection. Null until the client's handshake.</summary>
     private volatile string? _claimedRoot;
 
+
+    /// <summary>The address that the caller has dialed, if that is not <see cref="_node"/>.</summary>
+    private volatile Address? _alias;
     private volatile bool _isBackedUp;
 
-    /// <param name="connection">The connection, after its TLS handshake.</param>
-    /// <param name="address">The address by which Akka knows the client.</param>
-    /// <param name="caller">Describes the client for the log.</param>
-    /// <param name="system">The server's actor system.</param>
-    public ClientConnection(TcpConnection connection, Address address, string caller, ActorSystem system)
-        : base(connection.LocalAddress, connection.RemoteAddress)
+    public ClientConnection(TcpConnection connection, IHandleEventListener akka, RemoteCaller caller, ActorSystem system)
     {
         _connection = connection;
-        _address = address;
+        _akka = akka;
         _caller = caller;
-        _ownRoot = $"{address}/";
+        _node = connection.LocalAddress.WithProtocol($"akka.{connection.LocalAddress.Protocol}");
+        _address = ClientAddress.New(_node.Protocol, caller.HasClientRole);
+        _ownRoot = $"{_address}/";
         _rights = ClientRights.Of(system);
         _log = AccessLog.OfRemoting(system);
         var detector = system.Settings.Config.GetConfig("akka.remote.transport-failure-detector");
         _maxSilence = detector.GetTimeSpan("acceptable-heartbeat-pause") + (detector.GetTimeSpan("heartbeat-interval") / 2);
         connection.PausesForReplies = true;
-        ReadHandlerSource.Task.ContinueWith(
-            _ => connection.ReadHandlerSource.SetResult(this),
-            CancellationToken.None,
-            TaskContinuationOptions.ExecuteSynchronously,
-            TaskScheduler.Default);
+        _log.Introduce(_address, caller.Name, until: connection.WhenClosed);
     }
 
-    private IHandleEventListener Akka => ReadHandlerSource.Task.Result;
+    private string WhyDenied => _caller.HasClientRole
+        ? ClientRights.Denied
+        : $"it has dialed another address than {_node}, so it can reach only AkkaRaft's servers";
 
-    public override bool Write(ByteString payload)
+    public bool Write(ByteString payload)
     {
         var frame = Frame.Parser.ParseFrom(payload);
         var container = Container.Parser.ParseFrom(frame.Payload);
@@ -83,6 +86,11 @@ internal sealed class ClientConnection : AssociationHandle, IHandleEventListener
         }
 
         recipient.Path = _claimedRoot + recipient.Path[_ownRoot.Length..];
+        if (_alias is not null)
+        {
+            ShowAlias(container.Envelope);
+        }
+
         var isWritten = _connection.Write(FrameOf(container).ToByteString());
 
         // Akka keeps each reply that does not fit, without a limit. Only the end of the connection frees them.
@@ -96,16 +104,12 @@ internal sealed class ClientConnection : AssociationHandle, IHandleEventListener
         return isWritten;
     }
 
-#pragma warning disable CS0672, CS0618 // Akka calls the overload with a reason, which delegates to this one.
-    public override void Disassociate() => _connection.Disassociate();
-#pragma warning restore CS0672, CS0618
-
     public void Notify(IHandleEvent ev)
     {
         if (ev is not InboundPayload inbound)
         {
             // The address is never used again. For any other reason than a shutdown, Akka would keep its actors for it.
-            Akka.Notify(new Disassociated(DisassociateInfo.Shutdown));
+            _akka.Notify(new Disassociated(DisassociateInfo.Shutdown));
             return;
         }
 
@@ -127,6 +131,20 @@ internal sealed class ClientConnection : AssociationHandle, IHandleEventListener
 
     private static Frame FrameOf(Container container) => new() { Payload = container.ToByteString() };
 
+    /// <summary>Renames the sender and the result of <c>ResolveOne</c>, because the caller may not reach the node's own address.</summary>
+    private void ShowAlias(Envelope envelope)
+    {
+        envelope.Sender?.Path = Renamed(envelope.Sender.Path);
+        if (envelope.Message is { SerializerId: ClientRights.MiscSerializerId, Manifest: ClientRights.IdentityManifest } message)
+        {
+            var identity = IdentifyAnswer.Parser.ParseFrom(message.Data);
+            identity.Subject = Renamed(identity.Subject);
+            message.Data = identity.ToByteString();
+        }
+
+        string Renamed(string path) => path.Replace($"{_node}/", $"{_alias}/", StringComparison.Ordinal);
+    }
+
     private void Pass(Frame frame)
     {
         if (!_isBackedUp)
@@ -134,7 +152,7 @@ internal sealed class ClientConnection : AssociationHandle, IHandleEventListener
             _connection.CloseAfter(_maxSilence);
         }
 
-        Akka.Notify(new InboundPayload(frame.ToByteString()));
+        _akka.Notify(new InboundPayload(frame.ToByteString()));
     }
 
     private Frame Admit(Control control)
@@ -144,25 +162,13 @@ internal sealed class ClientConnection : AssociationHandle, IHandleEventListener
             case { Kind: ControlKind.Associate, Greeting: { Origin: { } claimed } greeting } when _claimedRoot is null:
                 // A handshake names the transport's protocol. Akka puts "akka." before it in the paths of actors.
                 _claimedRoot = $"akka.{claimed.Protocol}://{claimed.System}@{claimed.Host}:{claimed.Port}/";
-                return GreetingOf(greeting.Uid);
+                return Frames.Greeting(_address.WithProtocol(_connection.LocalAddress.Protocol), greeting.Uid);
             case { Kind: ControlKind.Heartbeat }:
                 return Heartbeat;
             default:
                 // This includes the news of a quarantine. Applications restart when they get that, and a client must not cause it.
                 return ShuttingDown;
         }
-    }
-
-    private Frame GreetingOf(ulong uid)
-    {
-        var origin = new Origin
-        {
-            Protocol = LocalAddress.Protocol,
-            System = _address.System,
-            Host = _address.Host,
-            Port = (uint)_address.Port!,
-        };
-        return new Frame { Control = new Control { Kind = ControlKind.Associate, Greeting = new Greeting { Origin = origin, Uid = uid } } };
     }
 
     /// <summary>
@@ -178,7 +184,7 @@ internal sealed class ClientConnection : AssociationHandle, IHandleEventListener
         if (envelope.Sequence != NotNumbered)
         {
             // Without an acknowledgement, the client would repeat the message until it gives up on this node.
-            Refuse("a system message, such as a watch,", ClientRights.Denied);
+            Refuse("a system message, such as a watch,", WhyDenied);
             _connection.Write(FrameOf(new Container { Acknowledgement = new Acknowledgement { UpTo = envelope.Sequence } }).ToByteString());
             return null;
         }
@@ -189,8 +195,20 @@ internal sealed class ClientConnection : AssociationHandle, IHandleEventListener
             return null;
         }
 
+        if (!ActorPath.TryParse(recipient.Path, out var anchor) || anchor.Address.System != _node.System || anchor.Address.HasLocalScope)
+        {
+            Refuse($"a message for {recipient.Path}", $"this node's address is {_node}");
+            return null;
+        }
+
+        if (anchor.Address != _node)
+        {
+            _alias = anchor.Address;
+            recipient.Path = _node + anchor.ToStringWithoutAddress() + (anchor.Uid == 0 ? "" : $"#{anchor.Uid}");
+        }
+
         var rebuilt = new Envelope { Recipient = recipient, Message = message, Sender = sender, Sequence = NotNumbered };
-        return IsAllowed(recipient.Path, message) ? FrameOf(new Container { Envelope = rebuilt }) : null;
+        return IsAllowed(anchor, message) ? FrameOf(new Container { Envelope = rebuilt }) : null;
     }
 
     /// <summary>Returns the sender under the client's address. Even a message without one gets that, because it shows the role.</summary>
@@ -210,14 +228,8 @@ internal sealed class ClientConnection : AssociationHandle, IHandleEventListener
         return ActorPath.TryParse(path, out var parsed) && parsed.Address == _address ? new Reference { Path = path } : null;
     }
 
-    private bool IsAllowed(string recipient, Serialized message)
+    private bool IsAllowed(ActorPath anchor, Serialized message)
     {
-        if (!ActorPath.TryParse(recipient, out var anchor) || anchor.Address.WithProtocol(LocalAddress.Protocol) != LocalAddress)
-        {
-            Refuse($"a message for {recipient}", $"this node's address is akka.{LocalAddress}");
-            return false;
-        }
-
         List<string> path = anchor is RootActorPath ? [] : [.. anchor.Elements];
         var hasOnlyNames = true;
         if (message.SerializerId == SelectionSerializerId)
@@ -228,15 +240,23 @@ internal sealed class ClientConnection : AssociationHandle, IHandleEventListener
             message = selection.Message ?? message;
         }
 
-        var delivery = hasOnlyNames ? _rights.Judge(path, message) : ClientRights.Delivery.Refuse;
+        if (_alias is not null && ClientRights.NeedsOwnAddress(message))
+        {
+            // The name may belong to a node that has moved. The sender looks it up again only for a new connection.
+            Refuse($"a message for {_alias}", $"members and proxies must use this node's own address, which is {_node}");
+            _connection.Close();
+            return false;
+        }
+
+        var delivery = hasOnlyNames ? _rights.Judge(path, message, isOperator: !_caller.HasClientRole) : ClientRights.Delivery.Refuse;
         if (delivery == ClientRights.Delivery.Refuse)
         {
             var what = $"a message for /{string.Join('/', path)} (serializer {message.SerializerId}, manifest '{message.Manifest}')";
-            Refuse(what, ClientRights.Denied);
+            Refuse(what, WhyDenied);
         }
 
         return delivery == ClientRights.Delivery.Deliver;
     }
 
-    private void Refuse(string what, string why) => _log.Refused(RefusalKind.Role, AccessLog.CallerOf(_caller), what, why);
+    private void Refuse(string what, string why) => _log.Refused(RefusalKind.Role, AccessLog.CallerOf(_caller.Name), what, why);
 }

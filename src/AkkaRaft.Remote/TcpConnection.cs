@@ -57,7 +57,7 @@ internal sealed class TcpConnection : AssociationHandle
     private TaskCompletionSource? _flushed;
     private bool _isFlushing;
     private bool _hasWritten;
-    private bool _hasReceived;
+    private volatile bool _hasReceived;
     private volatile bool _isClosing;
 
     /// <param name="socket">A connected socket, which the connection owns from now on.</param>
@@ -80,8 +80,13 @@ internal sealed class TcpConnection : AssociationHandle
 
     public Task WhenClosed => _closed.Task;
 
-    /// <summary>Whether the peer has ended the connection before it has sent a frame.</summary>
-    public bool WasTurnedAway { get; private set; }
+    /// <summary>The other end's host and port.</summary>
+    public string Endpoint => $"{RemoteAddress.Host}:{RemoteAddress.Port}";
+
+    public bool HasReceived => _hasReceived;
+
+    /// <summary>Gets the first frame, or null if the peer ends the connection without one. The frame is empty if it is too long.</summary>
+    public Action<ByteString?>? OnFirstFrame { get; set; }
 
     /// <summary>
     /// Whether to read nothing while the peer does not take its replies, which Akka would queue without a limit. Set it only for a client:
@@ -120,8 +125,16 @@ internal sealed class TcpConnection : AssociationHandle
     {
         lock (_gate)
         {
+            if (_isClosing)
+            {
+                // Akka takes a refused handshake for a busy transport, and would ignore the connection's end until its timeout.
+                var isHandshake = !_hasWritten;
+                _hasWritten = true;
+                return isHandshake;
+            }
+
             var unsent = _unsent.Count + _sending.Count;
-            if (_isClosing || (unsent > 0 && unsent + payload.Length > MaxUnsent))
+            if (unsent > 0 && unsent + payload.Length > MaxUnsent)
             {
                 return false;
             }
@@ -289,7 +302,11 @@ internal sealed class TcpConnection : AssociationHandle
             _log.Error(cause, "Closing the connection with {0}, because a frame could not be handled.", RemoteAddress);
         }
 
-        WasTurnedAway = !_isClosing && !_hasReceived;
+        if (!_isClosing)
+        {
+            NoteFirstFrame(null);
+        }
+
         Close();
         listener.Notify(new Disassociated(why));
     }
@@ -339,6 +356,7 @@ internal sealed class TcpConnection : AssociationHandle
             if (length > _maxFrameBytes)
             {
                 LogTooLong(length);
+                NoteFirstFrame(ByteString.Empty);
                 return false;
             }
 
@@ -347,10 +365,11 @@ internal sealed class TcpConnection : AssociationHandle
                 break;
             }
 
-            _hasReceived = true;
             if (!_isClosing)
             {
-                listener.Notify(new InboundPayload(ByteString.CopyFrom(received.Bytes.Span.Slice(LengthBytes, (int)length))));
+                var frame = ByteString.CopyFrom(received.Bytes.Span.Slice(LengthBytes, (int)length));
+                NoteFirstFrame(frame);
+                listener.Notify(new InboundPayload(frame));
                 _onLoop?.OnFrame();
             }
 
@@ -358,6 +377,15 @@ internal sealed class TcpConnection : AssociationHandle
         }
 
         return true;
+    }
+
+    private void NoteFirstFrame(ByteString? frame)
+    {
+        if (!_hasReceived)
+        {
+            _hasReceived = true;
+            OnFirstFrame?.Invoke(frame);
+        }
     }
 
     private void LogTooLong(uint length)

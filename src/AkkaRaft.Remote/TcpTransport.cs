@@ -6,8 +6,10 @@ using Akka.Event;
 using Akka.Remote;
 using Akka.Remote.Transport;
 using AkkaRaft.Remote.Tls;
+using AkkaRaft.Remoting;
 using AkkaRaft.Security;
 using AkkaRaft.Settings;
+using Google.Protobuf;
 
 namespace AkkaRaft.Remote;
 
@@ -21,6 +23,7 @@ internal sealed class TcpTransport : Transport
 {
     public const string ClassKey = $"{AkkaChecks.Tcp}.transport-class";
     public const string ClassName = "AkkaRaft.Remote.TcpTransport, AkkaRaft.Remote";
+    public const string SilentHandshake = "it accepts the connection, but the handshake timed out";
 
     // The defaults of Akka's own transport.
     private const int DefaultPort = 2552;
@@ -33,12 +36,15 @@ internal sealed class TcpTransport : Transport
     private readonly TimeSpan _connectTimeout;
     private readonly SocketSettings _options;
     private readonly ILoggingAdapter _log;
+    private readonly HostNames _names = new(Dns.GetHostAddressesAsync);
+    private readonly DialResults _results;
+    private readonly Dialer _dialer;
     private readonly TaskCompletionSource<IAssociationEventListener> _listener = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _shutDown = new();
 
     // Compare by reference, because Akka treats two connections between the same addresses as equal.
     private readonly HashSet<TcpConnection> _connections = new(ReferenceEqualityComparer.Instance);
-    private Socket? _server;
+    private readonly List<Socket> _servers = [];
     private Address? _address;
 
     public TcpTransport(ActorSystem system, Config config)
@@ -62,41 +68,31 @@ internal sealed class TcpTransport : Transport
             ReceiveBuffer: config.GetByteSize("receive-buffer-size", null));
         _log = new ConnectionLog(Logging.GetLogger(system, typeof(TcpTransport)));
         _loop = EventLoopDispatcher.LoopOf(system);
+        _results = DialResults.Of(system);
+        _results.IsFedByTransport = true;
+        _dialer = new Dialer(_names, _results, ConnectAsync);
     }
 
     public override async Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {
-        var host = HostSetting("hostname");
-        var address = host is null ? IPAddress.Any : await ResolveAsync(host).ConfigureAwait(false);
-        var endpoint = new IPEndPoint(address, Config.GetInt("port", DefaultPort));
-        var reuse = Config.GetString("tcp-reuse-addr", "off-for-windows") switch
-        {
-            "off-for-windows" => !OperatingSystem.IsWindows(),
-            var setting => setting is "on" or "true" or "yes",
-        };
-        var server = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        server.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, reuse);
-        if (address.Equals(IPAddress.IPv6Any))
-        {
-            server.DualMode = true;
-        }
-
+        var host = HostSetting("hostname") ?? $"{IPAddress.Any}";
+        var port = Config.GetInt("port", DefaultPort);
         try
         {
-            server.Bind(endpoint);
-            server.Listen(Config.GetInt("backlog", DefaultBacklog));
+            BindAll(await AddressesToBindAsync(host).ConfigureAwait(false), port);
         }
         catch (SocketException cause)
         {
-            server.Dispose();
+            _servers.ForEach(server => server.Dispose());
+            var endpoint = $"{AddressOf(host, port).Host}:{port}";
             throw new RemoteTransportException($"Failed to bind to [{endpoint}]. See InnerException for details.", cause);
         }
 
-        _server = server;
+        var bound = _servers.ConvertAll(server => (IPEndPoint)server.LocalEndPoint!);
+        BoundAddresses.Set(System, [.. bound.Select(endpoint => endpoint.Address)]);
         var publicPort = Config.GetInt("public-port");
-        var port = publicPort > 0 ? publicPort : ((IPEndPoint)server.LocalEndPoint!).Port;
-        _address = AddressOf(HostSetting("public-hostname") ?? host ?? address.ToString(), port);
-        _ = AcceptAsync(server);
+        _address = AddressOf(HostSetting("public-hostname") ?? host, publicPort > 0 ? publicPort : bound[0].Port);
+        _servers.ForEach(server => _ = AcceptAsync(server));
         _ = _tls?.WatchAsync(_shutDown.Token);
         return (_address, _listener);
     }
@@ -105,20 +101,22 @@ internal sealed class TcpTransport : Transport
 
     public override async Task<AssociationHandle> Associate(Address remoteAddress)
     {
-        if (ClientAddress.IsClients(remoteAddress))
+        if (ClientAddress.IsAssigned(remoteAddress))
         {
             throw new InvalidAssociationException($"The client has closed its connection: {remoteAddress}");
         }
 
         using var deadline = new CancellationTokenSource(_connectTimeout);
-        var socket = await ConnectAsync(remoteAddress, deadline.Token).ConfigureAwait(false);
+        var socket = await _dialer.ConnectAsync(remoteAddress, deadline.Token).ConfigureAwait(false);
         var connection = Connected(socket, remoteAddress)
             ?? throw new InvalidAssociationException($"The transport was shut down while connecting to {remoteAddress}.");
+        _ = ReportSilenceAsync(connection);
         if (_tls is not null)
         {
             await _tls.ConnectAsync(connection, deadline.Token).ConfigureAwait(false);
         }
 
+        connection.OnFirstFrame = frame => OnAnswered(remoteAddress, frame);
         connection.Open();
         return connection;
     }
@@ -132,7 +130,7 @@ internal sealed class TcpTransport : Transport
             open = [.. _connections];
         }
 
-        _server?.Dispose();
+        _servers.ForEach(server => server.Dispose());
         foreach (var connection in open)
         {
             connection.Disassociate("the transport is shut down", _log);
@@ -159,24 +157,112 @@ internal sealed class TcpTransport : Transport
             : throw new ConfigurationException($"{passiveKey} = off: a client is answered on its own connection. Remove this setting.");
     }
 
-    private async Task<Socket> ConnectAsync(Address remote, CancellationToken deadline)
+    private async Task<IPAddress[]> AddressesToBindAsync(string host)
     {
-        Socket? socket = null;
+        // As in etcd, the wildcard stands for both families. Without certificates it does not, because a firewall may cover only IPv4.
+        if (host == $"{IPAddress.Any}" && Socket.OSSupportsIPv6 && _tls is { IsMutual: true })
+        {
+            return [IPAddress.IPv6Any];
+        }
+
+        // For the machine's own name, .NET appends the addresses of all interfaces. The user has not asked to listen on those.
+        var addresses = await _names.ResolveAsync(host, _shutDown.Token).ConfigureAwait(false);
+        var firstIpv4 = Array.FindIndex(addresses, address => address.AddressFamily == AddressFamily.InterNetwork);
+        var isOwnName = host.Equals(Dns.GetHostName(), StringComparison.OrdinalIgnoreCase);
+        return [.. (isOwnName ? addresses.Take(Math.Max(firstIpv4, 0) + 1) : addresses).Distinct()];
+    }
+
+    /// <summary>Listens on those of the addresses that this machine has.</summary>
+    private void BindAll(IPAddress[] addresses, int port)
+    {
+        var unavailable = new SocketException((int)SocketError.HostNotFound);
+        foreach (var address in addresses)
+        {
+            try
+            {
+                _servers.Add(Bind(new IPEndPoint(address, port)));
+                port = ((IPEndPoint)_servers[0].LocalEndPoint!).Port;
+            }
+            catch (SocketException cause)
+                when (cause.SocketErrorCode is SocketError.AddressNotAvailable or SocketError.AddressFamilyNotSupported)
+            {
+                unavailable = cause;
+            }
+        }
+
+        if (_servers.Count == 0)
+        {
+            throw unavailable;
+        }
+    }
+
+    private Socket Bind(IPEndPoint endpoint)
+    {
+        var reuse = Config.GetString("tcp-reuse-addr", "off-for-windows") switch
+        {
+            "off-for-windows" => !OperatingSystem.IsWindows(),
+            var setting => setting is "on" or "true" or "yes",
+        };
+        var server = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            var endpoint = new IPEndPoint(await ResolveAsync(remote.Host).ConfigureAwait(false), remote.Port!.Value);
-            socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            server.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, reuse);
+            if (endpoint.Address.Equals(IPAddress.IPv6Any))
+            {
+                server.DualMode = true;
+            }
+
+            server.Bind(endpoint);
+            server.Listen(Config.GetInt("backlog", DefaultBacklog));
+            return server;
+        }
+        catch
+        {
+            server.Dispose();
+            throw;
+        }
+    }
+
+    private async Task<Socket> ConnectAsync(IPEndPoint endpoint, CancellationToken deadline)
+    {
+        var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
             Configure(socket);
             var connecting = _loop is null ? socket.ConnectAsync(endpoint, deadline).AsTask() : ConnectOnOwnThread(socket, endpoint);
             await connecting.WaitAsync(deadline).ConfigureAwait(false);
             return socket;
         }
-        catch (Exception cause) when (cause is SocketException or OperationCanceledException or ObjectDisposedException)
+        catch
         {
-            // Omit the inner exception: Akka logs every failed attempt in full, and the stack trace adds nothing.
-            socket?.Dispose();
-            var why = cause is OperationCanceledException ? "Connection timed out" : cause.Message;
-            throw new InvalidAssociationException($"{why} {remote}");
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Reports a node that hangs, without waiting for the handshake's timeout. A client's request would end before that.</summary>
+    private async Task ReportSilenceAsync(TcpConnection connection)
+    {
+        await Task.Delay(Dialer.Patience).ConfigureAwait(false);
+        if (!connection.HasReceived && !connection.WhenClosed.IsCompleted)
+        {
+            _results.OnFailed(connection.RemoteAddress, SilentHandshake);
+        }
+    }
+
+    private void OnAnswered(Address remote, ByteString? frame)
+    {
+        if (frame is null)
+        {
+            _results.OnFailed(remote, _tls?.OnTurnedAway(remote) ?? DialResults.NeedsTls);
+        }
+        else if (Frames.GreetingIn(frame) is { } greeting)
+        {
+            _results.OnGreeted(remote, Frames.AddressOf(greeting.Origin), greeting.TakesAnyAddress);
+        }
+        else
+        {
+            _results.OnFailed(remote, "it does not speak Akka.Remote");
         }
     }
 
@@ -223,11 +309,13 @@ internal sealed class TcpTransport : Transport
     {
         try
         {
-            var accepted = _tls is null ? connection : await _tls.AcceptAsync(connection).ConfigureAwait(false);
-            if (accepted is not null)
+            var caller = _tls is null
+                ? new RemoteCaller(connection.Endpoint, HasClientRole: false)
+                : await _tls.AcceptAsync(connection).ConfigureAwait(false);
+            if (caller is not null)
             {
                 connection.Open();
-                listener.Notify(new InboundAssociation(accepted));
+                listener.Notify(new InboundAssociation(new InboundConnection(connection, caller, System, _connectTimeout)));
             }
         }
         catch (Exception cause)
@@ -260,18 +348,6 @@ internal sealed class TcpTransport : Transport
         {
             _connections.Remove(connection);
         }
-    }
-
-    private async Task<IPAddress> ResolveAsync(string host)
-    {
-        if (IPAddress.TryParse(host, out var address))
-        {
-            return address;
-        }
-
-        var family = Config.GetBoolean("dns-use-ipv6") ? AddressFamily.InterNetworkV6 : AddressFamily.InterNetwork;
-        var found = await Dns.GetHostAddressesAsync(host, family).ConfigureAwait(false);
-        return found.Length > 0 ? found[0] : throw new SocketException((int)SocketError.HostNotFound);
     }
 
     internal void Configure(Socket socket)

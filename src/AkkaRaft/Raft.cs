@@ -217,10 +217,12 @@ public sealed class Raft
             settings = settings with { Members = [self, .. settings.Members.Where(member => member.Id != self.Id)] };
             var discovery = new ClusterDiscovery(settings, KnownServers.NodesOf(system, settings.DiscoveryRole), path);
             host = host with { Settings = settings, Discovery = discovery };
+            BoundAddresses.RequireReachableBySeeds(system);
         }
         else
         {
             OwnAddress.Check(system, settings);
+            BoundAddresses.RequireReachableBy(system, settings.Members.Select(member => member.Node));
         }
 
         Exposure.Of(system).Check();

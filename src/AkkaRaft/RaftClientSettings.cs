@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Settings;
 
@@ -49,6 +50,9 @@ public sealed record RaftClientSettings
 
     /// <summary>Whether to probe only one contact point at first. This saves a short-lived client from opening many connections.</summary>
     internal bool AsksOneFirst { get; init; }
+
+    /// <summary>A node that can relay to the contact points, which may all be out of reach.</summary>
+    internal Gateway? Gateway { get; init; }
 
     /// <summary>The server in the client's own process, if there is one. The client always uses that server's history.</summary>
     internal ServerId? Home { get; init; }

@@ -17,5 +17,7 @@ public sealed record RaftMember(ServerId Id, string Address)
 
     internal string ServerPath => ContactPath + "/server";
 
+    internal Address Node => ActorPath.Parse(ContactPath).Address;
+
     internal static string AddressIn(Address system, string path) => path == UsualPath ? $"{system}" : $"{system}{path}";
 }

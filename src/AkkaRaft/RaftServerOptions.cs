@@ -23,6 +23,12 @@ public sealed record RaftServerOptions : IJournalOptions
     /// </summary>
     public IDictionary<string, string> Members { get; } = new Dictionary<string, string>();
 
+    /// <summary>
+    /// Where to listen, if not at the server's own address in <see cref="Members"/>: an IP address and a port, such as <c>0.0.0.0:5001</c>.
+    /// Set it in a container, behind NAT, or where the machine's own name stands for loopback. <c>WithRemoting</c> takes precedence.
+    /// </summary>
+    public string? BindAddress { get; set; }
+
     /// <summary><c>akka-raft.join</c>: whether a server without data waits until it is added to a running cluster.</summary>
     public bool? Join { get; set; }
 

@@ -138,6 +138,12 @@ public sealed record RaftStatus
     /// </summary>
     public string Build { get; init; } = "";
 
+    /// <summary>The address of the server's actor system. It differs from the contact point if that is a forwarded port.</summary>
+    public string Address { get; init; } = "";
+
+    /// <summary>Why the server cannot connect to members that it needs: an unknown name, a refusal, a timeout or a certificate.</summary>
+    public IReadOnlyList<string> ConnectionFailures { get; init; } = [];
+
     /// <summary>The version of the state machine's rules that is active (<see cref="IVersionedStateMachine"/>).</summary>
     public int RulesVersion { get; init; } = 1;
 

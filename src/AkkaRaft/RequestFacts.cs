@@ -15,10 +15,13 @@ public sealed record RequestFacts(ServerId? Server, Term Term, ServerId? Leader,
     /// <summary>One message for each contact point that belongs to another cluster.</summary>
     public IReadOnlyList<string> OfOtherClusters { get; init; } = [];
 
+    /// <summary>Why the client cannot connect to servers: an unknown name, a refusal, a timeout or a certificate.</summary>
+    public IReadOnlyList<string> ConnectionFailures { get; init; } = [];
+
     /// <inheritdoc />
     public override string ToString() =>
         $"after {Elapsed.TotalMilliseconds:0} ms in term {Term}; last answer from {Server?.Value ?? "nobody"}, "
         + $"leader {Leader?.Value ?? "unknown"}"
         + (NoAnswerFrom.Count > 0 ? $", no answer from {string.Join(", ", NoAnswerFrom)}" : "")
-        + string.Concat(OfOtherClusters.Select(other => $"; {other}"));
+        + string.Concat(OfOtherClusters.Concat(ConnectionFailures).Select(line => $"; {line}"));
 }

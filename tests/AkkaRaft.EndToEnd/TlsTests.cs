@@ -82,13 +82,13 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
     [Trait("Lane", "nightly-network")]
     public async Task A_client_without_a_certificate_is_told_so() =>
         (await RunAsync(["get", "colour"], ["--tls-ca", Tls.FileOf("ca.pem")]))
-            .AssertRefused(ExitCodes.Failure, Contact, "may require a client certificate", "--tls-cert");
+            .AssertRefused(ExitCodes.Failure, Contact, "refuses a caller without a certificate", "--tls-cert");
 
     [Fact]
     [Trait("Lane", "nightly-network")]
     public async Task A_client_with_a_certificate_of_another_CA_is_told_so() =>
         (await RunAsync(["get", "colour"], Tls.Options("stranger")))
-            .AssertRefused(ExitCodes.Failure, Contact, "may refuse this client's certificate (CN=stranger, signed by CN=another CA)");
+            .AssertRefused(ExitCodes.Failure, Contact, "refuses the caller with this certificate (CN=stranger, signed by CN=another CA)");
 
     [Fact]
     [Trait("Lane", "nightly-network")]
@@ -116,7 +116,7 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
         using var impostor = new TlsListener(Tls.Certificate(name));
         var run = await CommandLineRun.RunAsync(
             ["get", "colour", "--contact", impostor.Contact, "--timeout", Patience, "--tls-validate-host-name", .. Tls.Options()]);
-        run.AssertRefused(ExitCodes.Failure, $"The node at {impostor.Contact} {why}");
+        run.AssertRefused(ExitCodes.Failure, $"connect to {impostor.Contact}: it {why}");
 
         var line = $"Refused a TLS connection to ssl.tcp://akkaraft@{impostor.Contact}: it {why}";
         await using var impatient = Cluster.StartSession(TimeSpan.FromSeconds(5));
@@ -191,7 +191,7 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
         await ClusterChecks.LeaderAsync(plain);
         var contact = ContactPoint.ShortName(plain.Nodes[0].Contact);
         (await CommandLineRun.RunAsync(["get", "colour", "--contact", contact, "--timeout", Patience, .. Tls.Options()]))
-            .AssertRefused(ExitCodes.Failure, contact, "not use TLS (leave out --tls-ca");
+            .AssertRefused(ExitCodes.Failure, contact, "not use TLS", "leave out --tls-ca");
         Assert.True(plain.IsRunning(0), plain.LastLines(0));
     }
 

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
+using AkkaRaft.Client;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Client;
@@ -24,7 +25,7 @@ internal sealed class ClusterConnection(ActorSystem system, KeyValueClient keyVa
     /// <summary>Starts a client. It opens no client session if <paramref name="isForOneCommand"/> is set.</summary>
     public static ClusterConnection Start(
         IReadOnlyList<string> contacts, TimeSpan timeout, TlsIdentity? identity = null, string clusterId = "", bool isForOneCommand = false,
-        Credentials? user = null)
+        Credentials? user = null, Gateway? gateway = null)
     {
         var config = ConfigurationFactory.ParseString(
             $$"""
@@ -45,6 +46,8 @@ internal sealed class ClusterConnection(ActorSystem system, KeyValueClient keyVa
                 # Give up on a silent node before the command times out, so that the error can say why. Akka's default is 15 s.
                 handshake-timeout = 3 s
                 dot-netty.tcp.connection-timeout = 3 s
+                # Only this transport can say why a connection has failed.
+                dot-netty.tcp.transport-class = "{{TcpTransport.ClassName}}"
                 dot-netty.tcp { hostname = "127.0.0.1", port = 0, enable-ssl = {{(identity is null ? "off" : "on")}} }
               }
             }
@@ -56,6 +59,7 @@ internal sealed class ClusterConnection(ActorSystem system, KeyValueClient keyVa
             Timeout = timeout,
             Session = !isForOneCommand,
             AsksOneFirst = isForOneCommand,
+            Gateway = gateway,
         };
         try
         {
@@ -73,8 +77,11 @@ internal sealed class ClusterConnection(ActorSystem system, KeyValueClient keyVa
     }
 
     /// <summary>Returns a client of other servers that shares this one's actor system. Dispose of it before this one.</summary>
-    public ClusterConnection To(IReadOnlyList<string> contacts) =>
-        new(system, KeyValueClient.Create(system, Settings, contacts)) { Settings = Settings, OwnsSystem = false };
+    public ClusterConnection To(IReadOnlyList<string> contacts, Gateway? gateway = null)
+    {
+        var client = KeyValueClient.Create(system, Settings with { Gateway = gateway }, contacts);
+        return new(system, client) { Settings = Settings, OwnsSystem = false };
+    }
 
     public async ValueTask DisposeAsync()
     {

@@ -4,6 +4,8 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Node.Errors;
+using AkkaRaft.Remoting;
+using AkkaRaft.Settings;
 using Spectre.Console;
 
 namespace AkkaRaft.Node.Connection;
@@ -11,7 +13,7 @@ namespace AkkaRaft.Node.Connection;
 /// <summary>What is known about one node. <c>Status</c> is null if it did not answer.</summary>
 internal sealed record NodeReport(
     string Contact, string Name, RaftStatus? Status, int? ProcessId = null, string? Ended = null, string? LastOutput = null,
-    Uri? Etcd = null);
+    Uri? Etcd = null, string? WhyUnreachable = null);
 
 /// <summary>Asks nodes for their status, and presents the answers as a table or as JSON, with advice.</summary>
 internal static class StatusReport
@@ -59,6 +61,9 @@ internal static class StatusReport
             return null;
         }
     }
+
+    public static string? WhyUnreachable(RaftClient client, string contact) =>
+        DialResults.Of(client.System).Explain([ActorPath.Parse(NodeAddress.Normal(contact)).Address], isClient: true).SingleOrDefault();
 
     public static List<RaftStatus> RunningServers(this IEnumerable<NodeReport> all) =>
         [.. all.Select(report => report.Status).OfType<RaftStatus>().Where(status => status.Down is null)];
@@ -265,6 +270,8 @@ internal static class StatusReport
             status is { LastFailure: { } failure } ? $"has failed: {failure}" : null,
             status is { LatestRulesVersion: > 1 } ? $"uses rules version {status.RulesVersion}{newerRules}" : null,
             report.LastOutput,
+            report.WhyUnreachable,
+            .. status?.ConnectionFailures ?? [],
             status is { UnappliedEntries: >= NotableBacklog }
                 ? $"{status.UnappliedEntries} entries ({status.UnappliedBytes / Mebibyte:0.0} MiB) waiting to be applied"
                 : null,

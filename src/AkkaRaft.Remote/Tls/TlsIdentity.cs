@@ -57,9 +57,6 @@ internal sealed class TlsIdentity : ICertificateSource
         .. Current.AllAuthorities.Select(each => CertificateInUse.Of($"the CA certificate {each.Subject}", each)),
     ];
 
-    /// <summary>Why this process last refused the certificate of a node that it dialed, or null if it has never refused one.</summary>
-    public string? LastRefusal { get; set; }
-
     /// <exception cref="TlsFileException">A file cannot be used.</exception>
     public static TlsIdentity Load(TlsFiles files) => new(files, new TlsReader(files));
 

@@ -6,6 +6,7 @@ using Akka.Actor;
 using Akka.Event;
 using Akka.Remote.Transport;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Remoting;
 using AkkaRaft.Security;
 
 namespace AkkaRaft.Remote.Tls;
@@ -18,7 +19,6 @@ internal sealed class TlsPort
 {
     private readonly ActorSystem _system;
     private readonly TlsIdentity _identity;
-    private readonly bool _isMutual;
     private readonly ConnectionGate _gate;
     private readonly AccessLog _access;
     private readonly BoundedLog _log;
@@ -29,25 +29,27 @@ internal sealed class TlsPort
     // Compare by reference, because Akka treats two connections between the same addresses as equal.
     private readonly ConcurrentDictionary<TcpConnection, Handshake> _peers = new(ReferenceEqualityComparer.Instance);
     private int _clients;
-    private long _lastClientNumber;
 
     public TlsPort(ActorSystem system, TlsTransportSetup setup)
     {
         var limits = GatedTransport.LimitsOf(system);
         _system = system;
         _identity = setup.Identity;
-        _isMutual = setup.IsMutual;
+        IsMutual = setup.IsMutual;
         _access = AccessLog.OfRemoting(system);
         _gate = new ConnectionGate(limits, () => _access, TimeProvider.System);
         _maxClients = limits.Total - (limits.Total / 4);
         _log = BoundedLog.For(system, typeof(TlsPort));
     }
 
+    /// <summary>Whether callers must present a certificate.</summary>
+    public bool IsMutual { get; }
+
     /// <summary>Follows the changes of the files until it is cancelled.</summary>
     public Task WatchAsync(CancellationToken stop) => _identity.WatchAsync(_log, CheckAllAgain, stop);
 
-    /// <summary>Returns what Akka gets of an incoming connection. If the caller is refused, this closes it and returns null.</summary>
-    public async Task<AssociationHandle?> AcceptAsync(TcpConnection connection)
+    /// <summary>Returns who has opened a connection. If the caller is refused, this closes it and returns null.</summary>
+    public async Task<RemoteCaller?> AcceptAsync(TcpConnection connection)
     {
         var ip = connection.RemoteAddress.Host!.Trim('[', ']');
         var handshake = new Handshake(_identity, host: null);
@@ -67,12 +69,14 @@ internal sealed class TlsPort
         }
 
         ticket.Admit();
-        if (_isMutual)
+        if (IsMutual)
         {
             Track(connection, handshake);
         }
 
-        return handshake.Verdict is { Role: CertificateRole.Client } client ? AsClient(connection, client) : connection;
+        var certificate = handshake.Verdict is { } verdict ? $" with the certificate {verdict.Subject}" : "";
+        var caller = new RemoteCaller(connection.Endpoint + certificate, handshake.Verdict is { Role: CertificateRole.Client });
+        return !caller.HasClientRole || TryAddClient(connection, caller.Name) ? caller : null;
     }
 
     /// <summary>Completes the handshake of an outgoing connection.</summary>
@@ -84,7 +88,7 @@ internal sealed class TlsPort
         var options = new SslClientAuthenticationOptions
         {
             TargetHost = host.Trim('[', ']'),
-            ClientCertificateContext = _isMutual ? handshake.Certificates.Own : null,
+            ClientCertificateContext = IsMutual ? handshake.Certificates.Own : null,
             RemoteCertificateValidationCallback = handshake.Validate,
             CertificateChainPolicy = CertificateCheck.OfflinePolicy(),
             AllowRenegotiation = false,
@@ -101,17 +105,26 @@ internal sealed class TlsPort
                 ? "did not answer the handshake within akka.remote.dot-netty.tcp.connection-timeout"
                 : handshake.WhyFailed(cause);
             connection.Close();
-            if (handshake.Verdict?.Refusal is not null)
-            {
-                _identity.LastRefusal = $"The node at {host}:{connection.RemoteAddress.Port} {why}.";
-            }
-
+            var failure = deadline.IsCancellationRequested ? TcpTransport.SilentHandshake : $"it {why}";
+            DialResults.Of(_system).OnFailed(connection.RemoteAddress, failure);
             LogRefusal(connection, isOutgoing: true, why);
             throw new InvalidAssociationException($"The TLS handshake with {connection.RemoteAddress} failed: it {why}.");
         }
 
         Track(connection, handshake);
-        WhenClosed(connection, () => LogIfTurnedAway(connection, options.ClientCertificateContext?.TargetCertificate));
+    }
+
+    /// <summary>
+    /// Logs and returns why a node has closed the connection without a frame. With TLS 1.3, the caller's handshake ends before the node has
+    /// seen its certificate, so this is how a refusal looks.
+    /// </summary>
+    public string OnTurnedAway(Address node)
+    {
+        var why = IsMutual && _identity.Current.Own?.TargetCertificate is { } own
+            ? $"it refuses the caller with this certificate ({own.Subject}, signed by {own.Issuer}). Its log says why"
+            : DialResults.NeedsCertificate;
+        _log.Warning("{Node} closed the connection right after the TLS handshake: {Why}.", node, why);
+        return why;
     }
 
     // SslStream throws InvalidOperationException or ArgumentException if its stream is closed before or during the handshake.
@@ -121,15 +134,13 @@ internal sealed class TlsPort
     private static void WhenClosed(TcpConnection connection, Action action) =>
         connection.WhenClosed.ContinueWith(_ => action(), TaskScheduler.Default);
 
-    private static string EndpointOf(TcpConnection connection) => $"{connection.RemoteAddress.Host}:{connection.RemoteAddress.Port}";
-
     private async Task<bool> TryAuthenticateAsync(TcpConnection connection, Handshake handshake, SslStreamCertificateContext own)
     {
         var options = new SslServerAuthenticationOptions
         {
             ServerCertificateContext = own,
-            ClientCertificateRequired = _isMutual,
-            RemoteCertificateValidationCallback = _isMutual ? handshake.Validate : null,
+            ClientCertificateRequired = IsMutual,
+            RemoteCertificateValidationCallback = IsMutual ? handshake.Validate : null,
             CertificateChainPolicy = CertificateCheck.OfflinePolicy(),
             AllowRenegotiation = false,
 
@@ -149,7 +160,7 @@ internal sealed class TlsPort
             }
 
             await connection.Encrypt().AuthenticateAsServerAsync(options).ConfigureAwait(false);
-            return !_isMutual || handshake.Verdict?.Role is not null;
+            return !IsMutual || handshake.Verdict?.Role is not null;
         }
         catch (Exception cause) when (IsFailedHandshake(cause))
         {
@@ -162,22 +173,18 @@ internal sealed class TlsPort
         }
     }
 
-    private ClientConnection? AsClient(TcpConnection connection, CertificateVerdict client)
+    private bool TryAddClient(TcpConnection connection, string caller)
     {
-        var caller = $"{EndpointOf(connection)} with the certificate {client.Subject}";
         WhenClosed(connection, () => Interlocked.Decrement(ref _clients));
         if (Interlocked.Increment(ref _clients) > _maxClients)
         {
             var why = $"clients have {_maxClients} connections, and the rest is kept for members{GatedTransport.TotalAdvice}";
             _access.Refused(RefusalKind.Limit, AccessLog.CallerOf(caller), "a connection", why);
             connection.Close();
-            return null;
+            return false;
         }
 
-        var address = ClientAddress.Of(Interlocked.Increment(ref _lastClientNumber));
-        _access.Introduce(address, caller);
-        WhenClosed(connection, () => _access.Forget(address));
-        return new ClientConnection(connection, address, caller, _system);
+        return true;
     }
 
     private void Track(TcpConnection connection, Handshake handshake)
@@ -210,22 +217,8 @@ internal sealed class TlsPort
 
         var why = verdict.Refusal ?? $"presents a certificate that now has another role ({verdict.Subject})";
         _access.Count(RefusalKind.Certificate);
-        _log.About(why).Warning("Closed the TLS connection with {Peer}: it {Why}.", EndpointOf(connection), why);
+        _log.About(why).Warning("Closed the TLS connection with {Peer}: it {Why}.", connection.Endpoint, why);
         connection.Close();
-    }
-
-    /// <summary>
-    /// With TLS 1.3, the caller's handshake ends before the node has seen its certificate. So a refusal comes only later.
-    /// </summary>
-    private void LogIfTurnedAway(TcpConnection connection, X509Certificate2? own)
-    {
-        if (connection.WasTurnedAway)
-        {
-            var shown = own is null ? "a caller without a certificate" : $"the certificate {own.Subject}, signed by {own.Issuer}";
-            _log.Warning(
-                "{Node} closed the connection right after the TLS handshake. It may refuse {Certificate}. Its log says why.",
-                connection.RemoteAddress, shown);
-        }
     }
 
     private void LogRefusal(TcpConnection connection, bool isOutgoing, string why)
@@ -239,7 +232,7 @@ internal sealed class TlsPort
         // A caller chooses its port and the names in its certificate, so these must not make its lines count as different ones.
         _access.Count(RefusalKind.Certificate);
         var kind = why.Split('(')[0].TrimEnd("0123456789-: UTC".ToCharArray());
-        _log.About(kind).Warning("Refused a TLS connection from {Peer}: it {Why}.", EndpointOf(connection), why);
+        _log.About(kind).Warning("Refused a TLS connection from {Peer}: it {Why}.", connection.Endpoint, why);
     }
 
     /// <summary>One handshake: the certificates that it uses, and what it has found out about the peer.</summary>
@@ -263,7 +256,7 @@ internal sealed class TlsPort
             ({ } refusal, _) => refusal,
             _ when cause is CryptographicException unverified => CertificateCheck.WhyUnverified(unverified),
             (_, IOException) when host is null => "did not finish the handshake. It may not trust this node's certificate",
-            (_, IOException) => "did not finish the handshake. It may not use TLS, or may have too many connections",
+            (_, IOException) => DialResults.LacksTls,
             _ => $"failed the handshake ({CertificateCheck.OneLine(cause.GetBaseException().Message)})",
         };
     }

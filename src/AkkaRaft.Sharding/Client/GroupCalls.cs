@@ -193,8 +193,14 @@ internal sealed class GroupCalls : IServerView
         _ => Refusal.Of(rejected, server),
     };
 
-    public RequestFacts Facts(TimeSpan askedAt, TimeSpan now) => new(
-        Leader.LastAnswer, Leader.Term, Leader.Id, [.. Nodes.Where(node => !Peers.IsUp(node)).Select(node => $"{node}")], now - askedAt);
+    public RequestFacts Facts(TimeSpan askedAt, TimeSpan now)
+    {
+        var silent = Nodes.Where(node => !Peers.IsUp(node)).ToList();
+        return new RequestFacts(Leader.LastAnswer, Leader.Term, Leader.Id, [.. silent.Select(node => $"{node}")], now - askedAt)
+        {
+            ConnectionFailures = Peers.Dials.Explain(silent.Select(Peers.AddressOf).OfType<Akka.Actor.Address>()),
+        };
+    }
 
     private static KnownLeader NoLeader() => new(new HistoryChoice(patience: TimeSpan.Zero));
 

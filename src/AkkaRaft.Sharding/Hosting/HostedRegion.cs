@@ -14,6 +14,7 @@ using AkkaRaft.Remoting;
 using AkkaRaft.Rules;
 using AkkaRaft.Security;
 using AkkaRaft.Server.Events;
+using AkkaRaft.Settings;
 using AkkaRaft.Sharding.Client;
 using AkkaRaft.Sharding.Entities;
 using AkkaRaft.Sharding.Journal;
@@ -112,6 +113,7 @@ internal sealed class HostedRegion(
 
     private async Task StartAsync(HostedStart start, ActorSystem system, IActorRegistry registry, IServiceProvider services)
     {
+        BoundAddresses.RequireReachableBySeeds(system);
         var setup = Prepare(start, system, services);
         setup.Journal.Tell(new UseDirectory(setup.Data));
 

@@ -41,6 +41,8 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
 
     public ClusterMembers Cluster { get; } = new(context.System, setup.Options.Role);
 
+    public DialResults Dials { get; } = DialResults.Of(context.System);
+
     public override string OwnLocation => $"{Cluster.Self}";
 
     public override IEnumerable<Peer> All => _peers.Values;
@@ -73,6 +75,10 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
 
     /// <summary>Where a node was last seen. Without a majority, the placement cannot follow a move. Any thread may call this.</summary>
     public Address? AddressOf(NodeId node) => _addresses.GetValueOrDefault(node);
+
+    /// <summary>Appends the known reasons why this node cannot connect to its peers, or to these addresses.</summary>
+    public string WithCauses(string message, IEnumerable<Address> others) =>
+        DialResults.Append(message, Dials.Explain(All.Where(peer => !peer.IsUp).Select(peer => peer.Address).Concat(others)));
 
     /// <summary>Whether a node of the placement has this address.</summary>
     public bool IsPlacedAt(Address address) => All.Any(peer => peer.Address == address && _map?.Find(peer.Id) is not null);
@@ -202,6 +208,7 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
             if (!IsSilent && isPlaced && (peer.IsUp || !IsUpAt(peer.Address)))
             {
                 _associations.NoteRequest(peer.Watch, peer.Address, Now);
+                Dials.Report(peer.Address);
             }
 
             SendBeat(peer);
@@ -218,6 +225,7 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
             // A single node stops at the first answer. Until then it must not pass for an older region, which would stop a real one.
             greeting.Envelope.HoldsData &= !setup.Options.SingleNode;
             context.ActorSelection(address + _path).Tell(greeting, context.Self);
+            Dials.Report(address);
         }
     }
 
@@ -301,6 +309,11 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
         var addresses = All.ToDictionary(peer => peer.Id, peer => peer.Address);
         addresses[setup.Self] = Cluster.Self;
         _addresses = addresses;
+        if (!setup.IsProxy)
+        {
+            var placed = addresses.Where(node => _map?.Find(node.Key) is not null);
+            Relay.Of(context.System).SetPeers(context.Self, placed.Select(node => node.Value + _path));
+        }
     }
 
     private void LogLink(Peer peer)

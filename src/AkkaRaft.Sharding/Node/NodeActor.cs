@@ -543,7 +543,8 @@ internal sealed class NodeActor : LinkActor
 
     // The host.
 
-    protected override string? WhyWaiting() => Serving is null ? _admission.WhyWaiting : null;
+    protected override string? WhyWaiting() =>
+        Serving is null ? Peers.WithCauses(_admission.WhyWaiting, Peers.Cluster.Seeds.Concat(Peers.Cluster.Others())) : null;
 
     private HostCondition ConditionWhileWaiting() =>
         HostCondition.Waiting(_admission.WhyWaiting) with { IsNew = IsUnformed, Warnings = [.. _condition.Problems.All] };
@@ -556,6 +557,7 @@ internal sealed class NodeActor : LinkActor
         return new NodeView(_setup.Self, Serving, WhyWaiting(), Report(request), RequestsFor(request), Paths)
         {
             IsUnformed = IsUnformed,
+            Dials = Peers.Dials,
             Reachable = [Placed(_setup.Self, Peers.Cluster.Self), .. others],
         };
 

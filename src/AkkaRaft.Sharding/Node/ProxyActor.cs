@@ -135,7 +135,10 @@ internal sealed class ProxyActor : LinkActor
             return $"the proxy of '{_setup.Name}' has found no member of its Akka.Cluster{role}";
         }
 
-        return $"no node of the region '{_setup.Name}' answers at {string.Join(", ", tried)}{QuarantineAdvice()}";
+        var silence = $"no node of the region '{_setup.Name}' answers at {string.Join(", ", tried)}{QuarantineAdvice()}";
+        return Peers.Dials.Explain(tried) is [_, ..] causes
+            ? DialResults.Append(silence, causes)
+            : $"{silence}. A proxy needs each node's own address, and cannot use a forwarded port";
     }
 
     /// <summary>Akka.Remote takes a second system with the same address for a restart, and bans the first one for good.</summary>
@@ -190,7 +193,9 @@ internal sealed class ProxyActor : LinkActor
             WhyNoLeader = ReachesMajority(map[group]) ? null : $"most nodes of group {group} are unreachable",
         });
         var silent = map.Holders().Where(node => !Peers.IsUp(node)).Select(node => $"{node} at {Peers.AddressOf(node)}").ToList();
-        var notice = silent.Count > 0 ? $"there is no answer from {string.Join(", ", silent)}{QuarantineAdvice()}" : null;
+        var notice = silent.Count > 0
+            ? Peers.WithCauses($"there is no answer from {string.Join(", ", silent)}{QuarantineAdvice()}", others: [])
+            : null;
         return new HostCondition([.. groups]) { Notice = notice };
     }
 
@@ -200,6 +205,7 @@ internal sealed class ProxyActor : LinkActor
         return new NodeView(_setup.Self, why is null ? Client.Map : null, why, Own: null, RequestsFor(request), Paths)
         {
             IsUnformed = IsUnformed,
+            Dials = Peers.Dials,
             Reachable = [.. Reachable],
         };
     }

@@ -106,7 +106,9 @@ internal static class RegionSurvey
             .Select(node => new RegionNode($"{node.Id}", node.Address, node.State, reports.ContainsKey(node.Id))
             {
                 Build = reports.GetValueOrDefault(node.Id)?.Build ?? "",
-                Problem = reports.GetValueOrDefault(node.Id)?.Problem,
+                Problem = reports.TryGetValue(node.Id, out var report)
+                    ? report.Problem
+                    : view.Dials?.Explain([Address.Parse(node.Address)]).SingleOrDefault(),
             });
         var noMajority = NoMajority(name, view, map, reports.ContainsKey);
         List<RegionGroup> groups = [.. map.Numbers.Select(group => GroupOf(group, map, reports, noMajority))];
@@ -242,6 +244,8 @@ internal sealed record NodeView(
 {
     /// <inheritdoc cref="RegionStatus.IsUnformed" />
     public bool IsUnformed { get; init; }
+
+    public DialResults? Dials { get; init; }
 
     /// <summary>This node first, and then the linked nodes that are in the placement or could be added to it.</summary>
     public IReadOnlyList<PlacedNode> Reachable { get; init; } = [];

@@ -26,6 +26,9 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
     /// <summary>The address that got the latest attempt, if the client has an actor of its own.</summary>
     public Address? Server { get; set; }
 
+    /// <summary>The node that has relayed the latest attempt, or null.</summary>
+    public Address? Gateway { get; set; }
+
     /// <summary>Runs once, on the client's actor, when the call has ended in any way.</summary>
     public Action? Ended { get; set; }
 

@@ -39,8 +39,9 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         Context.System.EventStream.Subscribe(Self, typeof(ConnectionEnded));
         Context.System.EventStream.Subscribe(Self, typeof(ConnectionClosed));
         Receive<CallQueue>(_ => OnCallsArrived());
-        Receive<Answers>(OnAnswers);
-        Receive<StatusAnswer>(OnStatus);
+        Receive<Answers>(answers => OnAnswers(answers, new AnswerSource(Sender, Sender.Path)));
+        Receive<StatusAnswer>(answer => OnStatus(answer, new AnswerSource(Sender, Sender.Path)));
+        Receive<Relayed>(OnRelayed);
         Receive<BackoffEnded>(_ => SendWaiting());
         Receive<CheckDeadlines>(_ => OnCheckDeadlines());
         Receive<ConnectionEnded>(ended => OnConnectionEnded(ended.Node));
@@ -57,7 +58,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     /// Whether there is a leader to send to. With sessions off, the leader must first confirm its leadership, because a command sent to a
     /// dead leader cannot be safely resent.
     /// </summary>
-    private bool KnowsLeader => Leader.Path is not null && (_settings.Session || Leader.IsConfirmed);
+    private bool KnowsLeader => Leader.Path is { } path && (_settings.Session || Leader.IsConfirmed) && !_contacts.IsUntried(path);
 
     /// <summary>The time between probes for the leader. It is shorter for a while after the leader disconnects.</summary>
     private TimeSpan ProbeInterval => ExpectsElection ? _settings.ProbeInterval / FastProbeFactor : _settings.ProbeInterval;
@@ -87,7 +88,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         if (_calls.Session is { } session && Leader.Path is { } leader)
         {
             var close = new ProposeRequest(new CloseSession(session)) { Token = _calls.LastToken };
-            _contacts[leader].Tell(new ClientMessage(close) { ClusterId = _contacts.ClusterId }, ActorRefs.NoSender);
+            _contacts.TargetOf(leader, Now).Tell(new ClientMessage(close) { ClusterId = _contacts.ClusterId }, Self);
         }
     }
 
@@ -121,7 +122,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             Probe();
         }
 
-        Dictionary<ICanTell, List<ClientRequest>> batches = [];
+        Dictionary<ServerTarget, List<ClientRequest>> batches = [];
         _calls.Waiting.RemoveAll(call => call.IsDone || TrySend(call, mayAskLeader, now, batches));
         foreach (var (server, requests) in batches)
         {
@@ -145,7 +146,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>Sends a call or adds it to a batch. Returns false if the call must keep waiting.</summary>
-    private bool TrySend(Call call, bool mayAskLeader, TimeSpan now, Dictionary<ICanTell, List<ClientRequest>> batches)
+    private bool TrySend(Call call, bool mayAskLeader, TimeSpan now, Dictionary<ServerTarget, List<ClientRequest>> batches)
     {
         if (call.IsCanceled)
         {
@@ -160,13 +161,14 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         }
 
         var path = call.NeedsLeader ? null : call.ContactPath ?? _contacts.PathToRead(call.Attempt.Count);
-        var server = path is null ? LeaderFor(call, now) : _contacts[path];
+        var server = path is null ? LeaderFor(call, now) : _contacts.TargetOf(path, now);
         var request = _calls.BeginAttempt(call, now, path);
         call.Server = _contacts.AddressOf(path ?? Leader.Path!);
-        if (request is ServerRequest)
+        call.Gateway = server.Gateway;
+        if (request is ServerRequest single)
         {
             _contacts.LiftBan(path ?? Leader.Path!);
-            server.Tell(request, Self);
+            _contacts.Ask(path ?? Leader.Path!, single, now);
         }
         else if (batches.TryGetValue(server, out var batch))
         {
@@ -184,24 +186,51 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     /// Chooses the recipient of a call. A repeatable call goes directly to the leader's server actor if that actor has just answered. Other
     /// calls go to the leader's supervisor, which replies even if the server is down.
     /// </summary>
-    private ICanTell LeaderFor(Call call, TimeSpan now) =>
+    private ServerTarget LeaderFor(Call call, TimeSpan now) =>
         call.IsRepeatable && _lastFromLeader is { } last && last.Id == Leader.Id && last.Term == Leader.Term
         && now - last.At < _settings.ProbeInterval
-            ? last.Server
-            : _contacts[Leader.Path!];
+            ? new ServerTarget(last.Server)
+            : _contacts.TargetOf(Leader.Path!, now);
 
-    private void OnAnswers(Answers answers)
+    private void OnRelayed(Relayed relayed)
     {
-        if (_contacts.IsOfCluster(answers.ClusterId, Sender))
+        if (!ActorPath.TryParse(relayed.Server, out var server))
+        {
+            return;
+        }
+
+        var source = new AnswerSource(Sender, server, relayed.Link);
+        if (relayed.Message is Answers answers)
+        {
+            OnAnswers(answers, source);
+        }
+        else if (relayed.Message is StatusAnswer answer)
+        {
+            OnStatus(answer, source);
+        }
+    }
+
+    private void RecordContact(AnswerSource source, TimeSpan now)
+    {
+        // The checks for overdue calls find all other losses.
+        if (_contacts.RecordContact(source, now))
+        {
+            _calls.Abandon(call => call is { WaitsAtServer: true, Gateway: not null } && call.Server == source.Server.Address);
+        }
+    }
+
+    private void OnAnswers(Answers answers, AnswerSource source)
+    {
+        if (_contacts.IsOfCluster(answers.ClusterId, source.Server))
         {
             _lastAnswer = Now;
-            _contacts.RecordContact(Sender.Path.Address, _lastAnswer);
+            RecordContact(source, _lastAnswer);
             if (!Leader.AcceptHistory(answers.History))
             {
                 // Only a status says enough to choose between histories.
                 Probe();
             }
-            else if (answers.Server == Leader.Id)
+            else if (answers.Server == Leader.Id && IsDirectFromLeader(source))
             {
                 _lastFromLeader = new LeaderAnswer(Sender, answers.Server, answers.Term, _lastAnswer);
             }
@@ -230,19 +259,35 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         SendWaiting();
     }
 
-    private void OnStatus(StatusAnswer answer)
+    private void OnStatus(StatusAnswer answer, AnswerSource source)
     {
         var status = answer.Status;
         var now = Now;
-        _calls.OnStatus(answer);
-        if (!_contacts.IsOfCluster(status.ClusterId, Sender))
+        var isMisdirected = _contacts.IsMisdirected(status, source);
+        if (!isMisdirected)
         {
+            _calls.OnStatus(answer);
+        }
+
+        if (!_contacts.IsOfCluster(status.ClusterId, source.Server))
+        {
+            if (source.IsAliasOf(status))
+            {
+                // The name may be outdated, and only a new connection looks it up again.
+                Associations.Of(Context.System).Renew(source.Server.Address);
+            }
+
             _calls.OnOtherCluster(status.Server, []);
             return;
         }
 
-        _contacts.OnStatus(status, now);
-        _contacts.RecordContact(Sender.Path.Address, now);
+        _contacts.OnStatus(status, source, now);
+        if (isMisdirected)
+        {
+            return;
+        }
+
+        RecordContact(source, now);
         if (status.Role == RaftRole.Leader && status.Server == Leader.Id)
         {
             _lastAnswer = now;
@@ -260,7 +305,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         }
         else
         {
-            _contacts[Leader.Path].Tell(new GetStatus(), Self);
+            _contacts.Ask(Leader.Path, new GetStatus(), now);
         }
     }
 
@@ -282,7 +327,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         _calls.Expire(now);
         if (Leader.Path is { } leader && _calls.TakeShedReport() is { } report)
         {
-            _contacts[leader].Tell(report with { ClusterId = _contacts.ClusterId }, Self);
+            _contacts.TargetOf(leader, now).Tell(report with { ClusterId = _contacts.ClusterId }, Self);
         }
 
         if (_calls.Count == 0)
@@ -318,7 +363,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         {
             foreach (var check in overdue.Key is null ? [] : PendingCalls.ChecksOf(overdue))
             {
-                _contacts[overdue.Key!].Tell(check, Self);
+                _contacts.TargetOf(overdue.Key!, now).Tell(check, Self);
             }
         }
     }
@@ -326,7 +371,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private void OnConnectionEnded(Address node)
     {
         // Answers were lost with the connection. With a client's certificate, so is the address for the answers of waiting queries.
-        _calls.Abandon(call => (call.IsRepeatable || call.IsLate) && call.Server == node);
+        _calls.Abandon(call => (call.IsRepeatable || call.IsLate) && (call.Gateway ?? call.Server) == node);
+        _contacts.OnConnectionEnded(node);
         if (Leader.Path is not { } path || _contacts.AddressOf(path) != node)
         {
             return;
@@ -350,6 +396,9 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             _lastProbe = Now;
         }
     }
+
+    private bool IsDirectFromLeader(AnswerSource source) => source is { Link: null, Server.Address: var address }
+        && (address.HasLocalScope || (Leader.Path is { } path && _contacts.AddressOf(path) == address));
 
     private void ScheduleCheck() => Timers.StartSingleTimer(nameof(CheckDeadlines), new CheckDeadlines(), ProbeInterval);
 

@@ -20,10 +20,15 @@ internal sealed class Contacts : IServerView
     private readonly string _serverPath;
     private readonly TimeSpan _reconnectAfter;
     private readonly Associations _associations;
+    private readonly DialResults _dials;
+    private readonly Routes _routes;
+    private readonly Address _ownAddress;
+    private readonly bool _hasGivenGateway;
     private readonly Dictionary<string, Contact> _byPath = [];
 
     private TimeSpan? _memberAnsweredAt;
     private int _nextToRead;
+    private bool _isOnMember;
 
     public Contacts(
         IActorContext context, IEnumerable<string> contactPaths, IServerNodes? nodes, RaftClientSettings settings, KnownLeader leader)
@@ -36,6 +41,10 @@ internal sealed class Contacts : IServerView
         Leader = leader;
         _associations = Associations.Of(context.System);
         _associations.LiftsBans |= settings.LiftQuarantine;
+        _dials = DialResults.Of(context.System);
+        _routes = new Routes(settings.Gateway);
+        _hasGivenGateway = settings.Gateway is not null;
+        _ownAddress = ((ExtendedActorSystem)context.System).Provider.DefaultAddress;
         foreach (var path in contactPaths)
         {
             Add(path).IsGiven = true;
@@ -52,7 +61,33 @@ internal sealed class Contacts : IServerView
 
     public string? WhyNobody => _byPath.Count == 0 ? _nodes?.WhyNone : null;
 
-    public ICanTell this[string path] => Add(path).Target;
+    /// <summary>Whether it is still unknown if a server can be reached directly. A request that is sent to it now could be lost.</summary>
+    public bool IsUntried(string path) => Add(path) is { HeardAt: null } contact && MayBeRelayed(contact);
+
+    /// <summary>Chooses the way for a message that is sent to a server now.</summary>
+    public ServerTarget TargetOf(string path, TimeSpan now)
+    {
+        var contact = Add(path);
+        return MayBeRelayed(contact) && _routes.GatewayTo(contact.Address, now) is { } gateway
+            ? new ServerTarget(Relay.At(gateway, _context.System), gateway, path)
+            : new ServerTarget(contact.Target);
+    }
+
+    /// <summary>Sends a request that is safe to repeat. Returns whether it has tried the server's own address.</summary>
+    public bool Ask(string path, ServerRequest request, TimeSpan now)
+    {
+        var recipient = TargetOf(path, now);
+        recipient.Tell(request, _context.Self);
+        if (recipient.Gateway is not null && _routes.IsWorthDialing(AddressOf(path), now))
+        {
+            Add(path).Target.Tell(request is GetStatus ? request : new GetStatus(), _context.Self);
+            return true;
+        }
+
+        return recipient.Gateway is null;
+    }
+
+    public void OnConnectionEnded(Address address) => _routes.OnConnectionEnded(address);
 
     public Address AddressOf(string path) => Add(path).Address;
 
@@ -73,7 +108,7 @@ internal sealed class Contacts : IServerView
             contact.IsGiven = found.Contains(path);
             if (!contact.IsGiven && !contact.IsMember)
             {
-                _byPath.Remove(path);
+                Remove(path);
             }
         }
 
@@ -96,12 +131,11 @@ internal sealed class Contacts : IServerView
         foreach (var contact in asked)
         {
             contact.AskedAt = now;
-            if (contact.IsMember || _memberAnsweredAt is null)
+            var isDirect = Ask(contact.Path, new GetStatus { IsUnheard = contact.Watch.IsUnheard }, now);
+            if (isDirect && (contact.IsMember || contact.HeardAt is not null || _memberAnsweredAt is null))
             {
                 _associations.NoteRequest(contact.Watch, contact.Address, now);
             }
-
-            contact.Target.Tell(new GetStatus { IsUnheard = contact.Watch.IsUnheard }, _context.Self);
         }
     }
 
@@ -112,7 +146,7 @@ internal sealed class Contacts : IServerView
     public void LiftBan(string path) => _associations.LiftBan(Add(path).Address);
 
     /// <summary>Whether a server belongs to the client's cluster. If no cluster id is configured, the first answer sets it.</summary>
-    public bool IsOfCluster(string clusterId, IActorRef server)
+    public bool IsOfCluster(string clusterId, ActorPath server)
     {
         if (ClusterId.Length == 0)
         {
@@ -125,7 +159,7 @@ internal sealed class Contacts : IServerView
             return true;
         }
 
-        var from = server.Path.ToStringWithAddress(((ExtendedActorSystem)_context.System).Provider.DefaultAddress);
+        var from = server.ToStringWithAddress(_ownAddress);
         foreach (var (path, contact) in _byPath.Where(
             pair => from == pair.Key || from.StartsWith($"{pair.Key}/", StringComparison.Ordinal)))
         {
@@ -145,19 +179,31 @@ internal sealed class Contacts : IServerView
         return !isForeign;
     }
 
-    public void RecordContact(Address address, TimeSpan now)
+    /// <summary>Records an answer, and returns whether earlier ones may have been lost between its server and a gateway.</summary>
+    public bool RecordContact(AnswerSource source, TimeSpan now)
     {
+        foreach (var contact in _byPath.Values.Where(contact => contact.Address == source.Server.Address))
+        {
+            contact.HeardAt = now;
+        }
+
+        var address = source.Sender.Path.Address;
         foreach (var contact in _byPath.Values.Where(contact => contact.Address == address))
         {
             contact.Watch.RecordContact();
             _associations.NoteAnswer(address);
-            contact.HeardAt = now;
             if (contact.IsMember)
             {
                 _memberAnsweredAt = now;
             }
         }
+
+        return _routes.OnAnswer(source.Server.Address, source.Link);
     }
+
+    /// <summary>Whether a member's address has led to another node, as an outdated name does.</summary>
+    public bool IsMisdirected(RaftStatus status, AnswerSource source) =>
+        source.IsAliasOf(status) && _byPath.Values.Any(contact => contact.IsMember && contact.Address == source.Server.Address);
 
     /// <summary>Picks the server for a local read, preferring responsive ones. Each retry moves to the next server.</summary>
     public string PathToRead(int tries)
@@ -181,7 +227,7 @@ internal sealed class Contacts : IServerView
         }
     }
 
-    public void OnStatus(RaftStatus status, TimeSpan now)
+    public void OnStatus(RaftStatus status, AnswerSource source, TimeSpan now)
     {
         Leader.Observe(status, now);
 
@@ -200,9 +246,21 @@ internal sealed class Contacts : IServerView
         }
 
         var sender = members.Find(member => member.Id == status.Server);
-        if (sender is not null && _byPath.TryGetValue(sender.ContactPath, out var contact))
+        var dialed = _byPath.Values.FirstOrDefault(contact => contact.Address == source.Server.Address);
+        if (sender is not null)
         {
-            contact.AskedAt = null;
+            _byPath.GetValueOrDefault(sender.ContactPath)?.AskedAt = null;
+        }
+
+        if (sender is not null && source.IsAliasOf(status) && dialed is { IsMember: false })
+        {
+            dialed.AskedAt = null;
+        }
+
+        if (dialed is not null && source.Link is null && Leader.AcceptHistory(status.History)
+            && Address.TryParse(status.Address, out var node))
+        {
+            _routes.OnReached(dialed.Address, node);
         }
 
         Leader.LastAnswer = status.Server;
@@ -228,6 +286,7 @@ internal sealed class Contacts : IServerView
         var unresponsive = Leader.UnresponsiveMembers.Select(member => member.Value);
         return new RequestFacts(Leader.LastAnswer, Leader.Term, Leader.Id, [.. unanswered, .. unresponsive], now - askedAt)
         {
+            ConnectionFailures = [.. _byPath.Values.SelectMany(contact => ConnectionFailuresOf(contact, now))],
             OfOtherClusters =
             [
                 .. from pair in _byPath
@@ -237,16 +296,38 @@ internal sealed class Contacts : IServerView
         };
     }
 
+    private IReadOnlyList<string> ConnectionFailuresOf(Contact contact, TimeSpan now)
+    {
+        // Akka's own transport does not show the handshake, which says where an address leads.
+        var address = contact.Address;
+        if (!_dials.IsFedByTransport && Leader.LastAnswer is null && contact is { HeardAt: null, OtherCluster: null }
+            && _associations.IsEstablished(address))
+        {
+            return [$"{address} is connected, but silent. At another address than its own, a node needs {DialResults.OwnTransport}"];
+        }
+
+        return _routes.IsRelayed(address, now) ? [] : _dials.Explain([address], isClient: true);
+    }
+
+    /// <summary>A client on a member's node needs no gateway, because members reach each other.</summary>
+    private bool MayBeRelayed(Contact contact) => (contact.IsMember || _hasGivenGateway) && contact.Address.HasGlobalScope && !_isOnMember;
+
+    private void Remove(string path)
+    {
+        _byPath.Remove(path, out var contact);
+        _routes.Forget(contact!.Address);
+    }
+
     private void ForgetFormerMembers(IReadOnlyList<RaftMember> members)
     {
         foreach (var (path, contact) in _byPath)
         {
             contact.IsMember = members.Any(member => member.ContactPath == path);
             var isAlias = !contact.IsMember
-                && members.Any(member => NodeAddress.IsAlias(contact.Address, ActorPath.Parse(member.ContactPath).Address));
+                && members.Any(member => NodeAddress.IsAlias(contact.Address, member.Node));
             if (isAlias || (!contact.IsMember && !contact.IsGiven))
             {
-                _byPath.Remove(path);
+                Remove(path);
             }
         }
     }
@@ -255,7 +336,9 @@ internal sealed class Contacts : IServerView
     {
         if (!_byPath.TryGetValue(path, out var contact))
         {
-            contact = new Contact(_context.ActorSelection(path), ActorPath.Parse(path).Address, new ContactGapWatch(_reconnectAfter));
+            var address = ActorPath.Parse(path).Address;
+            _isOnMember |= address == _ownAddress;
+            contact = new Contact(path, _context.ActorSelection(path), address, new ContactGapWatch(_reconnectAfter));
             _byPath.Add(path, contact);
             _context.System.EventStream.Publish(new ServerExpected(contact.Address));
         }
@@ -264,7 +347,7 @@ internal sealed class Contacts : IServerView
     }
 
     /// <summary>A known server. <c>Target</c> is a selection, because a reference would keep pointing to a stopped actor.</summary>
-    private sealed record Contact(ActorSelection Target, Address Address, ContactGapWatch Watch)
+    private sealed record Contact(string Path, ActorSelection Target, Address Address, ContactGapWatch Watch)
     {
         public bool IsMember { get; set; }
 
@@ -277,4 +360,17 @@ internal sealed class Contacts : IServerView
 
         public string? OtherCluster { get; set; }
     }
+}
+
+/// <summary>Where a client sends a server's messages: to that server, or to the relay of a gateway, with the server's path.</summary>
+internal readonly record struct ServerTarget(ICanTell Target, Address? Gateway = null, string? Server = null)
+{
+    public void Tell(IRaftWireMessage message, IActorRef sender) =>
+        Target.Tell(Server is null ? message : new Relayed(Server, message), sender);
+}
+
+/// <summary>Where an answer comes from. <c>Link</c> is that of a <see cref="Relayed"/> answer, and null for a direct one.</summary>
+internal readonly record struct AnswerSource(IActorRef Sender, ActorPath Server, long? Link = null)
+{
+    public bool IsAliasOf(RaftStatus status) => Server.Address.HasGlobalScope && $"{Server.Address}" != status.Address;
 }

@@ -42,6 +42,7 @@ internal sealed class Associations : IExtension
 
     private readonly IRemoteActorRefProvider? _provider;
     private readonly Endpoints _endpoints;
+    private readonly DialResults _dials;
     private readonly TimeSpan _handshakeTimeout;
     private readonly ConcurrentDictionary<Address, Connection> _connections = new();
     private readonly ConcurrentDictionary<Address, TimeSpan> _suspectedAt = new();
@@ -60,6 +61,7 @@ internal sealed class Associations : IExtension
         _system = system;
         _provider = system.Provider as IRemoteActorRefProvider;
         _endpoints = new Endpoints(system);
+        _dials = DialResults.Of(system);
         if (_provider is not null)
         {
             _handshakeTimeout = new AkkaProtocolSettings(_provider.RemoteSettings.Config).HandshakeTimeout;
@@ -88,6 +90,9 @@ internal sealed class Associations : IExtension
     }
 
     public bool IsEstablished(Address node) => _established.ContainsKey(node);
+
+    /// <summary>Returns a number that changes with each new connection to a node.</summary>
+    public long LinkTo(Address node) => _associatedAt.GetValueOrDefault(node).Ticks;
 
     public bool HasAliasOf(Address node) => _established.Keys.Any(other => NodeAddress.IsAlias(node, other));
 
@@ -182,7 +187,7 @@ internal sealed class Associations : IExtension
     }
 
     private bool MayBeRenewed(Address node) =>
-        _provider is not null && node.HasGlobalScope && !_provider.HasAddress(node) && !ClientAddress.IsClients(node);
+        _provider is not null && node.HasGlobalScope && !_provider.HasAddress(node) && !ClientAddress.IsAssigned(node);
 
     private Connection? ConnectionTo(Address node)
     {
@@ -233,7 +238,7 @@ internal sealed class Associations : IExtension
     {
         switch (message)
         {
-            case AssociationEvent ofClient when ClientAddress.IsClients(ofClient.RemoteAddress):
+            case AssociationEvent ofClient when ClientAddress.IsAssigned(ofClient.RemoteAddress):
                 // Such an address has only one connection, so there is nothing to repair. Clients must not crowd members out.
                 break;
             case AssociatedEvent made:
@@ -245,6 +250,7 @@ internal sealed class Associations : IExtension
                 _endedHereAt.TryRemove(made.RemoteAddress, out _);
                 Remember(_associatedAt, made.RemoteAddress, Now);
                 _established[made.RemoteAddress] = true;
+                _dials.OnAssociated(made.RemoteAddress);
                 break;
             case ActorIdentity { Subject.Path.Address: { } node }:
                 // Require a subject, because Akka answers an undeliverable Identify with an empty ActorIdentity.
@@ -270,6 +276,11 @@ internal sealed class Associations : IExtension
 
                 // A failed connection attempt does not mean that a process died: it may never have started.
                 var wasConnected = _established.TryRemove(ended.RemoteAddress, out _) || ended is DisassociatedEvent;
+                if (!wasConnected && !_dials.IsFedByTransport && ended is AssociationErrorEvent failed)
+                {
+                    _dials.OnFailed(failed.RemoteAddress, DialResults.Describe(failed.Cause));
+                }
+
                 if (wasConnected && !_endedHereAt.ContainsKey(ended.RemoteAddress))
                 {
                     _system.EventStream.Publish(new ConnectionEnded(ended.RemoteAddress));
@@ -311,7 +322,7 @@ internal sealed class Associations : IExtension
             Context.System.EventStream.Subscribe(Self, typeof(QuarantinedEvent));
 
             // The events of the links that exist already have been missed.
-            foreach (var node in associations._endpoints.Nodes.Where(each => !ClientAddress.IsClients(each)))
+            foreach (var node in associations._endpoints.Nodes.Where(each => !ClientAddress.IsAssigned(each)))
             {
                 associations.Suspect(node);
             }

@@ -17,7 +17,7 @@ namespace AkkaRaft.Remoting;
 /// <para>The transport asks <see cref="Judge"/> before Akka reads a message. That lets only requests through, and only to servers and
 /// regions. These then ask <see cref="WhyDenied"/> for each request, so that the client gets an answer.</para>
 /// </summary>
-internal sealed class ClientRights(AccessLog log, ClientPayloads payloads)
+internal sealed class ClientRights(ActorSystem system, AccessLog log, ClientPayloads payloads)
 {
     public const string Denied =
         "a client's certificate can only propose, query, subscribe and ask for the status. Use a certificate from the members' CA";
@@ -33,10 +33,10 @@ internal sealed class ClientRights(AccessLog log, ClientPayloads payloads)
     public const string IdQueryManifest = "iq";
 
     // The ids and manifests of serializers of Akka.NET.
-    private const int MiscSerializerId = 16;
+    public const int MiscSerializerId = 16;
     private const int PrimitiveSerializerId = 17;
     private const string IdentifyManifest = "ID";
-    private const string IdentityManifest = "AID";
+    public const string IdentityManifest = "AID";
     private const string HeartbeatManifest = "RWHB";
 
     private static readonly ConditionalWeakTable<ActorSystem, ClientRights> BySystem = [];
@@ -56,30 +56,48 @@ internal sealed class ClientRights(AccessLog log, ClientPayloads payloads)
     }
 
     public static ClientRights Of(ActorSystem system) =>
-        BySystem.GetValue(system, _ => new ClientRights(AccessLog.OfRemoting(system), new ClientPayloads(system)));
+        BySystem.GetValue(system, _ => new ClientRights(system, AccessLog.OfRemoting(system), new ClientPayloads(system)));
 
     /// <summary>Whether a step of a selection is the only wildcard that a client may use. It finds a host's regions.</summary>
     public static bool IsAllowedPattern(AkkaProto.Step step) =>
         step.Kind == AkkaProto.StepKind.Pattern && step.Text == RegionRequest.ActorNameOf("*");
 
-    /// <summary>Lets clients reach a server or a region.</summary>
-    public void Open(IActorRef actor) => _actors[actor.Path.Name] = true;
+    /// <summary>Whether only a member or a proxy sends such a message. Both must know which node they have reached.</summary>
+    public static bool NeedsOwnAddress(AkkaProto.Serialized message) => (message.SerializerId, message.Manifest)
+        is (RaftMessageSerializer.Id, RaftMessageSerializer.PeerManifest) or (JournalRecord.RegionSerializerId, RegionLinkManifest);
+
+    /// <summary>Lets clients reach a server or a region, also through the relay.</summary>
+    public void Open(IActorRef actor)
+    {
+        _actors[actor.Path.Name] = true;
+        Relay.Of(system);
+    }
+
+    public bool IsOpen(IReadOnlyList<string> path) => path is ["user", var name, ..] && IsEntrance(path) && _actors.ContainsKey(name);
 
     /// <summary>Judges a message that has not been deserialized, by its kind and by the elements of its recipient's path.</summary>
     /// <exception cref="InvalidProtocolBufferException">The message is malformed.</exception>
-    public Delivery Judge(IReadOnlyList<string> path, AkkaProto.Serialized message)
+    public Delivery Judge(IReadOnlyList<string> path, AkkaProto.Serialized message, bool isOperator)
     {
         switch (path, message.SerializerId, message.Manifest)
         {
-            // A client checks its link with these two.
-            case (["system", "remote-watcher"], MiscSerializerId, HeartbeatManifest):
+            // A client checks its link with these two. A member's watch must fail if the name of its node leads here.
+            case (["system", "remote-watcher"], MiscSerializerId, HeartbeatManifest) when !isOperator:
             case (["user"], _, _) when IsIdentify(message):
                 return Delivery.Deliver;
+            // The relay passes on only requests, and with their client's role.
+            case (["system", Relay.ActorName], RaftMessageSerializer.Id, RaftMessageSerializer.RelayedManifest):
+                return Delivery.Deliver;
+
             case (["user", var name], RaftMessageSerializer.Id, RaftMessageSerializer.ListManifest)
                 when name == RegionRequest.ActorNameOf("*"):
                 return Delivery.Deliver;
             case (["user", var name, ..], _, _) when IsEntrance(path) && (IsRequest(message) || IsIdentify(message)):
                 return DeliveryTo(name);
+            case (["user", var name], RaftMessageSerializer.Id, var manifest)
+                when isOperator && RaftMessageSerializer.DownloadManifests.Contains(manifest):
+                return DeliveryTo(name);
+
             case (["user", var name], MiscSerializerId, IdentityManifest) when IsAnswerToProbe(message):
                 return DeliveryTo(name);
 

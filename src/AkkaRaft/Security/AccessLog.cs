@@ -28,7 +28,7 @@ internal sealed class AccessLog
     private readonly BoundedLog _log;
     private readonly Dictionary<string, TimeSpan> _lastPolls = [];
 
-    /// <summary>For the <see cref="ClientAddress"/> of each open connection: its IP address and its certificate, in words.</summary>
+    /// <summary>For the sender of each accepted connection: its IP address and its certificate, in words.</summary>
     private readonly ConcurrentDictionary<Address, string> _clients = new();
 
     public AccessLog(ActorSystem system, string listener)
@@ -54,18 +54,21 @@ internal sealed class AccessLog
     public static string CallerOf(string address, string? user = null) =>
         user is null ? $"a caller at {address}" : $"the user '{user}' at {address}";
 
-    /// <summary>
-    /// Describes the sender of a message: a client by its connection, and a member by the address that the message names.
-    /// </summary>
-    public string CallerOf(IActorRef sender, string? user = null)
+    public string CallerOf(IActorRef sender, string? user = null) => CallerOf(NameOf(sender), user);
+
+    /// <summary>Describes a sender by its connection if our transport has accepted that, and otherwise by its claimed address.</summary>
+    public string NameOf(IActorRef sender) => sender switch
     {
-        var address = sender.Path.Address;
-        return CallerOf(address.HasGlobalScope ? _clients.GetValueOrDefault(address) ?? $"{address}" : "this process", user);
+        RelayedCaller relayed => relayed.Name,
+        { Path.Address: { HasGlobalScope: true } address } => _clients.GetValueOrDefault(address) ?? $"{address}",
+        _ => "this process",
+    };
+
+    public void Introduce(Address sender, string name, Task until)
+    {
+        _clients[sender] = name;
+        until.ContinueWith(_ => _clients.TryRemove(KeyValuePair.Create(sender, name)), TaskScheduler.Default);
     }
-
-    public void Introduce(Address client, string caller) => _clients[client] = caller;
-
-    public void Forget(Address client) => _clients.TryRemove(client, out _);
 
     /// <summary>Counts a refusal that the caller logs itself.</summary>
     public void Count(RefusalKind kind) => RaftMetrics.Refusals.Add(1, Listener, ReasonOf(kind));

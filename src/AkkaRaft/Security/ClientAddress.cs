@@ -3,18 +3,25 @@ using Akka.Actor;
 namespace AkkaRaft.Security;
 
 /// <summary>
-/// The address that the transport gives a connection with a client's certificate, in place of the one that the client claims. So a sender's
-/// address shows its role, and a client cannot take the address of a member or of another client.
+/// The address that the transport gives a client's connection, in place of the one that the client claims. So a sender's address shows its
+/// role, and a client cannot take the address of a member or of another client.
 /// </summary>
 internal static class ClientAddress
 {
     /// <summary>No machine has a name that ends with <c>.invalid</c> (RFC 6761), so no member has this one.</summary>
     public const string Host = "client.invalid";
 
-    /// <summary>Returns the address of a process's nth connection with a client. Akka.Remote needs a port, but never dials it.</summary>
-    public static Address Of(long number) => new("akka.ssl.tcp", $"client-{number}", Host, port: 1);
+    /// <summary>Marks a caller that has a member's rights, but has come through a forwarded port.</summary>
+    private const string Operator = "operator";
 
-    public static bool IsClients(Address address) => address.Host == Host;
+    /// <summary>Returns an address that no other connection has, on any node. Akka.Remote needs a port, but never dials it.</summary>
+    public static Address New(string protocol, bool hasClientRole) =>
+        new(protocol, $"{(hasClientRole ? "client" : Operator)}-{Random.Shared.NextInt64():x}", Host, port: 1);
 
-    public static bool IsClient(IActorRef? sender) => sender is not null && IsClients(sender.Path.Address);
+    /// <summary>Whether the transport has assigned this address. Only the node with that connection can reach it.</summary>
+    public static bool IsAssigned(Address address) => address.Host == Host;
+
+    /// <summary>Whether a sender has only the rights of a client's certificate.</summary>
+    public static bool IsClient(IActorRef? sender) =>
+        sender?.Path.Address is { } address && IsAssigned(address) && !address.System.StartsWith(Operator, StringComparison.Ordinal);
 }

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Event;
@@ -98,7 +99,8 @@ internal sealed class Exposure(ActorSystem system)
         var reader = SettingsReader.WithDefaults(system.Settings.Config);
         var bound = reader.Config.GetString(RemotePort.HostKey) is { Length: > 0 } host ? host : "0.0.0.0";
         var port = reader.Config.GetInt($"{AkkaChecks.Tcp}.port") is > 0 and var configured ? configured : Address.Port;
-        var listener = new Listener("Akka.Remote", $"{bound}:{port}", HasClientRole ? Listener.ByRole : Listener.AllMembers);
+        var endpoints = string.Join(" and ", BoundAddresses.Of(system).Select(address => new IPEndPoint(address, port!.Value)));
+        var listener = new Listener("Akka.Remote", endpoints, HasClientRole ? Listener.ByRole : Listener.AllMembers);
         if ((RemotePort.WhyOpen(reader.Config) ?? WhySetupIsOpen()) is not { } opening)
         {
             return listener;

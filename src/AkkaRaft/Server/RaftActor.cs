@@ -88,7 +88,8 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _stateMachine = new StateMachineDriver(machine, settings, _server, directory, stateMachines, _reports, _requests);
         _snapshots = new SnapshotCoordinator(Context, host, _server, _peers, machine);
         _problems = new ProblemMonitor(host, _server, directory, _peers.FrameSizes, _stateMachine, availability, Context.System);
-        _status = new StatusReporter(host, _server, _journal, _disk, _peers, _stateMachine, _snapshots, _problems, lastFailure?.Why);
+        _status = new StatusReporter(
+            Context.System, host, _server, _journal, _disk, _peers, _stateMachine, _snapshots, _problems, lastFailure?.Why);
         _logReader = new LogReader(settings, _server, stateMachines);
         host.Hooks.Status?.Server = () => _server.IsOpen ? _status.Current() : null;
 

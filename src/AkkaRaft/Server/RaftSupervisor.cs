@@ -527,8 +527,14 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         _availability.Refuse($"{_settings.ServerId} is down: {why}");
     }
 
-    private RaftStatus StatusWhileDown(string why) =>
-        new() { ClusterId = _settings.ClusterId, Server = _settings.ServerId, Members = _settings.Members, Down = why };
+    private RaftStatus StatusWhileDown(string why) => new()
+    {
+        ClusterId = _settings.ClusterId,
+        Server = _settings.ServerId,
+        Address = $"{((ExtendedActorSystem)Context.System).Provider.DefaultAddress}",
+        Members = _settings.Members,
+        Down = why,
+    };
 
     private void Reject(ClientMessage message)
     {

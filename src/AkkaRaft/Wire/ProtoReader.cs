@@ -82,6 +82,19 @@ internal static partial class ProtoReader
         };
     }
 
+    public static Relayed Read(Proto.Relayed relayed)
+    {
+        IRaftWireMessage message = relayed switch
+        {
+            { Requests: { } requests } => Read(requests),
+            { ServerRequest: { } request } when Read(request) is ServerRequest read => read,
+            { Answers: { } answers } => Read(answers),
+            { Status: { } status } => Read(status),
+            _ => throw new ArgumentException("it has neither a request nor an answer"),
+        };
+        return new Relayed(relayed.Server, message) { Caller = relayed.Caller, CallerName = relayed.CallerName, Link = relayed.Link };
+    }
+
     public static Raft.StatusReply ReadStatusReply(Proto.Status status) => new(Read(status)) { CorrelationId = status.CorrelationId };
 
     public static Answers Read(Proto.Answers answers) =>

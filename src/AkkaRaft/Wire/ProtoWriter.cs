@@ -43,6 +43,23 @@ internal static partial class ProtoWriter
     public static Proto.StateReport Write(ReportMessage message) =>
         Write(message.Report, message.Route, message.Digests, message.Token.Reveal());
 
+    public static Proto.Relayed Write(Relayed relayed)
+    {
+        Proto.Relayed written = relayed.Message switch
+        {
+            ClientMessage requests => new() { Requests = Write(requests) },
+            ServerRequest request => new() { ServerRequest = Write(request) },
+            Answers answers => new() { Answers = Write(answers) },
+            StatusAnswer status => new() { Status = Write(status) },
+            var other => throw new SerializationException($"{other.GetType()} cannot be relayed."),
+        };
+        written.Server = relayed.Server;
+        written.Caller = relayed.Caller;
+        written.CallerName = relayed.CallerName;
+        written.Link = relayed.Link;
+        return written;
+    }
+
     public static Proto.Status Write(Raft.StatusReply reply)
     {
         var status = Write(reply.Status);

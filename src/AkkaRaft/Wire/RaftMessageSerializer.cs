@@ -20,6 +20,8 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
     internal const string ClientMessageManifest = "c";
 
     internal const string ServerRequestManifest = "s";
+    internal const string RelayedManifest = "y";
+    internal const string PeerManifest = "p";
 
     private const string EntriesManifest = "je";
 
@@ -27,13 +29,17 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
     internal static readonly IReadOnlySet<string> RequestManifests =
         new HashSet<string> { ClientMessageManifest, ServerRequestManifest, "u", "um", "g", "bt", ListManifest };
 
+    /// <summary>The manifests with which an operator downloads a region's backup.</summary>
+    internal static readonly IReadOnlySet<string> DownloadManifests = new HashSet<string> { "br", "bd" };
+
     private static readonly Format[] InternalFormats =
     [
-        Plain<PeerMessage, Proto.PeerMessage>("p", ProtoWriter.Write, ProtoReader.Read),
+        Plain<PeerMessage, Proto.PeerMessage>(PeerManifest, ProtoWriter.Write, ProtoReader.Read),
         Plain<ClientMessage, Proto.ClientMessage>(ClientMessageManifest, ProtoWriter.Write, ProtoReader.Read),
         Plain<Answers, Proto.Answers>("a", ProtoWriter.Write, ProtoReader.Read),
         Plain<ServerRequest, Proto.ClientRequest>(ServerRequestManifest, ProtoWriter.Write, ProtoReader.Read),
         Plain<StatusAnswer, Proto.StatusAnswer>("sa", ProtoWriter.Write, ProtoReader.Read),
+        Plain<Relayed, Proto.Relayed>(RelayedManifest, ProtoWriter.Write, ProtoReader.Read),
         Plain<ReportMessage, Proto.StateReport>("r", ProtoWriter.Write, ProtoReader.Read),
         Plain<ListStateMachines, Proto.ListStateMachines>(ListManifest, _ => new(), _ => new ListStateMachines()),
         Plain<StateMachineList, Proto.StateMachineList>("la", ProtoWriter.Write, ProtoReader.Read),

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
+using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.EndToEnd.Safeguards;
 using AkkaRaft.Etcd.Transport;
@@ -8,6 +9,7 @@ using AkkaRaft.Messages;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Server.Requests;
 using AkkaRaft.Testing;
+using AkkaRaft.Testing.Network;
 
 namespace AkkaRaft.EndToEnd.Access;
 
@@ -55,17 +57,43 @@ public sealed class AccessTableTests
             var attempts = TryAkkaAsync(nodes, caller, Role.Client, web.Token)
                 .Concat(TryAkkaAsync(nodes, caller, Role.Member, web.Token))
                 .Concat(TryWebAsync(nodes, web));
-            await foreach (var (what, weakest, gotIn) in attempts)
-            {
-                var needed = (kind, weakest) is (NodeKind.Region, Caller.User or Caller.Root) ? Caller.Certified : weakest;
-                wrong.AddRange(gotIn == caller >= needed ? [] : [$"{caller} {(gotIn ? "got" : "did not get")} in with {what}"]);
-            }
+            wrong.AddRange(await SurprisesIn(attempts, kind, caller).ToListAsync());
         }
 
         Assert.True(wrong.Count == 0, string.Join('\n', wrong));
         Assert.DoesNotContain(nodes.Log, line => secrets.Any(line.Contains));
         AssertAnnounced(nodes);
         await AssertRecordedAsync(nodes);
+    }
+
+    [Theory]
+    [Trait("Lane", "nightly-network")]
+    [InlineData(NodeKind.Program)]
+    [InlineData(NodeKind.Host)]
+    [InlineData(NodeKind.Region)]
+    public async Task A_caller_behind_a_forwarded_port_to_a_follower_has_the_same_rights(NodeKind kind)
+    {
+        await using var nodes = new ClosedNodes(kind) { Count = 3 };
+        await nodes.StartAsync();
+        using var port = new ForwardedPort(nodes.AkkaPorts[0]);
+        using var root = new WebCaller(nodes, Caller.Root);
+        await root.LoginAsync();
+        await using var direct = new AkkaCaller(nodes);
+        await direct.ConnectAsync(root.Token);
+        if (await direct.Client.StatusAsync(direct.Contact) is { Role: RaftRole.Leader })
+        {
+            await direct.Client.TransferLeadershipAsync();
+        }
+
+        foreach (var caller in (Caller[])[Caller.Certified, Caller.User, Caller.Root])
+        {
+            using var web = new WebCaller(nodes, caller);
+            await web.LoginAsync();
+            var attempts = TryAkkaAsync(nodes, caller, Role.Client, web.Token, port.Port)
+                .Concat(TryAkkaAsync(nodes, caller, Role.Member, web.Token, port.Port));
+            var wrong = await SurprisesIn(attempts, kind, caller).ToListAsync();
+            Assert.True(wrong.Count == 0, string.Join('\n', wrong));
+        }
     }
 
     [Theory]
@@ -116,7 +144,13 @@ public sealed class AccessTableTests
         }
     }
 
-    private static async IAsyncEnumerable<Attempt> TryAkkaAsync(ClosedNodes nodes, Caller caller, Role role, string token)
+    private static IAsyncEnumerable<string> SurprisesIn(IAsyncEnumerable<Attempt> attempts, NodeKind kind, Caller caller) =>
+        from attempt in attempts
+        let needed = (kind, attempt.Weakest) is (NodeKind.Region, Caller.User or Caller.Root) ? Caller.Certified : attempt.Weakest
+        where attempt.GotIn != caller >= needed
+        select $"{caller} {(attempt.GotIn ? "got" : "did not get")} in with {attempt.What}";
+
+    private static async IAsyncEnumerable<Attempt> TryAkkaAsync(ClosedNodes nodes, Caller caller, Role role, string token, int? port = null)
     {
         if (caller == Caller.Stranger)
         {
@@ -128,7 +162,7 @@ public sealed class AccessTableTests
             yield break;
         }
 
-        await using var akka = new AkkaCaller(nodes, role == Role.Client ? TestTls.App : "client");
+        await using var akka = new AkkaCaller(nodes, role == Role.Client ? TestTls.App : "client", port);
         await akka.ConnectAsync(token);
         foreach (var (action, weakest, needed) in AccessTable.Actions)
         {
@@ -172,10 +206,10 @@ public sealed class AccessTableTests
     private static async Task AssertRecordedAsync(ClosedNodes nodes)
     {
         string[] expected = nodes.Kind == NodeKind.Region
-            ? [@"akka port admitted a backup for .* from a caller at akka\.ssl\.tcp://"]
+            ? [@"akka port admitted a backup for .* from a caller at 127\.0\.0\.1:\d+ with the certificate CN=client"]
             :
             [
-                @"akka port refused a session from a caller at akka\.ssl\.tcp://.*: user name is empty",
+                @"akka port refused a session from a caller at 127\.0\.0\.1:\d+ with the certificate CN=client: user name is empty",
                 "akka port refused a backup from the user 'user' at .*: permission denied",
                 "akka port admitted a backup for .* from the user 'root'",
                 "etcd port refused KV/Put from a caller at 127.0.0.1 with the certificate CN=client: user name is empty",

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.EndToEnd.Hosts;
@@ -25,15 +26,19 @@ internal sealed class AkkaCaller : IAsyncDisposable
     public const string SelectOwnActor = "an actor of the application";
 
     private readonly ClosedNodes _nodes;
+    private readonly Gateway _gateway;
     private readonly ClusterConnection _first;
     private ClusterConnection _servers;
     private string _contact;
     private KeyValueLogin? _login;
 
-    public AkkaCaller(ClosedNodes nodes, string certificate = "client")
+    /// <summary>Connects to the first node, or to a port that is forwarded to it.</summary>
+    public AkkaCaller(ClosedNodes nodes, string certificate = "client", int? forwardedPort = null)
     {
+        var node = Address.Parse(nodes.Address);
+        _gateway = new Gateway(node.WithPort(forwardedPort ?? node.Port), node);
         _nodes = nodes;
-        _contact = $"{nodes.Address}/user/raft";
+        _contact = $"{_gateway.Dialed}/user/raft";
         _first = ClusterConnection.Start([_contact], Eventually.Patience, nodes.Tls.Identity(certificate));
         _servers = _first;
     }
@@ -49,7 +54,7 @@ internal sealed class AkkaCaller : IAsyncDisposable
     {
         if (IsRegion)
         {
-            var region = Client.System.ActorSelection($"{_nodes.Address}/user/{RegionRequest.ActorNameOf(ClosedNodes.Region)}");
+            var region = Client.System.ActorSelection($"{_gateway.Dialed}/user/{RegionRequest.ActorNameOf(ClosedNodes.Region)}");
             var replicas = await Eventually.GetAsync("the group's replicas", async () =>
             {
                 var asked = region.Ask<RegionAnswer>(new RegionRequest { Group = 0 }, TimeSpan.FromSeconds(3));
@@ -57,7 +62,7 @@ internal sealed class AkkaCaller : IAsyncDisposable
                 return asked is { IsCompletedSuccessfully: true, Result.Replicas: { Count: 3 } all } ? all : null;
             });
             _contact = replicas.Single(replica => replica.StartsWith($"{_nodes.Address}/"));
-            _servers = _first.To(replicas);
+            _servers = _first.To(replicas, _gateway);
         }
 
         Client.Token = token;
@@ -130,7 +135,8 @@ internal sealed class AkkaCaller : IAsyncDisposable
                 return true;
             case AskForTransfer:
                 var transfer = new AskMessage("", new TransferRequest(new ServerId("unknown")) { Token = Client.Token }, Refusal: null);
-                var reply = await Client.System.ActorSelection(_contact).Ask<Raft.Rejected>(transfer, Eventually.Patience);
+                var server = Client.System.ActorSelection(_gateway.Dialed + ActorPath.Parse(_contact).ToStringWithoutAddress());
+                var reply = await server.Ask<Raft.Rejected>(transfer, Eventually.Patience);
                 return !IsDenial(reply.Message);
             case Backup:
                 await Client.BackupAsync(Stream.Null, _contact);
@@ -148,5 +154,5 @@ internal sealed class AkkaCaller : IAsyncDisposable
     private Task<bool> IsSelectableAsync(string path) => AnswersAsync(path, new Identify(null), TimeSpan.FromSeconds(1));
 
     private async Task<bool> AnswersAsync(string path, object message, TimeSpan patience) =>
-        await Record.ExceptionAsync(() => Client.System.ActorSelection(_nodes.Address + path).Ask(message, patience)) is null;
+        await Record.ExceptionAsync(() => Client.System.ActorSelection(_gateway.Dialed + path).Ask(message, patience)) is null;
 }

@@ -59,7 +59,7 @@ public sealed class RenewalTests
         await Eventually.IsTrueAsync(
             "the thief's end", () => nodes.Log.Any(line => line.Contains("Closed the TLS") && line.Contains(Thief)));
         var refused = await CommandLineRun.RunAsync(["status", .. Options(nodes, Thief, timeout: "3")]);
-        Assert.Contains("may refuse this client's certificate (CN=thief", refused.Error);
+        Assert.Contains("refuses the caller with this certificate (CN=thief", refused.Error);
         await MoreWritesAsync(load);
 
         await using var late = new AkkaCaller(nodes, TestTls.App);

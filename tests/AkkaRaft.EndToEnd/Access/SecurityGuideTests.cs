@@ -62,7 +62,7 @@ public sealed class SecurityGuideTests : IDisposable
             akkaraft set colour blue --timeout 60 --tls-cert certificates/app.crt --tls-key certificates/app.key
             cp certificates/admin.crt old.crt; cp certificates/admin.key old.key
             {{string.Concat(changes)}}
-            akkaraft status --tls-cert old.crt --tls-key old.key    # refuse this client's certificate
+            akkaraft status --tls-cert old.crt --tls-key old.key    # refuses the caller with this certificate
             grep "presents a certificate that is revoked (CN=app" node1.log
             akkaraft get colour --timeout 60
             """);

@@ -162,6 +162,7 @@ public sealed class WireSamples : IDisposable
             Membership = MembershipStatus.Voter,
             Problems = [new ServerProblem(ProblemKind.SnapshotsFail, "no room")],
         }),
+        ["relayed"] = new Relayed("akka.tcp://app@h:1/user/raft", new GetStatus()) { Caller = "caller", CallerName = "name", Link = 1 },
         ["read-log"] = new ReadLogRequest(Index, new LogIndex(9)) { Id = 10 },
         ["list-state-machines"] = new ListStateMachines(),
         ["state-machines"] = new StateMachineList([new ListedStateMachine("bank", "/user/raft")]),

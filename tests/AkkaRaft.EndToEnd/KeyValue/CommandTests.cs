@@ -56,7 +56,7 @@ public sealed class CommandTests
         (await CommandLineRun.RunAsync("get", "nothing", "--contact", $"localhost:{port}", "--timeout", "60"))
             .AssertRefused(1, "'nothing' has no value");
         (await CommandLineRun.RunAsync("get", "nothing", "--contact", $"akka.tcp://other@127.0.0.1:{port}", "--timeout", "2"))
-            .AssertRefused(1, "may not be named 'other'", $"--contact NAME@127.0.0.1:{port}");
+            .AssertRefused(1, "is named 'akkaraft', not 'other'", $"Use akkaraft@127.0.0.1:{port}");
         Assert.Contains("is healthy", (await RunAsync(cluster, 0, "endpoint", "health")).Output);
     }
 

@@ -10,19 +10,19 @@ namespace AkkaRaft.Node.Tests.Commands;
 public sealed class ClientCallTests
 {
     [Fact]
-    public async Task A_silent_node_is_reported_with_the_likely_causes()
+    public async Task A_silent_node_is_reported_without_guesses()
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
         var contact = silent.LocalEndpoint.ToString()!;
         var error = new StringWriter();
 
-        var run = CommandLine.RunAsync(["get", "key", "--contact", contact, "--timeout", "1"], error);
+        var run = CommandLine.RunAsync(["get", "key", "--contact", contact, "--timeout", "8"], error);
 
         // The listener never answers and never closes, so a step without a timeout of its own would wait without end.
         var exitCode = await run.WaitAsync(TimeSpan.FromMinutes(1));
         Assert.Equal(ExitCodes.Failure, exitCode);
-        Assert.Contains($"--contact NAME@{contact}", error.ToString());
-        Assert.Contains("--tls-ca", error.ToString());
+        Assert.Contains($"{contact}: it accepts the connection, but the handshake timed out", error.ToString());
+        Assert.DoesNotContain("--tls-ca", error.ToString());
     }
 }

@@ -4,6 +4,7 @@ using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Testing;
+using AkkaRaft.Testing.Network;
 
 namespace AkkaRaft.Node.Tests.Hosting;
 
@@ -40,28 +41,14 @@ public sealed class MismatchedNodesTests
     }
 
     [Fact]
-    public async Task A_client_at_a_forwarded_port_is_told_the_address_that_the_node_advertises()
+    public async Task A_command_works_through_a_forwarded_port()
     {
         await using var nodes = new LocalNodes(1);
         _ = nodes.Run(0);
-        using var forwarder = new TcpListener(IPAddress.Loopback, Ports.Free(1)[0]);
-        forwarder.Start();
-        _ = ForwardAsync(forwarder, nodes.Ports[0]);
-        var advertised = $"127.0.0.1:{nodes.Ports[0]}";
+        using var tunnel = new ForwardedPort(nodes.Ports[0]);
         var errors = new StringWriter();
-        Assert.Equal(0, await CommandLine.RunAsync(["set", "a", "b", "--timeout", "90", "--contact", advertised], errors));
 
-        // The command gives up after its timeout, also on the question why. On a busy machine, it takes another try.
-        await Eventually.IsTrueAsync(() => $"the explanation, instead of: {errors}", async () =>
-        {
-            errors = new StringWriter();
-            Assert.Equal(1, await CommandLine.RunAsync(["get", "a", "--timeout", "1", "--contact", $"{forwarder.LocalEndpoint}"], errors));
-            return errors.ToString().Contains($"{forwarder.LocalEndpoint} leads to a node that advertises {advertised}");
-        });
-
-        Assert.Contains($"Use --contact {advertised},", errors.ToString());
-        Assert.DoesNotContain("TLS", errors.ToString());
-        Assert.Equal(0, await CommandLine.RunAsync(["get", "a", "--timeout", "90", "--contact", advertised], errors));
+        Assert.Equal(0, await CommandLine.RunAsync(["set", "a", "b", "--timeout", "90", "--contact", $"127.0.0.1:{tunnel.Port}"], errors));
     }
 
     [Fact]
@@ -77,14 +64,6 @@ public sealed class MismatchedNodesTests
     }
 
     /// <summary>Ends when the listener is closed. Each connection ends with either of its sides.</summary>
-    private static async Task ForwardAsync(TcpListener listener, int port)
-    {
-        while (true)
-        {
-            _ = RelayAsync(await listener.AcceptTcpClientAsync(), port);
-        }
-    }
-
     private static async Task RelayAsync(TcpClient client, int port)
     {
         using var node = new TcpClient();

@@ -86,7 +86,7 @@ public sealed class ErrorTests() : RaftTestKit(servers: 1)
         var failure = await Fails<ProposalRejectedException>(client.ProposeAsync<string?>("x"));
 
         Assert.Equal(RejectionReason.NoLeaderKnown, failure.Reason);
-        Assert.Contains("no leader was found", failure.Message);
+        Assert.Contains("no server has answered", failure.Message);
         Assert.Contains("no answer from akka://test/user/nobody", failure.Message);
     }
 

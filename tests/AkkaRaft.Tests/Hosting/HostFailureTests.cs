@@ -82,7 +82,8 @@ public sealed class HostFailureTests : IDisposable
         await node.StartAsync();
         var log = node.Services.GetRequiredService<ActorSystem>().Log;
 
-        foreach (var peer in (int[])[0, 0, 0, .. Enumerable.Range(1, RepeatedEntries.MaxEntries), 0])
+        // The table has only hashes, so two lines may share an entry.
+        foreach (var peer in (int[])[0, 0, 0, .. Enumerable.Range(1, RepeatedEntries.MaxEntries + 10), 0])
         {
             log.Warning("AssociationError [{0}]", peer);
         }

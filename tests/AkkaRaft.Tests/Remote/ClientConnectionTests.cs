@@ -148,7 +148,7 @@ public sealed class ClientConnectionTests : IAsyncLifetime, IDisposable
 
         Assert.Equal("after", await echo.Ask<string>("after", Eventually.Patience));
         Assert.All(_received, each => Assert.True(ClientAddress.IsClient(each.Sender)));
-        Assert.All(events, each => Assert.True(ClientAddress.IsClients(Assert.IsType<DisassociatedEvent>(each).RemoteAddress)));
+        Assert.All(events, each => Assert.True(ClientAddress.IsAssigned(Assert.IsType<DisassociatedEvent>(each).RemoteAddress)));
     }
 
     [Fact]

@@ -179,7 +179,7 @@ public sealed class EventLoopTests : IDisposable
     }
 
     [Fact]
-    public async Task The_end_of_the_other_side_is_told_and_nothing_can_be_written_then()
+    public async Task A_closed_connection_drops_the_handshake_so_that_Akka_sees_its_end_and_refuses_later_frames()
     {
         var (near, far) = await PairAsync();
         var received = new Received();
@@ -187,6 +187,7 @@ public sealed class EventLoopTests : IDisposable
         far.Dispose();
 
         await received.End.WaitAsync(Patience);
+        Assert.True(connection.Write(ByteString.CopyFromUtf8("handshake")));
         Assert.False(connection.Write(ByteString.CopyFromUtf8("late")));
     }
 

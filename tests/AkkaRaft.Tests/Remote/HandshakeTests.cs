@@ -79,7 +79,7 @@ public sealed class HandshakeTests : IAsyncLifetime, IDisposable
 
         caller.ActorSelection($"{node}/user").Tell("hello");
 
-        await _systems.WarnsAsync("caller: ", $"127.0.0.1:{node.Port}", "It may refuse the certificate CN=stranger");
+        await _systems.WarnsAsync("caller: ", $"127.0.0.1:{node.Port}", "refuses the caller with this certificate (CN=stranger");
         await _systems.WarnsAsync("node: Refused a TLS connection from 127.0.0.1:", "from another CA (CN=stranger");
         Assert.Null(CoordinatedShutdown.Get(caller).ShutdownReason);
     }

@@ -186,7 +186,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
         await Assert.ThrowsAsync<ActorNotFoundException>(() => nobody.ResolveOne(Patience));
 
         var cause = Assert.IsType<Akka.Remote.AssociationErrorEvent>(failed.Receive(Patience)).Cause;
-        Assert.Contains(Causes(cause), each => each.Message.StartsWith("Connection refused"));
+        Assert.Contains(Causes(cause), each => each.Message.EndsWith("the connection was refused"));
         Assert.DoesNotContain(Causes(cause), each => each is SocketException);
     }
 

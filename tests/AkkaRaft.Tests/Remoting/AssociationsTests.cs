@@ -157,7 +157,8 @@ public sealed class AssociationsTests : IAsyncLifetime
         var client = _here.ActorOf(actor => actor.Receive<Address>((node, context) =>
         {
             var contacts = new Contacts(context, [$"{node}/user/raft"], nodes: null, settings, new(new HistoryChoice(TimeSpan.Zero)));
-            contacts.RecordContact(node, TimeSpan.Zero);
+            var server = context.ActorSelection($"{node}/user/raft").Anchor;
+            contacts.RecordContact(new AnswerSource(server, server.Path), TimeSpan.Zero);
             context.Sender.Tell(Associations.Of(_here).EchoesOf(node));
         }));
 

@@ -275,6 +275,8 @@ public sealed class SerializerTests : IDisposable
             Members = [new RaftMember(Node1, "akka.tcp://r@127.0.0.1:1")],
             UnresponsiveMembers = [Node2],
             LostMembers = [Node2],
+            Address = "akka.tcp://app@h:1",
+            ConnectionFailures = ["cannot connect to h:2: the name is unknown"],
             DroppedMessages = 4,
             Digest = "abc",
             DigestIndex = new LogIndex(7),
@@ -311,6 +313,7 @@ public sealed class SerializerTests : IDisposable
         Assert.Equal(status.Members, read.Status.Members);
         Assert.Equal(status.UnresponsiveMembers, read.Status.UnresponsiveMembers);
         Assert.Equal(status.LostMembers, read.Status.LostMembers);
+        Assert.Equal(status.ConnectionFailures, read.Status.ConnectionFailures);
         Assert.Equal(status.Learners, read.Status.Learners);
         Assert.Equal(status.Progress, read.Status.Progress);
         Assert.Equal(status.MembersWithoutData, read.Status.MembersWithoutData);
@@ -324,6 +327,7 @@ public sealed class SerializerTests : IDisposable
             Members = read.Status.Members,
             UnresponsiveMembers = read.Status.UnresponsiveMembers,
             LostMembers = read.Status.LostMembers,
+            ConnectionFailures = read.Status.ConnectionFailures,
             Learners = read.Status.Learners,
             Progress = read.Status.Progress,
             MembersWithoutData = read.Status.MembersWithoutData,

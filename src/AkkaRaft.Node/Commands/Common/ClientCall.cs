@@ -1,12 +1,14 @@
 using System.CommandLine;
 using System.Text.Json;
 using Akka.Actor;
+using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Remote.Tls;
+using AkkaRaft.Remoting;
 using AkkaRaft.Settings;
 using Spectre.Console;
 
@@ -27,7 +29,6 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
     private const string TlsCrl = "--tls-crl";
     private const string TlsHostName = "--tls-validate-host-name";
 
-    private TlsIdentity? _identity;
     private ClusterConnection? _connection;
 
     /// <summary>The path of the chosen state machine, for addresses that have none.</summary>
@@ -38,6 +39,9 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
 
     /// <summary>The chosen region, or null.</summary>
     public string? Region { get; private set; }
+
+    /// <summary>The contact that has answered for the region. It relays to the replicas that this machine cannot reach.</summary>
+    public Gateway? Gateway { get; set; }
 
     /// <summary>The entity by which the group was chosen, or null.</summary>
     public string? Entity { get; private set; }
@@ -120,8 +124,7 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
             Region = Region,
             OneOfMany = output,
             _replicas = replicas,
-            _identity = _identity,
-            _connection = Connect().To(replicas),
+            _connection = Connect().To(replicas, Gateway),
         };
         return call.RunAsync(() => run(call));
     }
@@ -142,8 +145,8 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
         {
             var contacts = Contacts;
             var clusterId = parsed.GetValue<string?>(ClusterOption) ?? "";
-            _identity = LoadIdentity();
-            _connection = ClusterConnection.Start(contacts, Timeout, _identity, clusterId, isForOneCommand, user);
+            var gateway = _replicas is null ? null : Gateway;
+            _connection = ClusterConnection.Start(contacts, Timeout, LoadIdentity(), clusterId, isForOneCommand, user, gateway);
             return _connection;
         }
         catch (ArgumentException failure)
@@ -172,30 +175,21 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
         throw new NodeException(mismatch, ExitCodes.WrongUse);
     }
 
-    /// <summary>Explains why a node is silent. Akka.Remote does not tell the sender about a wrong address or a TLS mismatch.</summary>
-    public async Task<string> LikelyCausesAsync(string contact)
+    /// <summary>Adds the known reasons why these contacts are unreachable to a message, and the options that would help.</summary>
+    public string WithCauses(string message, IEnumerable<string> contacts)
     {
-        var node = ContactPoint.ShortName(contact);
-        var asked = ActorPath.Parse(contact).Address;
-        if (!UsesTls && await AdvertisedAddress.WhyUnreachableAsync(asked, StatusReport.Patience) is { } why)
-        {
-            return why;
-        }
-
-        // The handshake cannot be read through TLS, so this cause is only a guess there.
-        var forwarded = UsesTls ? " A node also answers only at the host and port that it advertises, not through a forwarded port." : "";
-        var tls = _identity switch
-        {
-            null => $"it may require TLS (pass {TlsCa}, {TlsCertificate} and {TlsKey})",
-            { Current.Own.TargetCertificate: var own } =>
-                $"it may refuse this client's certificate ({own.Subject}, signed by {own.Issuer}),"
-                + $" or not use TLS (leave out {TlsCa}, {TlsCertificate} and {TlsKey})",
-            _ => $"it may require a client certificate (pass {TlsCertificate} and {TlsKey}), or not use TLS (leave out {TlsCa})",
-        };
-        return _identity?.LastRefusal
-            ?? $"If {node} is running, its actor system may not be named '{SystemName}' (use {ContactOption} NAME@{node}), or {tls}."
-                + forwarded;
+        var causes = contacts.Select(contact => StatusReport.WhyUnreachable(Client, contact)).OfType<string>().Distinct().ToList();
+        var sentences = causes.Where(cause => !message.Contains(cause)).Select(cause => $"{char.ToUpperInvariant(cause[0])}{cause[1..]}.");
+        return string.Join(' ', [message, .. sentences, .. causes.Select(AdviceOn).OfType<string>().Distinct()]);
     }
+
+    private static string? AdviceOn(string cause) => cause switch
+    {
+        _ when cause.Contains(DialResults.NeedsTls) => $"For TLS, pass {TlsCa}, {TlsCertificate} and {TlsKey}.",
+        _ when cause.Contains(DialResults.LacksTls) => $"Without TLS, leave out {TlsCa}, {TlsCertificate} and {TlsKey}.",
+        _ when cause.Contains(DialResults.NeedsCertificate) => $"Pass {TlsCertificate} and {TlsKey}.",
+        _ => null,
+    };
 
     /// <summary>Creates the options that choose a state machine, a region or a group.</summary>
     /// <remarks>A command that refuses an option still parses it, so that its error can say what to do instead.</remarks>
@@ -254,7 +248,7 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
         }
         catch (NodeException failure) when (failure.Unresponsive.Count > 0)
         {
-            throw await ExplainAsync(failure, failure.ExitCode, failure.Unresponsive);
+            throw new NodeException(WithCauses(failure.Message, failure.Unresponsive), failure.ExitCode, failure);
         }
         catch (AdministrationRejectedException failure)
             when (failure is { Reason: RejectionReason.InvalidChange or RejectionReason.MemberUnresponsive, Detail.Length: > 0 })
@@ -270,7 +264,8 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
         {
             var inDoubt = failure is ProposalIndeterminateException or AdministrationIndeterminateException;
             var exitCode = inDoubt ? ExitCodes.InDoubt : ExitCodes.Failure;
-            throw await ExplainAsync(failure, exitCode, (failure as RaftRequestException)?.Facts.NoAnswerFrom);
+            var isUnanswered = failure is RaftRequestException { Facts.Server: null };
+            throw new NodeException(WithCauses(failure.Message, isUnanswered ? Contacts : []), exitCode, failure);
         }
         finally
         {
@@ -352,13 +347,6 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
         }
 
         _serverPath = await StateMachineChoice.PathAsync(Client.System, Contacts, name, Timeout);
-    }
-
-    private async Task<NodeException> ExplainAsync(Exception failure, int exitCode, IReadOnlyList<string>? unresponsive)
-    {
-        var noneAnswered = Contacts.All(contact => unresponsive?.Any(name => name.Contains(ContactPoint.ShortName(contact))) == true);
-        var message = noneAnswered ? $"{failure.Message} {await LikelyCausesAsync(Contacts[0])}" : failure.Message;
-        return new NodeException(message, exitCode, failure);
     }
 
     private TlsIdentity? LoadIdentity()

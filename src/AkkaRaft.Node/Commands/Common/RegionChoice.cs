@@ -2,9 +2,11 @@ using System.CommandLine.Parsing;
 using System.Diagnostics;
 using System.Globalization;
 using Akka.Actor;
+using AkkaRaft.Client;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Node.Errors;
+using AkkaRaft.Remoting;
 using AkkaRaft.Server.Requests;
 using AkkaRaft.Settings;
 
@@ -132,7 +134,10 @@ internal static class RegionChoice
             if (asked.Find(answer => answer.IsCompletedSuccessfully) is { } answered)
             {
                 await over.CancelAsync();
-                return await answered;
+                var reply = await answered;
+                var dialed = reply.Actor.Anchor.Path.Address;
+                call.Gateway = new Gateway(dialed, DialResults.Of(system).NodeAt(dialed));
+                return reply;
             }
 
             listed.TryAdd(address, []);

@@ -29,7 +29,7 @@ internal static class EndpointCommand
             // The status request also opens the connection. Leave that out of the time of a node that answers.
             var start = status is null ? asked : Stopwatch.GetTimestamp();
             var why = status is null
-                ? $"It does not answer. {await call.LikelyCausesAsync(path)}"
+                ? call.WithCauses("It does not answer.", [path])
                 : await WhyUnhealthyAsync(call, path, status);
             var tookMilliseconds = Math.Round(Stopwatch.GetElapsedTime(start).TotalMilliseconds, 1);
             var contact = ContactPoint.ShortName(path);

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Akka.Actor;
 using AkkaRaft.Node.Commands.Common;
 using AkkaRaft.Node.Connection;
 
@@ -18,7 +19,10 @@ internal static class StatusCommand
         }
         while (reports.All(report => report.Status is null) && waited.Elapsed + StatusReport.Patience < call.TimeoutOr(seconds: 4));
 
-        reports = [.. reports, .. await AskAsync(call, reports.MemberContacts().Except(call.Contacts))];
+        // A contact may be a forwarded port, so its node can be in the list under another address.
+        var answered = reports.Select(report => report.Status?.Address).ToList();
+        var others = reports.MemberContacts().Except(call.Contacts).Where(path => !answered.Contains($"{ActorPath.Parse(path).Address}"));
+        reports = [.. reports, .. await AskAsync(call, others)];
         if (call.Json)
         {
             Console.WriteLine(StatusReport.ToJson(reports));
@@ -37,6 +41,7 @@ internal static class StatusCommand
     private static Task<NodeReport[]> AskAsync(ClientCall call, IEnumerable<string> paths) => Task.WhenAll(paths.Select(async contact =>
     {
         var status = await StatusReport.ReachAsync(call.Client, contact, call.ConnectPatience, withDigest: true);
-        return new NodeReport(contact, ContactPoint.ShortName(contact), status);
+        var why = status is null ? StatusReport.WhyUnreachable(call.Client, contact) : null;
+        return new NodeReport(contact, ContactPoint.ShortName(contact), status, WhyUnreachable: why);
     }));
 }

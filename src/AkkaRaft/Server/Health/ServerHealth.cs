@@ -3,6 +3,7 @@ using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
 
 namespace AkkaRaft.Server.Health;
 
@@ -15,10 +16,14 @@ internal sealed class ServerHealth : HostHealth
         var server = new ServerCondition(status.Problems)
         {
             Down = status.Down is null or Starting ? status.Down : $"{status.Server} is down: {status.Down}",
-            WhyNoFullMember = WhyNoFullMember(status),
-            WhyNoLeader = status.Leader is null ? $"{status.Server} has no leader (role {status.Role}, term {status.Term})" : null,
+            WhyNoFullMember = WithCauses(WhyNoFullMember(status)),
+            WhyNoLeader = status.Leader is null
+                ? WithCauses($"{status.Server} has no leader (role {status.Role}, term {status.Term})")
+                : null,
         };
         return new HostCondition([server]) { WhyUnreadableAsync = () => WhyUnreadableAsync(raft, status) };
+
+        string? WithCauses(string? why) => why is null ? null : DialResults.Append(why, status.ConnectionFailures);
     }
 
     /// <summary>

@@ -2,6 +2,7 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
 using AkkaRaft.Server.Applying;
 using AkkaRaft.Server.Host;
 using AkkaRaft.Server.Peers;
@@ -13,6 +14,7 @@ namespace AkkaRaft.Server.Health;
 
 /// <summary>Collects the server's status from its parts, for clients and for the metrics.</summary>
 internal sealed class StatusReporter(
+    ActorSystem system,
     IServerHost host,
     ServerContext server,
     ServerJournal journal,
@@ -24,6 +26,7 @@ internal sealed class StatusReporter(
     string? lastFailure)
 {
     private readonly TimeSpan _startedAt = server.Now;
+    private readonly string _address = $"{((ExtendedActorSystem)system).Provider.DefaultAddress}";
 
     public RaftStatus Current() => stateMachine.AddTo(Collect());
 
@@ -51,6 +54,12 @@ internal sealed class StatusReporter(
         }
     }
 
+    private IEnumerable<Address> UnresponsiveNodes() =>
+        from member in server.Protocol.Formation?.Unresponsive ?? peers.Directory.Unresponsive()
+        let address = peers.Directory.AddressOf(member)
+        where !string.IsNullOrEmpty(address)
+        select new RaftMember(member, address).Node;
+
     private RaftStatus Collect()
     {
         var protocol = server.Protocol;
@@ -58,6 +67,7 @@ internal sealed class StatusReporter(
         {
             ClusterId = host.Settings.ClusterId,
             Server = host.Settings.ServerId,
+            Address = _address,
             Role = server.Role,
             Term = server.CurrentTerm,
             LastLogIndex = server.LastLogIndex,
@@ -67,6 +77,7 @@ internal sealed class StatusReporter(
             Members = protocol.Formation is null ? peers.Directory.Members() : host.Settings.Members,
             UnresponsiveMembers = peers.Directory.Unresponsive(),
             LostMembers = peers.Directory.Lost(),
+            ConnectionFailures = DialResults.Of(system).Explain(UnresponsiveNodes()),
             PendingWrites = journal.PendingWrites,
             DroppedMessages = peers.Filter.Dropped,
             UnappliedEntries = protocol.UnappliedEntries,

@@ -77,6 +77,10 @@ internal sealed class PeerDirectory(
         if (sent is AppendEntries or InstallSnapshot or PreVote or RequestVote or JoinRequest && peer.Address is { } address)
         {
             _associations.NoteRequest(peer.Watch, address, now);
+            if (peer.LastContact < now - settings.ReconnectAfter)
+            {
+                DialResults.Of(context.System).Report(address);
+            }
 
             // A server that is forming a cluster already logs which members it is waiting for.
             var isReportDue = peer.ReportedAt is null || now - peer.ReportedAt >= ReportInterval;
@@ -166,6 +170,8 @@ internal sealed class PeerDirectory(
         {
             _known = server.Configuration;
             _found = discovery?.Found;
+            var members = Members().Concat(settings.Members).Where(member => member.Address.Length > 0);
+            Relay.Of(context.System).SetPeers(server.Self, members.Select(member => member.ContactPath));
             foreach (var moved in _peers.Where(pair => AddressOf(pair.Key) is { } current && current != pair.Value.Where).ToList())
             {
                 _peers.Remove(moved.Key);

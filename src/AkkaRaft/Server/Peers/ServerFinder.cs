@@ -64,6 +64,12 @@ internal sealed class ServerFinder(RaftSettings settings, IServerNodes nodes, st
     private void OnProbeAnswer(RaftStatus answer)
     {
         var address = Sender.Path.Address;
+        if (address.HasGlobalScope && $"{address}" != answer.Address)
+        {
+            // The name of that node now leads to another one.
+            return;
+        }
+
         table.OnAnswer(address, answer, RaftMember.AddressIn(address, path), Now);
         PublishFound();
         if (table.Double is { IsOlder: true } other)

@@ -6,6 +6,7 @@ using AkkaRaft.Remoting;
 using AkkaRaft.Rules;
 using AkkaRaft.Security;
 using AkkaRaft.Server.Protocol;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Server.Requests;
 
@@ -35,7 +36,7 @@ internal sealed class AccessControl(
     {
         if (clientRights.WhyDenied(request, request.Client) is { } why)
         {
-            var isForStateMachine = request is QueryRequest or ProposeRequest { Entry: SessionCommand or Command };
+            var isForStateMachine = request.Payload is { SerializerId: not RaftMessageSerializer.Id };
             return new Denial(isForStateMachine ? RejectionReason.InvalidCommand : RejectionReason.InvalidChange, why);
         }
 
@@ -60,7 +61,7 @@ internal sealed class AccessControl(
                 return KnowsUsers ? Check(request) : new Denial(RejectionReason.LeaderNotReady);
             case ProposeRequest { Entry: CompareStates }:
                 // Followers request comparisons too, and forward them without a token.
-                return request.IsForwarded ? null : Check(request);
+                return request.IsForwarded && !RelayedCaller.IsOnlyReachedHere(request.Client) ? null : Check(request);
             case TakeSnapshotRequest or FormClusterRequest:
                 return Check(request);
             case ReadLogRequest:

@@ -73,14 +73,14 @@ internal sealed class ClientRequestHandler(
         _received += Math.Max(1, message.Requests.Count);
 
         // A forwarded message keeps the client as its sender, so the forwarding server's address cannot be checked.
-        var hasClientRole = ClientAddress.IsClient(client);
-        if (message.Forwarding is not null && (hasClientRole || !peers.Filter.Accepts(message.Forwarding)))
+        var isOnlyReachedHere = RelayedCaller.IsOnlyReachedHere(client);
+        if (message.Forwarding is not null && (isOnlyReachedHere || !peers.Filter.Accepts(message.Forwarding)))
         {
             return [];
         }
 
-        // Only this node can reach a caller with a client's certificate. So it is told who the leader is, as if it had been forwarded.
-        var isForwarded = message.Forwarding is not null || hasClientRole;
+        // The leader could not answer such a caller. So it is told who the leader is, as if it had been forwarded.
+        var isForwarded = message.Forwarding is not null || isOnlyReachedHere;
         var now = server.Now;
         List<RaftInput> inputs = [];
         foreach (var request in message.Requests)

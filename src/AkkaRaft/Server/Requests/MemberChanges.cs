@@ -3,6 +3,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
 using AkkaRaft.Server.Host;
 using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Protocol;
@@ -123,7 +124,8 @@ internal sealed class MemberChanges(
             one => MemberChecks.WhyRefused(one, _answers.GetValueOrDefault(one.Id), host.Settings, server, rules));
         if (server.Role == RaftRole.Leader && refusals.OfType<string>().FirstOrDefault() is { } why)
         {
-            Refuse(request, _unanswered.Count == 0 ? RejectionReason.InvalidChange : RejectionReason.MemberUnresponsive, why);
+            var detail = DialResults.Append(why, DialResults.Of(context.System).Explain(_unanswered.Values.Select(each => each.Node)));
+            Refuse(request, _unanswered.Count == 0 ? RejectionReason.InvalidChange : RejectionReason.MemberUnresponsive, detail);
             return [];
         }
 

@@ -22,7 +22,7 @@ internal static class MemberChecks
             return $"'{candidate.Address}' is not an address such as akka.tcp://raft@127.0.0.1:5001";
         }
 
-        var address = ActorPath.Parse(candidate.ServerPath).Address;
+        var address = candidate.Node;
         if (address.HasGlobalScope && NodeAddress.WhyNotNormal(address.Host) is { } why)
         {
             return why;
@@ -33,7 +33,7 @@ internal static class MemberChecks
             return $"the address must begin with {protocol}://, like those of the other members";
         }
 
-        if (members.FirstOrDefault(member => NodeAddress.IsAlias(address, ActorPath.Parse(member.ServerPath).Address)) is { } alias)
+        if (members.FirstOrDefault(member => NodeAddress.IsAlias(address, member.Node)) is { } alias)
         {
             return $"the node of {alias.Id} is at {alias.Address} and cannot be addressed by another name";
         }
@@ -56,6 +56,8 @@ internal static class MemberChecks
             _ when status.ClusterId != settings.ClusterId =>
                 $"the server at {address} belongs to the cluster '{status.ClusterId}', not '{settings.ClusterId}'",
             _ when status.Server != id => $"the server at {address} is {status.Server}, not {id}",
+            _ when Candidate(change)!.Node is { HasGlobalScope: true } node && $"{node}" != status.Address =>
+                $"{address} leads to {id}, but members need each node's own address: use {status.Address}",
             { Down: { } down } => $"{id} at {address} is not running: {down}",
             _ when status.LatestRulesVersion < rules =>
                 $"the cluster uses version {rules} of the state machine's rules, but {id} supports only version"

@@ -271,7 +271,11 @@ internal sealed class PendingAsks(
         PendingAsk ask, RequestFailure failure, ServerId? server = null, string? leaderAddress = null, params IEnumerable<ServerId> silent)
     {
         server ??= settings.ServerId;
-        var facts = new RequestFacts(server, failure.Term, failure.Leader, [.. silent.Select(id => id.Value)], Now - ask.AskedAt);
+        var silentNodes = settings.Members.Where(member => member.Address.Length > 0 && silent.Contains(member.Id));
+        var facts = new RequestFacts(server, failure.Term, failure.Leader, [.. silent.Select(id => id.Value)], Now - ask.AskedAt)
+        {
+            ConnectionFailures = DialResults.Of(context.System).Explain(silentNodes.Select(member => member.Node)),
+        };
         var refusal = failure is Rejection rejected ? RefusalOf(rejected, server.Value) : null;
         var why = $"{refusal?.Text ?? failure.Detail ?? $"{server} lost its leadership before the entry was committed"} ({facts}).";
         var unknown = "It is not known whether the proposal is committed";
