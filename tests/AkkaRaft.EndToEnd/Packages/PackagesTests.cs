@@ -72,7 +72,7 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
         var shop = Path.Combine(feed.User.Home, "Shop");
         var raftPorts = Ports.Row(3) / 10;
         var httpPorts = Ports.Row(3) / 10;
-        foreach (var name in new[] { "README.md", "Shop/appsettings.json", "Shop/Properties/launchSettings.json" })
+        foreach (var name in new[] { "README.md", "Shop/appsettings.Development.json", "Shop/Properties/launchSettings.json" })
         {
             var text = await File.ReadAllTextAsync(Path.Combine(shop, name));
             await File.WriteAllTextAsync(Path.Combine(shop, name), text.Replace(":500", $":{raftPorts}").Replace(":501", $":{httpPorts}"));

@@ -3,13 +3,23 @@ using AkkaRaft;
 using AkkaRaft.Hosting;
 
 var builder = WebApplication.CreateBuilder(args);
-builder.Services.AddAkka("app", akka => akka.WithRaftLogging().WithRaft<Counter>(raft =>
+builder.Services.AddAkka("app", akka =>
 {
-    builder.Configuration.Bind("Raft", raft);
+    akka.WithRaftLogging().WithRaft<Counter>(raft =>
+    {
+        builder.Configuration.Bind("Raft", raft);
 
-    // The data stays outside of the project's folder, because the host watches every file there.
-    raft.UseSqlite(builder.Configuration["DataDirectory"] ?? $"../data/{raft.ServerId}");
-}));
+        // The data stays outside of the project's folder, because the host watches every file there.
+        raft.UseSqlite(builder.Configuration["DataDirectory"] ?? $"../data/{raft.ServerId}");
+    });
+
+    // Without TLS, a node starts only on loopback.
+    var tls = builder.Configuration.GetSection("Tls");
+    if (tls["Ca"] is { Length: > 0 } ca)
+    {
+        akka.WithRaftTls(ca, tls["Certificate"] ?? "", tls["Key"], tls["Password"], clientCaFile: tls["ClientCa"], crlFile: tls["Crl"]);
+    }
+});
 builder.Services.AddRaftClient();
 builder.Services.AddHealthChecks().AddRaft();
 
