@@ -29,10 +29,14 @@ internal sealed class TcpTransport : Transport
     private const int DefaultPort = 2552;
     private const int DefaultBacklog = 4096;
 
+    /// <summary>Akka checks a message's size before it adds a tag and two lengths. With those, the peer could close the link.</summary>
+    private const int FrameOverheadBytes = 10;
+
     private static readonly TimeSpan PauseAfterFailedAccept = TimeSpan.FromMilliseconds(100);
 
     private readonly EventLoop? _loop;
     private readonly TlsPort? _tls;
+    private readonly int _maxFrameBytes;
     private readonly TimeSpan _connectTimeout;
     private readonly SocketSettings _options;
     private readonly ILoggingAdapter _log;
@@ -59,7 +63,8 @@ internal sealed class TcpTransport : Transport
         Config = config;
         _tls = config.GetBoolean("enable-ssl") ? new TlsPort(system, TlsOf(system)) : null;
         SchemeIdentifier = _tls is null ? "tcp" : "ssl.tcp";
-        MaximumPayloadBytes = config.GetByteSize("maximum-frame-size", null)!.Value;
+        _maxFrameBytes = (int)config.GetByteSize("maximum-frame-size", null)!.Value;
+        MaximumPayloadBytes = _maxFrameBytes - FrameOverheadBytes;
         _connectTimeout = config.GetTimeSpan("connection-timeout");
         _options = new SocketSettings(
             NoDelay: config.GetBoolean("tcp-nodelay", true),
@@ -335,7 +340,7 @@ internal sealed class TcpTransport : Transport
                 return null;
             }
 
-            var connection = new TcpConnection(socket, _loop, (int)MaximumPayloadBytes, _address!, remote, _log);
+            var connection = new TcpConnection(socket, _loop, _maxFrameBytes, _address!, remote, _log);
             _connections.Add(connection);
             connection.WhenClosed.ContinueWith(_ => Forget(connection), TaskScheduler.Default);
             return connection;

@@ -1,9 +1,13 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using Akka.Event;
+using Akka.Remote;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 using AkkaRaft.Security;
 using AkkaRaft.Settings;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Remoting;
 
@@ -21,7 +25,8 @@ internal sealed class Relay : IExtension
     {
         if (system.Provider.DefaultAddress.HasGlobalScope)
         {
-            var props = Props.Create(() => new RelayActor(this)).WithDispatcher("akka.remote.default-remote-dispatcher");
+            var reader = SettingsReader.WithDefaults(system.Settings.Config);
+            var props = Props.Create(() => new RelayActor(this, reader)).WithDispatcher("akka.remote.default-remote-dispatcher");
             system.SystemActorOf(props.WithMailbox(GuardedMailbox.Id), ActorName);
         }
     }
@@ -49,16 +54,29 @@ internal sealed class Relay : IExtension
         public override Relay CreateExtension(ExtendedActorSystem system) => new(system);
     }
 
-    private sealed record Answered(IActorRef Gateway, Relayed Answer) : Akka.Event.IDeadLetterSuppression;
+    private sealed record Answered(IActorRef Gateway, Relayed Answer) : IDeadLetterSuppression;
 
-    private sealed class RelayActor(Relay relay) : UntypedActor
+    private sealed class RelayActor(Relay relay, SettingsReader settings) : UntypedActor
     {
-        /// <summary>A client chooses both paths, and they must fit into the part of a frame that is kept for envelopes.</summary>
-        private const int MaxPathLength = 512;
+        /// <summary>About what Akka adds to each message, in bytes.</summary>
+        private const int EnvelopeEstimate = 200;
 
         private readonly IActorRefProvider _provider = ((ExtendedActorSystem)Context.System).Provider;
-        private readonly int _maxAnswerBytes = SettingsChecks.PayloadBytes(new SettingsReader(Context.System.Settings.Config));
-        private readonly ReplyBacklog _backlog = new(Context);
+        private readonly int _maxPayloadBytes = SettingsChecks.PayloadBytes(settings);
+        private readonly TimeSpan _queueDelay = settings.Time("akka-raft.election-timeout-min") / 4;
+        private readonly Dictionary<Address, RelayLink> _links = [];
+        private long _lastProbe;
+
+        private static TimeSpan Now => Context.System.Scheduler.HighResMonotonicClock;
+
+        /// <summary>Of the part of a frame that payloads leave free, one half is for the relay's fields, and one for Akka's.</summary>
+        private int MaxMessageBytes => _maxPayloadBytes + (SettingsChecks.EnvelopeBytes / 2);
+
+        protected override void PreStart()
+        {
+            Context.System.EventStream.Subscribe(Self, typeof(ConnectionEnded));
+            Context.System.EventStream.Subscribe(Self, typeof(ConnectionClosed));
+        }
 
         protected override void OnReceive(object message)
         {
@@ -75,29 +93,25 @@ internal sealed class Relay : IExtension
                 case Answered answered:
                     SendToRelay(answered.Gateway, answered.Answer);
                     break;
-                case Relayed answer when mayBeRelay && _provider.ResolveActorRef(answer.Caller) is Akka.Remote.RemoteActorRef client:
+                case Relayed answer when mayBeRelay && _provider.ResolveActorRef(answer.Caller) is RemoteActorRef client:
                     client.Tell(answer with { Caller = "", Link = Associations.Of(Context.System).LinkTo(Sender.Path.Address) });
                     break;
-                case ActorIdentity answer:
-                    _backlog.OnProbeAnswered(answer);
+                case ActorIdentity { MessageId: long probe }:
+                    _links.GetValueOrDefault(Sender.Path.Address)?.OnProbeAnswered(probe, Now);
                     break;
-                default:
-                    Unhandled(message);
+                case ConnectionEnded ended:
+                    _links.Remove(ended.Node);
+                    break;
+                case ConnectionClosed closed:
+                    _links.Remove(closed.Node);
                     break;
             }
         }
 
-        private static int SizeOf(Relayed relayed) => (2 * MaxPathLength) + relayed.Message switch
-        {
-            ClientMessage batch => batch.Requests.Sum(request => request.SizeBytes()) + (sizeof(long) * batch.Overdue.Count),
-            Answers batch => batch.Items.Sum(answer => answer.SizeBytes),
-            _ => SettingsChecks.EnvelopeBytes,
-        };
-
         private void OnClientRequest(Relayed request)
         {
             var caller = Sender.Path.ToSerializationFormat();
-            if (Math.Max(caller.Length, request.Server.Length) > MaxPathLength || !ActorPath.TryParse(request.Server, out var server))
+            if (!ActorPath.TryParse(request.Server, out var server))
             {
                 return;
             }
@@ -117,7 +131,7 @@ internal sealed class Relay : IExtension
 
         /// <summary>An answer that exceeds this node's frame would close its connection to the server.</summary>
         private ClientRequest WithinFrame(ClientRequest request) =>
-            request.MaxAnswerBytes > _maxAnswerBytes ? request with { MaxAnswerBytes = _maxAnswerBytes } : request;
+            request.MaxAnswerBytes > _maxPayloadBytes ? request with { MaxAnswerBytes = _maxPayloadBytes } : request;
 
         private void Deliver(Relayed request, IActorRef gateway)
         {
@@ -130,16 +144,47 @@ internal sealed class Relay : IExtension
             var self = Self;
             var client = new RelayedCaller(caller, request.CallerName, _provider, answer =>
                 self.Tell(new Answered(gateway, request with { Message = answer, CallerName = "" }), self));
-            Context.ActorSelection(server.ToStringWithoutAddress()).Tell(request.Message, client);
+
+            // A selection would expand wildcards.
+            _provider.RootGuardian.GetChild(server.Elements).Tell(request.Message, client);
         }
 
-        /// <summary>Drops the message if the link is too far behind. Its client finds that out, and sends the request again.</summary>
         private void SendToRelay(IActorRef other, Relayed message)
         {
-            if (_backlog.TryAdd(other, SizeOf(message)))
+            // A client can fill its own frame, or choose a long path. That must not cost the members their connection.
+            var bytes = ProtoWriter.Write(message).CalculateSize();
+            if (bytes > MaxMessageBytes)
             {
-                other.Tell(message);
+                var log = BoundedLog.For(Context).About("size");
+                log.Warning("Dropped a client's message of {Bytes} bytes, because only {Limit} can be relayed", bytes, MaxMessageBytes);
             }
+            else if (other.Equals(Self))
+            {
+                Self.Tell(message);
+            }
+            else
+            {
+                LinkTo(other.Path.Address).Add(message, bytes + EnvelopeEstimate, Now);
+            }
+        }
+
+        private RelayLink LinkTo(Address node)
+        {
+            if (!_links.TryGetValue(node, out var link))
+            {
+                var other = At(node, Context.System);
+                link = new RelayLink(_queueDelay, message => other.Tell(message), () => Probe(other));
+                _links.Add(node, link);
+            }
+
+            return link;
+        }
+
+        private long Probe(IActorRef other)
+        {
+            _lastProbe++;
+            other.Tell(new Identify(_lastProbe));
+            return _lastProbe;
         }
     }
 }

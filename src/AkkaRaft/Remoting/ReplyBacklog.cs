@@ -44,7 +44,11 @@ internal sealed class ReplyBacklog(IActorContext context)
         }
 
         var isFull = link.IsFull;
-        ProbeIfDue(link, receiver.Path.Address);
+        if (link.SentBytes - link.ProbedBytes >= BytesPerProbe || (isFull && Now - link.ProbedAt >= ProbeInterval))
+        {
+            Probe(link, receiver.Path.Address);
+        }
+
         if (isFull && reply is Raft.Answered)
         {
             var failure = new Raft.QueryFailed(RejectionReason.Overloaded, $"The query failed: {WhyFull}.", RequestFacts.None);
@@ -58,19 +62,6 @@ internal sealed class ReplyBacklog(IActorContext context)
             _ => 0,
         };
         return reply;
-    }
-
-    /// <summary>Counts a message that may be dropped. Returns false instead if the backlog is full.</summary>
-    public bool TryAdd(IActorRef receiver, int bytes)
-    {
-        if (LinkOf(receiver) is not { } link)
-        {
-            return true;
-        }
-
-        ProbeIfDue(link, receiver.Path.Address);
-        link.SentBytes += link.IsFull ? 0 : bytes;
-        return !link.IsFull;
     }
 
     public void OnProbeAnswered(ActorIdentity answer)
@@ -87,14 +78,8 @@ internal sealed class ReplyBacklog(IActorContext context)
     }
 
     /// <summary>Asks for an actor that does not exist. A client may only send an answer without a reference.</summary>
-    private void ProbeIfDue(Link link, Address address)
+    private void Probe(Link link, Address address)
     {
-        var isDue = link.SentBytes - link.ProbedBytes >= BytesPerProbe || (link.IsFull && Now - link.ProbedAt >= ProbeInterval);
-        if (!isDue)
-        {
-            return;
-        }
-
         if (link.Probes.Count == MaxProbes)
         {
             link.Probes.RemoveAt(0);

@@ -20,5 +20,12 @@ internal sealed class RelayedCaller(ActorPath path, string name, IActorRefProvid
     /// <summary>Whether no other node could answer a sender. Such a sender is never a member.</summary>
     public static bool IsOnlyReachedHere(IActorRef sender) => sender is RelayedCaller || ClientAddress.IsAssigned(sender.Path.Address);
 
-    protected override void TellInternal(object message, IActorRef sender) => answer((IRaftWireMessage)message);
+    protected override void TellInternal(object message, IActorRef sender)
+    {
+        // A region's own actor rejects a server's request with a reply for an ActorSelection.
+        if (message is Answers or StatusAnswer)
+        {
+            answer((IRaftWireMessage)message);
+        }
+    }
 }

@@ -96,6 +96,29 @@ public sealed class ForwardedPortTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task The_relay_drops_what_would_close_a_link_between_members_and_expands_no_wildcard()
+    {
+        await StartAsync();
+        using var client = Connect(TestTls.App);
+        await client.ProposeAsync(1L);
+        var relay = Relay.At(Alias, client.System);
+        var region = _nodes[1].ActorOf(Parent("node", Parent("1", Props.Create(() => new Replica()))), "raft-region");
+        ClientRights.Of(_nodes[1]).Open(region);
+        await region.Ask("wait for the children", Eventually.Patience);
+        var path = $"{TestSystems.AddressOf(_nodes[1])}/user/raft-region/node/1";
+
+        relay.Tell(new Relayed($"{Leader}/user/raft", new SaltRequest(new string('a', TestSystems.FrameBytes - 1000))));
+        var expanded = relay.Ask(new Relayed($"{path}*", new GetStatus()), Eventually.Patience);
+        await relay.Ask<Relayed>(new Relayed(path, new GetStatus()), Eventually.Patience);
+
+        await _systems.WarnsAsync("Dropped a client's message");
+        Assert.False(expanded.IsCompleted);
+        Assert.DoesNotContain(_systems.Warnings, line => line.Contains("cannot be relayed"));
+
+        static Props Parent(string name, Props child) => Props.Create(() => new ParentOf(name, child));
+    }
+
+    [Fact]
     public async Task A_waiting_query_is_sent_again_if_the_gateway_loses_its_connection_to_the_leader()
     {
         await StartAsync();
@@ -166,6 +189,25 @@ public sealed class ForwardedPortTests : IAsyncLifetime, IDisposable
                 akka-raft.members { {{string.Join(", ", members)}} }
                 """));
             await Raft.WhenStarted(Raft.Start(_nodes[^1], () => new Sum(_waits)));
+        }
+    }
+
+    private sealed class ParentOf : ReceiveActor
+    {
+        public ParentOf(string name, Props props)
+        {
+            var child = Context.ActorOf(props, name);
+            ReceiveAny(child.Forward);
+        }
+    }
+
+    /// <summary>Its first answer is of a kind that cannot be relayed.</summary>
+    private sealed class Replica : UntypedActor
+    {
+        protected override void OnReceive(object message)
+        {
+            Sender.Tell(new ListStateMachines());
+            Sender.Tell(new Answers(new ServerId("1"), Term.Zero, []));
         }
     }
 
