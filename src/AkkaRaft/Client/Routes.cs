@@ -49,9 +49,9 @@ internal sealed class Routes(Gateway? given)
     /// <summary>Whether a probe that goes through a gateway should also try the member's own address.</summary>
     public bool IsWorthDialing(Address member, TimeSpan now) => !UsesAlias || now - _routes[member].SilentSince >= GatewayPatience;
 
-    /// <summary>Whether a member answers through a gateway.</summary>
-    public bool IsRelayed(Address member, TimeSpan now) =>
-        _routes.GetValueOrDefault(member) is { Link: not null } route && now - (route.SilentSince ?? now) < GatewayPatience;
+    /// <summary>Whether a member is reached through a gateway, so that a failure at its own address explains nothing.</summary>
+    public bool IsRelayed(Address member, TimeSpan now) => _routes.TryGetValue(member, out var route)
+        && (UsesAlias || (route.Link is not null && now - (route.SilentSince ?? now) < GatewayPatience));
 
     /// <summary>Records which node has answered a probe that was sent directly to an address.</summary>
     public void OnReached(Address dialed, Address node)

@@ -15,8 +15,9 @@ internal sealed class DialResults(ActorSystem system)
 {
     public const string Refused = "the connection was refused";
     public const string TimedOut = "the connection timed out";
-    public const string NeedsTls = "it closed the connection without a handshake, so it may require TLS";
-    public const string LacksTls = "did not finish the handshake. It may not use TLS, or may have too many connections";
+    public const string NeedsTls = "it closed the connection without a handshake. It may require TLS, or forward to a node that is down";
+    public const string LacksTls =
+        "did not finish the handshake. It may not use TLS, have too many connections, or forward to a node that is down";
     public const string NeedsCertificate = "it refuses a caller without a certificate";
     public const string OwnTransport = "AkkaRaft's transport, which WithRaftTls, WithEventLoop and akkaraft.event-loop select";
 

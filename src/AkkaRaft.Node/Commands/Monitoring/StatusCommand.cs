@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Akka.Actor;
 using AkkaRaft.Node.Commands.Common;
 using AkkaRaft.Node.Connection;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Commands.Monitoring;
 
@@ -19,10 +20,7 @@ internal static class StatusCommand
         }
         while (reports.All(report => report.Status is null) && waited.Elapsed + StatusReport.Patience < call.TimeoutOr(seconds: 4));
 
-        // A contact may be a forwarded port, so its node can be in the list under another address.
-        var answered = reports.Select(report => report.Status?.Address).ToList();
-        var others = reports.MemberContacts().Except(call.Contacts).Where(path => !answered.Contains($"{ActorPath.Parse(path).Address}"));
-        reports = [.. reports, .. await AskAsync(call, others)];
+        reports = await AddOtherMembersAsync(call, reports);
         if (call.Json)
         {
             Console.WriteLine(StatusReport.ToJson(reports));
@@ -37,6 +35,23 @@ internal static class StatusCommand
             throw reports.Failure($"No node is reachable; tried {string.Join(", ", call.Contacts)}.");
         }
     }, RegionScope.OneGroup);
+
+    private static async Task<NodeReport[]> AddOtherMembersAsync(ClientCall call, NodeReport[] given)
+    {
+        // A contact may be a forwarded port, so its node can be in the list under another address.
+        var answered = given.Select(report => report.Status?.Address).ToList();
+        var others = await AskAsync(call, given.MemberContacts().Except(call.Contacts).Where(path => !answered.Contains(NodeOf(path))));
+
+        // Behind one, this machine need not reach the members. The rows of their peers say why they are silent.
+        var isForwarded = given.Any(report => report.Status is { } status && status.Address != NodeOf(report.Contact));
+        return
+        [
+            .. given.DistinctBy(report => (report.Status?.Address ?? report.Contact, report.Status?.Server)),
+            .. others.Select(report => isForwarded ? report with { WhyUnreachable = null } : report),
+        ];
+
+        static string NodeOf(string path) => $"{ActorPath.Parse(NodeAddress.Normal(path)).Address}";
+    }
 
     private static Task<NodeReport[]> AskAsync(ClientCall call, IEnumerable<string> paths) => Task.WhenAll(paths.Select(async contact =>
     {
