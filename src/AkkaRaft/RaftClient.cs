@@ -289,8 +289,20 @@ public sealed class RaftClient : IDisposable
     /// <param name="cancellationToken">Cancels the backup.</param>
     /// <exception cref="QueryFailedException">The server did not answer or cannot take a backup. Discard the output.</exception>
     /// <exception cref="InvalidDataException">The received data differs from what the server wrote.</exception>
-    public Task<BackupSummary> BackupAsync(Stream target, string contactPoint, CancellationToken cancellationToken = default) =>
-        new BackupDownload(this, contactPoint).WriteToAsync(target, written: null, cancellationToken);
+    public async Task<BackupSummary> BackupAsync(Stream target, string contactPoint, CancellationToken cancellationToken = default)
+    {
+        var download = new BackupDownload(this, contactPoint);
+        try
+        {
+            download.StayWith(await StatusAsync(contactPoint, withDigest: false, cancellationToken).ConfigureAwait(false));
+        }
+        catch (ContactUnreachableException silence)
+        {
+            throw new QueryFailedException($"{contactPoint} does not answer", silence.Facts, cause: silence);
+        }
+
+        return await download.WriteToAsync(target, written: null, cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>Stops the client. Pending requests fail, and new ones throw <see cref="ObjectDisposedException"/>.</summary>
     public void Dispose() => _route.Dispose();

@@ -49,6 +49,20 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
         return _taken;
     }
 
+    /// <summary>
+    /// Asks the server with this status by its own address from now on. Behind a balancer, the next connection may lead to another one.
+    /// </summary>
+    public BackupDownload StayWith(RaftStatus server)
+    {
+        var member = server.Members.FirstOrDefault(each => each.Id == server.Server && each.Address.Length > 0);
+        if (member?.Node is { HasGlobalScope: true } node && $"{node}" == server.Address)
+        {
+            contactPoint = member.ContactPath;
+        }
+
+        return this;
+    }
+
     /// <summary>Keeps a file that waits for its download from counting as abandoned. If this fails, the download reports it.</summary>
     public void KeepAlive()
     {

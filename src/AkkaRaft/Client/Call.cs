@@ -3,6 +3,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Admission;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Client;
 
@@ -97,6 +98,8 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
     public Command? Payload => request.Payload;
 
     public bool IsCommand => request is ProposeRequest { Entry: Command };
+
+    public bool IsBackupPart => Payload is { SerializerId: RaftMessageSerializer.Id, Manifest: RaftMessageSerializer.ReadBackupManifest };
 
     public bool IsOpening => request is ProposeRequest { Entry: OpenSession };
 

@@ -317,6 +317,12 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         Queued.DropLate(now);
         Abandon(call => call.IsLate && call.Deadline <= now);
 
+        // If a link slows down, the last parts of a large window take long. A download fails only when none arrives.
+        foreach (var part in Sent.Values.Where(call => call.Deadline <= now && call is { IsBackupPart: true, Queue.AnsweredAt: not null }))
+        {
+            part.Deadline = part.Queue!.AnsweredAt!.Value + settings.Timeout;
+        }
+
         // A canceled query that waits at a server could keep its place for minutes.
         foreach (var call in Sent.Values.Where(call => call.Deadline <= now || call is { WaitsAtServer: true, IsCanceled: true }))
         {

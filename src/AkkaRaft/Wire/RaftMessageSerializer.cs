@@ -20,6 +20,7 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
     internal const string ClientMessageManifest = "c";
 
     internal const string ServerRequestManifest = "s";
+    internal const string ReadBackupManifest = "br";
     internal const string RelayedManifest = "y";
     internal const string PeerManifest = "p";
 
@@ -30,7 +31,7 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
         new HashSet<string> { ClientMessageManifest, ServerRequestManifest, "u", "um", "g", "bt", ListManifest };
 
     /// <summary>The manifests with which an operator downloads a region's backup.</summary>
-    internal static readonly IReadOnlySet<string> DownloadManifests = new HashSet<string> { "br", "bd" };
+    internal static readonly IReadOnlySet<string> DownloadManifests = new HashSet<string> { ReadBackupManifest, "bd" };
 
     private static readonly Format[] InternalFormats =
     [
@@ -54,7 +55,7 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
         Plain<BackupPart, Proto.BackupPart>("bra", ProtoWriter.Write, ProtoReader.Read),
         Plain<TakeBackup, Proto.BackupQuery>("bt", take => new() { Token = take.Token }, take => new TakeBackup(take.Token)),
         Plain<DropBackup, Proto.BackupQuery>("bd", drop => new() { Token = drop.Token }, drop => new DropBackup(drop.Token)),
-        Plain<ReadBackup, Proto.BackupQuery>("br", ProtoWriter.Write, read =>
+        Plain<ReadBackup, Proto.BackupQuery>(ReadBackupManifest, ProtoWriter.Write, read =>
             new ReadBackup(read.Token, ProtoReader.Number(read.Offset), (int)ProtoReader.Number(read.Length))),
         Plain<Raft.StatusReply, Proto.Status>("us", ProtoWriter.Write, ProtoReader.ReadStatusReply),
         Stored<EntriesAppended, Proto.EntriesAppended>(EntriesManifest, ProtoWriter.Write, ProtoReader.Read, record => record.Format),

@@ -63,10 +63,10 @@ internal sealed class LongLinkRun(
         await LeaveLastNodeBehindAsync(cluster, Values);
         Add("A snapshot transfer, MB/s", system.Label, await CatchUpAsync(cluster));
 
-        // This includes the start of the command, and its check of the file.
+        // The second figure includes the start of the command, and its check of the file.
         var file = Path.Combine(cluster.Folder, "backup");
         var watch = Stopwatch.StartNew();
-        await client.RunAsync(cluster.BackupCommand(file));
+        Add("A backup, only its transfer, MB/s", system.Label, await RateIntoAsync(client, client.RunAsync(cluster.BackupCommand(file))));
         Add("A backup, MB/s", system.Label, new FileInfo(file).Length / Megabyte / watch.Elapsed.TotalSeconds);
     }
 

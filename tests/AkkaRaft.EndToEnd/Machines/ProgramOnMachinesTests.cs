@@ -114,6 +114,37 @@ public sealed class ProgramOnMachinesTests : IAsyncLifetime, IAsyncDisposable
         Assert.Matches($@"at {_site.Workstation.Ipv4}:\d+ with the certificate CN=admin, through {byRole[0]}", nodes[byRole[2]].Output);
     }
 
+    [Fact]
+    public async Task A_backup_outlasts_a_balancer_that_moves_and_a_link_that_slows_down()
+    {
+        await FormAsync();
+        await _site.Workstation.RunAsync("head -c 1500000 /dev/urandom >value");
+        _site.SetRoundTrip(TimeSpan.FromMilliseconds(10));
+        for (var key = 0; key < 20; key++)
+        {
+            await RunAsync($"set key{key} --file value {First}");
+        }
+
+        _site.SetRoundTrip(TimeSpan.FromMilliseconds(150));
+        var tunnel = await _site.LeaveOnlyTunnelAsync(_site.Nodes["node1"], 4051);
+        var backup = RunAsync("backup copy --contact 127.0.0.1:15001");
+        await ArrivesAsync(megabytes: 1);
+        tunnel.Dispose();
+        await _site.LeaveOnlyTunnelAsync(_site.Nodes["node2"], 4051);
+        await backup;
+
+        backup = RunAsync("backup second --timeout 5 --contact 127.0.0.1:15001");
+        await ArrivesAsync(megabytes: 20);
+        _site.Nodes["node2"].MegabitsPerSecond = 4;
+        await backup;
+
+        Task ArrivesAsync(int megabytes)
+        {
+            var target = _site.Workstation.ReceivedBytes + (megabytes * 1e6);
+            return Eventually.IsTrueAsync("a part of the backup", () => backup.IsCompleted || _site.Workstation.ReceivedBytes >= target);
+        }
+    }
+
     private static string NameOf(JsonElement node) => $"{node.GetProperty("node")}";
 
     private static string AsOperator(string arguments) => $"{Site.BlocksIn(Page, "sh")[0].Split('\n')[0]}\n{Program} {arguments}";

@@ -46,6 +46,8 @@ internal sealed class Site : IAsyncDisposable
         await PublishAsync(machine => [machine.Ipv4]);
     }
 
+    public void SetRoundTrip(TimeSpan roundTrip) => _network.SetRoundTrip(roundTrip);
+
     /// <summary>Sets the addresses that the name server has for each node.</summary>
     public async Task PublishAsync(Func<TestMachine, string[]> addressesOf)
     {
@@ -56,17 +58,19 @@ internal sealed class Site : IAsyncDisposable
         await _dnsmasq.PrintsAsync("started");
     }
 
-    /// <summary>Forwards the workstation's port 15001 to a node, and takes away its routes to the others and its name server.</summary>
-    public async Task LeaveOnlyTunnelAsync(TestMachine node, int port, int localPort = 15001)
+    /// <summary>Forwards a port of the workstation to a node, and takes away its routes to the others and its name server.</summary>
+    public async Task<RunningProgram> LeaveOnlyTunnelAsync(TestMachine node, int port, int localPort = 15001)
     {
         Workstation.Write("resolv.conf", "nameserver 127.0.0.1");
+        await Workstation.RunAsync("ip route flush type unreachable");
         foreach (var other in Nodes.Values.Where(other => other != node))
         {
             await Workstation.RunAsync($"ip route replace unreachable {other.Ipv4}");
         }
 
-        var tunnel = Start(Workstation, $"socat -d -d TCP-LISTEN:{localPort},bind=127.0.0.1,fork,nodelay TCP:{node.Ipv4}:{port},nodelay");
+        var tunnel = Start(Workstation, $"socat -d -d TCP-LISTEN:{localPort},bind=127.0.0.1,reuseaddr,fork TCP:{node.Ipv4}:{port}");
         await tunnel.PrintsAsync("listening on");
+        return tunnel;
     }
 
     public RunningProgram Start(TestMachine machine, string script)

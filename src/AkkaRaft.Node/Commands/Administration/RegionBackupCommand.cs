@@ -16,14 +16,15 @@ namespace AkkaRaft.Node.Commands.Administration;
 /// The command <c>backup</c> for a region. One of its nodes takes the backup, as it does on a schedule, because only a node can pause the
 /// event handlers. So the file has all regions of that host.
 /// </summary>
-internal sealed class RegionBackupCommand(ActorSelection region, TimeSpan timeout)
+internal sealed class RegionBackupCommand(ActorSelection region, TimeSpan timeout, CancellationTokenSource silence)
 {
     private readonly long _token = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
 
     public static async Task RunAsync(ClientCall call, string name, string path)
     {
         var source = await RegionChoice.FindAsync(call, name);
-        var command = new RegionBackupCommand(source.Actor, call.Timeout);
+        using var silence = new CancellationTokenSource();
+        var command = new RegionBackupCommand(source.Actor, call.Timeout, silence);
         try
         {
             await WorkProgress.ShowAsync(call.Json, progress => command.DownloadAsync(path, progress));
@@ -65,16 +66,25 @@ internal sealed class RegionBackupCommand(ActorSelection region, TimeSpan timeou
         return taken;
     }
 
+    /// <summary>All queries share one timeout, which each answer restarts. On a slow link, the last parts of a window take long.</summary>
+    private async Task<object> SendAsync(BackupQuery query)
+    {
+        silence.CancelAfter(timeout);
+        var answer = await region.Ask<object>(query, silence.Token);
+        silence.CancelAfter(timeout);
+        return answer;
+    }
+
     /// <summary>Sends a query about the backup, and asks again for as long as the node answers that it is still writing.</summary>
     private async Task<T> AskAsync<T>(BackupQuery query)
     {
         try
         {
-            var answer = await region.Ask<object>(query, timeout);
+            var answer = await SendAsync(query);
             while (answer is Raft.QueryFailed { TimedOut: true })
             {
                 await Task.Delay(ClusterView.PollInterval);
-                answer = await region.Ask<object>(query, timeout);
+                answer = await SendAsync(query);
             }
 
             return answer switch
@@ -84,7 +94,7 @@ internal sealed class RegionBackupCommand(ActorSelection region, TimeSpan timeou
                 _ => throw new NodeException($"The node has sent {answer} instead of a part of the backup.", ExitCodes.Failure),
             };
         }
-        catch (AskTimeoutException silent)
+        catch (OperationCanceledException silent)
         {
             throw new NodeException(
                 $"The node has not answered for {timeout.TotalSeconds:0.#} s, so no backup was saved.", ExitCodes.Failure, silent);

@@ -55,7 +55,7 @@ internal static class SnapshotCommands
         try
         {
             using var target = new DurableFile(path + ".unfinished");
-            summary = await new BackupDownload(client, server.Contact).WriteToAsync(
+            summary = await new BackupDownload(client, server.Contact).StayWith(server.Status!).WriteToAsync(
                 target,
                 (done, total) => progress.Report("downloading the backup", ProgressUnit.Bytes, done, total),
                 CancellationToken.None);
