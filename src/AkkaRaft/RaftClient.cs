@@ -301,7 +301,9 @@ public sealed class RaftClient : IDisposable
             throw new QueryFailedException($"{contactPoint} does not answer", silence.Facts, cause: silence);
         }
 
-        return await download.WriteToAsync(target, written: null, cancellationToken).ConfigureAwait(false);
+        var summary = await download.WriteToAsync(target, written: null, cancellationToken).ConfigureAwait(false);
+        await download.WhenDroppedAsync().ConfigureAwait(false);
+        return summary;
     }
 
     /// <summary>Stops the client. Pending requests fail, and new ones throw <see cref="ObjectDisposedException"/>.</summary>

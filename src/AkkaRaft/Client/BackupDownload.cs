@@ -24,6 +24,7 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
     private readonly long _token = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
     private volatile BackupTaken? _taken;
     private volatile bool _isDownloaded;
+    private Task _dropped = Task.CompletedTask;
 
     /// <summary>How fresh the backup must be. By default, the backup has every command that was committed before it began.</summary>
     public Consistency Consistency { get; init; } = Consistency.LinearizableLocal;
@@ -52,15 +53,13 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
     /// <summary>
     /// Asks the server with this status by its own address from now on. Behind a balancer, the next connection may lead to another one.
     /// </summary>
-    public BackupDownload StayWith(RaftStatus server)
+    public void StayWith(RaftStatus server)
     {
         var member = server.Members.FirstOrDefault(each => each.Id == server.Server && each.Address.Length > 0);
         if (member?.Node is { HasGlobalScope: true } node && $"{node}" == server.Address)
         {
             contactPoint = member.ContactPath;
         }
-
-        return this;
     }
 
     /// <summary>Keeps a file that waits for its download from counting as abandoned. If this fails, the download reports it.</summary>
@@ -73,7 +72,10 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
     }
 
     /// <summary>Frees the server's file. If this request fails, the server drops the abandoned backup later.</summary>
-    public void Drop() => _ = AskServerAsync<object?>(new DropBackup(_token), CancellationToken.None);
+    public void Drop() => _dropped = AskServerAsync<object?>(new DropBackup(_token), CancellationToken.None);
+
+    /// <summary>Waits until the request to free the server's file has ended. Call this before the client may be stopped.</summary>
+    public async Task WhenDroppedAsync() => await _dropped.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     /// <summary>Downloads a backup to a stream. Calls <paramref name="written"/> with the bytes written and the total size.</summary>
     public Task<BackupSummary> WriteToAsync(Stream target, Action<long, long>? written, CancellationToken cancellationToken)
@@ -139,7 +141,7 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
         var checksum = await CopyAsync(taken, _token, read => AskServerAsync<BackupPart>(read, cancellationToken), write)
             .ConfigureAwait(false);
         _isDownloaded = true;
-        await AskServerAsync<object?>(new DropBackup(_token), cancellationToken).ConfigureAwait(false);
+        Drop();
         return checksum == taken.Checksum
             ? new BackupSummary(taken.LastIncludedIndex, taken.LastIncludedTerm, taken.SizeBytes, checksum)
             : throw new InvalidDataException($"The SHA-256 of the downloaded backup is {checksum} instead of {taken.Checksum}.");

@@ -51,11 +51,13 @@ internal static class SnapshotCommands
         RaftClient client, NodeReport server, string path, WorkProgress progress)
     {
         progress.Report($"{server.Name} is writing the backup", ProgressUnit.Bytes, done: 0, total: 0);
+        var download = new BackupDownload(client, server.Contact);
+        download.StayWith(server.Status!);
         BackupSummary summary;
         try
         {
             using var target = new DurableFile(path + ".unfinished");
-            summary = await new BackupDownload(client, server.Contact).StayWith(server.Status!).WriteToAsync(
+            summary = await download.WriteToAsync(
                 target,
                 (done, total) => progress.Report("downloading the backup", ProgressUnit.Bytes, done, total),
                 CancellationToken.None);
@@ -67,6 +69,7 @@ internal static class SnapshotCommands
         }
 
         var read = SnapshotInspection.Of(path, progress);
+        await download.WhenDroppedAsync();
         if (read.Fault is not null)
         {
             throw new NodeException($"{path} is {(read.IsOnlyUnreadable ? "unreadable" : "damaged")}: {read.Fault}", ExitCodes.Failure);
