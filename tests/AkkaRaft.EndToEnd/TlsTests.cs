@@ -94,7 +94,7 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
     [Trait("Lane", "nightly-network")]
     public async Task A_client_that_trusts_another_CA_is_told_so() =>
         (await RunAsync(["get", "colour"], ["--tls-ca", Tls.FileOf("other-ca.pem")]))
-            .AssertRefused(ExitCodes.Failure, $"{Contact} presents a certificate from another CA (CN=node1, signed by CN=the CA)");
+            .AssertRefused(ExitCodes.Failure, $"{Contact}: it presents a certificate from another CA (CN=node1, signed by CN=the CA)");
 
     [Fact]
     [Trait("Lane", "nightly-network")]

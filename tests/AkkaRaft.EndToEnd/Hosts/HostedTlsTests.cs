@@ -48,7 +48,9 @@ public sealed class HostedTlsTests : IDisposable
         // After a failed outgoing handshake, Akka.Remote alone would have shut the first host down.
         using var third = StartBank(3, _tls);
         await first.PrintsAsync("Bob has");
-        string[] status = ["status", "--contact", $"bank@127.0.0.1:{_port}", "--name", "bank"];
+
+        // The foreign host may have used up the lines that the first one logs about another CA, so strangers call the third.
+        string[] status = ["status", "--contact", $"bank@127.0.0.1:{_port + 2}", "--name", "bank"];
         await IsRefusedAsync("does not speak TLS");
         await IsRefusedAsync("presents no certificate", "--tls-ca", _tls.FileOf("ca.pem"));
         await IsRefusedAsync("presents a certificate from another CA (CN=client", foreign.Options());
@@ -67,7 +69,7 @@ public sealed class HostedTlsTests : IDisposable
         Task IsRefusedAsync(string why, params string[] options) => Eventually.IsTrueAsync(why, async () =>
         {
             Assert.Equal(1, (await CommandLineRun.RunAsync([.. status, "--timeout", "2", .. options])).ExitCode);
-            return first.Output.Contains(why);
+            return third.Output.Contains(why);
         });
     }
 
