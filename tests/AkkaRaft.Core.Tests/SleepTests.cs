@@ -26,6 +26,18 @@ public class SleepTests
     }
 
     [Fact]
+    public void A_follower_that_has_just_installed_a_snapshot_gets_a_heartbeat_before_the_leader_sleeps()
+    {
+        var scene = LinkedLeader(S2, S3);
+        var round = RoundOf(scene.HeartbeatTimeout());
+        scene.Accept(S2, 1, round);
+
+        scene.Receive(new InstallSnapshotReply(S3, S1, scene.Server.CurrentTerm, I(1), 0, Installed: true, round));
+
+        Assert.Contains(scene.HeartbeatTimeout().Sent<AppendEntries>(), heartbeat => heartbeat.To == S3);
+    }
+
+    [Fact]
     public void A_proposal_after_a_long_sleep_finds_the_leader_in_office()
     {
         var scene = SleepingLeader(S2, S3);

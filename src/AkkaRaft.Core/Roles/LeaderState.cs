@@ -322,6 +322,8 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         peer.Contact.Record(reply.HeartbeatSequence, State.Now);
         if (reply.Installed)
         {
+            // Only a heartbeat after the snapshot tells the follower that it has caught up.
+            _sleep.Wake();
             OnMatch(peer, reply.HeartbeatSequence, reply.SnapshotIndex);
             return;
         }
