@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using System.Security.Cryptography;
+using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Admission;
 using AkkaRaft.Messages;
@@ -107,14 +107,14 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
 
     /// <summary>Reads all parts of a backup, several at a time, and returns their SHA-256.</summary>
     public static async Task<string> CopyAsync(
-        BackupTaken taken, long token, Func<ReadBackup, Task<BackupPart>> read, Func<ReadOnlyMemory<byte>, long, Task> write)
+        BackupTaken taken, long token, Func<ReadBackup, Task<BackupPart>> read, Func<ReadOnlyMemory<byte>, long, Task> write,
+        ITimeProvider clock)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var parts = new Queue<Task<BackupPart>>();
         var asked = 0L;
         var received = 0L;
         var window = new SendWindow(MinWindowBytes, MaxWindowBytes, QueueDelay);
-        var clock = Stopwatch.StartNew();
         while (asked < taken.SizeBytes || parts.Count > 0)
         {
             while (asked < taken.SizeBytes && window.HasRoom)
@@ -122,12 +122,12 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
                 var length = (int)Math.Min(BackupPartBytes, taken.SizeBytes - asked);
                 parts.Enqueue(read(new ReadBackup(token, asked, length)));
                 asked += length;
-                window.OnSent(asked, length, clock.Elapsed);
+                window.OnSent(asked, length, clock.HighResMonotonicClock);
             }
 
             var part = await parts.Dequeue().ConfigureAwait(false);
             received += BackupPartBytes;
-            window.OnAcknowledged(received, clock.Elapsed);
+            window.OnAcknowledged(received, clock.HighResMonotonicClock);
             hash.AppendData(part.Data.Span);
             await write(part.Data, taken.SizeBytes).ConfigureAwait(false);
         }
@@ -138,7 +138,8 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
     private async Task<BackupSummary> ReadPartsAsync(Func<ReadOnlyMemory<byte>, long, Task> write, CancellationToken cancellationToken)
     {
         var taken = await TakeAsync(cancellationToken).ConfigureAwait(false);
-        var checksum = await CopyAsync(taken, _token, read => AskServerAsync<BackupPart>(read, cancellationToken), write)
+        var clock = client.System.Scheduler;
+        var checksum = await CopyAsync(taken, _token, read => AskServerAsync<BackupPart>(read, cancellationToken), write, clock)
             .ConfigureAwait(false);
         _isDownloaded = true;
         Drop();

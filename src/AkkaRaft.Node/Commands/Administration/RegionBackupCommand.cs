@@ -27,7 +27,7 @@ internal sealed class RegionBackupCommand(ActorSelection region, TimeSpan timeou
         var command = new RegionBackupCommand(source.Actor, call.Timeout, silence);
         try
         {
-            await WorkProgress.ShowAsync(call.Json, progress => command.DownloadAsync(path, progress));
+            await WorkProgress.ShowAsync(call.Json, progress => command.DownloadAsync(path, progress, call.Client.System.Scheduler));
             using var backup = RegionBackupFile.Open(path);
             var contents = string.Join(" and ", backup.Regions.Select(saved => $"the {saved.Groups.Count} groups of '{saved.Name}'"));
             var regions = backup.Regions.Select(saved => new { name = saved.Name, groups = saved.Groups.Count });
@@ -46,7 +46,7 @@ internal sealed class RegionBackupCommand(ActorSelection region, TimeSpan timeou
         }
     }
 
-    private async Task<BackupTaken> DownloadAsync(string path, WorkProgress progress)
+    private async Task<BackupTaken> DownloadAsync(string path, WorkProgress progress, ITimeProvider clock)
     {
         using var target = new DurableFile(path + ".unfinished");
         progress.Report("the node is writing the backup", ProgressUnit.Bytes, done: 0, total: 0);
@@ -55,7 +55,7 @@ internal sealed class RegionBackupCommand(ActorSelection region, TimeSpan timeou
         {
             await target.WriteAsync(part);
             progress.Report("downloading the backup", ProgressUnit.Bytes, target.SizeBytes, total);
-        });
+        }, clock);
         await AskAsync<BackupPart>(new DropBackup(_token));
         if (checksum != taken.Checksum)
         {
