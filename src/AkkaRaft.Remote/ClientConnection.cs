@@ -74,7 +74,7 @@ internal sealed class ClientConnection : IHandleEventListener
 
     private string WhyDenied => _caller.HasClientRole
         ? ClientRights.Denied
-        : $"it has dialed another address than {_node}, so it can reach only AkkaRaft's servers";
+        : $"it has dialed an address other than {_node}, so it can reach only AkkaRaft's servers";
 
     public bool Write(ByteString payload)
     {

@@ -27,7 +27,12 @@ internal sealed class HostNames(Func<string, Task<IPAddress[]>> lookUp)
 
         var (current, earlier) = Refresh(host);
         await ((Task)current).WaitAsync(FreshAnswerPatience, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return await (IsAnswer(current) ? current : earlier ?? current).WaitAsync(cancellation).ConfigureAwait(false);
+        if (earlier is not null && !IsAnswer(current))
+        {
+            return await earlier.ConfigureAwait(false);
+        }
+
+        return await current.WaitAsync(cancellation).ConfigureAwait(false);
     }
 
     /// <summary>A name server that fails says nothing about the name, so the earlier answer stays in use (RFC 8767).</summary>

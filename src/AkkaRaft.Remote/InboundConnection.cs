@@ -8,7 +8,7 @@ namespace AkkaRaft.Remote;
 
 /// <summary>
 /// Decides whether Akka gets an accepted connection as it is, or through a <see cref="ClientConnection"/>. That is needed for a client's
-/// certificate, and for any caller that has dialed another address than this node's own, such as a forwarded port.
+/// certificate, and for any caller that has dialed an address other than this node's own, such as a forwarded port.
 /// </summary>
 /// <remarks>
 /// Only the first message shows which address was dialed. But Akka must not see the handshake before that is known, because it would stop

@@ -25,7 +25,7 @@ public sealed record RaftServerOptions : IJournalOptions
 
     /// <summary>
     /// Where to listen, if not at the server's own address in <see cref="Members"/>: an IP address and a port, such as <c>0.0.0.0:5001</c>.
-    /// Set it in a container, behind NAT, or where the machine's own name stands for loopback. <c>WithRemoting</c> takes precedence.
+    /// Set it in a container, behind NAT, or where the machine's own name stands for loopback.
     /// </summary>
     public string? BindAddress { get; set; }
 

@@ -168,7 +168,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         if (request is ServerRequest single)
         {
             _contacts.LiftBan(path ?? Leader.Path!);
-            _contacts.Ask(path ?? Leader.Path!, single, now);
+            _contacts.Send(path ?? Leader.Path!, single, now);
         }
         else if (batches.TryGetValue(server, out var batch))
         {
@@ -305,7 +305,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         }
         else
         {
-            _contacts.Ask(Leader.Path, new GetStatus(), now);
+            _contacts.Send(Leader.Path, new GetStatus(), now);
         }
     }
 

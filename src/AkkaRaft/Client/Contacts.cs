@@ -64,7 +64,7 @@ internal sealed class Contacts : IServerView
     /// <summary>Whether it is still unknown if a server can be reached directly. A request that is sent to it now could be lost.</summary>
     public bool IsUntried(string path) => Add(path) is { HeardAt: null } contact && MayBeRelayed(contact);
 
-    /// <summary>Chooses the way for a message that is sent to a server now.</summary>
+    /// <summary>Chooses the route for a message that is sent to a server now.</summary>
     public ServerTarget TargetOf(string path, TimeSpan now)
     {
         var contact = Add(path);
@@ -74,7 +74,7 @@ internal sealed class Contacts : IServerView
     }
 
     /// <summary>Sends a request that is safe to repeat. Returns whether it has tried the server's own address.</summary>
-    public bool Ask(string path, ServerRequest request, TimeSpan now)
+    public bool Send(string path, ServerRequest request, TimeSpan now)
     {
         var recipient = TargetOf(path, now);
         recipient.Tell(request, _context.Self);
@@ -131,7 +131,7 @@ internal sealed class Contacts : IServerView
         foreach (var contact in asked)
         {
             contact.AskedAt = now;
-            var isDirect = Ask(contact.Path, new GetStatus { IsUnheard = contact.Watch.IsUnheard }, now);
+            var isDirect = Send(contact.Path, new GetStatus { IsUnheard = contact.Watch.IsUnheard }, now);
             if (isDirect && (contact.IsMember || contact.HeardAt is not null || _memberAnsweredAt is null))
             {
                 _associations.NoteRequest(contact.Watch, contact.Address, now);
@@ -252,11 +252,13 @@ internal sealed class Contacts : IServerView
             _byPath.GetValueOrDefault(sender.ContactPath)?.AskedAt = null;
         }
 
+        // A forwarded port to a member can serve local reads too.
         if (sender is not null && source.IsAliasOf(status) && dialed is { IsMember: false })
         {
             dialed.AskedAt = null;
         }
 
+        // Only a direct answer from the client's own history makes a contact a gateway.
         if (dialed is not null && source.Link is null && Leader.AcceptHistory(status.History)
             && Address.TryParse(status.Address, out var node))
         {
@@ -303,7 +305,7 @@ internal sealed class Contacts : IServerView
         if (!_dials.IsFedByTransport && Leader.LastAnswer is null && contact is { HeardAt: null, OtherCluster: null }
             && _associations.IsEstablished(address))
         {
-            return [$"{address} is connected, but silent. At another address than its own, a node needs {DialResults.OwnTransport}"];
+            return [$"{address} is connected, but silent. Behind a forwarded port, a node needs {DialResults.OwnTransport}"];
         }
 
         return _routes.IsRelayed(address, now) ? [] : _dials.Explain([address], isClient: true);

@@ -92,7 +92,7 @@ internal sealed class Associations : IExtension
     public bool IsEstablished(Address node) => _established.ContainsKey(node);
 
     /// <summary>Returns a number that changes with each new connection to a node.</summary>
-    public long LinkTo(Address node) => _associatedAt.GetValueOrDefault(node).Ticks;
+    public long ConnectionIdOf(Address node) => _associatedAt.GetValueOrDefault(node).Ticks;
 
     public bool HasAliasOf(Address node) => _established.Keys.Any(other => NodeAddress.IsAlias(node, other));
 

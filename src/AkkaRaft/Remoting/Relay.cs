@@ -94,7 +94,8 @@ internal sealed class Relay : IExtension
                     SendToRelay(answered.Gateway, answered.Answer);
                     break;
                 case Relayed answer when mayBeRelay && _provider.ResolveActorRef(answer.Caller) is RemoteActorRef client:
-                    client.Tell(answer with { Caller = "", Link = Associations.Of(Context.System).LinkTo(Sender.Path.Address) });
+                    var connection = Associations.Of(Context.System).ConnectionIdOf(Sender.Path.Address);
+                    client.Tell(answer with { Caller = "", Link = connection });
                     break;
                 case ActorIdentity { MessageId: long probe }:
                     _links.GetValueOrDefault(Sender.Path.Address)?.OnProbeAnswered(probe, Now);
