@@ -26,9 +26,9 @@ public sealed class ArchitectureTests
         "Admission", "Membership", "Log", "Messages", "Identity", "Links", "Replicated", "Snapshots", "Leader", "Decisions", "Roles")]
     [InlineData(
         "AkkaRaft",
-        "Messages", "Settings", "Diagnostics", "Security", "Dispatch", "Storage", "Wire.Json", "Wire", "Remoting", "Client", "Tables",
-        "Data", "Rules", "Server.Protocol", "Server.Persistence", "Server.Peers", "Server.Host", "Server.Snapshots", "Server.Backups",
-        "Server.Events", "Server.Requests", "Server.Applying", "Server.Health", "Server")]
+        "Messages", "Settings", "Diagnostics", "Security", "Dispatch", "Storage", "Wire.Json", "Wire", "Remoting", "Remote.Tls",
+        "Remote", "Client", "Tables", "Data", "Rules", "Server.Protocol", "Server.Persistence", "Server.Peers", "Server.Host",
+        "Server.Snapshots", "Server.Backups", "Server.Events", "Server.Requests", "Server.Applying", "Server.Health", "Server")]
     [InlineData("AkkaRaft.KeyValue", "Store", "Auth", "Wire", "Client")]
     [InlineData("AkkaRaft.Persistence", "Store", "Client", "Plugins")]
     [InlineData("AkkaRaft.Etcd", "Services", "Watches", "Transport")]
@@ -95,8 +95,7 @@ public sealed class ArchitectureTests
     [Theory]
     [InlineData("AkkaRaft.Core")]
     [InlineData("AkkaRaft", "AkkaRaft.Core")]
-    [InlineData("AkkaRaft.Remote", "AkkaRaft", "AkkaRaft.Core")]
-    [InlineData("AkkaRaft.Hosting", "AkkaRaft", "AkkaRaft.Core", "AkkaRaft.Remote")]
+    [InlineData("AkkaRaft.Hosting", "AkkaRaft", "AkkaRaft.Core")]
     [InlineData("AkkaRaft.TestKit", "AkkaRaft", "AkkaRaft.Core")]
     public void The_library_does_not_know_the_store(string package, params string[] allowed)
     {

@@ -31,7 +31,7 @@ public class SourceTests
     [Fact]
     public void All_code_logs_through_BoundedLog() => Findings.AssertNone(
         Repository.Sources("src")
-            .Where(path => !path.StartsWith("src/AkkaRaft.Remote/") && !path.EndsWith("/BoundedLog.cs"))
+            .Where(path => !path.StartsWith("src/AkkaRaft/Remote/") && !path.EndsWith("/BoundedLog.cs"))
             .SelectMany(path => SourceRules.Matching(path, Repository.Read(path), @"GetLogger\(|[sS]ystem\.Log\b")));
 
     [Fact]

@@ -55,7 +55,6 @@ public sealed class LocalTlsTests
         await using var cluster = new ClusterProcess(nodes: 1, "--tls") { EtcdPort = 0 };
         using var folder = new TemporaryFolder();
         var program = await ReadmeProgram.BuildAsync(folder, "Plain", GuideProgram(cluster.Port), "AkkaRaft.KeyValue");
-        Assert.False(File.Exists(Path.Combine(Path.GetDirectoryName(program)!, "AkkaRaft.Remote.dll")));
         await cluster.StartAsync();
         Directory.CreateSymbolicLink(Path.Combine(folder.Path, "data"), cluster.Folder);
         var withVariable = BlocksOfGuide("sh").Single().Replace("dotnet run", $"dotnet '{program}'");

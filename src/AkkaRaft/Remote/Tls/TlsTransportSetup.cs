@@ -20,7 +20,7 @@ internal sealed class TlsTransportSetup(TlsIdentity identity, bool mutual) : Set
 
     public bool IsMutual => mutual;
 
-    /// <summary>The setup that goes with this one. It is for the servers, which do not know this package.</summary>
+    /// <summary>The setup that goes with this one. It is for the servers, which do not know the transport.</summary>
     public RemotingCertificates Certificates => new(identity, identity.Files.ClientCa is null ? null : IsClients)
     {
         IsMember = identity.IsMember,

@@ -22,7 +22,7 @@ internal sealed class TcpTransport : Transport
 #pragma warning restore CA1001
 {
     public const string ClassKey = $"{AkkaChecks.Tcp}.transport-class";
-    public const string ClassName = "AkkaRaft.Remote.TcpTransport, AkkaRaft.Remote";
+    public const string ClassName = "AkkaRaft.Remote.TcpTransport, AkkaRaft";
     public const string SilentHandshake = "it accepts the connection, but the handshake timed out";
 
     // The defaults of Akka's own transport.

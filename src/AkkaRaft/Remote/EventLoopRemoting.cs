@@ -6,7 +6,7 @@ namespace AkkaRaft.Remote;
 public static class EventLoopRemoting
 {
     private static readonly Config Settings = ConfigurationFactory.FromResource(
-        "AkkaRaft.Remote.reference.conf", typeof(EventLoopRemoting).Assembly);
+        "AkkaRaft.event-loop.conf", typeof(EventLoopRemoting).Assembly);
 
     /// <summary>
     /// Adds the event loop's settings as a fallback. Call it before adding <c>Raft.DefaultConfig</c>. On systems other than Linux, it

@@ -6,10 +6,11 @@ using Akka.Actor;
 using Akka.Event;
 using Akka.Remote.Transport;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Remote.Tls;
 using AkkaRaft.Remoting;
 using AkkaRaft.Security;
 
-namespace AkkaRaft.Remote.Tls;
+namespace AkkaRaft.Remote;
 
 /// <summary>
 /// Does the TLS handshakes of a <see cref="TcpTransport"/>, and gives each connection its role. It closes a connection when its certificate
