@@ -5,7 +5,6 @@ using Akka.Cluster;
 using Akka.Configuration;
 using AkkaRaft;
 using AkkaRaft.Coordination;
-using AkkaRaft.Journal.Files;
 using AkkaRaft.KeyValue;
 
 if (args is not ["1" or "2" or "3"])
@@ -24,25 +23,19 @@ var config = ConfigurationFactory.ParseString($$"""
       split-brain-resolver.lease-majority.lease-implementation = akka.coordination.lease.raft
     }
     akka.persistence.journal.plugin = "akka.persistence.journal.raft-log"
-    akka.persistence.journal.raft-log.directory = "data/node{{args[0]}}"
+    akkaraft.data-directory = "data/node{{args[0]}}"
     akka-raft {
       cluster-id = app
       server-id = node{{args[0]}}
-      snapshot-directory = "data/node{{args[0]}}/snapshots"
       members {
         node1 = "akka.tcp://app@127.0.0.1:6101"
         node2 = "akka.tcp://app@127.0.0.1:6102"
         node3 = "akka.tcp://app@127.0.0.1:6103"
       }
     }
-    """).WithRaftLease().WithFallback(RaftLogJournal.DefaultConfig);
-using var system = ActorSystem.Create("app", config);
-var raft = Raft.Start(system, () => new KeyValueStore());
-Console.CancelKeyPress += (_, pressed) =>
-{
-    pressed.Cancel = true;
-    _ = Raft.StopAsync(raft).ContinueWith(_ => CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClrExitReason.Instance));
-};
+    """).WithRaftLease();
+using var system = ActorSystem.Create("app", Raft.CreateSetup(config));
+Raft.Start(system, () => new KeyValueStore());
 Cluster.Get(system).RegisterOnMemberUp(() => Console.WriteLine("This node is up."));
 await system.WhenTerminated;
 return 0;

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Hosting;
+using AkkaRaft.Remote.Tls;
 using AkkaRaft.Settings;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -37,9 +38,10 @@ internal sealed class ActorSystemStart : IHostedService
     /// <exception cref="RaftStartException">The actor system cannot start, for a reason that has been logged.</exception>
     public static ActorSystem SystemOf(IServiceProvider services) => Explained(services, () =>
     {
-        if (services.GetService<AkkaConfigurationBuilder>()?.Configuration is { HasValue: true, Value: var config })
+        if (services.GetService<AkkaConfigurationBuilder>() is { Configuration: { HasValue: true, Value: var config } } akka)
         {
             AkkaChecks.Check(config);
+            NodeTls.RequireRead(config, HostedTls.SetupOf(akka), HostedTls.HowToRead);
         }
 
         return services.GetRequiredService<ActorSystem>();

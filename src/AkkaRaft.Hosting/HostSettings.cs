@@ -38,6 +38,19 @@ internal static class HostSettings
         ListenAtOwnAddress(options, akka);
     }
 
+    /// <summary>Reads from the HOCON that has been added so far. Akka.Hosting has no later step that can add a setup.</summary>
+    public static void Read(AkkaConfigurationBuilder akka, Action<Config> read)
+    {
+        try
+        {
+            read(akka.Configuration.GetOrElse(Config.Empty));
+        }
+        catch (RaftConfigurationException cause)
+        {
+            throw new RaftStartException(cause.Message, cause, isLogged: false);
+        }
+    }
+
     private static bool HasDefault(AkkaConfigurationBuilder akka, string key) =>
         HoconLines.HasDefault(akka.Configuration.GetOrElse(Config.Empty), key);
 

@@ -9,12 +9,12 @@ namespace AkkaRaft.Hosting;
 /// <param name="options">The server's options.</param>
 /// <param name="system">The host's actor system.</param>
 /// <param name="settings">The server's settings.</param>
-/// <param name="repair">The repair of the opened directory. Null if HOCON selects the journal.</param>
+/// <param name="repair">The repair of the opened directory. Null in a test whose server has none.</param>
 internal sealed class HostedData(RaftServerOptions options, ActorSystem system, RaftSettings settings, DataRepair? repair)
 {
     private readonly BoundedLog _log = BoundedLog.For(system, typeof(HostedServer));
 
-    private bool IsUsed => repair is { KnownDamage: not null } or { Data.IsUsed: true };
+    private bool IsUsed => repair is { IsUsed: true };
 
     /// <summary>Acts on <c>RestoreFrom</c> or <c>RecoverFrom</c>, if one is set.</summary>
     public Task FillIfAskedAsync(Func<IStateMachine> stateMachine) => options switch

@@ -1,11 +1,13 @@
 using Akka;
 using Akka.Actor;
+using Akka.Configuration;
 using Akka.DependencyInjection;
 using Akka.Event;
 using Akka.Hosting;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Rules;
+using AkkaRaft.Server;
 using AkkaRaft.Server.Health;
 using AkkaRaft.Server.Host;
 using AkkaRaft.Settings;
@@ -16,8 +18,8 @@ namespace AkkaRaft.Hosting;
 /// <summary>Starts one of a host's Raft servers, and stops it with the host.</summary>
 internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IServiceProvider, IStateMachine> stateMachine)
 {
-    private const string StopPhase = CoordinatedShutdown.PhaseBeforeActorSystemTerminate;
 
+    private const string HowToRead = "Add that HOCON before WithRaft";
     private const string MembersForm =
         """In appsettings.json, write "Members": { "a": "127.0.0.1:5001", "b": "127.0.0.1:5002", "c": "127.0.0.1:5003" }.""";
 
@@ -49,6 +51,11 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
     {
         try
         {
+            if (options.Journal is null || options.HasJournalFromHocon)
+            {
+                NodeJournal.RequireRead(system.Settings.Config, options.Name, options.DataDirectory, HowToRead);
+            }
+
             return RaftSettings.Of(system, options.Name);
         }
         catch (RaftConfigurationException cause)
@@ -68,10 +75,8 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
         };
         var first = CreateFirst(system, services);
         RequireSnapshots(settings, first);
-        StopWithSystem(system, settings);
-        var repair = options is { Journal: { } journal, DataDirectory: { } path }
-            ? new ServerRepair(start.Lock(path, journal, DirectoryIdentity.Of(settings, StateFormats.Of(first))), settings, options.Repair)
-            : null;
+        SystemLifetime.StopAtShutdown(system, settings, () => _raft);
+        var repair = LockDirectory(start, system.Settings.Config, settings, first);
         var failure = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var raft = await start.Sequence.RunAsync(repair, StartServerAsync).ConfigureAwait(false);
         await AwaitReplayAsync(system, raft, failure.Task).ConfigureAwait(false);
@@ -86,7 +91,6 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
             await new HostedData(options, system, settings, repair).FillIfAskedAsync(() => stateMachine(services)).ConfigureAwait(false);
             var serverHost = new SingleServerHost(settings)
             {
-                Data = repair?.Data,
                 Repair = repair,
                 StateMachines = servers.Listed,
                 WhenRefused = () => failure.TrySetResult(),
@@ -169,33 +173,17 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
         }
     }
 
-    private void StopWithSystem(ActorSystem system, RaftSettings settings)
+    /// <summary>Locks the data directory. Returns null in a test whose server has none.</summary>
+    private ServerRepair? LockDirectory(HostedStart start, Config config, RaftSettings settings, IStateMachine first)
     {
-        var shutdown = CoordinatedShutdown.Get(system);
-        var timeout = shutdown.Timeout(StopPhase);
-
-        // A stop transfers leadership and then finishes its writes. Each step may take twice its own limit.
-        var longest = 2 * (settings.Protocol.ElectionTimeoutMax + settings.Protocol.MaxWriteStall);
-        if (timeout < longest)
+        if (options is not { Journal: { } journal, DataDirectory: { } path })
         {
-            LogOf(system).Warning(
-                "{Setting} is {Timeout}, but the Raft server may need {Longest} to transfer leadership and to finish its writes",
-                $"akka.coordinated-shutdown.phases.{StopPhase}.timeout",
-                SettingsReader.ToText(timeout),
-                SettingsReader.ToText(longest));
+            NodeJournal.RefuseMissingDirectory(config, options.Name, HowToRead);
+            return null;
         }
 
-        shutdown.AddTask(StopPhase, $"akka-{ActorName}", StopAsync);
-    }
-
-    private async Task<Done> StopAsync()
-    {
-        if (_raft is { } raft)
-        {
-            await Raft.StopAsync(raft).ConfigureAwait(false);
-        }
-
-        return Done.Instance;
+        var directory = start.Lock(path, journal, DirectoryIdentity.Of(settings, StateFormats.Of(first)));
+        return new ServerRepair(directory, settings, options.Repair && NodeJournal.Repairs(config));
     }
 
     /// <summary>

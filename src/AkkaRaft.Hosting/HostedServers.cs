@@ -57,6 +57,7 @@ internal sealed class HostedServers : Setup
 
     public static HostedServers Of(AkkaConfigurationBuilder akka)
     {
+        HostedTls.AddFromHocon(akka);
         if (akka.Setups.OfType<HostedServers>().FirstOrDefault() is { } existing)
         {
             return existing;
@@ -235,6 +236,7 @@ internal sealed class HostedServers : Setup
 
         _refusal ??= WhyUnreachable(system);
         ThrowIfRefused(system);
+        HostedTls.Check(system, isServer: false);
         var listeners = resolver.GetService<IServiceProvider>().GetServices<IHasListeners>().SelectMany(service => service.Listeners);
         Exposure.Of(system).Add(listeners);
         new HostFailures(system).WatchBackgroundServices();

@@ -75,46 +75,13 @@ internal sealed class HostedStart
         }
     }
 
-    /// <summary>Locks a data directory until the actor system ends. Its plugin may have the journal open until then.</summary>
-    public DataDirectory Lock(string path, RaftJournal journal, DirectoryIdentity owner)
-    {
-        // The port is open already, and a wait for the journal must not put off this check.
-        Exposure.Of(_system).Check();
-        journal.CheckSetup(_system);
-        var directory = DataDirectory.Lock(path, journal, owner, line => _log.Warning("{Warning}", line));
-        try
-        {
-            UnlockAtTermination(directory);
-            return directory;
-        }
-        catch
-        {
-            // Akka refuses a callback once the system has terminated.
-            directory.Dispose();
-            throw;
-        }
-    }
+    /// <summary>Locks a data directory until the actor system ends.</summary>
+    public DataDirectory Lock(string path, RaftJournal journal, DirectoryIdentity owner) =>
+        SystemLifetime.Lock(_system, path, journal, owner, _stop);
 
     private static bool NeedsNoStackTrace(Exception cause) => cause
         is RaftConfigurationException or RaftJournalException or DataDamagedException or RulesUnsupportedException
         or SerializationException or IOException or UnauthorizedAccessException or OperationCanceledException;
-
-    private void UnlockAtTermination(DataDirectory directory)
-    {
-        var closed = new TaskCompletionSource<Done>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _system.OnTermination(() =>
-        {
-            _ = _stop.CancelAsync();
-            directory.Dispose();
-            closed.SetResult(Done.Instance);
-        });
-
-        // Akka waits only for the last callback, which may be the application's. A stopped host must have closed its journal too.
-        if (_system.Settings.CoordinatedShutdownTerminateActorSystem)
-        {
-            CoordinatedShutdown.Get(_system).AddTask(CoordinatedShutdown.PhaseActorSystemTerminate, "akka-raft-data", () => closed.Task);
-        }
-    }
 
     private async Task WatchLateStartAsync(Task starting)
     {

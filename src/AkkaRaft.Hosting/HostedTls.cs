@@ -10,44 +10,49 @@ namespace AkkaRaft.Hosting;
 /// <summary>Turns TLS on in a host, and refuses to start if it would not work.</summary>
 internal static class HostedTls
 {
+    public const string HowToRead = "Add that HOCON before WithRaft, and do not call WithRaftTls too";
+
+    public static TlsTransportSetup? SetupOf(AkkaConfigurationBuilder akka) => akka.Setups.OfType<TlsTransportSetup>().FirstOrDefault();
+
     public static AkkaConfigurationBuilder AddTo(AkkaConfigurationBuilder akka, TlsFiles files)
     {
-        if (akka.Setups.OfType<TlsTransportSetup>().Any())
+        if (SetupOf(akka) is not null)
         {
-            throw new InvalidOperationException("WithRaftTls was called twice: an actor system has only one certificate.");
+            throw new InvalidOperationException(
+                $"WithRaftTls was called twice, or {NodeTls.Section} is set too: an actor system has only one certificate.");
         }
 
-        var setup = new TlsTransportSetup(Load(files), mutual: true);
-        return akka.WithRaftDefaults(TlsTransportSetup.Settings)
-            .AddSetup(setup)
-            .AddSetup(setup.Certificates)
-            .WithActors((system, _) => Check(system, isServer: false));
+        return Add(akka, new TlsTransportSetup(Load(files), mutual: true));
     }
 
-    /// <summary>
-    /// Checks that the application's settings leave TLS on, and that a server has a member's certificate for its address.
-    /// </summary>
-    /// <exception cref="RaftStartException">They do not.</exception>
+    /// <summary>Turns TLS on if the HOCON has <c>akkaraft.tls</c>.</summary>
+    public static void AddFromHocon(AkkaConfigurationBuilder akka) => HostSettings.Read(akka, config =>
+    {
+        if (SetupOf(akka) is null && NodeTls.SetupIn(config) is { } setup)
+        {
+            Add(akka, setup);
+        }
+    });
+
+    /// <summary>Runs <see cref="NodeTls.Check"/>.</summary>
+    /// <exception cref="RaftStartException">It has failed.</exception>
     public static void Check(ActorSystem system, bool isServer)
     {
-        if (system.Settings.Setup.Get<TlsTransportSetup>() is not { HasValue: true } setup)
-        {
-            return;
-        }
-
         try
         {
-            CheckSettings(system);
-            if (isServer && ((ExtendedActorSystem)system).Provider.DefaultAddress.Host is { } host)
-            {
-                setup.Value.Identity.RequireMember(host);
-            }
+            NodeTls.Check(system, isServer, HowToRead);
         }
-        catch (Exception cause) when (cause is RaftConfigurationException or TlsFileException)
+        catch (RaftConfigurationException cause)
         {
             throw new HostFailures(system).CannotStart(cause.Message, cause);
         }
     }
+
+    private static AkkaConfigurationBuilder Add(AkkaConfigurationBuilder akka, TlsTransportSetup setup) => akka
+        .WithRaftDefaults(TlsTransportSetup.Settings)
+        .AddSetup(setup)
+        .AddSetup(setup.Certificates)
+        .WithActors((system, _) => Check(system, isServer: false));
 
     private static TlsIdentity Load(TlsFiles files)
     {
@@ -58,19 +63,6 @@ internal static class HostedTls
         catch (TlsFileException cause)
         {
             throw new RaftStartException(cause.Message, cause, isLogged: false);
-        }
-    }
-
-    private static void CheckSettings(ActorSystem system)
-    {
-        const string remedy = "Remove the setting, or the call of WithRaftTls";
-        var reader = new SettingsReader(system.Settings.Config);
-        reader.Require(reader.Switch(RemotePort.TlsKey), RemotePort.TlsKey, $"WithRaftTls needs it to be on. {remedy}");
-        var usesOwnTransport = reader.Text(TcpTransport.ClassKey) == TcpTransport.ClassName;
-        reader.Require(usesOwnTransport, TcpTransport.ClassKey, $"WithRaftTls needs its own transport. {remedy}");
-        if (system.Settings.Setup.Get<DotNettySslSetup>().HasValue)
-        {
-            throw new RaftConfigurationException(nameof(DotNettySslSetup), "set", $"WithRaftTls brings its own certificate. {remedy}");
         }
     }
 }

@@ -1,6 +1,7 @@
 using System.Reflection;
 using Akka.Configuration;
 using Akka.Hosting;
+using AkkaRaft.Server;
 using AkkaRaft.Settings;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -14,7 +15,7 @@ public static class RaftHostingExtensions
 
     internal static readonly Lazy<Config> Reference = new(() =>
         ConfigurationFactory.FromResource("AkkaRaft.Hosting.reference.conf", typeof(RaftHostingExtensions).Assembly)
-            .WithFallback(Raft.DefaultConfig));
+            .WithFallback(SystemLifetime.Defaults));
 
     /// <summary>
     /// Runs a Raft server in the host. The server starts before actors that are added later, and transfers leadership before it stops. Get
@@ -27,7 +28,7 @@ public static class RaftHostingExtensions
     /// <remarks>
     /// The first call adds the host's default state machine, at <c>/user/raft</c>. Each further call adds one that is named after its
     /// class, such as <c>payments</c> for <c>Payments</c>. If a setting is invalid or the journal is unusable, starting the host throws
-    /// <see cref="RaftStartException"/>.
+    /// <see cref="RaftStartException"/>. HOCON with <c>akkaraft.data-directory</c> or <c>akkaraft.tls</c> must be added before this call.
     /// </remarks>
     public static AkkaConfigurationBuilder WithRaft<TStateMachine>(this AkkaConfigurationBuilder akka, Action<RaftServerOptions> configure)
         where TStateMachine : IStateMachine =>
@@ -148,6 +149,7 @@ public static class RaftHostingExtensions
         FailedStart.ExitIfUnhandled();
         var options = new RaftServerOptions { Name = name };
         configure(options);
+        HostSettings.Read(akka, options.ReadJournal);
         var server = new HostedServer(options, typeof(TStateMachine), services => stateMachine(services));
         if (!HostedServers.Of(akka).TryAdd(server, akka))
         {

@@ -11,6 +11,12 @@ internal sealed class FilesRaftJournal : RaftJournal
 
     private readonly RaftLogFiles _files;
 
+    /// <summary>Creates the journal that HOCON selects.</summary>
+    public FilesRaftJournal(string folder)
+        : this(new RaftLogFiles(Path.GetFullPath(folder)))
+    {
+    }
+
     public FilesRaftJournal(RaftLogFiles files)
         : base(Section, new HoconLines().Add($"{Section}.directory", files.Location).ToConfig(), RaftLogJournal.DefaultConfig)
     {

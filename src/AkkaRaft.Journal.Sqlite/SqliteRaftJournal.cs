@@ -1,7 +1,6 @@
 using AkkaRaft.Core;
 using AkkaRaft.Journal.Sqlite.Plugin;
 using LinqToDB;
-using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.Journal.Sqlite;
 
@@ -11,9 +10,6 @@ namespace AkkaRaft.Journal.Sqlite;
 /// </summary>
 internal sealed class SqliteRaftJournal : SqlRaftJournal
 {
-    /// <summary>The lock timeout. It expires before the circuit breaker's timeout, so that errors say "database is locked".</summary>
-    private const int LockTimeoutSeconds = 8;
-
     private readonly SqliteJournalFiles _files;
 
     public SqliteRaftJournal(string connectionString)
@@ -23,8 +19,7 @@ internal sealed class SqliteRaftJournal : SqlRaftJournal
         Files = _files;
     }
 
-    public static SqliteRaftJournal In(string directory) => new(
-        new SqliteConnectionStringBuilder { DataSource = SqliteFile.PathIn(directory), DefaultTimeout = LockTimeoutSeconds }.ToString());
+    public static SqliteRaftJournal In(string directory) => new(SqliteConnectionString(directory));
 
     public override void Prepare(ServerId server) => _files.Prepare(server.Value);
 

@@ -85,6 +85,7 @@ internal static class SpecConfiguration
             akka-raft { election-timeout-min = 150ms, election-timeout-max = 300ms, heartbeat-interval = 50ms }
             {{string.Join('\n', journals)}}
             akka-raft.cluster-id = {{ClusterId}}
+            akka-raft.allow-volatile-journal = on
             """);
         var members = ConfigurationFactory.ParseString($"akka-raft.members = [{string.Join(", ", Names(servers).Select(MemberOf))}]");
         var shared = NodeKeys.Any(own.HasPath) ? InsteadOfNode.WithFallback(own) : own;

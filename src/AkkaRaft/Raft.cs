@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
 using Akka.Actor;
+using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote;
@@ -13,6 +14,7 @@ using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
+using AkkaRaft.Remote.Tls;
 using AkkaRaft.Remoting;
 using AkkaRaft.Rules;
 using AkkaRaft.Security;
@@ -60,31 +62,75 @@ public sealed class Raft
     /// <remarks>It has a list in <c>akka.extensions</c>, and HOCON does not merge lists. So always make it the fallback.</remarks>
     public static Config ClientConfig => Client.Value;
 
-    /// <summary>Starts the server configured under <c>akka-raft</c>, as <c>/user/raft</c>.</summary>
-    /// <param name="system">The actor system. Its address must match this server's member address.</param>
+    /// <summary>
+    /// Reads a node's HOCON file as <c>akkaraft</c> does. Unlike <c>ParseString</c>, it follows <c>include</c> statements, relative to the
+    /// file, and refuses text that Akka's parser would misread. It adds no defaults.
+    /// </summary>
+    /// <param name="file">The path of the file.</param>
+    /// <param name="overrides">Settings of the form <c>key=value</c>. The file's substitutions see them too.</param>
+    /// <exception cref="RaftConfigurationException">A file is missing or malformed. The message names the file and the line.</exception>
+    public static Config LoadConfig(string file, params IEnumerable<string> overrides)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(file);
+        ArgumentNullException.ThrowIfNull(overrides);
+        return new HoconFile(file, overrides, "the override", locate: (path, _) => path).Config;
+    }
+
+    /// <summary>
+    /// Returns the setup for <c>ActorSystem.Create</c>: the configuration with AkkaRaft's defaults, the journal of
+    /// <c>akkaraft.data-directory</c>, and the certificates of <c>akkaraft.tls</c>. A client can use it too, for its TLS.
+    /// </summary>
+    /// <param name="config">The system's whole configuration, such as that of <see cref="LoadConfig"/>.</param>
+    /// <param name="others">The application's own setups, except a <c>BootstrapSetup</c>.</param>
+    /// <exception cref="RaftConfigurationException">A setting or a certificate is invalid, or the journal's package is missing.</exception>
+    /// <exception cref="ArgumentException"><paramref name="others"/> has a <c>BootstrapSetup</c>.</exception>
+    public static ActorSystemSetup CreateSetup(Config config, params IReadOnlyList<Setup> others)
+    {
+        ArgumentNullException.ThrowIfNull(config);
+        if (others.OfType<BootstrapSetup>().Any())
+        {
+            throw new ArgumentException($"Put the settings of the {nameof(BootstrapSetup)} into the configuration.", nameof(others));
+        }
+
+        return ConfiguredServers.SetupOf(config, others);
+    }
+
+    /// <summary>
+    /// Starts the server configured under <c>akka-raft</c>, as <c>/user/raft</c>. It locks its data directory until the system ends,
+    /// repairs damaged data from the other members, and stops gracefully during the system's coordinated shutdown.
+    /// </summary>
+    /// <remarks>The call blocks while the journal's database is down or locked, and logs why. It does not wait for the replay.</remarks>
+    /// <param name="system">A system from <see cref="CreateSetup"/>. Its address must match this server's member address.</param>
     /// <param name="stateMachine">Creates an empty state machine each time the server starts.</param>
     /// <returns>The actor that receives client requests and restarts the server if it fails.</returns>
     /// <exception cref="RaftConfigurationException">The configuration is invalid.</exception>
-    public static IActorRef Start(ActorSystem system, Func<IStateMachine> stateMachine) =>
-        Start(system, stateMachine, RaftSettings.Of(system));
+    /// <exception cref="RaftJournalException">The data directory is in use, or the journal cannot be opened.</exception>
+    /// <exception cref="DataDamagedException">The journal is damaged, and a repair is not possible.</exception>
+    /// <exception cref="OperationCanceledException">The system has terminated during the wait for the database.</exception>
+    public static IActorRef Start(ActorSystem system, Func<IStateMachine> stateMachine)
+    {
+        // Without the setup, the settings would blame the journal's section.
+        ServerOf(system, name: null);
+        return Start(system, stateMachine, RaftSettings.Of(system));
+    }
 
-    /// <summary>Starts a server with the given settings. One system can run several servers under different names.</summary>
-    /// <param name="system">The actor system. Its address must match this server's member address.</param>
+    /// <summary>Starts a server with the given settings. One system can run several named state machines.</summary>
+    /// <param name="system">A system from <see cref="CreateSetup"/>. Its address must match this server's member address.</param>
     /// <param name="stateMachine">Creates an empty state machine each time the server starts.</param>
     /// <param name="settings">The server's settings.</param>
     /// <param name="name">
     /// The actor's name under <c>/user</c>. The default is <c>raft</c>, or <c>raft-NAME</c> for the settings of a named state machine.
     /// Member addresses must include any other name.
     /// </param>
-    /// <returns>The actor that receives client requests and restarts the server if it fails.</returns>
-    /// <exception cref="RaftConfigurationException">
-    /// The system's address differs from the settings, or a journal package is missing.
-    /// </exception>
+    /// <inheritdoc cref="Start(ActorSystem, Func{IStateMachine})" />
     public static IActorRef Start(ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, string? name = null)
     {
         var actorName = name ?? NamedSettings.ActorNameOf(settings.Name);
         var listed = new StateMachineList(settings.Name is { } own ? [new ListedStateMachine(own, $"/user/{actorName}")] : []);
-        return Start(system, stateMachine, new SingleServerHost(settings) { StateMachines = listed }, actorName);
+        var host = new SingleServerHost(settings) { StateMachines = listed };
+        return ServerOf(system, settings.Name) is { } server
+            ? server.StartAsync(host, stateMachine, actorName).GetAwaiter().GetResult()
+            : Start(system, stateMachine, host, actorName);
     }
 
     /// <summary>
@@ -95,20 +141,24 @@ public sealed class Raft
     /// <param name="stateMachine">Creates an empty state machine, which must be able to read the backup.</param>
     /// <param name="settings">The server's settings.</param>
     /// <param name="backupFile">The path of a file that <see cref="RaftClient.BackupAsync"/> or a schedule has written.</param>
-    /// <returns>False if the journal already has records. Nothing is changed then, and the file is not opened.</returns>
+    /// <returns>False if the server has run before. Nothing is changed then, and the file is not opened.</returns>
     /// <exception cref="RaftConfigurationException">The backup is missing, damaged, or belongs to another state machine.</exception>
     /// <exception cref="RulesUnsupportedException">The state machine's code is older than the rules in the backup.</exception>
     /// <exception cref="RaftJournalException">The journal cannot be read or written.</exception>
-    public static Task<bool> RestoreAsync(ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, string backupFile)
+    public static async Task<bool> RestoreAsync(
+        ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, string backupFile)
     {
         ArgumentNullException.ThrowIfNull(system);
         ArgumentNullException.ThrowIfNull(stateMachine);
         ArgumentNullException.ThrowIfNull(settings);
         ArgumentException.ThrowIfNullOrWhiteSpace(backupFile);
-        Prepare(system);
-        SettingsChecks.CheckStoredNames(settings);
-        PluginChecks.CheckPackages(system, settings);
-        return BackupRestore.RunAsync(system, stateMachine(), settings, Path.GetFullPath(backupFile));
+        var empty = stateMachine();
+        if (await OpenToFillAsync(system, settings, empty).ConfigureAwait(false) is { IsUsed: true })
+        {
+            return false;
+        }
+
+        return await BackupRestore.RunAsync(system, empty, settings, Path.GetFullPath(backupFile)).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -130,17 +180,21 @@ public sealed class Raft
     /// </exception>
     /// <exception cref="RaftJournalException">The survivor's data is missing, or a journal cannot be read or written.</exception>
     /// <exception cref="UnauthorizedAccessException">The survivor's directory is read-only.</exception>
-    public static Task<bool> RecoverAsync(
+    public static async Task<bool> RecoverAsync(
         ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, RaftServerOptions survivor)
     {
         ArgumentNullException.ThrowIfNull(system);
         ArgumentNullException.ThrowIfNull(stateMachine);
         ArgumentNullException.ThrowIfNull(settings);
         RaftData.RequireJournal(survivor);
-        Prepare(system);
-        SettingsChecks.CheckStoredNames(settings);
-        PluginChecks.CheckPackages(system, settings);
-        return SurvivorRecovery.RunAsync(system, stateMachine(), settings, survivor);
+        var empty = stateMachine();
+        var data = await OpenToFillAsync(system, settings, empty).ConfigureAwait(false);
+        if (data is { IsUsed: true } && !Directory.Exists(survivor.DataDirectory))
+        {
+            return false;
+        }
+
+        return await SurvivorRecovery.RunAsync(system, empty, settings, survivor).ConfigureAwait(false);
     }
 
     /// <summary>Waits until a server has read its journal and is ready.</summary>
@@ -159,8 +213,8 @@ public sealed class Raft
 
     /// <summary>
     /// Stops a server gracefully. A leader first transfers leadership, which takes at most two election timeouts. The server then waits for
-    /// its pending writes for up to 3 seconds or one election timeout, whichever is longer. Stopping the actor or its system directly
-    /// discards those writes.
+    /// its pending writes for up to 3 seconds or one election timeout, whichever is longer. The system's coordinated shutdown does
+    /// the same. Stopping the actor directly discards those writes.
     /// </summary>
     /// <param name="raft">What <see cref="Start(ActorSystem, Func{IStateMachine})"/> returned.</param>
     /// <param name="cancellationToken">Cancels the wait. The server still stops.</param>
@@ -264,6 +318,29 @@ public sealed class Raft
             var serializer = new PrimitiveSerializers((ExtendedActorSystem)system, settings);
             Bind(system, "primitive", serializer, typeof(string), typeof(int), typeof(long));
         }
+    }
+
+    /// <summary>Returns the server that <see cref="CreateSetup"/> has prepared. Null in a test without a data directory.</summary>
+    private static ConfiguredServer? ServerOf(ActorSystem system, string? name)
+    {
+        NodeTls.Check(system, isServer: true, ConfiguredServers.HowToRead);
+        var server = ConfiguredServers.Find(system, name);
+        if (server is null)
+        {
+            NodeJournal.RefuseMissingDirectory(system.Settings.Config, name, ConfiguredServers.HowToRead);
+        }
+
+        return server;
+    }
+
+    /// <summary>Opens the data directory for a restore or a recovery. Returns null in a host, which does that itself.</summary>
+    private static async Task<DataRepair?> OpenToFillAsync(ActorSystem system, RaftSettings settings, IStateMachine stateMachine)
+    {
+        Prepare(system);
+        SettingsChecks.CheckStoredNames(settings);
+        PluginChecks.CheckPackages(system, settings);
+        var server = ConfiguredServers.Find(system, settings.Name);
+        return server is null ? null : await server.OpenAsync(settings, stateMachine).ConfigureAwait(false);
     }
 
     /// <summary>Loads the storage engine, if there is one, and refuses the settings with which it cannot work.</summary>

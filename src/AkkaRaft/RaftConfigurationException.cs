@@ -10,7 +10,11 @@ public sealed class RaftConfigurationException : Exception
     internal RaftConfigurationException(string unknownKey, string hint)
         : base($"{unknownKey} is not a setting. {hint}") => Key = unknownKey;
 
-    /// <summary>The full path of the invalid key.</summary>
+    /// <summary>Creates an exception whose message begins with a place in a file.</summary>
+    internal RaftConfigurationException(string message, Exception? cause = null)
+        : base(message, cause) => Key = (cause as RaftConfigurationException)?.Key ?? "";
+
+    /// <summary>The full path of the invalid key; empty if a file cannot be read or parsed.</summary>
     public string Key { get; }
 
     /// <summary>The key that <see cref="Key"/> contradicts, if the mistake could be in either key.</summary>

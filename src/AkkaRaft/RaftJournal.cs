@@ -1,8 +1,10 @@
+using System.Data.Common;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using AkkaRaft.Core;
+using AkkaRaft.Data;
 using AkkaRaft.Settings;
 using AkkaRaft.Storage;
 
@@ -47,6 +49,9 @@ public class RaftJournal(string plugin, Config settings, Config defaults)
     /// <summary>The journal's local files, which AkkaRaft can copy and repair; null if it has none.</summary>
     internal IJournalFiles? Files { get; init; }
 
+    /// <summary>Lists where an earlier journal could be, if HOCON has selected this one. Otherwise null.</summary>
+    internal Func<DataDirectory, IReadOnlyList<OtherJournal>>? FindOthers { get; set; }
+
     /// <summary>Returns the settings for a journal on Akka.Persistence.Sql.</summary>
     /// <param name="provider">The name of a linq2db provider, such as <c>SqlServer.2022</c>.</param>
     /// <param name="connectionString">The connection string. Servers should not share a database.</param>
@@ -80,6 +85,15 @@ public class RaftJournal(string plugin, Config settings, Config defaults)
     public virtual void CheckSetup(ActorSystem system)
     {
     }
+
+    /// <summary>The connection string of a SQLite journal at its usual place.</summary>
+    internal static string SqliteConnectionString(string directory) => new DbConnectionStringBuilder
+    {
+        ["Data Source"] = Path.Combine(directory, "raft.db"),
+
+        // The wait for a lock ends before the circuit breaker's timeout, so that errors say "database is locked".
+        ["Default Timeout"] = 8,
+    }.ConnectionString;
 
     /// <summary>Whether both journals write to the same place.</summary>
     internal bool SharesStorageWith(RaftJournal other)

@@ -1,3 +1,5 @@
+using Akka.Configuration;
+using AkkaRaft.Data;
 using AkkaRaft.Settings;
 using AkkaRaft.Tables;
 
@@ -68,7 +70,8 @@ public sealed record RaftServerOptions : IJournalOptions
 
     /// <summary>
     /// Whether a server with a damaged SQLite journal, raft-log or snapshots renames these files and copies the data from the other
-    /// members; true by default. It waits until a majority is running with intact data. If false, damage stops the host.
+    /// members; true by default. It waits until a majority is running with intact data. If false, or with
+    /// <c>akkaraft.repair = off</c>, damage stops the host.
     /// </summary>
     public bool Repair { get; set; } = true;
 
@@ -115,6 +118,8 @@ public sealed record RaftServerOptions : IJournalOptions
 
     internal string? DataDirectory { get; private set; }
 
+    internal bool HasJournalFromHocon { get; private set; }
+
     internal IStorageEngine? StorageEngine { get; set; }
 
     internal IEnumerable<RaftMember> MemberList => Members.SelectMany(MembersIn);
@@ -155,6 +160,17 @@ public sealed record RaftServerOptions : IJournalOptions
     }
 
     void IJournalOptions.UseJournal(RaftJournal journal, string directory) => UseJournal(journal, directory);
+
+    /// <summary>Takes the data directory and the journal from HOCON, unless the code has selected them.</summary>
+    internal void ReadJournal(Config config)
+    {
+        if (Journal is null && NodeJournal.DirectoryIn(config, Name) is { } directory)
+        {
+            Journal = NodeJournal.Of(config, Name);
+            DataDirectory = directory;
+            HasJournalFromHocon = true;
+        }
+    }
 
     /// <summary>The options that further state machines inherit from a named one.</summary>
     internal HoconLines SharedHocon() => new HoconLines()

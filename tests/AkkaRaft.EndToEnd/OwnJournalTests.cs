@@ -14,7 +14,7 @@ namespace AkkaRaft.EndToEnd;
 
 /// <summary>A server in a program that has persistent actors of its own, with the journal section that the README shows.</summary>
 [Trait("Lane", "nightly-hosts")]
-public sealed partial class OwnJournalTests
+public sealed class OwnJournalTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
@@ -22,7 +22,7 @@ public sealed partial class OwnJournalTests
     public async Task The_failures_of_the_programs_own_actors_do_not_cut_the_server_off_from_its_journal()
     {
         using var folder = new TemporaryFolder();
-        var system = ActorSystem.Create("app", ConfigIn(folder.Path));
+        var system = ActorSystem.Create("app", Raft.CreateSetup(ConfigIn(folder.Path)));
         try
         {
             var raft = Raft.Start(system, () => new Counter());
@@ -58,13 +58,9 @@ public sealed partial class OwnJournalTests
 
     private static Config ConfigIn(string folder)
     {
-        var readme = ReadmeProgram.Read("docs/guide/without-hosting.md");
-        var section = JournalSection().Match(readme);
-        Assert.True(section.Success, "The README shows no section raft-journal.");
         return ConfigurationFactory.ParseString(
-            section.Value.Replace("Data Source=raft.db", $"Data Source={Path.Combine(folder, "raft.db")}")
-            + $$"""
-
+            $$"""
+              akkaraft.data-directory = "{{Path.Combine(folder, "raft")}}"
               akka { loglevel = WARNING, stdout-loglevel = OFF }
               akka.persistence.journal {
                 plugin = "akka.persistence.journal.sql"
@@ -75,7 +71,7 @@ public sealed partial class OwnJournalTests
                 }
               }
               akka-raft {
-                cluster-id = app, server-id = only, journal-plugin-id = "raft-journal"
+                cluster-id = app, server-id = only, journal-plugin-id = "akka.persistence.journal.raft-sql"
                 members { only = "akka://app" }
               }
               """).WithFallback(SqlPersistence.DefaultConfiguration);
@@ -112,7 +108,4 @@ public sealed partial class OwnJournalTests
 
         protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr) => _asker.Tell(cause);
     }
-
-    [GeneratedRegex(@"^raft-journal \{.*?^\}", RegexOptions.Multiline | RegexOptions.Singleline)]
-    private static partial Regex JournalSection();
 }

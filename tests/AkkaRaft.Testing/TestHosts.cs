@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -60,9 +61,12 @@ public sealed class TestHosts : IAsyncDisposable
     }
 
     /// <summary>Starts a plain actor system named <c>app</c>, as a user without Akka.Hosting would.</summary>
-    public ActorSystem StartSystem(Config config)
+    public ActorSystem StartSystem(Config config) => StartSystem(ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config)));
+
+    /// <inheritdoc cref="StartSystem(Config)" />
+    public ActorSystem StartSystem(ActorSystemSetup setup)
     {
-        var system = ActorSystem.Create("app", config);
+        var system = ActorSystem.Create("app", setup);
         _systems.Add(system);
         return system;
     }

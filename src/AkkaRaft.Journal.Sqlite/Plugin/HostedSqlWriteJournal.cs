@@ -45,11 +45,12 @@ internal sealed class HostedSqlWriteJournal : SqlWriteJournal
         if (!connections.HasValue || !connections.Value.TryGetDataOptionsFor(plugin, out var options))
         {
             throw new RaftJournalException(
-                $"Another {nameof(MultiDataOptionsSetup)} has replaced the journal's connection options. Add that setup before WithRaft.");
+                $"Another {nameof(MultiDataOptionsSetup)} has replaced the journal's connection options. Add that setup before WithRaft,"
+                + " or pass it to Raft.CreateSetup.");
         }
 
         return options!;
     }
 
-    private static bool HasGlobalOptions(ActorSystem system) => system.Settings.Setup.Get<DataOptionsSetup>().HasValue;
+    public static bool HasGlobalOptions(ActorSystem system) => system.Settings.Setup.Get<DataOptionsSetup>().HasValue;
 }

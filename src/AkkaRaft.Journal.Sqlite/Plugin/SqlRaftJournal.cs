@@ -20,7 +20,16 @@ internal abstract class SqlRaftJournal(string provider, string connectionString)
         return connections;
     }
 
-    public sealed override void CheckSetup(ActorSystem system) => HostedSqlWriteJournal.OptionsOf(system, Plugin);
+    public sealed override void CheckSetup(ActorSystem system)
+    {
+        HostedSqlWriteJournal.OptionsOf(system, Plugin);
+        var className = system.Settings.Config.GetString($"{Plugin}.class");
+        if (HostedSqlWriteJournal.HasGlobalOptions(system) && className != typeof(HostedSqlWriteJournal).AssemblyQualifiedName)
+        {
+            throw new RaftJournalException(
+                $"The application's {nameof(DataOptionsSetup)} would move the journal to another database. Remove {Plugin}.class.");
+        }
+    }
 
     protected abstract DataOptions CreateOptions();
 }

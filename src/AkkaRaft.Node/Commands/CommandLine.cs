@@ -36,7 +36,7 @@ internal static class CommandLine
             return arguments.Length == 0 ? ExitCodes.WrongUse : exitCode;
         }
         catch (Exception failure)
-            when (failure is NodeException or TlsFileException or NodeConfigurationException or RaftConfigurationException)
+            when (failure is NodeException or TlsFileException or RaftConfigurationException)
         {
             return Fail(errors, failure.Message, (failure as NodeException)?.ExitCode ?? ExitCodes.WrongUse);
         }

@@ -1,5 +1,6 @@
 using System.Net;
 using Akka.Configuration;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Configuration;
 

@@ -1,177 +1,19 @@
-using System.Text;
-using Akka.Configuration;
-using Akka.Configuration.Hocon;
-using AkkaRaft.Node.Errors;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Configuration;
 
-/// <summary>
-/// A node's HOCON file with its includes inlined. Akka would parse each included file separately, and fail to resolve substitutions that
-/// refer to the including file.
-/// </summary>
-internal sealed class NodeConfiguration
+/// <summary>A file of <c>akkaraft node</c>. It can include the files that come with the program, and <c>--set</c> overrides it.</summary>
+internal sealed class NodeConfiguration(string file, IEnumerable<string> overrides) : HoconFile(file, overrides, "--set", OrShipped)
 {
-    private const string MembersKey = "akka-raft.members";
-
-    private readonly Dictionary<string, HoconShape.PlacedPath> _places = new(StringComparer.Ordinal);
-    private readonly List<HoconShape.PlacedPath> _substitutions = [];
-
-    /// <summary>The chain of files that are being included, to detect a cycle.</summary>
-    private readonly List<string> _open = [];
-
-    private NodeConfiguration(string file, IEnumerable<string> overrides)
-    {
-        Name = file;
-        var text = new StringBuilder(TextOf(file, from: null));
-        foreach (var setting in overrides)
-        {
-            text.Append(Checked($"--set {setting}", Quoted(setting)));
-        }
-
-        Config = Parse(text.ToString());
-    }
-
     public static string ShippedFolder => Path.Combine(AppContext.BaseDirectory, "hocon");
-
-    /// <summary>The path of the file, as it was given.</summary>
-    public string Name { get; }
-
-    public Config Config { get; }
 
     public static NodeConfiguration Load(string file, params IEnumerable<string> overrides) =>
         new(Path.GetDirectoryName(file) == "hocon" ? OrShipped(file, Path.GetFileName(file)) : file, overrides);
-
-    public static string Quote(string text) => $"\"{text.Replace("\\", "\\\\").Replace("\"", "\\\"")}\"";
-
-    /// <summary>Where a key, or its nearest enclosing object, was last set.</summary>
-    public string PlaceOf(string key) =>
-        _places.GetValueOrDefault(key)?.Place ?? (key.Contains('.') ? PlaceOf(key[..key.LastIndexOf('.')]) : Name);
-
-    /// <summary>Adds to a refusal where its settings come from.</summary>
-    public NodeConfigurationException WithPlaces(RaftConfigurationException refusal)
-    {
-        string?[] sentences =
-        [
-            $"{PlaceOf(refusal.Key)}: {refusal.Message}",
-            refusal.OtherKey is { } other && _places.ContainsKey(other) ? $"{other} is set at {PlaceOf(other)}." : null,
-            refusal.Message.Contains(MembersKey, StringComparison.Ordinal) ? MergedMembers() : null,
-        ];
-        return new NodeConfigurationException(string.Join(' ', sentences.OfType<string>()), refusal);
-    }
-
-    /// <summary>
-    /// Says where each member is set, if that is in several files; otherwise null. HOCON merges objects, so a file with its own
-    /// <c>members { … }</c> keeps those of the file that it includes. A new cluster would wait for them.
-    /// </summary>
-    public string? MergedMembers()
-    {
-        if (Config.GetValue(MembersKey)?.Values.LastOrDefault() is not HoconObject members)
-        {
-            return null;
-        }
-
-        var files = members.Items.Keys.Where(id => _places.ContainsKey($"{MembersKey}.{id}"))
-            .GroupBy(id => _places[$"{MembersKey}.{id}"].File).ToList();
-        var origins = files.Select(ids => $"{string.Join(", ", ids)} from {PlaceOf($"{MembersKey}.{ids.First()}")}");
-        return files.Count < 2
-            ? null
-            : $"{MembersKey} is merged from several files: {string.Join("; ", origins)}. To replace the members of an included file,"
-                + " write a list: members = [{ id = ID, address = \"HOST:PORT\" }, ...].";
-    }
 
     /// <summary>Returns the path, or the bundled file of that name if the path does not exist.</summary>
     private static string OrShipped(string path, string name)
     {
         var shipped = Path.Combine(ShippedFolder, name);
         return !Path.Exists(path) && Path.GetFileName(name) == name && File.Exists(shipped) ? shipped : path;
-    }
-
-    private string TextOf(string path, string? from)
-    {
-        if (_open.Contains(path))
-        {
-            throw new NodeConfigurationException($"{from}: {path} includes itself: {string.Join(" > ", _open)} > {path}");
-        }
-
-        _open.Add(path);
-        var text = Checked(path, Read(path, from is null ? "" : from + ": "));
-        _open.RemoveAt(_open.Count - 1);
-        return text;
-    }
-
-    /// <summary>Checks a text's syntax, remembers where its keys are, and returns it with its includes inlined.</summary>
-    private string Checked(string path, string text)
-    {
-        var shape = new HoconShape(path, text);
-        var whole = new StringBuilder();
-        var copied = 0;
-        foreach (var (statement, place, name) in shape.Includes)
-        {
-            // An include overrides the keys before it, and the keys after it override the include.
-            Remember(shape.Keys.Where(key => key.Index >= copied && key.Index < statement.Start.Value));
-            var included = Path.GetFullPath(Path.Combine(Path.GetDirectoryName(path) ?? "", name));
-            var local = Path.IsPathRooted(path) ? included : Path.GetRelativePath(".", included);
-            whole.Append(text, copied, statement.Start.Value - copied);
-            whole.Append(TextOf(OrShipped(local, name), place));
-            copied = statement.End.Value;
-        }
-
-        Remember(shape.Keys.Where(key => key.Index >= copied));
-        _substitutions.AddRange(shape.Substitutions);
-        return whole.Append(text, copied, text.Length - copied).Append('\n').ToString();
-    }
-
-    private void Remember(IEnumerable<HoconShape.PlacedPath> keys)
-    {
-        foreach (var key in keys)
-        {
-            // Quotes do not make it another key, and errors name keys without them.
-            _places[key.Path.Replace("\"", "")] = key;
-        }
-    }
-
-    private Config Parse(string text)
-    {
-        try
-        {
-            return string.IsNullOrWhiteSpace(text) ? Config.Empty : ConfigurationFactory.ParseString(text);
-        }
-        catch (Exception e)
-        {
-            // Akka's parser has no specific exception type and reports no line number.
-            var unresolved = _substitutions.FirstOrDefault(
-                substitution => e.Message.EndsWith(": " + substitution.Path, StringComparison.Ordinal));
-            var why = unresolved is { Path: var key }
-                ? $"${{{key}}} refers to a key that is not set. Environment variables are not read: set the key, or pass --set {key}=VALUE"
-                : e.Message.ReplaceLineEndings(" ");
-            throw new NodeConfigurationException($"{unresolved?.Place ?? Name}: {why}", e);
-        }
-    }
-
-    /// <summary>Quotes the value in <c>key=value</c> unless it is a list, an object or already quoted.</summary>
-    private static string Quoted(string setting) =>
-        setting.Split('=', 2, StringSplitOptions.TrimEntries) is [var key, var value] && value is not ['[' or '{' or '"', ..]
-            ? $"{key} = {Quote(value)}"
-            : setting;
-
-    private static string Read(string path, string prefix)
-    {
-        if (Directory.Exists(path))
-        {
-            throw new NodeConfigurationException($"{prefix}{path} is a folder, not a HOCON file");
-        }
-
-        try
-        {
-            return File.ReadAllText(path).ReplaceLineEndings("\n");
-        }
-        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
-        {
-            throw new NodeConfigurationException($"{prefix}there is no file {path}", e);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or NotSupportedException or ArgumentException)
-        {
-            throw new NodeConfigurationException($"{prefix}{path} cannot be read: {e.Message}", e);
-        }
     }
 }

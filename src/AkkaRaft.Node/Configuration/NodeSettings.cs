@@ -7,6 +7,7 @@ using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Wire;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Errors;
+using AkkaRaft.Remote.Tls;
 using AkkaRaft.Settings;
 using AkkaRaft.Storage;
 
@@ -21,12 +22,12 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server, RaftJour
     private const string DataKey = "data-directory";
     private const string DataPath = "akkaraft." + DataKey;
 
-    public bool Repairs => SwitchReader.Of(Config, $"akkaraft.{RepairKey}", byDefault: true);
+    public bool Repairs => NodeJournal.Repairs(Config);
 
     /// <summary>What the journal adds to the node's actor system.</summary>
     public IReadOnlyList<Setup> Setups => Journal.SetupFor([]) is { } setup ? [setup] : [];
 
-    /// <exception cref="NodeConfigurationException">A setting is invalid. The message names its file and line.</exception>
+    /// <exception cref="RaftConfigurationException">A setting is invalid. The message names its file and line.</exception>
     public static NodeSettings Load(NodeConfiguration file)
     {
         try
@@ -36,7 +37,8 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server, RaftJour
             CheckOwnSections(config);
             RequireDataDirectory(config);
             var journal = NodeJournal.Of(config);
-            config = journal.Settings.WithFallback(config).WithFallback(journal.Defaults);
+            config = NodeJournal.AddTo(config, journal);
+            CheckJournal(config, journal);
             AkkaChecks.Check(config);
             NodeRemoting.Check(config);
             RequireStaticDiscovery(config);
@@ -50,7 +52,7 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server, RaftJour
         catch (ConfigurationException failure)
         {
             // Akka's exception has no property for the key, but its message starts with it.
-            throw new NodeConfigurationException($"{file.PlaceOf(failure.Message.Split(' ')[0])}: {failure.Message}", failure);
+            throw new RaftConfigurationException($"{file.PlaceOf(failure.Message.Split(' ')[0])}: {failure.Message}", failure);
         }
     }
 
@@ -58,9 +60,7 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server, RaftJour
     public DataDirectory LockDirectory()
     {
         var owner = DirectoryIdentity.Of(Server, StoreSnapshot.Format);
-        var directory = DataDirectory.Lock(Config.GetString(DataPath), Journal, owner, Console.Error.WriteLine);
-        directory.OtherJournals = NodeJournal.OthersOf(Config, directory);
-        return directory;
+        return DataDirectory.Lock(Config.GetString(DataPath), Journal, owner, Console.Error.WriteLine);
     }
 
     private static void CheckOwnSections(Config config)
@@ -72,12 +72,35 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server, RaftJour
         RefuseMisspelt(config, RaftLogJournalSettings.Plugin, KeysOf(RaftLogJournal.DefaultConfig, RaftLogJournalSettings.Plugin));
 
         // Reading a section checks it. Do that now, so that a mistake is reported before anything starts.
-        NodeTls.FilesIn(config);
+        CheckTls(config);
         HttpSettings.In(config);
         EtcdSettings.In(config);
         OtlpSettings.In(config);
         ConfiguredLimits.In(config);
         NodeSection.Check(config, $"akkaraft.{DashboardKey}", "pipe");
+    }
+
+    private static void CheckTls(Config config)
+    {
+        if (NodeTls.FilesIn(config) is null && RemotePort.HasTls(config))
+        {
+            const string expected = $"{NodeTls.Section} must then name the files, as in hocon/tls.conf";
+            throw new RaftConfigurationException(RemotePort.TlsKey, "on", expected);
+        }
+    }
+
+    private static void CheckJournal(Config config, RaftJournal journal)
+    {
+        if (journal is FilesRaftJournal)
+        {
+            RaftLogJournalSettings.Of(config.GetConfig(journal.Plugin));
+        }
+
+        // The program has no drivers for other databases.
+        if (journal is { Plugin: NodeJournal.SqlPlugin, Settings.IsEmpty: true })
+        {
+            throw new SettingsReader(config).Wrong($"{journal.Plugin}.provider-name", "SQLite.MS or PostgreSQL.15 is expected");
+        }
     }
 
     private static void RequireStaticDiscovery(Config config)

@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Configuration;
 

@@ -7,7 +7,8 @@ namespace AkkaRaft.Node.Connection;
 /// <summary>Filters out Akka.Remote's log lines about lost connections, which the server reports itself, and repeated ones.</summary>
 internal static partial class RemotingLog
 {
-    public static LogFilterSetup Filter() => new LogFilterBuilder().ExcludeMessageRegex(LostNodes()).Add(new BadInputFilter()).Build();
+    public static LogFilterSetup Filter() =>
+        new LogFilterBuilder().ExcludeMessageRegex(LostNodes()).Add(new RepeatedRemotingFilter()).Build();
 
     // Matched against the whole log line.
     [GeneratedRegex(
@@ -16,14 +17,4 @@ internal static partial class RemotingLog
         + @"|Tried to associate with unreachable|Quarantined address .* is still unreachable|Removing receive buffers|Disassociated)",
         RegexOptions.Singleline)]
     private static partial Regex LostNodes();
-
-    private sealed class BadInputFilter : LogFilterBase
-    {
-        private readonly RepeatedEntries _repeats = new();
-
-        public override LogFilterType FilterType => LogFilterType.Content;
-
-        public override LogFilterDecision ShouldKeepMessage(LogEvent content, string? expandedMessage = null) =>
-            _repeats.IsRepeatedBadInput(content) ? LogFilterDecision.Drop : LogFilterDecision.Keep;
-    }
 }

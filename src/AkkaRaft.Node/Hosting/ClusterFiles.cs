@@ -2,7 +2,7 @@ using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Storage;
-using static AkkaRaft.Node.Configuration.NodeConfiguration;
+using static AkkaRaft.Settings.HoconFile;
 
 namespace AkkaRaft.Node.Hosting;
 
@@ -23,7 +23,9 @@ internal static class ClusterFiles
 
     /// <summary>The local <c>hocon</c> folder if it contains AkkaRaft's configuration, otherwise the bundled folder.</summary>
     public static string HoconFolder =>
-        File.Exists(Path.Combine(OwnFolder, JournalKind.Sqlite.ConfigFile())) ? Path.GetFullPath(OwnFolder) : ShippedFolder;
+        File.Exists(Path.Combine(OwnFolder, JournalKind.Sqlite.ConfigFile()))
+            ? Path.GetFullPath(OwnFolder)
+            : NodeConfiguration.ShippedFolder;
 
     public static IReadOnlyList<LocalNode> For(
         int nodes, int firstPort, string data, JournalKind journal, int etcdPort = 0, LocalCertificates? certificates = null)

@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using AkkaRaft.Remote.Tls;
 using AkkaRaft.Storage;
-using static AkkaRaft.Node.Configuration.NodeConfiguration;
+using static AkkaRaft.Settings.HoconFile;
 
 namespace AkkaRaft.Node.Hosting;
 

@@ -83,7 +83,6 @@ internal sealed class NodeHost(NodeConfiguration file, NodeSettings node, TlsIde
         _observer = _dashboard is null ? null : await NodeObserver.StartAsync(_dashboard, System, node.Server);
         var host = new SingleServerHost(RaftSettings.From(System.Settings.Config))
         {
-            Data = repair.Data,
             Repair = repair,
             Hooks = _observer?.Hooks ?? ServerHooks.None,
             Certificates = _etcd?.Tls is { } etcdTls ? [etcdTls] : [],
@@ -165,7 +164,7 @@ internal sealed class NodeHost(NodeConfiguration file, NodeSettings node, TlsIde
         }
         catch (TlsFileException failure)
         {
-            throw new NodeConfigurationException($"{file.PlaceOf(failure.File.Name)}: {failure.Message}", failure);
+            throw new RaftConfigurationException($"{file.PlaceOf(failure.File.Name)}: {failure.Message}", failure);
         }
     }
 
@@ -187,7 +186,7 @@ internal sealed class NodeHost(NodeConfiguration file, NodeSettings node, TlsIde
         {
             // Only Akka has run so far, with the user's settings. This is a mistake in one that has no check of its own.
             var why = cause.GetBaseException().Message;
-            throw new NodeConfigurationException($"{file.Name}: Akka cannot start with these settings: {why}", cause);
+            throw new RaftConfigurationException($"{file.Name}: Akka cannot start with these settings: {why}", cause);
         }
     }
 

@@ -6,6 +6,7 @@ using Akka.DependencyInjection;
 using Akka.Event;
 using Akka.Hosting;
 using AkkaRaft.Client;
+using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Hosting;
@@ -120,6 +121,7 @@ internal sealed class HostedRegion(
         // The host may start before the data is open, and the application's actors then look for this one.
         StartActor(system, registry, setup, setup.EntityType);
 
+        setup.Options.Repair &= NodeJournal.Repairs(system.Settings.Config);
         var repair = new RegionRepair(system, setup);
         var notice = OpeningNotice.Start(system, setup);
         try

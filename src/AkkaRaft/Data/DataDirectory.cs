@@ -32,9 +32,6 @@ internal sealed class DataDirectory : IDisposable
         _lock = held;
         _lockInUse = new FileInUse(held.Name);
         _warn = warn;
-
-        // A journal of the user's may keep its files under any name.
-        OtherJournals = journal.Files is null ? [] : KnownJournals("Call UseSqlite", "Call UseRaftLog");
     }
 
     public string Path { get; }
@@ -42,9 +39,6 @@ internal sealed class DataDirectory : IDisposable
     public RaftJournal Journal { get; }
 
     public DirectoryIdentity Owner { get; }
-
-    /// <summary>Where the owner could have a journal from before a change of the settings.</summary>
-    public IReadOnlyList<OtherJournal> OtherJournals { get; set; }
 
     /// <summary>Whether a server has run here. This is true after a repair, even if the server has not received the data yet.</summary>
     public bool IsUsed => WasRepaired || HasIdentity;
@@ -311,6 +305,12 @@ internal sealed class DataDirectory : IDisposable
         RequireInPlace();
     }
 
+    /// <summary>
+    /// Where the owner could have a journal from before a change of the settings. A journal of the user's may use any name for its files.
+    /// </summary>
+    private IReadOnlyList<OtherJournal> OtherJournals() =>
+        Journal.FindOthers?.Invoke(this) ?? (Journal.Files is null ? [] : KnownJournals("Call UseSqlite", "Call UseRaftLog"));
+
     private IEnumerable<string> OwnJournal() => Journal.Files?.PathsOf(Owner.Server) ?? [];
 
     /// <summary>
@@ -320,7 +320,7 @@ internal sealed class DataDirectory : IDisposable
     private void RefuseOtherJournal()
     {
         var own = OwnJournal().Select(WithoutLinks).ToList();
-        if (OtherJournals.FirstOrDefault(other => other.HasData && !own.Contains(WithoutLinks(other.Path))) is { } found)
+        if (OtherJournals().FirstOrDefault(other => other.HasData && !own.Contains(WithoutLinks(other.Path))) is { } found)
         {
             var advice = Journal.Files is { } files && files.Exists(Owner.Server)
                 ? $"{files.Location} has data too. Select the one that was written last, and move the other away"

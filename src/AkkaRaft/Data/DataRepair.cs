@@ -25,6 +25,9 @@ internal abstract class DataRepair(DataDirectory directory, bool isEnabled)
 
     public DataDirectory Data => directory;
 
+    /// <summary>Whether a server has run in the directory. A restore must then leave it alone, even if its journal is empty.</summary>
+    public bool IsUsed => KnownDamage is not null || directory.IsUsed;
+
     /// <summary>What the repair waits for, in words that follow "once".</summary>
     protected abstract string Condition { get; }
 

@@ -152,7 +152,7 @@ internal sealed class TcpTransport : Transport
         {
             throw new ConfigurationException(
                 $"{RemotePort.TlsKey} = on: AkkaRaft's transport does not read Akka's certificate settings. Call WithRaftTls, or leave out"
-                + " WithEventLoop.");
+                + " WithEventLoop. Without a host, set akkaraft.tls and use Raft.CreateSetup.");
         }
 
         // Akka would dial a client to answer it, but only members are dialed.

@@ -7,7 +7,7 @@ using AkkaRaft.Server.Host;
 namespace AkkaRaft.Server;
 
 /// <summary>
-/// The steps from a locked data directory to a running server, for the program, a host and a region: open the journal, repair damage, and
+/// The steps from a locked data directory to a running server, in every kind of node: open the journal, repair damage, and
 /// start the actor. While a step waits for a database or for other nodes, the health checks say why.
 /// </summary>
 /// <param name="health">The owner's health checks.</param>
@@ -21,12 +21,13 @@ internal sealed class StartSequence(HostHealth health, Config config, Cancellati
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
     private readonly TaskCompletionSource _waiting = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Task? _opening;
 
     /// <summary>Completes when the first wait begins. Such a wait has no limit.</summary>
     public Task WhenWaiting => _waiting.Task;
 
     /// <summary>Runs the steps, and returns the actor. After a failure the directory is still locked.</summary>
-    /// <param name="repair">The repair of the locked directory. Null if HOCON selects the journal, which leaves nothing to open.</param>
+    /// <param name="repair">The repair of the locked directory. Null in a test whose server has no directory.</param>
     /// <param name="start">Creates the actor that runs the servers and answers the health checks.</param>
     /// <exception cref="DataDamagedException">The data is damaged, and a repair is not possible.</exception>
     /// <exception cref="OperationCanceledException">The owner began to stop during a wait.</exception>
@@ -69,7 +70,10 @@ internal sealed class StartSequence(HostHealth health, Config config, Cancellati
         return await read().ConfigureAwait(false);
     }
 
-    private async Task OpenAsync(DataRepair repair)
+    /// <summary>The first step of <see cref="RunAsync"/>, for an owner that fills the journal before the start. It runs once.</summary>
+    public Task OpenAsync(DataRepair repair) => _opening ??= OpenOnceAsync(repair);
+
+    private async Task OpenOnceAsync(DataRepair repair)
     {
         try
         {

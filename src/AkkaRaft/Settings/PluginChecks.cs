@@ -64,6 +64,7 @@ internal static class PluginChecks
         if (mustBeDurable && className.Split('.')[^1] is "MemoryJournal" or "SharedMemoryJournal")
         {
             const string advice = "a server that uses it forgets its vote and its log when it stops."
+                + " With a data directory, Raft.CreateSetup selects SQLite by default."
                 + $" Specify a durable journal here or in akka.persistence.journal.plugin, {AllowVolatile}";
             throw new RaftConfigurationException(JournalKey, $"'{plugin}', an in-memory journal", advice);
         }
@@ -105,6 +106,13 @@ internal static class PluginChecks
             throw reader.Wrong($"{plugin}.provider-name", $"{packages[0]} is missing: add the package {string.Join(", or ", packages)}");
         }
     }
+
+    /// <summary>The section of the plugin that a server writes to.</summary>
+    public static string PluginOf(Config config, RaftSettings settings) => JournalOf(config, settings).Plugin;
+
+    /// <summary>The file that a connection string of SQLite names; empty if it names none.</summary>
+    public static string SqliteFileIn(DbConnectionStringBuilder parts) =>
+        SqliteSources.Where(parts.ContainsKey).Select(key => $"{parts[key]}".Trim()).FirstOrDefault("");
 
     private static (SettingsReader Reader, string Plugin) JournalOf(Config config, RaftSettings settings)
     {
@@ -206,8 +214,7 @@ internal static class PluginChecks
         }
 
         var mode = parts.TryGetValue("Mode", out var value) ? value.ToString() : "";
-        var source = SqliteSources.Select(key => parts.TryGetValue(key, out var named) ? named.ToString() : null)
-            .FirstOrDefault(named => named is not null)?.Trim() ?? "";
+        var source = SqliteFileIn(parts);
         if (source.Length == 0)
         {
             return "it names no file, so the data is lost when the connection closes";

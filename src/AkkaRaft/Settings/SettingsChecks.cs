@@ -119,8 +119,10 @@ internal static class SettingsChecks
         {
             if (!known.TryGetValue(key, out var usual))
             {
-                var nearest = known.Keys.MinBy(candidate => Distance(candidate, key));
-                throw new RaftConfigurationException($"{path}.{key}", $"The closest match is {path}.{nearest}.");
+                var nearest = key is "data-directory" or "repair" or "tls"
+                    ? $"akkaraft.{key}"
+                    : $"{path}.{known.Keys.MinBy(candidate => Distance(candidate, key))}";
+                throw new RaftConfigurationException($"{path}.{key}", $"The closest match is {nearest}.");
             }
 
             if (value.IsObject() && usual.IsObject() && key is not ("members" or "state-machines"))

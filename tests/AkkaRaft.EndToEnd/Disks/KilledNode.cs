@@ -4,6 +4,7 @@ using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Connection;
+using AkkaRaft.Server.Host;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Disks;
@@ -86,7 +87,7 @@ internal sealed class KilledNode(TestCluster cluster, LogIndex acknowledged) : I
     private async Task<LogIndex> LastIndexAsync(ActorSystem system)
     {
         var patience = TimeSpan.FromSeconds(30);
-        var raft = Raft.Start(system, () => new KeyValueStore(), _node.Server);
+        var raft = Raft.Start(system, () => new KeyValueStore(), new SingleServerHost(_node.Server));
         await Raft.WhenStarted(raft).WaitAsync(patience);
         var status = await Eventually.GetAsync("the server's status", async () =>
             (await raft.Ask<Raft.StatusReply>(new Raft.Status(), patience)).Status is { Down: null } up ? up : null);

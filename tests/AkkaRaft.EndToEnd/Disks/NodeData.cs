@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using AkkaRaft.Data;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Configuration;

@@ -167,12 +167,11 @@ public sealed class HostRecoveryTests
         await cluster.StopAllAsync();
         var config = ConfigurationFactory.ParseString($$"""
             akka { loglevel = OFF, stdout-loglevel = OFF, persistence.journal.plugin = akka.persistence.journal.raft-log }
-            akka.persistence.journal.raft-log.directory = "{{cluster.PathOf("new-log")}}"
+            akkaraft.data-directory = "{{cluster.PathOf("new")}}"
             akka-raft { cluster-id = plain, server-id = z, client.timeout = 60s, members { z = "akka://plain" } }
-            akka-raft.snapshot-directory = "{{cluster.PathOf("new-snapshots")}}"
-            """).WithFallback(RaftLogJournal.DefaultConfig).WithKeyValue();
-        using var system = ActorSystem.Create("plain", config);
-        var settings = RaftSettings.From(config);
+            """).WithKeyValue();
+        using var system = ActorSystem.Create("plain", Raft.CreateSetup(config));
+        var settings = RaftSettings.Of(system);
         Task<bool> FillNewAsync() => isRestore
             ? Raft.RestoreAsync(system, cluster.NewStateMachine, settings, backup)
             : Raft.RecoverAsync(system, cluster.NewStateMachine, settings, new RaftServerOptions().UseSqlite(cluster.DirectoryOf(0)));

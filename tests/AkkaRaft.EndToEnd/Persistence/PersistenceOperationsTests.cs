@@ -89,8 +89,8 @@ public sealed class PersistenceOperationsTests
             .Replace(", b = \"127.0.0.1:5002\", c = \"127.0.0.1:5003\"", "")
             .Replace("5001", $"{hosts.PortOf(0)}")
             .Replace("data/a", hosts.PathOf("data"));
-        var system = hosts.StartSystem(ConfigurationFactory.ParseString($"akka.loglevel = OFF\n{hocon}")
-            .WithFallback(RaftPersistence.DefaultConfig).WithFallback(RaftLogJournal.DefaultConfig));
+        var config = ConfigurationFactory.ParseString($"akka.loglevel = OFF\n{hocon}").WithFallback(RaftPersistence.DefaultConfig);
+        var system = hosts.StartSystem(Raft.CreateSetup(config));
         Raft.Start(system, RaftPersistence.CreateStateMachine, RaftSettings.Of(system, RaftPersistence.Name).WithStateOnDisk());
         return system;
     }

@@ -1,5 +1,6 @@
 using System.Runtime.Versioning;
 using System.Text.Json.Nodes;
+using AkkaRaft.Data;
 using AkkaRaft.EndToEnd.Disks;
 using AkkaRaft.EndToEnd.Hosts;
 using AkkaRaft.Journal.Sqlite;
@@ -10,7 +11,7 @@ using static AkkaRaft.EndToEnd.Safeguards.ThreeNodes;
 
 namespace AkkaRaft.EndToEnd.Safeguards;
 
-/// <summary>The safeguards and operations that the program, a host and a region all have. Each test runs against all three.</summary>
+/// <summary>The safeguards and operations that the program, a host, a region and a plain actor system all have.</summary>
 public sealed class SafeguardTests
 {
     public static TheoryData<NodeKind> Kinds => [.. Enum.GetValues<NodeKind>()];
@@ -20,6 +21,7 @@ public sealed class SafeguardTests
         { NodeKind.Program, HostCluster.Sqlite }, { NodeKind.Program, HostCluster.RaftLog },
         { NodeKind.Host, HostCluster.Sqlite }, { NodeKind.Host, HostCluster.RaftLog },
         { NodeKind.Region, HostCluster.Sqlite }, { NodeKind.Region, HostCluster.RaftLog },
+        { NodeKind.Plain, HostCluster.Sqlite }, { NodeKind.Plain, HostCluster.RaftLog },
     };
 
     // The data directory.
@@ -80,7 +82,7 @@ public sealed class SafeguardTests
 
         var refusal = await nodes.RefusalAsync(0);
         Assert.Contains($"its journal is {JournalOf(nodes)}, and the settings select another one", refusal);
-        Assert.Contains(kind == NodeKind.Program ? $"to {NodeJournal.SqlPlugin}" : "Call UseSqlite", refusal);
+        Assert.Contains(kind is NodeKind.Program or NodeKind.Plain ? $"to {NodeJournal.SqlPlugin}" : "Call UseSqlite", refusal);
     }
 
     [Theory]

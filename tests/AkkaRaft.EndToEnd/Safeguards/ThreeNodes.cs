@@ -7,12 +7,13 @@ using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.EndToEnd.Safeguards;
 
-/// <summary>The three ways to run a server.</summary>
+/// <summary>The four ways to run a server.</summary>
 public enum NodeKind
 {
     Program,
     Host,
     Region,
+    Plain,
 }
 
 /// <summary>The nodes 0, 1 and 2 of one kind, as an operator sees them. They keep a list of names.</summary>
@@ -41,6 +42,7 @@ internal abstract class ThreeNodes : IAsyncDisposable
     {
         NodeKind.Program => new ProgramNodes(),
         NodeKind.Host => new HostNodes(),
+        NodeKind.Plain => new PlainNodes(),
         _ => new RegionNodes(),
     };
 

@@ -54,7 +54,7 @@ public sealed class MistakesTests : IDisposable
     {
         var node = _folder.File("node.conf", $"a = 1\n{setting}");
 
-        var refusal = Assert.Throws<NodeConfigurationException>(() => NodeConfiguration.Load(node)).Message;
+        var refusal = Assert.Throws<RaftConfigurationException>(() => NodeConfiguration.Load(node)).Message;
 
         Assert.StartsWith($"{node}, line 2, column ", refusal);
         Assert.Contains("write / instead", refusal);
@@ -100,7 +100,7 @@ public sealed class MistakesTests : IDisposable
     {
         var node = _folder.File("node.conf", "a.folder = data\na.folder = ${?HOME}");
 
-        var refusal = Assert.Throws<NodeConfigurationException>(() => NodeConfiguration.Load(node)).Message;
+        var refusal = Assert.Throws<RaftConfigurationException>(() => NodeConfiguration.Load(node)).Message;
 
         Assert.EndsWith("remove this setting and pass --set a.folder=VALUE", refusal);
         Assert.DoesNotContain("${HOME}", refusal);
@@ -113,7 +113,7 @@ public sealed class MistakesTests : IDisposable
     {
         var node = _folder.File("node.conf", "members = [{ id = ${?ID} }]");
 
-        Assert.EndsWith("--set members=VALUE", Assert.Throws<NodeConfigurationException>(() => NodeConfiguration.Load(node)).Message);
+        Assert.EndsWith("--set members=VALUE", Assert.Throws<RaftConfigurationException>(() => NodeConfiguration.Load(node)).Message);
     }
 
     [Fact]
@@ -121,7 +121,7 @@ public sealed class MistakesTests : IDisposable
     {
         var node = _folder.File("node.conf", "folder = ${HOME}\"/data\"");
 
-        var refusal = Assert.Throws<NodeConfigurationException>(() => NodeConfiguration.Load(node)).Message;
+        var refusal = Assert.Throws<RaftConfigurationException>(() => NodeConfiguration.Load(node)).Message;
 
         Assert.EndsWith("pass --set HOME=VALUE", refusal);
         Assert.Equal("VALUE/data", NodeConfiguration.Load(node, "HOME=VALUE").Config.GetString("folder"));
@@ -143,7 +143,7 @@ public sealed class MistakesTests : IDisposable
     {
         var file = NodeConfiguration.Load(_folder.File("node.conf", OwnMembers.Replace("5001", "4051")));
 
-        var refusal = Assert.Throws<NodeConfigurationException>(() => NodeSettings.Load(file)).Message;
+        var refusal = Assert.Throws<RaftConfigurationException>(() => NodeSettings.Load(file)).Message;
 
         Assert.Contains("node1 and a have the same address", refusal);
         Assert.Matches(@"node1, node2, node3 from [^;]*cluster\.conf", refusal);
@@ -178,7 +178,7 @@ public sealed class MistakesTests : IDisposable
         {
             var node = _folder.File("node.conf", $"include \"node1.conf\"\n{key} = {value}");
             var failure = Record.Exception(() => NodeSettings.Load(NodeConfiguration.Load(node)));
-            Assert.True(failure is null or NodeConfigurationException, $"{failure}");
+            Assert.True(failure is null or RaftConfigurationException, $"{failure}");
         });
     }
 

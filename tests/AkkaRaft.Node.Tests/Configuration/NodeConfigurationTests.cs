@@ -1,5 +1,6 @@
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Errors;
+using AkkaRaft.Settings;
 using FsCheck;
 using FsCheck.Fluent;
 
@@ -142,7 +143,7 @@ public sealed class NodeConfigurationTests : IDisposable
             {
                 var node = Write("any.conf", text);
                 var failure = Record.Exception(() => NodeConfiguration.Load(node));
-                return failure is null || (failure is NodeConfigurationException && failure.Message.StartsWith(node, StringComparison.Ordinal));
+                return failure is null || (failure is RaftConfigurationException && failure.Message.StartsWith(node, StringComparison.Ordinal));
             }).Check(Config.QuickThrowOnFailure.WithMaxTest(2_000));
     }
 
@@ -201,7 +202,7 @@ public sealed class NodeConfigurationTests : IDisposable
     [InlineData("not-include = 1\nincluded = 2")]
     [InlineData("include = 1")]
     [InlineData("")]
-    public void What_only_looks_like_an_include_is_none(string text) => Assert.Empty(new HoconShape("node.conf", text).Includes);
+    public void What_only_looks_like_an_include_is_none(string text) => Assert.Empty(new HoconShape("node.conf", text, "--set").Includes);
 
     [Fact]
     public void A_file_that_is_not_there_may_be_one_of_the_programs()
@@ -216,7 +217,7 @@ public sealed class NodeConfigurationTests : IDisposable
 
     private static string Refused(string path)
     {
-        var message = Assert.Throws<NodeConfigurationException>(() => NodeConfiguration.Load(path)).Message;
+        var message = Assert.Throws<RaftConfigurationException>(() => NodeConfiguration.Load(path)).Message;
         Assert.DoesNotContain('\n', message);
         return message;
     }

@@ -1,3 +1,4 @@
+using AkkaRaft.Data;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Hosting;
@@ -28,7 +29,7 @@ public sealed class NodeSettingsTests
     public void A_value_that_cannot_work_is_refused_with_the_key_the_value_and_what_would_be_right(
         string setting, string found, string expected)
     {
-        var message = Assert.Throws<NodeConfigurationException>(() => NodeSettings.Load(File(setting))).Message;
+        var message = Assert.Throws<RaftConfigurationException>(() => NodeSettings.Load(File(setting))).Message;
 
         Assert.Contains(found, message);
         Assert.Contains(expected, message);
@@ -66,13 +67,12 @@ public sealed class NodeSettingsTests
         Assert.Equal("127.0.0.1", HttpSettings.In(File("akkaraft.http.port=8080").Config)!.Address.ToString());
         var ofPod = HttpSettings.In(File("akkaraft.http.port=8080", "akkaraft.http.hostname=10.1.2.3").Config);
         Assert.Equal("10.1.2.3", ofPod!.Address.ToString());
-        var message = Assert.Throws<NodeConfigurationException>(
+        var message = Assert.Throws<RaftConfigurationException>(
             () => NodeSettings.Load(File("akkaraft.http.port=8080", "akkaraft.http.hostname=node1"))).Message;
         Assert.Contains("akkaraft.http.hostname is 'node1', but an IP address is expected", message);
     }
 
     [Theory]
-    [InlineData("directory=", "raft-log.directory is empty", "the path of the journal's folder is expected")]
     [InlineData("segment-size=1KiB", "raft-log.segment-size is 1KiB", "a size from 64 KiB to 1 GiB is expected")]
     [InlineData("segment-size=256MiB", "raft-log.segment-size is 256MiB", "at most akka-raft.min-free-disk (65536 KiB) is expected")]
     [InlineData("segment-size=many", "raft-log.segment-size is many", "a size from 64 KiB to 1 GiB is expected")]
@@ -83,7 +83,7 @@ public sealed class NodeSettingsTests
         string[] settings = ["akka-raft.server-id=node1", $"akka.persistence.journal.raft-log.{setting}"];
         var file = NodeConfiguration.Load(Path.Combine(ClusterFiles.HoconFolder, "raft-log.conf"), settings);
 
-        var message = Assert.Throws<NodeConfigurationException>(() => NodeSettings.Load(file)).Message;
+        var message = Assert.Throws<RaftConfigurationException>(() => NodeSettings.Load(file)).Message;
 
         Assert.Contains(found, message);
         Assert.Contains(expected, message);

@@ -3,6 +3,7 @@ using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Persistence;
 using AkkaRaft.Core;
+using AkkaRaft.Data;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Storage;

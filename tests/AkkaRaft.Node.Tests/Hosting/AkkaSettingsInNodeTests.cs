@@ -1,3 +1,4 @@
+using AkkaRaft.Data;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Testing;
@@ -19,7 +20,7 @@ public sealed class AkkaSettingsInNodeTests
 
         if (row.Node is { } key)
         {
-            var refusal = await Assert.ThrowsAsync<NodeConfigurationException>(() => running.WaitAsync(Eventually.Patience));
+            var refusal = await Assert.ThrowsAsync<RaftConfigurationException>(() => running.WaitAsync(Eventually.Patience));
             Assert.Contains($"{nodes.ExtraFileOf(0)}, line 1, ", refusal.Message);
             Assert.Contains($" {key} is ", refusal.Message);
             return;

@@ -27,8 +27,9 @@ internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
     /// <summary>Finds the members' addresses through Akka.Cluster; null if the settings list them.</summary>
     public ClusterDiscovery? Discovery { get; init; }
 
-    public DataDirectory? Data { get; init; }
+    public DataDirectory? Data => Repair?.Data;
 
+    /// <summary>The data directory and its repair. Null only in a test.</summary>
     public DataRepair? Repair { get; init; }
 
     public StateMachineList StateMachines { get; init; } = new([]);
@@ -41,11 +42,11 @@ internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
     public TaskScheduler Background { get; init; } = TaskScheduler.Default;
 
     /// <summary>
-    /// Where the server remembers how far it has applied. A server without any directory forgets its mark with the process.
+    /// Where the server remembers how far it has applied. A server without a directory forgets its mark with the process.
     /// </summary>
     public MarkSlot Mark
     {
-        get => field ??= MarkDirectory.Length == 0 ? new MarkSlot { IsVolatile = true } : new MarkSlot(OpenMarks);
+        get => field ??= Data is null ? new MarkSlot { IsVolatile = true } : new MarkSlot(OpenMarks);
         init;
     }
 
@@ -71,8 +72,6 @@ internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
     public WorkBudget? Budget => null;
 
     public bool GathersProposals => false;
-
-    private string MarkDirectory => Data?.Path ?? Settings.SnapshotDirectory;
 
     public IPeerDirectory CreateDirectory(IActorContext context, ServerContext server) =>
         new PeerDirectory(context, Settings, server, Discovery, Hooks.Interceptor);
@@ -127,5 +126,5 @@ internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
 
     public void OnStopped() => _marks?.Dispose();
 
-    private MarkFile OpenMarks() => _marks ??= new MarkFile(MarkDirectory, MarkFile.CurrentBoot());
+    private MarkFile OpenMarks() => _marks ??= new MarkFile(Data!.Path, MarkFile.CurrentBoot());
 }

@@ -1,6 +1,6 @@
 using Akka.Configuration;
 
-namespace AkkaRaft.Node.Configuration;
+namespace AkkaRaft.Settings;
 
 /// <summary>Reads a boolean setting and rejects invalid values, which Akka would treat as off.</summary>
 internal static class SwitchReader

@@ -1,8 +1,8 @@
 using Akka.Configuration;
 
-namespace AkkaRaft.Node.Configuration;
+namespace AkkaRaft.Settings;
 
-/// <summary>Checks that a section of the program's own settings is an object with only known keys.</summary>
+/// <summary>Checks that a section under <c>akkaraft</c> is an object with only known keys.</summary>
 internal static class NodeSection
 {
     public static void Check(Config config, string section, params IReadOnlyList<string> known)

@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
-using AkkaRaft.Node.Errors;
 
-namespace AkkaRaft.Node.Configuration;
+namespace AkkaRaft.Settings;
 
 /// <summary>Checks HOCON syntax. Akka's parser silently misreads a missing brace, an open quote or a key without a value.</summary>
 internal sealed partial class HoconShape
@@ -13,14 +12,16 @@ internal sealed partial class HoconShape
 
     private readonly string _file;
     private readonly string _text;
+    private readonly string _overrideName;
     private readonly IReadOnlyList<Match> _tokens;
     private int _at;
 
     /// <summary>The key of the outermost list that is being read. Its elements have no keys of their own.</summary>
     private string? _list;
 
-    public HoconShape(string file, string text)
+    public HoconShape(string file, string text, string overrideName)
     {
+        _overrideName = overrideName;
         _file = file;
         _text = text;
         _tokens = [.. Token().Matches(text).Where(token => !token.Groups["blank"].Success)];
@@ -161,13 +162,13 @@ internal sealed partial class HoconShape
         // The value is not shown, because it may be a secret.
         if (Escape().Replace(token, "").Contains('\\'))
         {
-            throw new NodeConfigurationException($"{Here}: this text has an unknown escape. {PathAdvice}");
+            throw new RaftConfigurationException($"{Here}: this text has an unknown escape. {PathAdvice}");
         }
 
         var text = Regex.Unescape(token[1..^1]);
         if ((isPath || Drive().IsMatch(token)) && text.Any(char.IsControl))
         {
-            throw new NodeConfigurationException($"{Here}: this path has a control character. {PathAdvice}");
+            throw new RaftConfigurationException($"{Here}: this path has a control character. {PathAdvice}");
         }
 
         return text;
@@ -179,9 +180,9 @@ internal sealed partial class HoconShape
     {
         if (path[0] == '?')
         {
-            throw new NodeConfigurationException(
+            throw new RaftConfigurationException(
                 $"{Here}: ${{{path}}} is not supported, and environment variables are not read. Write the value here, or remove this"
-                + $" setting and pass --set {key}=VALUE");
+                + $" setting and pass {_overrideName} {key}=VALUE");
         }
     }
 
@@ -201,7 +202,7 @@ internal sealed partial class HoconShape
         }
     }
 
-    private NodeConfigurationException Unexpected(string expected)
+    private RaftConfigurationException Unexpected(string expected)
     {
         var found = Kind switch
         {
@@ -213,7 +214,7 @@ internal sealed partial class HoconShape
         // A path without quotes ends at its colon, and a final backslash hides the closing quote.
         var restOfLine = _text[_tokens[_at].Index..].Split('\n', 2)[0];
         var advice = restOfLine.Contains('\\') ? $". {PathAdvice}" : "";
-        return new NodeConfigurationException($"{Here}: {expected} is expected, not {found}{advice}");
+        return new RaftConfigurationException($"{Here}: {expected} is expected, not {found}{advice}");
     }
 
     private static int EndOf(Match token) => token.Index + token.Length;
