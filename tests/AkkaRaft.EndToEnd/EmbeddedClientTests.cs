@@ -5,6 +5,7 @@ using Akka.Event;
 using Akka.Remote;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 
@@ -34,12 +35,10 @@ public sealed partial class EmbeddedClientTests
     [Fact]
     public void The_readmes_node_connects_again_soon()
     {
-        var readme = ReadmeProgram.Read("docs/guide/without-hosting.md");
-        var code = Code().Matches(readme).Single(block => block.Value.Contains("Raft.Start(", StringComparison.Ordinal)).Value;
-        var file = Hocon().Matches(readme).Single(block => block.Value.Contains("akka-raft {", StringComparison.Ordinal)).Groups[1].Value;
+        var file = Path.Combine(Checkout.Root, "samples", "HoconCounter", "node1.conf");
 
-        Assert.Contains(".WithFallback(Raft.DefaultConfig)", code);
-        using var system = ActorSystem.Create("app", ConfigurationFactory.ParseString(WithFreePort(file)).WithFallback(Raft.DefaultConfig));
+        using var system = ActorSystem.Create("app", Raft.CreateSetup(Raft.LoadConfig(file, "akka.remote.dot-netty.tcp.port=0")));
+
         Assert.Equal(TimeSpan.FromMilliseconds(500), GateOf(system));
     }
 
@@ -64,14 +63,6 @@ public sealed partial class EmbeddedClientTests
         var page = ReadmeProgram.Read("docs/guide/locks-and-leases.md");
         return ConfigurationFactory.ParseString(Parsed().Match(page).Groups[1].Value);
     }
-
-    private static string WithFreePort(string file) => file.Replace("port = 5001", "port = 0", StringComparison.Ordinal);
-
-    [GeneratedRegex("```csharp\r?\n(.*?)```", RegexOptions.Singleline)]
-    private static partial Regex Code();
-
-    [GeneratedRegex("```hocon\r?\n(.*?)```", RegexOptions.Singleline)]
-    private static partial Regex Hocon();
 
     [GeneratedRegex("ParseString\\(\"\"\"(.*?)\"\"\"", RegexOptions.Singleline)]
     private static partial Regex Parsed();

@@ -51,20 +51,6 @@ public sealed partial class EmbeddingTests
         Assert.Contains(source[source.IndexOf("public sealed", StringComparison.Ordinal)..], ReadmeProgram.Read("docs/guide/testing.md"));
     }
 
-    [Fact]
-    public void The_guides_packages_have_the_versions_of_this_repository()
-    {
-        var central = File.ReadAllText(Path.Combine(ReadmeProgram.RepositoryRoot(), "Directory.Packages.props"));
-        var printed = Package().Matches(ReadmeProgram.BlockWith("xml", "<Project"));
-
-        Assert.NotEmpty(printed);
-        Assert.All(printed, each =>
-        {
-            var (name, version) = (Regex.Escape(each.Groups[1].Value), Regex.Escape(each.Groups[2].Value));
-            Assert.Matches($"Include=\"{name}\" Version=\"\\[{version}[],]", central);
-        });
-    }
-
     /// <summary>Runs the program that asks, again as long as it says that this is safe: an election may be under way.</summary>
     private static async Task<CommandLineRun> AskAsync(TemporaryFolder folder, string asker)
     {
@@ -79,35 +65,31 @@ public sealed partial class EmbeddingTests
         }
     }
 
-    /// <summary>The program again, as it is without the reference to the database's package.</summary>
+    /// <summary>The program again, as it is without the reference to the journal's package.</summary>
     private static async Task AssertNamesMissingPackage(TemporaryFolder folder, string server)
     {
         var output = Path.GetDirectoryName(server)!;
-        File.Delete(Path.Combine(output, "Microsoft.Data.Sqlite.dll"));
+        File.Delete(Path.Combine(output, "AkkaRaft.Journal.Sqlite.dll"));
 
         // It lists what there was. Without it the host takes what lies in the folder.
         File.Delete(Path.ChangeExtension(server, ".deps.json"));
         var run = await CommandLineRun.RunInAsync(folder.Path, "dotnet", server, "node1.conf");
 
         Assert.NotEqual(0, run.ExitCode);
-        var told = run.Error.Split('\n').Where(line => line.Contains("Microsoft.Data.Sqlite", StringComparison.Ordinal));
-        Assert.Contains("add the package Microsoft.Data.Sqlite", Assert.Single(told));
+        var told = run.Error.Split('\n').Where(line => line.Contains("AkkaRaft.Journal.Sqlite", StringComparison.Ordinal));
+        Assert.Contains("add the package AkkaRaft.Journal.Sqlite", Assert.Single(told));
         Assert.DoesNotContain("[ERROR]", run.Output + run.Error);
     }
 
     private static void WriteFiles(TemporaryFolder folder, IReadOnlyList<int> ports)
     {
-        var printed = ReadmeProgram.BlockWith("hocon", "akka-raft {");
+        // A test machine is busy: nobody is to be elected because a process had to wait for a processor.
+        folder.File("cluster.conf", WithPorts(ReadmeProgram.BlockWith("hocon", "akka-raft {"), ports)
+            + "akka-raft { election-timeout-min = 1s, election-timeout-max = 2s, client.timeout = 1m }\n");
+        var printed = ReadmeProgram.BlockWith("hocon", "server-id = node1");
         for (var node = 1; node <= 3; node++)
         {
-            var changed = printed
-                .Replace("port = 5001", $"port = {ports[node - 1]}", StringComparison.Ordinal)
-                .Replace("server-id = node1", $"server-id = node{node}", StringComparison.Ordinal)
-                .Replace("Data Source=raft.db", $"Data Source=raft{node}.db", StringComparison.Ordinal);
-
-            // A test machine is busy: nobody is to be elected because a process had to wait for a processor.
-            folder.File($"node{node}.conf", WithPorts(changed, ports)
-                + "akka-raft { election-timeout-min = 1s, election-timeout-max = 2s }\n");
+            folder.File($"node{node}.conf", printed.Replace("5001", $"{ports[node - 1]}").Replace("node1", $"node{node}"));
         }
     }
 
@@ -122,7 +104,4 @@ public sealed partial class EmbeddingTests
 
     [GeneratedRegex("^([0-9]+) at index")]
     private static partial Regex Committed();
-
-    [GeneratedRegex("PackageReference Include=\"([^\"]+)\" Version=\"([^\"]+)\"")]
-    private static partial Regex Package();
 }

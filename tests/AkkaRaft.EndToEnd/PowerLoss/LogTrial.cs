@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using AkkaRaft.Data;
 using AkkaRaft.EndToEnd.Disks;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Journal.Files;
