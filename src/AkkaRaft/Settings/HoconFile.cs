@@ -11,15 +11,17 @@ namespace AkkaRaft.Settings;
 internal class HoconFile
 {
     private const string MembersKey = "akka-raft.members";
+    private const int MaxFiles = 100;
 
     private readonly Dictionary<string, HoconShape.PlacedPath> _places = new(StringComparer.Ordinal);
-    private readonly List<HoconShape.PlacedPath> _substitutions = [];
+    private readonly List<Substitution> _substitutions = [];
 
     /// <summary>The chain of files that are being included, to detect a cycle.</summary>
     private readonly List<string> _open = [];
 
     private readonly string _overrideName;
     private readonly Func<string, string, string> _locate;
+    private int _files;
 
     /// <param name="file">The path of the file.</param>
     /// <param name="overrides">Settings of the form <c>key=value</c>.</param>
@@ -36,6 +38,7 @@ internal class HoconFile
             text.Append(Checked($"{overrideName} {setting}", Quoted(setting)));
         }
 
+        SubstitutionChecks.Check(_substitutions, _places);
         Config = Parse(text.ToString());
     }
 
@@ -68,7 +71,7 @@ internal class HoconFile
     /// </summary>
     public string? MergedMembers()
     {
-        if (Config.GetValue(MembersKey)?.Values.LastOrDefault() is not HoconObject members)
+        if (Config.GetValue(MembersKey)?.Values.FindLast(part => part is not HoconLiteral) is not HoconObject members)
         {
             return null;
         }
@@ -87,6 +90,13 @@ internal class HoconFile
         if (_open.Contains(path))
         {
             throw new RaftConfigurationException($"{from}: {path} includes itself: {string.Join(" > ", _open)} > {path}");
+        }
+
+        // A link can give one file any number of paths.
+        _files++;
+        if (_files > MaxFiles)
+        {
+            throw new RaftConfigurationException($"{from}: more than {MaxFiles} files are included. Include each file once");
         }
 
         _open.Add(path);
@@ -136,8 +146,8 @@ internal class HoconFile
         {
             // Akka's parser has no specific exception type and reports no line number.
             var unresolved = _substitutions.FirstOrDefault(
-                substitution => e.Message.EndsWith(": " + substitution.Path, StringComparison.Ordinal));
-            var why = unresolved is { Path: var key }
+                substitution => e.Message.EndsWith(": " + substitution.Target, StringComparison.Ordinal));
+            var why = unresolved is { Target: var key }
                 ? $"${{{key}}} refers to a key that is not set. Environment variables are not read: set the key, or pass"
                     + $" {_overrideName} {key}=VALUE"
                 : e.Message.ReplaceLineEndings(" ");

@@ -31,7 +31,7 @@ internal sealed partial class HoconShape
 
     public List<PlacedPath> Keys { get; } = [];
 
-    public List<PlacedPath> Substitutions { get; } = [];
+    public List<Substitution> Substitutions { get; } = [];
 
     public List<Include> Includes { get; } = [];
 
@@ -91,6 +91,11 @@ internal sealed partial class HoconShape
 
         // Dots inside quotes do not separate parts.
         var parts = Quoted().Replace(key, "q").Split('.');
+        if (parts.Length > MaxDepth)
+        {
+            throw new RaftConfigurationException($"{Here}: a key of at most {MaxDepth} parts is expected, not {parts[0]}.{parts[1]}...");
+        }
+
         if (parts.Contains(""))
         {
             _at = start;
@@ -141,7 +146,7 @@ internal sealed partial class HoconShape
             if (_tokens[_at].Groups["path"] is { Success: true, Value: var path })
             {
                 RefuseOptional(path, _list ?? key);
-                Substitutions.Add(new PlacedPath(path, Here, _file, _tokens[_at].Index));
+                Substitutions.Add(new Substitution((_list ?? key).Replace("\"", ""), path, Here, IsInList: _list is not null));
             }
             else if (Kind is "quoted")
             {
@@ -213,7 +218,12 @@ internal sealed partial class HoconShape
 
         // A path without quotes ends at its colon, and a final backslash hides the closing quote.
         var restOfLine = _text[_tokens[_at].Index..].Split('\n', 2)[0];
-        var advice = restOfLine.Contains('\\') ? $". {PathAdvice}" : "";
+        var advice = restOfLine switch
+        {
+            _ when restOfLine.Contains('\\') => $". {PathAdvice}",
+            ['`' or '^' or '?' or '!' or '@' or '*' or '&', ..] => ". Put the value in quotes",
+            _ => "",
+        };
         return new RaftConfigurationException($"{Here}: {expected} is expected, not {found}{advice}");
     }
 
@@ -231,7 +241,7 @@ internal sealed partial class HoconShape
         | (?<quoted> \"{3} .*? \"{3,} | " (?: [^"\\\n] | \\. )* " )
         | \$\{ (?<path> \?? [^\s{}$"?]+ ) \} | (?<assign> [=:] )
         | (?<mark> [{}\[\],] )
-        | (?<word> (?: (?! \+= | // ) [^\s"${}\[\]=:,\#] )+ ) | (?<other> .[^\n]* ) )
+        | (?<word> (?: (?! \+= | // ) [^\s"${}\[\]=:,\#`^?!@*&\\] )+ ) | (?<other> .[^\n]* ) )
         """,
         RegexOptions.IgnorePatternWhitespace | RegexOptions.Singleline | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture)]
     private static partial Regex Token();
@@ -249,7 +259,7 @@ internal sealed partial class HoconShape
     [GeneratedRegex(@"(directory|connection-string|-file|\.(ca|certificate|key))$")]
     private static partial Regex KeyOfPath();
 
-    /// <summary>A key or a substitution, with its place for error messages, its file, and its index in that file's text.</summary>
+    /// <summary>A key, with its place for error messages, its file, and its index in that file's text.</summary>
     public sealed record PlacedPath(string Path, string Place, string File, int Index);
 
     /// <summary>An include statement: its characters in the text, its place for error messages, and the file that it names.</summary>

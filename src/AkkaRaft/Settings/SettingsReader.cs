@@ -61,7 +61,7 @@ internal sealed class SettingsReader(Config config, Func<string, string>? pathOf
         $"{what} from {SizeText(min)} to {SizeText(max)} is expected, such as 64KiB");
 
     public IReadOnlyList<RaftMember> Members(string key) =>
-        Read(key, () => ReadMembers(key), "{ id = address, ... } or [ { id = ..., address = ... }, ... ] or [ id, ... ] is expected");
+        Read(key, () => ReadMembers(Config.GetValue(key)), "{ id = address, ... } or [ { id = ..., address = ... }, ... ] or [ id, ... ] is expected");
 
     public T Read<T>(string key, Func<T> read, string expected)
     {
@@ -123,16 +123,19 @@ internal sealed class SettingsReader(Config config, Func<string, string>? pathOf
         return value.CompareTo(min) >= 0 && value.CompareTo(max) <= 0 ? value : throw Wrong(key, text);
     }
 
-    // In Akka's HOCON, assigning a list to a key that holds an object keeps both values, so use the last one.
-    private RaftMember[] ReadMembers(string key) =>
-        Config.GetValue(key)?.Values.LastOrDefault(part => part is HoconObject or HoconArray) switch
-        {
-            HoconObject members => [.. members.Items.Select(pair => new RaftMember(new ServerId(pair.Key), pair.Value.GetString() ?? ""))],
-            HoconArray list => [.. list.Select(element => element.IsString()
-                ? new RaftMember(new ServerId(element.GetString()), "")
-                : new RaftMember(new ServerId(FieldOf(element, "id")), FieldOf(element, "address")))],
-            _ => throw new FormatException("The members must be a list or an object, not a string."),
-        };
+    // In Akka's HOCON, assigning a list or a substitution to a key that holds an object keeps both values, so use the last one.
+    private static RaftMember[] ReadMembers(HoconValue value) => value.Values.FindLast(part => part is not HoconLiteral) switch
+    {
+        HoconObject members => [.. members.Items.Select(pair => new RaftMember(new ServerId(pair.Key), pair.Value.GetString() ?? ""))],
+        HoconArray or HoconSubstitution when !value.IsObject() && value.IsArray() => [.. value.GetArray().Select(MemberOf)],
+        HoconArray list => [.. list.Select(MemberOf)],
+        HoconSubstitution substitution => ReadMembers(substitution.ResolvedValue),
+        _ => throw new FormatException("The members must be a list or an object, not a string."),
+    };
+
+    private static RaftMember MemberOf(HoconValue element) => element.IsString()
+        ? new RaftMember(new ServerId(element.GetString()), "")
+        : new RaftMember(new ServerId(FieldOf(element, "id")), FieldOf(element, "address"));
 
     private static string FieldOf(HoconValue member, string name) =>
         member.GetObject()?.GetKey(name)?.GetString() ?? throw new FormatException($"A member has no {name}.");

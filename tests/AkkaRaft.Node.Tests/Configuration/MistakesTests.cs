@@ -21,6 +21,53 @@ public sealed class MistakesTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
+    /// <summary>Akka.NET 1.5.75 keeps an object when a substitution is assigned over it (compare akka.net #2950).</summary>
+    [Theory]
+    [InlineData("""my.members = [{ id = node1, address = "127.0.0.1:4051" }]""")]
+    [InlineData("""my.members { node1 = "127.0.0.1:4051" }""")]
+    [InlineData("""my.members = ${my.list}, my.list = [{ id = node1, address = "127.0.0.1:4051" }]""")]
+    public void Members_from_a_substitution_replace_those_of_an_included_file(string own)
+    {
+        var node = _folder.File("node.conf", $"include \"node1.conf\"\n{own}\nakka-raft.members = ${{my.members}} # A comment.");
+
+        Assert.Equal("node1", Assert.Single(NodeSettings.Load(NodeConfiguration.Load(node)).Server.Members).Id.Value);
+    }
+
+    /// <summary>Akka.NET 1.5.75 would ignore the substitution in both cases.</summary>
+    [Theory]
+    [InlineData("mine.crl = a\ntls.ca = b\ntls = ${mine}")]
+    [InlineData("mine.crl = a\ntls = ${mine}\ntls.ca = b")]
+    public void A_substitution_that_would_have_to_be_merged_is_refused(string text) =>
+        Assert.Contains("tls is set to ${mine}, and tls.ca is set at", RefusalOf(text));
+
+    [Fact]
+    public void A_key_with_too_many_parts_is_refused() =>
+        Assert.Contains("at most 32 parts", RefusalOf($"{string.Join('.', Enumerable.Repeat('a', 33))} = 1"));
+
+    [Fact]
+    public void A_long_chain_of_substitutions_is_refused() => Assert.Contains(
+        "k1 depends on itself, or on too many",
+        RefusalOf(string.Join('\n', Enumerable.Range(1, 40).Select(i => $"k{i} = ${{k{i + 1}}}").Append("k41 = end"))));
+
+    [Fact]
+    public void A_value_that_is_made_of_thousands_of_substitutions_is_refused()
+    {
+        var fifty = string.Concat(Enumerable.Repeat("${KEY}", 50));
+
+        Assert.Contains("a depends on", RefusalOf($"a = ${{b}}\nb = {fifty.Replace("KEY", "c")}\nc = {fifty.Replace("KEY", "d")}\nd = x"));
+    }
+
+    [Fact]
+    public void Too_many_includes_are_refused()
+    {
+        _folder.File("empty.conf", "");
+
+        Assert.Contains("more than 100 files", RefusalOf(string.Concat(Enumerable.Repeat("include \"empty.conf\"\n", 101))));
+    }
+
+    [Fact]
+    public void A_reserved_character_needs_quotes() => Assert.Contains("Put the value in quotes", RefusalOf("contact = app@host"));
+
     [Theory]
     [InlineData("akka.loglevel = WARN", "akka.loglevel is 'WARN', but DEBUG, INFO, WARNING, ERROR or OFF is expected")]
     [InlineData("akka.loggers = [\"My.Logger, My\"]", "akka.loggers is [\"My.Logger, My\"], but this program has no class 'My.Logger, My'")]
@@ -184,4 +231,12 @@ public sealed class MistakesTests : IDisposable
 
     private static IEnumerable<string> KeysIn(HoconValue value, string prefix) =>
         value.GetObject()?.Items.SelectMany(item => KeysIn(item.Value, $"{prefix}{item.Key}.").Prepend(prefix + item.Key)) ?? [];
+
+    private string RefusalOf(string text)
+    {
+        var file = _folder.File("node.conf", text);
+        var refusal = Assert.Throws<RaftConfigurationException>(() => Raft.LoadConfig(file));
+        Assert.StartsWith($"{file}, line ", refusal.Message);
+        return refusal.Message;
+    }
 }
