@@ -31,9 +31,12 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
         }
     }
 
-    /// <summary>Acquires the key, retrying until the outcome is known. Returns null if another owner holds it.</summary>
-    public async Task<TakenLease?> TakeAsync(CancellationToken deadline)
+    /// <summary>
+    /// Acquires the key, retrying until the outcome is known. Returns null if another owner still holds it after <c>wait</c>.
+    /// </summary>
+    public async Task<TakenLease?> TakeAsync(TimeSpan wait, CancellationToken deadline)
     {
+        var startedAt = clock.GetTimestamp();
         LastFailure = null;
         var lease = 0L;
         var sentAt = 0L;
@@ -48,7 +51,15 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
                     var entry = await Client.GetAsync(settings.Key, cancellationToken: deadline).ConfigureAwait(false);
                     if (entry is not null && !IsOwn(entry))
                     {
-                        return null;
+                        var waited = clock.GetElapsedTime(startedAt);
+                        if (waited >= wait)
+                        {
+                            return null;
+                        }
+
+                        // The pauses grow, because hundreds of shards may be waiting for a dead node's leases.
+                        await system.DelayAsync(RetryAfter + (waited / 2), deadline).ConfigureAwait(false);
+                        continue;
                     }
 
                     if (entry is not null && entry.Lease == lease && lease != 0)

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Akka;
 using Akka.Actor;
 using Akka.Coordination;
 using Akka.Event;
@@ -28,6 +29,11 @@ public sealed class RaftLease : Lease
     /// <summary>The path of the lease's settings. Use it wherever Akka.NET takes a lease.</summary>
     public const string ConfigPath = "akka.coordination.lease.raft";
 
+    /// <summary>
+    /// How long a shard waits for another owner's release, which may still be on its way. Sharding would try again only after 5 seconds.
+    /// </summary>
+    private static readonly TimeSpan HandOffWait = TimeSpan.FromSeconds(2);
+
     private readonly RaftLeaseSettings _settings;
     private readonly ActorSystem _system;
     private readonly TimeProvider _clock;
@@ -39,6 +45,9 @@ public sealed class RaftLease : Lease
     private readonly SemaphoreSlim _turn = new(1);
 
     private volatile HeldLease? _held;
+
+    /// <summary>The last release that a shard has not waited for.</summary>
+    private volatile Task<Done> _backgroundRelease = Task.FromResult(Done.Instance);
 
     /// <summary>The key-value lease that still has to be revoked, or 0.</summary>
     private long _unreleased;
@@ -61,15 +70,26 @@ public sealed class RaftLease : Lease
         _logger = BoundedLog.For(system, typeof(RaftLease));
         _key = new LeaseKey(_settings, system, clock, _logger);
         system.OnTermination(() => _held?.Renewal.Lose("the owner's actor system has terminated"));
+        if (IsOfShard)
+        {
+            // This phase follows the stop of the shards, and comes before that of the servers and of remoting.
+            CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseClusterShutdown, "akka-raft-lease", () => _backgroundRelease);
+        }
     }
 
     /// <summary>
-    /// A token that increases with each holder, or null if the lease is not held. The protected resource should reject tokens lower than
-    /// the highest it has seen.
+    /// A token that increases with each holder, or null if this instance has never held the lease. The protected resource should reject
+    /// tokens lower than the highest it has seen.
     /// </summary>
-    public long? FencingToken => _held is { Renewal.IsHeld: true } held ? held.Taken.Revision : null;
+    /// <remarks>
+    /// The token stays after a release or a loss, because Akka.NET releases a singleton's lease before that singleton has stopped.
+    /// </remarks>
+    public long? FencingToken => _held?.Taken.Revision;
 
     internal KeyValueClient Client => _key.Client;
+
+    /// <summary>Whether Akka.Cluster.Sharding has created this lease. Only its name shows that.</summary>
+    private bool IsOfShard => Settings.LeaseName.StartsWith($"{_system.Name}-shard-", StringComparison.Ordinal);
 
     /// <summary>Acquires the lease without a callback. See <see cref="Acquire(Action{Exception?})"/>.</summary>
     /// <returns>Whether the lease is acquired.</returns>
@@ -96,34 +116,19 @@ public sealed class RaftLease : Lease
     /// The cluster did not confirm within <c>lease-operation-timeout</c>. The lease is no longer held, and others can acquire it within
     /// <c>heartbeat-timeout</c> of replicated time.
     /// </exception>
-    public override async Task<bool> Release()
+    /// <remarks>
+    /// The release of a shard's lease completes at once, and goes on in the background. Each shard blocks a pool thread in this call, and
+    /// the request needs that pool: in the client, in the sockets, and in a local server's journal.
+    /// </remarks>
+    public override Task<bool> Release()
     {
-        using var deadline = new CancellationTokenSource(_settings.OperationTimeout, _clock);
-        EndHeld();
-        try
+        if (!IsOfShard)
         {
-            await AwaitTurnAsync(deadline.Token).ConfigureAwait(false);
-            try
-            {
-                // An Acquire that had the turn may have succeeded meanwhile.
-                EndHeld();
-                var lease = Interlocked.Read(ref _unreleased);
-                if (lease != 0 && await _key.TryRevokeAsync(lease).WaitAsync(deadline.Token).ConfigureAwait(false))
-                {
-                    Interlocked.CompareExchange(ref _unreleased, 0, lease);
-                }
+            return ReleaseAsync();
+        }
 
-                return true;
-            }
-            finally
-            {
-                _turn.Release();
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            throw TimedOut("release", $"The lease will expire after {SettingsReader.ToText(_settings.TimeToLive)}");
-        }
+        _backgroundRelease = ReleaseAndLogAsync();
+        return Task.FromResult(true);
     }
 
     /// <summary>
@@ -138,7 +143,7 @@ public sealed class RaftLease : Lease
             _ = _system.RunAsync(() => overdue.LoseIfOverdue());
         }
 
-        return FencingToken is not null;
+        return _held is { Renewal.IsHeld: true };
     }
 
     /// <inheritdoc />
@@ -172,6 +177,50 @@ public sealed class RaftLease : Lease
         }
     }
 
+    private async Task<bool> ReleaseAsync()
+    {
+        using var deadline = new CancellationTokenSource(_settings.OperationTimeout, _clock);
+        EndHeld();
+        try
+        {
+            await AwaitTurnAsync(deadline.Token).ConfigureAwait(false);
+            try
+            {
+                // An Acquire that had the turn may have succeeded meanwhile.
+                EndHeld();
+                var lease = Interlocked.Read(ref _unreleased);
+                if (lease != 0 && await _key.TryRevokeAsync(lease).WaitAsync(deadline.Token).ConfigureAwait(false))
+                {
+                    Interlocked.CompareExchange(ref _unreleased, 0, lease);
+                }
+
+                return true;
+            }
+            finally
+            {
+                _turn.Release();
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            throw TimedOut("release", $"The lease will expire after {SettingsReader.ToText(_settings.TimeToLive)}");
+        }
+    }
+
+    private async Task<Done> ReleaseAndLogAsync()
+    {
+        try
+        {
+            await ReleaseAsync().ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is LeaseTimeoutException or ObjectDisposedException)
+        {
+            _logger.Warning("{0}", failure.Message);
+        }
+
+        return Done.Instance;
+    }
+
     private async Task AwaitTurnAsync(CancellationToken deadline)
     {
         // Given the token, the semaphore would end the wait on the thread pool, which races with a spec's virtual time.
@@ -203,10 +252,10 @@ public sealed class RaftLease : Lease
             }
         }
 
-        var taken = await _key.TakeAsync(deadline).ConfigureAwait(false);
+        var wait = IsOfShard ? TimeSpan.FromTicks(Math.Min(HandOffWait.Ticks, _settings.OperationTimeout.Ticks / 2)) : TimeSpan.Zero;
+        var taken = await _key.TakeAsync(wait, deadline).ConfigureAwait(false);
         if (taken is null)
         {
-            _held = null;
             answer.SetResult(false);
             return;
         }

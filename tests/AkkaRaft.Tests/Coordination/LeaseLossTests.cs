@@ -67,7 +67,7 @@ public sealed class LeaseLossTests : LeaseTestKit
 
         // Its timers have not fired yet.
         Assert.False(a.CheckLease());
-        Assert.Null(a.FencingToken);
+        Assert.True(a.FencingToken < b.FencingToken);
         Assert.Equal(["b acquired", "a lost"], Happened.All);
         Resume(a);
         Assert.Equal(["b acquired", "a lost"], Happened.All);

@@ -116,7 +116,7 @@ public sealed class RaftLeaseTests : LeaseTestKit
         await Finish(a.Release());
         await Acquire(b);
 
-        Assert.Null(a.FencingToken);
+        Assert.Equal(first, a.FencingToken);
         Assert.True(b.FencingToken > first);
     }
 
@@ -155,6 +155,23 @@ public sealed class RaftLeaseTests : LeaseTestKit
         await Await(() => !a.CheckLease(), "the lease to be lost");
 
         Assert.True(await Acquire(a));
+    }
+
+    /// <summary>A shard of Akka.Cluster.Sharding 1.5.75 blocks its pool thread until the release has completed.</summary>
+    [Fact]
+    public async Task A_shards_release_needs_no_other_thread_and_its_successor_gets_the_lease_at_the_first_attempt()
+    {
+        var name = $"{Sys.Name}-shard-carts-7";
+        var (a, b) = (LeaseOf("a", name), LeaseOf("b", name));
+        Assert.True(await Acquire(a));
+        Assert.False(await Acquire(b));
+        var successor = b.Acquire();
+        await Advance(TimeSpan.FromMilliseconds(300));
+
+        Assert.True(a.Release().IsCompletedSuccessfully);
+
+        Assert.False(a.CheckLease());
+        Assert.True(await Finish(successor));
     }
 
     private async Task DeleteKey(string key)

@@ -58,6 +58,22 @@ public sealed class SingletonLeaseTests : IAsyncLifetime
         Assert.Equal(["started", "stopped", "started"], _happened);
     }
 
+    /// <summary>Akka.Cluster.Tools 1.5.75 releases the lease before the singleton has stopped.</summary>
+    [Fact]
+    public async Task A_singleton_that_leaves_has_its_fencing_token_for_its_last_write()
+    {
+        var cluster = Akka.Cluster.Cluster.Get(Node);
+        var name = "app-singleton-akka://app/user/job";
+        var lease = (RaftLease)LeaseProvider.Get(Node).GetLease(name, RaftLease.ConfigPath, cluster.SelfAddress.HostPort());
+        var token = lease.FencingToken;
+        Assert.NotNull(token);
+
+        cluster.Leave(cluster.SelfAddress);
+        await Eventually.IsTrueAsync("the release", () => !lease.CheckLease());
+
+        Assert.Equal(token, lease.FencingToken);
+    }
+
     private sealed class Singleton : ReceiveActor
     {
         private readonly ConcurrentQueue<string> _happened;
