@@ -114,9 +114,8 @@ internal sealed class HostedServers : Setup
         _trustedPaths.AddRange(paths);
         if (_hasGuards)
         {
-            // HOCON does not merge lists, so this one must also have the paths of the one that it hides.
-            var earlier = akka.Configuration.GetOrElse(Config.Empty).GetStringList(RemoteGuards.PathsKey, []);
-            akka.AddHocon(RemoteGuards.Trusting([.. earlier, .. _trustedPaths]), HoconAddMode.Prepend);
+            var lists = RemoteGuards.ListsOver(akka.Configuration.GetOrElse(Config.Empty), _trustedPaths);
+            akka.AddHocon(lists.WithFallback(RemoteGuards.Switches), HoconAddMode.Prepend);
         }
     }
 

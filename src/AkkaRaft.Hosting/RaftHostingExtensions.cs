@@ -1,6 +1,7 @@
 using System.Reflection;
 using Akka.Configuration;
 using Akka.Hosting;
+using Akka.Hosting.Logging;
 using AkkaRaft.Server;
 using AkkaRaft.Settings;
 using Microsoft.Extensions.DependencyInjection;
@@ -103,8 +104,18 @@ public static class RaftHostingExtensions
     /// Sends the system's log to Microsoft.Extensions.Logging. AkkaRaft logs under the category <c>AkkaRaft</c>, with the fields
     /// <c>Cluster</c>, <c>Server</c>, <c>Term</c> and <c>Index</c>.
     /// </summary>
-    public static AkkaConfigurationBuilder WithRaftLogging(this AkkaConfigurationBuilder akka) =>
-        akka.ConfigureLoggers(loggers => loggers.AddLogger<RaftLogger>());
+    /// <remarks>Loggers that were added earlier stay, except that of <c>AddLoggerFactory</c>, which would log each line again.</remarks>
+    public static AkkaConfigurationBuilder WithRaftLogging(this AkkaConfigurationBuilder akka)
+    {
+        ArgumentNullException.ThrowIfNull(akka);
+
+        // ConfigureLoggers would replace the whole list.
+        const string key = "akka.loggers";
+        var others = akka.Configuration.GetOrElse(Config.Empty).GetStringList(key, [])
+            .Where(name => Type.GetType(name) is var type && type != typeof(LoggerFactoryLogger) && type != typeof(RaftLogger));
+        new HoconLines().Add(key, others.Append(typeof(RaftLogger).AssemblyQualifiedName!)).PutInto(akka);
+        return akka;
+    }
 
     /// <summary>
     /// Adds the checks of <see cref="RaftServiceExtensions.AddRaft"/> to Akka.Hosting's health checks. Requires <c>AddHealthChecks</c>.

@@ -14,6 +14,7 @@ public static class RemoteGuards
     internal const string UntrustedKey = "akka.remote.untrusted-mode";
 
     private const string Adapter = "raft-gate";
+    private const string AdaptersKey = $"{AkkaChecks.Tcp}.applied-adapters";
     private const string JsonKey = "akka.actor.serializers.json";
     private const string SelectionsKey = "akka.actor.serializers.akka-containers";
 
@@ -22,6 +23,13 @@ public static class RemoteGuards
     /// and events may need that serializer.
     /// </summary>
     internal static Config NoJson => new HoconLines().Add(JsonKey, NameOf(typeof(RefusedJsonSerializer))).ToConfig();
+
+    /// <summary>The other guards that are not lists. Akka.Remote 1.5.75 needs the name of an adapter's class without a space.</summary>
+    internal static Config Switches => new HoconLines()
+        .Add(UntrustedKey, true)
+        .Add(SelectionsKey, NameOf(typeof(GuardedSelectionSerializer)))
+        .Add($"akka.remote.adapters.{Adapter}", NameOf(typeof(GatedTransport.Provider)).Replace(" ", "", StringComparison.Ordinal))
+        .ToConfig();
 
     /// <summary>
     /// Adds the guards as a fallback, for an actor system without Akka.Hosting. Remote systems can then select only the default server and
@@ -38,30 +46,28 @@ public static class RemoteGuards
     public static Config WithRaftGuards(this Config config, params IEnumerable<string> trustedPaths)
     {
         ArgumentNullException.ThrowIfNull(config);
-        return config.WithFallback(Trusting([.. PathsOf(name: null), .. trustedPaths])).WithFallback(NoJson);
+        var lists = ListsOver(config, [.. PathsOf(name: null), .. trustedPaths]);
+        return lists.WithFallback(config).WithFallback(Switches).WithFallback(NoJson);
     }
 
     /// <summary>The paths of a server: one for clients, and one for its peers.</summary>
     internal static string[] PathsOf(string? name) => [NamedSettings.PathOf(name), $"{NamedSettings.PathOf(name)}/server"];
 
-    /// <summary>Returns all guards except <see cref="NoJson"/>. Remote systems may select the given paths.</summary>
-    internal static Config Trusting(IReadOnlyList<string> paths)
+    /// <summary>
+    /// Returns the guards that are lists: the paths that remote systems may select, and the transport's adapters. HOCON does not merge
+    /// lists, so they also have the application's elements.
+    /// </summary>
+    internal static Config ListsOver(Config application, IReadOnlyList<string> paths)
     {
         if (paths.FirstOrDefault(path => !path.StartsWith('/')) is { } wrong)
         {
             throw new ArgumentException($"'{wrong}' is not an actor's path without an address, such as /user/orders.");
         }
 
-        // Akka.Remote 1.5.75 needs the name of an adapter's class in its shortest form.
-        var adapter = NameOf(typeof(GatedTransport.Provider)).Replace(" ", "", StringComparison.Ordinal);
-
         // Without the heartbeats of the remote watcher, Context.Watch reports a node as terminated although it is running.
         return new HoconLines()
-            .Add(UntrustedKey, true)
-            .Add(PathsKey, paths.Append(GuardedSelectionSerializer.WatcherPath).Distinct())
-            .Add(SelectionsKey, NameOf(typeof(GuardedSelectionSerializer)))
-            .Add($"akka.remote.adapters.{Adapter}", adapter)
-            .Add($"{AkkaChecks.Tcp}.applied-adapters", new[] { Adapter })
+            .Add(PathsKey, application.GetStringList(PathsKey, []).Union([.. paths, GuardedSelectionSerializer.WatcherPath]))
+            .Add(AdaptersKey, application.GetStringList(AdaptersKey, []).Prepend(Adapter).Distinct())
             .ToConfig();
     }
 
