@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using System.Text.Json.Serialization;
 
 namespace AkkaRaft.Core;
@@ -10,10 +11,12 @@ public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
 
     /// <summary>The following position.</summary>
     [JsonIgnore]
+    [IgnoreDataMember]
     public LogIndex Next => new(Value + 1);
 
     /// <summary>The preceding position.</summary>
     [JsonIgnore]
+    [IgnoreDataMember]
     public LogIndex Previous => new(Value - 1);
 
     /// <summary>The larger of two positions.</summary>

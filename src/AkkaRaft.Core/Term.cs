@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using System.Text.Json.Serialization;
 
 namespace AkkaRaft.Core;
@@ -10,6 +11,7 @@ public readonly record struct Term(long Value) : IComparable<Term>
 
     /// <summary>The following term.</summary>
     [JsonIgnore]
+    [IgnoreDataMember]
     public Term Next => new(Value + 1);
 
     /// <inheritdoc />

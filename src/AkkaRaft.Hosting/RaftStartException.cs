@@ -1,16 +1,23 @@
+using System.Runtime.Serialization;
+
 namespace AkkaRaft.Hosting;
 
 /// <summary>
 /// The host cannot start: a setting is invalid, or the port, a certificate or the journal is unusable. <see cref="Exception.Message"/> says
 /// why, and <see cref="Exception.InnerException"/> is the cause. If nothing catches this exception, the process exits with 1.
 /// </summary>
-public sealed class RaftStartException : Exception
+public sealed class RaftStartException : RaftException
 {
     internal RaftStartException(string message, Exception cause, bool isLogged)
         : base(message, cause)
     {
         IsLogged = isLogged;
         FailedStart.ExitIfUnhandled();
+    }
+
+    private RaftStartException(SerializationInfo info, StreamingContext context)
+        : base(info, context)
+    {
     }
 
     internal bool IsLogged { get; }

@@ -1,3 +1,5 @@
+using Akka.Actor;
+using Akka.Util;
 using AkkaRaft.Messages;
 
 namespace AkkaRaft.KeyValue;
@@ -7,9 +9,18 @@ namespace AkkaRaft.KeyValue;
 /// <see cref="KeyValueClient.LoginAsync"/> or the last command that carried it. Queries do not renew it. A new password or a restore
 /// ends it early. The store then refuses requests with <see cref="KeyValueError.Unauthenticated"/>, and you must log in again.
 /// </summary>
-public sealed class KeyValueLogin
+public sealed class KeyValueLogin : ISurrogated
 {
     internal KeyValueLogin(Secret token) => Token = token;
 
     internal Secret Token { get; }
+
+    ISurrogate ISurrogated.ToSurrogate(ActorSystem system) => new Surrogate(Token.Reveal());
+
+    private sealed class Surrogate(string token) : ISurrogate
+    {
+        public string Token { get; } = token;
+
+        public ISurrogated FromSurrogate(ActorSystem system) => new KeyValueLogin(Token);
+    }
 }

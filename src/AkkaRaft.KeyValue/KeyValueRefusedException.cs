@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 
@@ -13,11 +14,16 @@ public sealed class KeyValueRefusedException : KeyValueException
         Reason = error.Text;
     }
 
+    private KeyValueRefusedException(SerializationInfo info, StreamingContext context)
+        : base(info, context)
+    {
+    }
+
     /// <summary>The kind of error.</summary>
     public KeyValueError Error { get; }
 
     /// <summary>etcd's text for the error, such as "permission denied".</summary>
-    public string Reason { get; }
+    public string Reason { get; } = "";
 
     private static string AdviceFor(StoreError error)
     {

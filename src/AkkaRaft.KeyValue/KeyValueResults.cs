@@ -1,3 +1,5 @@
+using AkkaRaft.Wire;
+
 namespace AkkaRaft.KeyValue;
 
 /// <summary>A key with its value and metadata.</summary>
@@ -8,6 +10,7 @@ namespace AkkaRaft.KeyValue;
 /// <param name="Version">How many times the key was set since it was created.</param>
 /// <param name="Lease">The lease that the key is attached to, or 0.</param>
 public sealed record KeyEntry(ValueBytes KeyBytes, ValueBytes Value, long Revision, long CreateRevision, long Version, long Lease)
+    : IPipedResult
 {
     /// <summary>The key as text. A key that is not UTF-8 appears in base64, so use <see cref="KeyBytes"/> to address it.</summary>
     public string Key => KeyBytes.ToString();
@@ -36,7 +39,7 @@ public sealed record KeyCompared(long Revision, bool Succeeded, KeyEntry? Curren
 /// <param name="Items">Entries in the byte order of their keys.</param>
 /// <param name="More">Whether there are keys after the last of these.</param>
 /// <param name="Revision">The revision of the read. Watch from the next revision to get all later changes.</param>
-public sealed record KeysListed(IReadOnlyList<KeyEntry> Items, bool More, long Revision = 0);
+public sealed record KeysListed(IReadOnlyList<KeyEntry> Items, bool More, long Revision = 0) : IPipedResult;
 
 /// <summary>How a key changed.</summary>
 public enum KeyEventKind
@@ -56,7 +59,7 @@ public enum KeyEventKind
 /// <param name="Entry">
 /// The key's new entry. If the key was removed, the revision is that of the removal, the value is empty and the version is 0.
 /// </param>
-public sealed record KeyEvent(KeyEventKind Kind, KeyEntry Entry)
+public sealed record KeyEvent(KeyEventKind Kind, KeyEntry Entry) : IPipedResult
 {
     /// <summary>The key.</summary>
     public string Key => Entry.Key;

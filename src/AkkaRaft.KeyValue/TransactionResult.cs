@@ -1,4 +1,5 @@
 using AkkaRaft.KeyValue.Proto;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.KeyValue;
 
@@ -6,7 +7,7 @@ namespace AkkaRaft.KeyValue;
 /// <param name="Revision">The store's revision afterwards.</param>
 /// <param name="Succeeded">Whether all conditions were true.</param>
 /// <param name="Results">One result for each operation of the branch that ran.</param>
-public sealed record TransactionResult(long Revision, bool Succeeded, IReadOnlyList<OperationResult> Results)
+public sealed record TransactionResult(long Revision, bool Succeeded, IReadOnlyList<OperationResult> Results) : IPipedResult
 {
     internal static TransactionResult Of(TxnResponse txn, long revision) =>
         new(revision, txn.Succeeded, [.. txn.Responses.Select(op => ResultOf(op, revision))]);
@@ -21,4 +22,4 @@ public sealed record TransactionResult(long Revision, bool Succeeded, IReadOnlyL
 /// <param name="Entries">The keys that it read.</param>
 /// <param name="Deleted">How many keys it deleted.</param>
 /// <param name="Nested">The result of a nested transaction; otherwise null.</param>
-public sealed record OperationResult(IReadOnlyList<KeyEntry> Entries, long Deleted, TransactionResult? Nested);
+public sealed record OperationResult(IReadOnlyList<KeyEntry> Entries, long Deleted, TransactionResult? Nested) : IPipedResult;

@@ -1,6 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Unicode;
+using AkkaRaft.Wire;
 using Google.Protobuf;
 
 namespace AkkaRaft.KeyValue;
@@ -9,7 +12,8 @@ namespace AkkaRaft.KeyValue;
 /// A key or a value of the store: any bytes, compared byte by byte. Text is stored as UTF-8. Reading other bytes as text throws
 /// <see cref="ValueNotTextException"/>; no character is ever replaced.
 /// </summary>
-public sealed class ValueBytes : IEquatable<ValueBytes>
+[JsonConverter(typeof(Base64Converter))]
+public sealed class ValueBytes : IEquatable<ValueBytes>, IPipedResult
 {
     /// <summary>The empty value.</summary>
     public static readonly ValueBytes Empty = new(ReadOnlyMemory<byte>.Empty);
@@ -102,5 +106,14 @@ public sealed class ValueBytes : IEquatable<ValueBytes>
             throw new ArgumentException(
                 $"The string is not text: character {cause.Index + 1} is half a surrogate pair. Pass bytes instead.", nameof(text), cause);
         }
+    }
+
+    private sealed class Base64Converter : JsonConverter<ValueBytes>
+    {
+        public override ValueBytes Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            reader.GetBytesFromBase64();
+
+        public override void Write(Utf8JsonWriter writer, ValueBytes value, JsonSerializerOptions options) =>
+            writer.WriteBase64StringValue(value.Span);
     }
 }

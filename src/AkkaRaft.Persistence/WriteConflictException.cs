@@ -1,10 +1,12 @@
+using System.Runtime.Serialization;
+
 namespace AkkaRaft.Persistence;
 
 /// <summary>
 /// A write does not continue the history of its persistence id, and was not stored. Usually another actor with the same id has written
 /// first. Akka passes this exception to <c>OnPersistFailure</c> and stops the actor. It has the current state once it is started again.
 /// </summary>
-public sealed class WriteConflictException : Exception
+public sealed class WriteConflictException : RaftException
 {
     internal WriteConflictException(Proto.Write write, Proto.History history)
         : base(Describe(write, history))
@@ -14,8 +16,13 @@ public sealed class WriteConflictException : Exception
         HighestSequenceNr = history.Highest;
     }
 
+    private WriteConflictException(SerializationInfo info, StreamingContext context)
+        : base(info, context)
+    {
+    }
+
     /// <summary>The id of the actor that has written.</summary>
-    public string PersistenceId { get; }
+    public string PersistenceId { get; } = "";
 
     /// <summary>The first number of the write.</summary>
     public long SequenceNr { get; }

@@ -1,6 +1,7 @@
 using AkkaRaft.Data;
 using AkkaRaft.Sharding.Hosting;
 using AkkaRaft.Storage;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Sharding;
 
@@ -56,4 +57,5 @@ public static class RaftRegionData
 /// <param name="Region">The name of the region that owns the data.</param>
 /// <param name="Replicas">The replicas that have records, by the number of their group.</param>
 /// <param name="Faults">What is damaged or missing, in a replica or in what they share. Empty if all checksums are valid.</param>
-public sealed record RegionDataReport(string Region, IReadOnlyDictionary<int, DataReport> Replicas, IReadOnlyList<string> Faults);
+public sealed record RegionDataReport(string Region, IReadOnlyDictionary<int, DataReport> Replicas, IReadOnlyList<string> Faults)
+    : IPipedResult;

@@ -1,4 +1,5 @@
 using AkkaRaft.Data;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Sharding;
 
@@ -8,6 +9,7 @@ namespace AkkaRaft.Sharding;
 /// <param name="LeftOut">The groups that had no majority, and are not in the backup.</param>
 /// <param name="FromSurvivor">The groups that had no majority, and have only what one replica had applied.</param>
 public sealed record RegionBackupSummary(string Region, int Groups, IReadOnlyList<int> LeftOut, IReadOnlyList<int> FromSurvivor)
+    : IPipedResult
 {
     internal static RegionBackupSummary Of(SavedRegion saved) =>
         new(saved.Name, saved.Groups.Count, saved.From(GroupSource.None), saved.From(GroupSource.Survivor));

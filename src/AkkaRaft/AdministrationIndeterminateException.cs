@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using AkkaRaft.Core;
 
 namespace AkkaRaft;
@@ -7,6 +8,11 @@ public sealed class AdministrationIndeterminateException : RaftRequestException
 {
     internal AdministrationIndeterminateException(IndeterminateReason reason, string explanation, RequestFacts facts)
         : base($"It is not known whether the change took effect: {explanation}", facts) => Reason = reason;
+
+    private AdministrationIndeterminateException(SerializationInfo info, StreamingContext context)
+        : base(info, context)
+    {
+    }
 
     /// <summary>Why the outcome is unknown.</summary>
     public IndeterminateReason Reason { get; }

@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using AkkaRaft.Core;
 
 namespace AkkaRaft;
@@ -7,6 +8,11 @@ public sealed class AdministrationRejectedException : RaftRequestException
 {
     internal AdministrationRejectedException(RejectionReason reason, string explanation, RequestFacts facts)
         : base($"The change was rejected: {explanation}", facts) => Reason = reason;
+
+    private AdministrationRejectedException(SerializationInfo info, StreamingContext context)
+        : base(info, context)
+    {
+    }
 
     /// <summary>The reason for the last rejection.</summary>
     public RejectionReason Reason { get; }

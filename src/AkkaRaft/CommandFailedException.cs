@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using AkkaRaft.Diagnostics;
 
 namespace AkkaRaft;
@@ -18,11 +19,16 @@ public sealed class CommandFailedException : RaftRequestException
         ExceptionMessage = parts is [_, var message] ? message : "";
     }
 
+    private CommandFailedException(SerializationInfo info, StreamingContext context)
+        : base(info, context)
+    {
+    }
+
     /// <summary>The full name of the exception's type, such as <c>System.OverflowException</c>.</summary>
-    public string ExceptionType { get; }
+    public string ExceptionType { get; } = "";
 
     /// <summary>The exception's message, shortened to 2,000 characters. The servers' logs have the stack trace.</summary>
-    public string ExceptionMessage { get; }
+    public string ExceptionMessage { get; } = "";
 
     /// <summary>Returns the text in which the log and the wire carry an exception.</summary>
     internal static string ErrorOf(Exception cause)

@@ -1,3 +1,5 @@
+using System.Runtime.Serialization;
+
 namespace AkkaRaft;
 
 /// <summary>A server did not answer a status request.</summary>
@@ -5,6 +7,11 @@ public sealed class ContactUnreachableException : RaftRequestException
 {
     internal ContactUnreachableException(string message, RequestFacts facts)
         : base(message, facts)
+    {
+    }
+
+    private ContactUnreachableException(SerializationInfo info, StreamingContext context)
+        : base(info, context)
     {
     }
 }

@@ -1,9 +1,10 @@
 using AkkaRaft.Core;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft;
 
 /// <summary>Describes the readable part of a server's data.</summary>
-public sealed record DataReport
+public sealed record DataReport : IPipedResult
 {
     /// <summary>The cluster that owns the data.</summary>
     public required string ClusterId { get; init; }

@@ -1,10 +1,12 @@
+using System.Runtime.Serialization;
+
 namespace AkkaRaft;
 
 /// <summary>
 /// A subscription cannot continue without a gap: the events after its position were discarded, or were lost in a restore, or the
 /// cluster has formed again. Read the state again, and subscribe from now.
 /// </summary>
-public sealed class EventsNotKeptException : Exception
+public sealed class EventsNotKeptException : RaftException
 {
     private const string Remedy = "Read the state again, and subscribe from now.";
 
@@ -28,6 +30,11 @@ public sealed class EventsNotKeptException : Exception
                 + " To keep more events, raise akka-raft.event-retention."
             : $"No event has the position {position}; the last one is {last}. The cluster may have been restored from a backup. {Remedy}";
         return new EventsNotKeptException(message, position, oldest);
+    }
+
+    private EventsNotKeptException(SerializationInfo info, StreamingContext context)
+        : base(info, context)
+    {
     }
 
     internal static EventsNotKeptException FormedAgain(long position, long oldest) =>

@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using AkkaRaft.Core;
 
 namespace AkkaRaft;
@@ -7,6 +8,11 @@ public sealed class ProposalIndeterminateException : RaftRequestException
 {
     internal ProposalIndeterminateException(IndeterminateReason reason, string explanation, RequestFacts facts)
         : base($"It is not known whether the proposal is committed: {explanation}", facts) => Reason = reason;
+
+    private ProposalIndeterminateException(SerializationInfo info, StreamingContext context)
+        : base(info, context)
+    {
+    }
 
     /// <summary>Why the outcome is unknown.</summary>
     public IndeterminateReason Reason { get; }

@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using AkkaRaft.Core;
 
 namespace AkkaRaft;
@@ -7,6 +8,11 @@ public sealed class ProposalRejectedException : RaftRequestException
 {
     internal ProposalRejectedException(RejectionReason reason, string explanation, RequestFacts facts, Exception? cause = null)
         : base($"The proposal was rejected: {explanation}", facts, cause) => Reason = reason;
+
+    private ProposalRejectedException(SerializationInfo info, StreamingContext context)
+        : base(info, context)
+    {
+    }
 
     /// <summary>The reason for the last rejection.</summary>
     public RejectionReason Reason { get; }

@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using AkkaRaft.Core;
 
 namespace AkkaRaft;
@@ -7,6 +8,11 @@ public sealed class QueryFailedException : RaftRequestException
 {
     internal QueryFailedException(string explanation, RequestFacts facts, RejectionReason? reason = null, Exception? cause = null)
         : base($"The query failed: {explanation}", facts, cause) => Reason = reason;
+
+    private QueryFailedException(SerializationInfo info, StreamingContext context)
+        : base(info, context)
+    {
+    }
 
     /// <summary>The reason for the last rejection; null if no server rejected the query.</summary>
     public RejectionReason? Reason { get; }

@@ -1,7 +1,9 @@
+using System.Runtime.Serialization;
+
 namespace AkkaRaft;
 
 /// <summary>The configuration is invalid.</summary>
-public sealed class RaftConfigurationException : Exception
+public sealed class RaftConfigurationException : RaftException
 {
     /// <summary>Creates an exception with the message "{key} is {value}, but {expected}."</summary>
     public RaftConfigurationException(string key, string value, string expected, Exception? cause = null)
@@ -14,8 +16,13 @@ public sealed class RaftConfigurationException : Exception
     internal RaftConfigurationException(string message, Exception? cause = null)
         : base(message, cause) => Key = (cause as RaftConfigurationException)?.Key ?? "";
 
+    private RaftConfigurationException(SerializationInfo info, StreamingContext context)
+        : base(info, context)
+    {
+    }
+
     /// <summary>The full path of the invalid key; empty if a file cannot be read or parsed.</summary>
-    public string Key { get; }
+    public string Key { get; } = "";
 
     /// <summary>The key that <see cref="Key"/> contradicts, if the mistake could be in either key.</summary>
     internal string? OtherKey { get; init; }

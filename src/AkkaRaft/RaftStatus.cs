@@ -1,12 +1,16 @@
+using Akka.Actor;
+using Akka.Util;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Identity;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Wire;
+using Google.Protobuf;
 
 namespace AkkaRaft;
 
 /// <summary>A server's status, as reported by that server.</summary>
-public sealed record RaftStatus
+public sealed record RaftStatus : ISurrogated
 {
     /// <summary>The cluster's name.</summary>
     public required string ClusterId { get; init; }
@@ -179,6 +183,15 @@ public sealed record RaftStatus
 
     /// <summary>Why the server is down, or null while it runs. If set, only the ids and the problems are meaningful.</summary>
     public string? Down { get; init; }
+
+    ISurrogate ISurrogated.ToSurrogate(ActorSystem system) => new Surrogate(ProtoWriter.Write(new Raft.StatusReply(this)).ToByteArray());
+
+    /// <summary>Lets an application send a status to another node with Akka's general serializers.</summary>
+    private sealed record Surrogate(byte[] Bytes) : ISurrogate
+    {
+        public ISurrogated FromSurrogate(ActorSystem system) =>
+            ProtoReader.ReadStatusReply(Wire.Proto.Status.Parser.ParseFrom(Bytes)).Status;
+    }
 }
 
 /// <summary>
@@ -189,7 +202,7 @@ public sealed record RaftStatus
 /// <param name="Error">The type and message of the exception, and the type of the command.</param>
 /// <param name="Servers">The servers that have reported a failure at this entry.</param>
 /// <param name="Members">The number of members in the cluster.</param>
-public sealed record StateMachineFailure(LogIndex Index, string Error, IReadOnlyList<ServerId> Servers, int Members)
+public sealed record StateMachineFailure(LogIndex Index, string Error, IReadOnlyList<ServerId> Servers, int Members) : IPipedResult
 {
     /// <summary>The members that have applied the entry. If there are any, it cannot be skipped.</summary>
     public IReadOnlyList<ServerId> AppliedBy { get; init; } = [];
@@ -244,7 +257,7 @@ public sealed record StateMachineFailure(LogIndex Index, string Error, IReadOnly
 /// <param name="Servers">The servers that differ from the majority, or all compared servers if no majority agrees.</param>
 /// <param name="Majority">The voters whose states agree, if they form a majority; otherwise empty.</param>
 public sealed record StateDivergence(
-    LogIndex LastEqual, LogIndex FirstDifferent, IReadOnlyList<ServerId> Servers, IReadOnlyList<ServerId> Majority)
+    LogIndex LastEqual, LogIndex FirstDifferent, IReadOnlyList<ServerId> Servers, IReadOnlyList<ServerId> Majority) : IPipedResult
 {
     internal const string LikelyCauses =
         "Likely causes: Random, DateTime.Now, Guid.NewGuid, the order of a Dictionary or HashSet, data that snapshots leave out, or a rule"

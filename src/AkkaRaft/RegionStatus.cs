@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft;
 
@@ -8,6 +9,7 @@ namespace AkkaRaft;
 /// <param name="Nodes">The nodes, sorted by id. Empty until the region is formed.</param>
 /// <param name="Groups">The group that stores the placement, and then the groups of entities in order.</param>
 public sealed record RegionStatus(string Name, string Node, IReadOnlyList<RegionNode> Nodes, IReadOnlyList<RegionGroup> Groups)
+    : IPipedResult
 {
     /// <summary>Why the node is not part of a region yet, or why its region has stopped; otherwise null.</summary>
     public string? WhyWaiting { get; init; }
@@ -79,7 +81,7 @@ public enum RegionNodeState
 /// <param name="Nodes">The ids of the nodes that should hold its replicas, with the preferred leader first.</param>
 /// <param name="Leader">The id of the leader's node; null if no reachable node leads it.</param>
 /// <param name="Term">The highest term among its reachable replicas.</param>
-public sealed record RegionGroup(int Number, IReadOnlyList<string> Nodes, string? Leader, Term Term)
+public sealed record RegionGroup(int Number, IReadOnlyList<string> Nodes, string? Leader, Term Term) : IPipedResult
 {
     /// <summary>The number of the group that stores the placement.</summary>
     public const int Placement = -1;

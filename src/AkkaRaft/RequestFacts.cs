@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft;
 
@@ -9,6 +10,7 @@ namespace AkkaRaft;
 /// <param name="NoAnswerFrom">The contact points and members that do not answer.</param>
 /// <param name="Elapsed">The time spent on the request.</param>
 public sealed record RequestFacts(ServerId? Server, Term Term, ServerId? Leader, IReadOnlyList<string> NoAnswerFrom, TimeSpan Elapsed)
+    : IPipedResult
 {
     internal static readonly RequestFacts None = new(null, Term.Zero, null, [], TimeSpan.Zero);
 

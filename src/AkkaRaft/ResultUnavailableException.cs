@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using AkkaRaft.Core;
 
 namespace AkkaRaft;
@@ -7,6 +8,11 @@ public sealed class ResultUnavailableException : RaftRequestException
 {
     internal ResultUnavailableException(LogIndex index, string explanation, RequestFacts facts, Exception? cause = null)
         : base($"The command at index {index} is committed, but its result is unavailable: {explanation}", facts, cause) => Index = index;
+
+    private ResultUnavailableException(SerializationInfo info, StreamingContext context)
+        : base(info, context)
+    {
+    }
 
     /// <summary>The command's log index.</summary>
     public LogIndex Index { get; }

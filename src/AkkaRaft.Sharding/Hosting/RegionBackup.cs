@@ -139,7 +139,7 @@ internal sealed class RegionBackup(IReadOnlyList<RaftRegion> regions) : IBackupS
                 captures.ForEach(capture => capture.KeepAlive());
             }
 
-            return [.. (await saving.ConfigureAwait(false)).Select(RegionBackupSummary.Of)];
+            return (await saving.ConfigureAwait(false)).ConvertAll(RegionBackupSummary.Of);
         }
         catch
         {
