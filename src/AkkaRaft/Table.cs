@@ -14,7 +14,7 @@ namespace AkkaRaft;
 /// <typeparam name="TValue">
 /// A type that survives a JSON round trip, like a state. A <c>byte[]</c> is stored as it is. A value may have 4 MiB and 64 levels.
 /// </typeparam>
-public sealed class Table<TKey, TValue>
+public sealed class Table<TKey, TValue> : IDeclaredTable
     where TKey : notnull
     where TValue : notnull
 {
@@ -45,4 +45,6 @@ public sealed class Table<TKey, TValue>
     internal KeyCodec Keys { get; }
 
     internal ValueCodec Values { get; }
+
+    KeyCodec IDeclaredTable.Keys => Keys;
 }

@@ -35,7 +35,7 @@ public sealed class TableRows<TKey, TValue>
     /// <summary>Reads a row's value. Returns false if there is no such row.</summary>
     public bool TryGet(TKey key, [MaybeNullWhen(false)] out TValue value)
     {
-        if (_state.Find(_table.Keys.Encode(key)) is not { } row)
+        if (_state.Find(Encode(key)) is not { } row)
         {
             value = default;
             return false;
@@ -51,12 +51,12 @@ public sealed class TableRows<TKey, TValue>
     public void Set(TKey key, TValue value)
     {
         ArgumentNullException.ThrowIfNull(value);
-        _state.Set(_table.Values.Encode(_table.Keys.Encode(key), value));
+        _state.Set(_table.Values.Encode(Encode(key), value));
     }
 
     /// <summary>Removes a row. Returns false if there is no such row.</summary>
     /// <exception cref="InvalidOperationException">This is a query, or the command would write more than 16 MiB in all.</exception>
-    public bool Remove(TKey key) => _state.Remove(_table.Keys.Encode(key));
+    public bool Remove(TKey key) => _state.Remove(Encode(key));
 
     /// <summary>
     /// Returns rows in the order of their keys. They are read as you enumerate them, so you can stop early. You may write meanwhile: each
@@ -85,7 +85,14 @@ public sealed class TableRows<TKey, TValue>
     private IEnumerable<KeyValuePair<TKey, TValue>> Read(RowRange range, int limit)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(limit);
+        _state.RequireKind(_table.Keys);
         return _state.Scan(range, limit).Select(row => KeyValuePair.Create((TKey)_table.Keys.Decode(row.Key), ValueOf(row)));
+    }
+
+    private byte[] Encode(TKey key)
+    {
+        _state.RequireKind(_table.Keys);
+        return _table.Keys.Encode(key);
     }
 
     private TValue ValueOf(StoredRow row)

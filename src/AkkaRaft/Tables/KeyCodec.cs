@@ -15,6 +15,7 @@ internal sealed class KeyCodec
     private const int MaxKeyBytes = 4 * 1024;
 
     private const int GuidBytes = 16;
+    private const string Advice = "Declare the table with its former type, and use a table with another name for the new type.";
 
     /// <summary>Ends a table's name or a string. It is the lowest byte, so that "a" sorts before "ab".</summary>
     private const byte End = 0x00;
@@ -25,7 +26,6 @@ internal sealed class KeyCodec
     private static readonly Type[] Integers =
         [typeof(int), typeof(long), typeof(short), typeof(sbyte), typeof(uint), typeof(ulong), typeof(ushort), typeof(byte)];
 
-    private readonly string _table;
     private readonly Type _type;
     private readonly RowRange _all;
 
@@ -40,7 +40,8 @@ internal sealed class KeyCodec
         }
 
         var name = Encoding.ASCII.GetBytes(table);
-        _table = table;
+        Table = table;
+        Kind = KindOf(type);
         _type = type;
         _all = new RowRange([.. name, End], [.. name, End + 1]);
     }
@@ -52,6 +53,33 @@ internal sealed class KeyCodec
         NegativeInteger = 2,
         OtherInteger = 3,
         Guid = 4,
+    }
+
+    public string Table { get; }
+
+    /// <summary>The parts of each key, such as "integer, string". Keys of different kinds never have the same bytes.</summary>
+    public string Kind { get; }
+
+    /// <summary>Returns an error if a stored key of this table is of another kind; otherwise null.</summary>
+    public SerializationException? MismatchOf(byte[] stored)
+    {
+        List<string> parts = [];
+        ReadOnlySpan<byte> rest = stored.AsSpan(_all.Low.Length);
+        while (!rest.IsEmpty)
+        {
+            var type = (Part)rest[0] switch
+            {
+                Part.Text => typeof(string),
+                Part.Guid => typeof(Guid),
+                Part.NegativeInteger => typeof(long),
+                _ => typeof(ulong),
+            };
+            Read(type, ref rest);
+            parts.Add(KindOf(type));
+        }
+
+        var found = string.Join(", ", parts);
+        return found == Kind ? null : new($"The table '{Table}' has keys of the kind ({found}), but the code uses ({Kind}). {Advice}");
     }
 
     public RowRange All(bool isBackward) => _all with { IsBackward = isBackward };
@@ -84,6 +112,14 @@ internal sealed class KeyCodec
 
     private static bool IsSupported(Type type) => type == typeof(string) || type == typeof(Guid) || Integers.Contains(type)
         || (IsTuple(type) && type.GenericTypeArguments.All(IsSupported));
+
+    private static string KindOf(Type type) => type switch
+    {
+        _ when IsTuple(type) => string.Join(", ", type.GenericTypeArguments.Select(KindOf)),
+        _ when type == typeof(string) => "string",
+        _ when type == typeof(Guid) => "Guid",
+        _ => "integer",
+    };
 
     private static bool IsTuple(Type type) => type is { IsValueType: true, IsGenericType: true } && type.IsAssignableTo(typeof(ITuple));
 
@@ -193,9 +229,8 @@ internal sealed class KeyCodec
         };
     }
 
-    private ArgumentException Refusal(string why) => new($"The table '{_table}' cannot have this key: {why}.");
+    private ArgumentException Refusal(string why) => new($"The table '{Table}' cannot have this key: {why}.");
 
     private SerializationException OtherType() => new(
-        $"The table '{_table}' has a key that is not of the type {JsonShape.NameOf(_type)}. Declare the table with its former type, and"
-        + " use a table with another name for the new type.");
+        $"The table '{Table}' has a key that is not of the type {JsonShape.NameOf(_type)}. {Advice}");
 }

@@ -28,9 +28,14 @@ internal sealed class TableState(IRowStore store) : IDisposable
     private const int BatchBytes = 1 << 20;
 
     private const int MaxPageRows = 128;
+    private const int MaxKnownKinds = 10_000;
     private const int NoThread = 0;
 
     private readonly MemoryRows _written = new();
+
+    /// <summary>The kind of key that each table is known to have. It saves reads, and never changes an outcome.</summary>
+    private readonly Dictionary<string, string> _kinds = [];
+
     private long _writtenBytes;
     private long _rangeBytes;
     private RowTotals _totalsOfStore;
@@ -89,8 +94,26 @@ internal sealed class TableState(IRowStore store) : IDisposable
     {
         Store.Dispose();
         Store = restored;
+        _kinds.Clear();
         Totals = totals;
         OnStoreChanged();
+    }
+
+    /// <summary>Throws if a table has keys of another kind. Each write passes this check, so the first row stands for all.</summary>
+    public void RequireKind(KeyCodec keys)
+    {
+        RequireCall();
+        if (_kinds.GetValueOrDefault(keys.Table) == keys.Kind)
+        {
+            return;
+        }
+
+        // Other servers may skip this read, so it must not count towards the call's limit.
+        var counted = _rangeBytes;
+        _rangeBytes = 0;
+        var mismatch = Scan(keys.All(isBackward: false), limit: 1).Select(row => keys.MismatchOf(row.Key)).FirstOrDefault();
+        _rangeBytes = counted;
+        _kinds[keys.Table] = mismatch is null ? keys.Kind : throw mismatch;
     }
 
     public StoredRow? Find(byte[] key)
@@ -252,6 +275,12 @@ internal sealed class TableState(IRowStore store) : IDisposable
     private void End()
     {
         _thread = NoThread;
+        if (!_written.IsEmpty || _kinds.Count > MaxKnownKinds)
+        {
+            // The failed call may have emptied a table, and given it another kind of key.
+            _kinds.Clear();
+        }
+
         DiscardWrites();
     }
 

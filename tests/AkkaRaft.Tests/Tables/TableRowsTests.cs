@@ -58,6 +58,33 @@ public sealed class TableRowsTests : IDisposable
     }
 
     [Fact]
+    public void A_table_with_rows_refuses_each_use_with_another_kind_of_key()
+    {
+        Open<int, int>().Set(7, 1);
+
+        Assert.Contains("(integer)", Assert.Throws<SerializationException>(() => Open<string, int>().Get("7")).Message);
+        Assert.Throws<SerializationException>(() => Open<(int, int), int>().Set((7, 1), 1));
+        Assert.Throws<SerializationException>(() => Open<Guid, int>().Remove(Guid.Empty));
+        Assert.Throws<SerializationException>(() => Open<string, int>().Range("a", "z", limit: 1).ToList());
+    }
+
+    [Fact]
+    public void An_emptied_table_takes_another_kind_of_key_unless_that_command_fails()
+    {
+        Open<int, int>().Set(7, 1);
+        _tables.Begin(TableAccess.Command).Complete();
+        using (_tables.Begin(TableAccess.Command))
+        {
+            Open<int, int>().Remove(7);
+            Open<string, int>().Set("7", 1);
+        }
+
+        _tables.Begin(TableAccess.Command);
+
+        Assert.Throws<SerializationException>(() => Open<string, int>().Get("7"));
+    }
+
+    [Fact]
     public void A_key_that_cannot_be_stored_says_why()
     {
         var rows = Open<(int, string), int>();

@@ -33,6 +33,11 @@ internal sealed class SnapshotRestorer(RaftSettings settings, StateMachineFactor
     public StateRestored Take(Task<StateRestored> ended)
     {
         var restored = ended.GetAwaiter().GetResult();
+        if (restored.Header.Rows.Count > 0)
+        {
+            IDeclaredTable.RequireKeysOf(restored.Machine.GetType(), restored.Rows);
+        }
+
         _pending = null;
         return restored;
     }
