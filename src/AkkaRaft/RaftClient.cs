@@ -301,9 +301,14 @@ public sealed class RaftClient : IDisposable
             throw new QueryFailedException($"{contactPoint} does not answer", silence.Facts, cause: silence);
         }
 
-        var summary = await download.WriteToAsync(target, written: null, cancellationToken).ConfigureAwait(false);
-        await download.WhenDroppedAsync().ConfigureAwait(false);
-        return summary;
+        try
+        {
+            return await download.WriteToAsync(target, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            await download.WhenDroppedAsync(cancellationToken).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Stops the client. Pending requests fail, and new ones throw <see cref="ObjectDisposedException"/>.</summary>

@@ -79,8 +79,7 @@ public sealed class LongOperationTests
         // Node 1 cannot capture its group while its only thread for state machines is taken.
         cluster.SystemOf(1).Dispatchers.Lookup("akka-raft-regions.wallets.state-machines").Schedule(() => gate.Wait(Eventually.Patience));
         var backup = cluster[1].BackupAsync(target);
-        await Eventually.IsTrueAsync(
-            "node 3 to capture", () => Directory.EnumerateFiles(cluster.DirectoryOf(3), "backup-*", SearchOption.AllDirectories).Any());
+        await cluster.AwaitLogAsync("admitted a backup");
         await cluster.KillAsync(3);
         await cluster.StartAsync(3);
         gate.Set();

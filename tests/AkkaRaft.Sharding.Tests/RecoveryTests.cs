@@ -69,11 +69,8 @@ public sealed class RecoveryTests
         await AwaitAllAsync(cluster, all, lost);
         await cluster.AwaitAsync(survivor, "its replica", status => status.EntityGroups.Single().Term.Value > 0);
 
-        var backup = await cluster[survivor].BackupAsync(Stream.Null, WithoutMajority.UseSurvivor);
         var recovery = await cluster[survivor].RecoverAsync(lost);
 
-        // It has applied nothing since its restart, so a backup has nothing of it. A recovery takes its whole log.
-        Assert.Equal([0], backup.LeftOut);
         Assert.Equal([0], recovery.Recovered);
         Assert.Equal([5m], await cluster.BalancesAsync(survivor));
     }
@@ -189,8 +186,31 @@ public sealed class RecoveryTests
             cluster.EntityPerGroup().Select(entity => cluster[node].QueryAsync(entity, new Balance(), Consistency.LinearizableLocal)));
     }
 
+    [Theory]
+    [Trait("Lane", "nightly-regions")]
+    [InlineData(WithoutMajority.UseSurvivor, "")]
+    [InlineData(WithoutMajority.UseSurvivor, "akka-raft.snapshot-entries = 10")]
+    [InlineData(WithoutMajority.LeaveOut, "")]
+    public async Task A_restarted_survivor_gives_no_empty_or_outdated_backup(WithoutMajority policy, string hocon)
+    {
+        await using var cluster = new RegionCluster(groups: 2) { Hocon = hocon };
+        await cluster.StartAsync(1, 2, 3);
+        for (var round = 0; round < 13; round++)
+        {
+            await cluster.DepositEverywhereAsync(1);
+        }
+
+        await cluster.KillAsync(1, 2, 3);
+        await cluster.LaunchAsync(1);
+        await cluster.AwaitAsync(1, "its replicas", status => status.Groups.Count > 0 && status.Groups.All(group => group.Term.Value > 0));
+
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => cluster[1].BackupAsync(Stream.Null, policy));
+
+        Assert.Contains("copy their data directories, or recover the region first", failure.Message);
+    }
+
     /// <summary>Waits until the nodes have links to each other, and none to the lost ones.</summary>
-    private static async Task AwaitAllAsync(RegionCluster cluster, int[] nodes, string[] lost)
+    internal static async Task AwaitAllAsync(RegionCluster cluster, int[] nodes, string[] lost)
     {
         foreach (var node in nodes)
         {

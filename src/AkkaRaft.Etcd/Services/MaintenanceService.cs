@@ -108,22 +108,17 @@ internal static class MaintenanceService
         await call.RequireRootAsync();
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var sentBytes = 0L;
-        var paddedBytes = 0L;
-        await new BackupDownload(call.Member.RaftClient, call.Store.Contact).ReadAsync(
-            (part, totalBytes) =>
-            {
-                paddedBytes = totalBytes + SnapshotLayout.PaddingAfter(totalBytes);
-                return SendAsync(part);
-            },
-            call.Ended);
-        await SendAsync(new byte[paddedBytes - sentBytes]);
+        var download = new BackupDownload(call.Member.RaftClient, call.Store.Contact);
+
+        // The size is unknown until the end. Some clients stop at the first response without remaining bytes, so count the checksum.
+        await download.ReadAsync(part => SendAsync(part, SHA256.HashSizeInBytes), call.Ended);
+        await SendAsync(new byte[SnapshotLayout.PaddingAfter(sentBytes)], remainingBytes: 0);
         await send(new SnapshotResponse { Blob = ByteString.CopyFrom(hash.GetCurrentHash()), Version = ClusterVersion });
 
-        Task SendAsync(ReadOnlyMemory<byte> blob)
+        Task SendAsync(ReadOnlyMemory<byte> blob, ulong remainingBytes)
         {
             hash.AppendData(blob.Span);
             sentBytes += blob.Length;
-            var remainingBytes = (ulong)(paddedBytes - sentBytes);
             var bytes = UnsafeByteOperations.UnsafeWrap(blob);
             return send(new SnapshotResponse { RemainingBytes = remainingBytes, Blob = bytes, Version = ClusterVersion });
         }

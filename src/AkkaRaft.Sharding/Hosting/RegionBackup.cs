@@ -81,9 +81,11 @@ internal sealed class RegionBackup(IReadOnlyList<RaftRegion> regions) : IBackupS
             return await WriteAsync(target, policy, cancellation).ConfigureAwait(false);
         }
 
-        var file = CreateScratchFile(regions[0].Node);
+        var node = regions[0].Node;
+        var file = CreateScratchFile(node);
         await using var closing = file.ConfigureAwait(false);
-        var saved = await WriteAsync(file, policy, cancellation).ConfigureAwait(false);
+        using var guarded = new DiskReserve(file, node.Directory, node.Settings);
+        var saved = await WriteAsync(guarded, policy, cancellation).ConfigureAwait(false);
         file.Position = 0;
         await file.CopyToAsync(target, cancellation).ConfigureAwait(false);
         return saved;

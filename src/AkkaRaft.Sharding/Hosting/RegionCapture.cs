@@ -73,6 +73,11 @@ internal sealed class RegionCapture(RaftRegion region)
             await AddSurvivorAsync(group.Number, Reachable(group), cancellation).ConfigureAwait(false);
         }
 
+        if (_parts.Count == 0)
+        {
+            throw WithoutSource($"no group of '{region.Name}' could be saved");
+        }
+
         List<string> Reachable(RegionGroup group) =>
             [.. group.Nodes.Where(id => status.Nodes.Any(node => node.Id == id && node.IsReachable))];
 
@@ -124,14 +129,14 @@ internal sealed class RegionCapture(RaftRegion region)
             var name = RegionBackupFile.EntryOf(region.Name, number);
             var entry = await zip.CreateEntry(name, CompressionLevel.Fastest).OpenAsync(cancellation).ConfigureAwait(false);
             await using var closing = entry.ConfigureAwait(false);
-            var summary = await part.Download.WriteToAsync(entry, written: null, cancellation).ConfigureAwait(false);
+            var summary = await part.Download.WriteToAsync(entry, cancellation).ConfigureAwait(false);
             groups.Add(new SavedGroup(part.Source, summary.Checksum));
         }
 
         return new SavedRegion(region.Name, groups) { SampleGroups = region.SampleGroups };
     }
 
-    /// <summary>Tells the servers that their files are still wanted. Another backup would delete those that have waited too long.</summary>
+    /// <summary>Tells the servers that their captures are still wanted. They drop those that have waited too long.</summary>
     public void KeepAlive()
     {
         foreach (var part in _parts.Values)
@@ -140,7 +145,7 @@ internal sealed class RegionCapture(RaftRegion region)
         }
     }
 
-    /// <summary>Frees the files of a backup that has failed.</summary>
+    /// <summary>Frees the captures of a backup that has failed.</summary>
     public void Drop()
     {
         foreach (var part in _parts.Values)
@@ -148,6 +153,9 @@ internal sealed class RegionCapture(RaftRegion region)
             part.Download.Drop();
         }
     }
+
+    private static InvalidOperationException WithoutSource(string why) => new(
+        $"No backup can be taken, because {why}. Stop the surviving nodes and copy their data directories, or recover the region first.");
 
     private string? WhyBroken(PausedRegion last, List<int> groups)
     {
@@ -160,17 +168,25 @@ internal sealed class RegionCapture(RaftRegion region)
     }
 
     /// <summary>Chooses the survivor that has applied the most as a group's source, if there is one.</summary>
-    /// <remarks>A replica that has applied nothing has nothing to save, and one that is down cannot capture its state.</remarks>
+    /// <remarks>An empty replica has nothing to save, and one that is down cannot capture its state.</remarks>
     private async Task AddSurvivorAsync(int group, List<string> nodes, CancellationToken cancellation)
     {
         var client = region.ClientOf(group);
         var asked = nodes.Select(node => client.StatusAsync(node, cancellationToken: cancellation));
         var statuses = await Task.WhenAll(asked).ConfigureAwait(false);
-        if (statuses.Where(status => status is { Down: null, LastApplied.Value: > 0 }).MaxBy(status => status.LastApplied) is { } best)
+        if (statuses.Where(status => status is { Down: null, LastLogIndex.Value: > 0 }).MaxBy(status => status.LastApplied) is not { } best)
         {
-            var download = new BackupDownload(client, best.Server.Value) { Consistency = Consistency.Local };
-            _parts.Add(group, new Part(GroupSource.Survivor, download));
+            return;
         }
+
+        // Only a leader can tell a restarted replica which entries after its snapshot are committed.
+        if (best.LastApplied <= best.SnapshotIndex && best.LastApplied < best.LastLogIndex)
+        {
+            throw WithoutSource($"the survivor of group {group} has not applied its log, as after a restart");
+        }
+
+        var download = new BackupDownload(client, best.Server.Value) { Consistency = Consistency.Local };
+        _parts.Add(group, new Part(GroupSource.Survivor, download));
     }
 
     /// <summary>Sends a step of the pause to all nodes, and asks again if a node that has a link does not answer in time.</summary>

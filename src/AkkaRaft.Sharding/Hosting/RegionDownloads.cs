@@ -4,7 +4,9 @@ using Akka.Event;
 using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
+using AkkaRaft.Server.Backups;
 using AkkaRaft.Sharding.Links;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Sharding.Hosting;
 
@@ -16,11 +18,6 @@ namespace AkkaRaft.Sharding.Hosting;
 internal sealed class RegionDownloads : ReceiveActor, IWithTimers
 #pragma warning restore CA1001
 {
-    /// <summary>Room for the answer's envelope around a part.</summary>
-    private const int PartOverheadBytes = 128;
-
-    private static readonly TimeSpan AbandonedAfter = TimeSpan.FromMinutes(1);
-
     private readonly NodeSetup _setup;
     private Download? _current;
 
@@ -37,12 +34,14 @@ internal sealed class RegionDownloads : ReceiveActor, IWithTimers
 
     private static Raft.QueryFailed Failed(string why) => new(Reason: null, why, RequestFacts.None);
 
-    private static async Task<BackupTaken> WriteAsync(ActorSystem system, FileStream file, CancellationToken cancellation)
+    /// <summary>Writes the backup, and returns its SHA-256.</summary>
+    private async Task<string> WriteAsync(ActorSystem system, FileStream file, CancellationToken cancellation)
     {
-        await RaftRegion.BackupAllAsync(system, file, WithoutMajority.Fail, cancellation).ConfigureAwait(false);
+        using var guarded = new DiskReserve(file, _setup.Directory, _setup.Settings);
+        await RaftRegion.BackupAllAsync(system, guarded, WithoutMajority.Fail, cancellation).ConfigureAwait(false);
         file.Position = 0;
         var checksum = await SHA256.HashDataAsync(file, cancellation).ConfigureAwait(false);
-        return new BackupTaken(LogIndex.Zero, Term.Zero, file.Length, Convert.ToHexStringLower(checksum));
+        return Convert.ToHexStringLower(checksum);
     }
 
     private object AnswerOrFail(BackupQuery query)
@@ -72,22 +71,24 @@ internal sealed class RegionDownloads : ReceiveActor, IWithTimers
                 : "The backup was discarded, because the node restarted or the download stalled.");
         }
 
-        Timers.StartSingleTimer(nameof(Abandoned), new Abandoned(), AbandonedAfter);
+        Timers.StartSingleTimer(nameof(Abandoned), new Abandoned(), BackupService.AbandonedAfter);
         switch (query)
         {
             case DropBackup:
                 Drop();
-                return new BackupPart(ReadOnlyMemory<byte>.Empty);
-            case BackupQuery when !download.Taken.IsCompleted:
+                return BackupPart.Empty;
+            case BackupQuery when !download.Checksum.IsCompleted:
                 return Failed("The node is still writing the backup.") with { TimedOut = true };
-            case BackupQuery when !download.Taken.IsCompletedSuccessfully:
+            case BackupQuery when !download.Checksum.IsCompletedSuccessfully:
                 Drop();
-                return Failed(download.Taken.Exception is { } cause ? $"{FailureText.Of(cause).TrimEnd('.')}." : "The node is stopping.");
+                var cause = download.Checksum.Exception;
+                return Failed(cause is null ? "The node is stopping." : $"{FailureText.Of(cause).TrimEnd('.')}.");
             case ReadBackup read:
-                var data = new byte[Math.Clamp(read.Length, 0, _setup.Settings.MaxAnswerBytes - PartOverheadBytes)];
-                return new BackupPart(data.AsMemory(0, RandomAccess.Read(download.File.SafeFileHandle, data, Math.Max(0, read.Offset))));
+                var data = new byte[Math.Clamp(read.Length, 0, _setup.Settings.MaxAnswerBytes - BackupService.PartOverheadBytes)];
+                var length = RandomAccess.Read(download.File.SafeFileHandle, data, Math.Max(0, read.Offset));
+                return new BackupPart(data.AsMemory(0, length), length < data.Length ? download.Checksum.Result : "");
             default:
-                return download.Taken.Result;
+                return new BackupTaken(LogIndex.Zero, Term.Zero);
         }
     }
 
@@ -107,10 +108,10 @@ internal sealed class RegionDownloads : ReceiveActor, IWithTimers
 
         _current = null;
         download.Stop.Cancel();
-        download.Taken.ContinueWith(_ => download.Dispose(), TaskScheduler.Default);
+        download.Checksum.ContinueWith(_ => download.Dispose(), TaskScheduler.Default);
     }
 
-    private sealed record Download(long Token, FileStream File, CancellationTokenSource Stop, Task<BackupTaken> Taken) : IDisposable
+    private sealed record Download(long Token, FileStream File, CancellationTokenSource Stop, Task<string> Checksum) : IDisposable
     {
         public void Dispose()
         {

@@ -12,7 +12,7 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
     /// <summary>The size of one part of the download. It is well within Akka.Remote's default frame.</summary>
     private const int BackupPartBytes = 48 * 1024;
     private const int MinWindowBytes = 8 * BackupPartBytes;
-    private const int MaxWindowBytes = 8 << 20;
+    public const int MaxWindowBytes = 8 << 20;
 
     /// <summary>How much a download may delay other messages. In a region, it shares its link with the heartbeats.</summary>
     private static readonly TimeSpan QueueDelay = TimeSpan.FromMilliseconds(200);
@@ -23,32 +23,17 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
     /// </summary>
     private readonly long _token = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
     private volatile BackupTaken? _taken;
-    private volatile bool _isDownloaded;
+    private volatile bool _hasEnded;
     private Task _dropped = Task.CompletedTask;
 
     /// <summary>How fresh the backup must be. By default, the backup has every command that was committed before it began.</summary>
     public Consistency Consistency { get; init; } = Consistency.LinearizableLocal;
 
     /// <summary>
-    /// Has the server capture its state and write it to a file. A download begins with this step, unless the backup is already taken.
+    /// Has the server capture its state. A download begins with this step, unless the backup is already taken.
     /// </summary>
-    public async Task<BackupTaken> TakeAsync(CancellationToken cancellationToken)
-    {
-        while (_taken is null)
-        {
-            try
-            {
-                _taken = await client.QueryAsync<BackupTaken>(new TakeBackup(_token), Consistency, contactPoint, cancellationToken)
-                    .ConfigureAwait(false);
-            }
-            catch (QueryFailedException failure) when (failure.TimedOut)
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-            }
-        }
-
-        return _taken;
-    }
+    public async Task<BackupTaken> TakeAsync(CancellationToken cancellationToken) => _taken ??=
+        await client.QueryAsync<BackupTaken>(new TakeBackup(_token), Consistency, contactPoint, cancellationToken).ConfigureAwait(false);
 
     /// <summary>
     /// Asks the server with this status by its own address from now on. Behind a balancer, the next connection may lead to another one.
@@ -62,52 +47,46 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
         }
     }
 
-    /// <summary>Keeps a file that waits for its download from counting as abandoned. If this fails, the download reports it.</summary>
+    /// <summary>Keeps a backup that waits for its download from counting as abandoned. If this fails, the download reports it.</summary>
     public void KeepAlive()
     {
-        if (_taken is not null && !_isDownloaded)
+        if (_taken is not null && !_hasEnded)
         {
             _ = AskServerAsync<BackupPart>(new ReadBackup(_token, Offset: 0, Length: 0), CancellationToken.None);
         }
     }
 
-    /// <summary>Frees the server's file. If this request fails, the server drops the abandoned backup later.</summary>
+    /// <summary>Frees the captured state. If this request fails, the server drops the abandoned backup later.</summary>
     public void Drop() => _dropped = AskServerAsync<object?>(new DropBackup(_token), CancellationToken.None);
 
-    /// <summary>Waits until the request to free the server's file has ended. Call this before the client may be stopped.</summary>
-    public async Task WhenDroppedAsync() => await _dropped.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    /// <summary>Waits until the request to free the captured state has ended. Call this before the client may be stopped.</summary>
+    public async Task WhenDroppedAsync(CancellationToken cancellationToken) =>
+        await _dropped.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    /// <summary>Downloads a backup to a stream. Calls <paramref name="written"/> with the bytes written and the total size.</summary>
-    public Task<BackupSummary> WriteToAsync(Stream target, Action<long, long>? written, CancellationToken cancellationToken)
-    {
-        var done = 0L;
-        return ReadAsync(WriteAsync, cancellationToken);
+    /// <summary>Downloads a backup to a stream.</summary>
+    public Task<BackupSummary> WriteToAsync(Stream target, CancellationToken cancellationToken) =>
+        ReadAsync(part => target.WriteAsync(part, cancellationToken).AsTask(), cancellationToken);
 
-        async Task WriteAsync(ReadOnlyMemory<byte> part, long totalBytes)
-        {
-            await target.WriteAsync(part, cancellationToken).ConfigureAwait(false);
-            done += part.Length;
-            written?.Invoke(done, totalBytes);
-        }
-    }
-
-    /// <summary>Downloads a backup. Calls <paramref name="write"/> with each part and the total size.</summary>
-    public async Task<BackupSummary> ReadAsync(Func<ReadOnlyMemory<byte>, long, Task> write, CancellationToken cancellationToken)
+    /// <summary>Downloads a backup, and calls <paramref name="write"/> with each part. Its size is known only at the end.</summary>
+    public async Task<BackupSummary> ReadAsync(Func<ReadOnlyMemory<byte>, Task> write, CancellationToken cancellationToken)
     {
         try
         {
-            return await ReadPartsAsync(write, cancellationToken).ConfigureAwait(false);
+            var taken = await TakeAsync(cancellationToken).ConfigureAwait(false);
+            return await CopyAsync(taken, _token, read => ReadPartAsync(read, cancellationToken), write, client.System.Scheduler)
+                .ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is not QueryFailedException)
+        finally
         {
+            _hasEnded = true;
             Drop();
-            throw;
         }
     }
 
-    /// <summary>Reads all parts of a backup, several at a time, and returns their SHA-256.</summary>
-    public static async Task<string> CopyAsync(
-        BackupTaken taken, long token, Func<ReadBackup, Task<BackupPart>> read, Func<ReadOnlyMemory<byte>, long, Task> write,
+    /// <summary>Reads all parts of a backup, several at a time.</summary>
+    /// <exception cref="InvalidDataException">The parts differ from what the server has written.</exception>
+    public static async Task<BackupSummary> CopyAsync(
+        BackupTaken taken, long token, Func<ReadBackup, Task<BackupPart>> read, Func<ReadOnlyMemory<byte>, Task> write,
         ITimeProvider clock)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -115,37 +94,45 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
         var asked = 0L;
         var received = 0L;
         var window = new SendWindow(MinWindowBytes, MaxWindowBytes, QueueDelay);
-        while (asked < taken.SizeBytes || parts.Count > 0)
+        BackupPart part;
+        do
         {
-            while (asked < taken.SizeBytes && window.HasRoom)
+            while (window.HasRoom)
             {
-                var length = (int)Math.Min(BackupPartBytes, taken.SizeBytes - asked);
-                parts.Enqueue(read(new ReadBackup(token, asked, length)));
-                asked += length;
-                window.OnSent(asked, length, clock.HighResMonotonicClock);
+                parts.Enqueue(read(new ReadBackup(token, asked, BackupPartBytes)));
+                asked += BackupPartBytes;
+                window.OnSent(asked, BackupPartBytes, clock.HighResMonotonicClock);
             }
 
-            var part = await parts.Dequeue().ConfigureAwait(false);
-            received += BackupPartBytes;
-            window.OnAcknowledged(received, clock.HighResMonotonicClock);
+            part = await parts.Dequeue().ConfigureAwait(false);
+            received += part.Data.Length;
+            window.OnAcknowledged(asked - ((long)parts.Count * BackupPartBytes), clock.HighResMonotonicClock);
             hash.AppendData(part.Data.Span);
-            await write(part.Data, taken.SizeBytes).ConfigureAwait(false);
+            await write(part.Data).ConfigureAwait(false);
         }
+        while (part.Checksum.Length == 0);
 
-        return Convert.ToHexStringLower(hash.GetHashAndReset());
+        // The requests that are left lie beyond the end, so their outcome does not matter.
+        _ = Task.WhenAll(parts).ContinueWith(rest => rest.Exception, TaskScheduler.Default);
+        var checksum = Convert.ToHexStringLower(hash.GetHashAndReset());
+        return checksum == part.Checksum
+            ? new BackupSummary(taken.LastIncludedIndex, taken.LastIncludedTerm, received, checksum)
+            : throw new InvalidDataException($"The SHA-256 of the downloaded backup is {checksum} instead of {part.Checksum}.");
     }
 
-    private async Task<BackupSummary> ReadPartsAsync(Func<ReadOnlyMemory<byte>, long, Task> write, CancellationToken cancellationToken)
+    private async Task<BackupPart> ReadPartAsync(ReadBackup read, CancellationToken cancellationToken)
     {
-        var taken = await TakeAsync(cancellationToken).ConfigureAwait(false);
-        var clock = client.System.Scheduler;
-        var checksum = await CopyAsync(taken, _token, read => AskServerAsync<BackupPart>(read, cancellationToken), write, clock)
-            .ConfigureAwait(false);
-        _isDownloaded = true;
-        Drop();
-        return checksum == taken.Checksum
-            ? new BackupSummary(taken.LastIncludedIndex, taken.LastIncludedTerm, taken.SizeBytes, checksum)
-            : throw new InvalidDataException($"The SHA-256 of the downloaded backup is {checksum} instead of {taken.Checksum}.");
+        while (true)
+        {
+            try
+            {
+                return await AskServerAsync<BackupPart>(read, cancellationToken).ConfigureAwait(false);
+            }
+            catch (QueryFailedException failure) when (failure.TimedOut && !_hasEnded)
+            {
+                // The state machine has not written this part yet.
+            }
+        }
     }
 
     private Task<T> AskServerAsync<T>(object query, CancellationToken cancellationToken) =>

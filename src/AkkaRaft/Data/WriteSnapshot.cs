@@ -25,10 +25,15 @@ internal sealed record WriteSnapshot(SnapshotHeader Header, SessionsCapture<Answ
     {
         var header = Header with { LinkedFiles = Saved?.ListFiles(stopped) ?? [] };
         using var stoppable = new StoppableStream(file, stopped);
-        SnapshotFileWriter.Write(stoppable, header, Sessions, Capture.WriteTo, Rows?.ReadAll(header.Rows));
-        Verify(file, stopped);
+        WriteTo(stoppable, header);
+        using var written = file.OpenToRead();
+        using var stoppableRead = new StoppableStream(written, stopped);
+        Verify(stoppableRead);
         return header;
     }
+
+    public void WriteTo(Stream target, SnapshotHeader header) =>
+        SnapshotFileWriter.Write(target, header, Sessions, Capture.WriteTo, Rows?.ReadAll(header.Rows));
 
     public void Dispose()
     {
@@ -38,18 +43,17 @@ internal sealed record WriteSnapshot(SnapshotHeader Header, SessionsCapture<Answ
         Capture.Dispose();
     }
 
-    private void Verify(DurableFile file, StopSignal stopped)
+    /// <exception cref="InvalidDataException">The user's code cannot read what it has written.</exception>
+    public void Verify(Stream written)
     {
         if (ReadBack is null)
         {
             return;
         }
 
-        using var written = file.OpenToRead();
-        using var stoppable = new StoppableStream(written, stopped);
         try
         {
-            ReadBack(new SnapshotFileReader(stoppable));
+            ReadBack(new SnapshotFileReader(written));
         }
         catch (Exception cause)
         {

@@ -19,6 +19,10 @@ internal sealed record ReadBackup(long Token, long Offset, int Length) : BackupQ
 
 internal sealed record DropBackup(long Token) : BackupQuery(Token);
 
-internal sealed record BackupTaken(LogIndex LastIncludedIndex, Term LastIncludedTerm, long SizeBytes, string Checksum) : IRaftWireMessage;
+internal sealed record BackupTaken(LogIndex LastIncludedIndex, Term LastIncludedTerm) : IRaftWireMessage;
 
-internal sealed record BackupPart(ReadOnlyMemory<byte> Data) : IRaftWireMessage;
+/// <summary>A part of a backup. <c>Checksum</c> is empty, except that a part at the end has the SHA-256 of the whole backup.</summary>
+internal sealed record BackupPart(ReadOnlyMemory<byte> Data, string Checksum) : IRaftWireMessage
+{
+    public static readonly BackupPart Empty = new(ReadOnlyMemory<byte>.Empty, "");
+}

@@ -188,6 +188,18 @@ public sealed class HostRecoveryTests
         await system.Terminate();
     }
 
+    [Fact]
+    public async Task The_backup_command_names_the_state_machines_that_it_has_left_out()
+    {
+        await using var cluster = new HostCluster(Typed, Sqlite, size: 1) { HasSecond = true };
+        await cluster.StartAllAsync();
+
+        var run = await CommandLineRun.RunAsync(
+            "backup", cluster.PathOf("backup"), "--contact", cluster.ContactOf(0), "--name", "i-snapshot-state-machine", "--timeout", "60");
+
+        Assert.Contains("Back them up with: --name second", run.AssertSucceeded());
+    }
+
     /// <summary>Leaves one name in a snapshot, and one only in the log.</summary>
     internal static async Task FillAsync(HostCluster cluster)
     {

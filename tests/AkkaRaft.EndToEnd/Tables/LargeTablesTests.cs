@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using AkkaRaft.Core;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Terminal;
@@ -65,8 +66,9 @@ public sealed class LargeTablesTests
 
         // TiKV #6240: the engine must not be closed under the backup's reader.
         using var giveUp = new CancellationTokenSource();
-        var interrupted = cluster.Client.BackupAsync(Stream.Null, cluster.ContactOf(1), giveUp.Token);
-        await Eventually.IsTrueAsync("a backup to begin", () => Directory.GetFiles(cluster.SnapshotsOf(1), "backup-*.unfinished") is [_]);
+        var unread = new Pipe();
+        var interrupted = cluster.Client.BackupAsync(unread.Writer.AsStream(), cluster.ContactOf(1), giveUp.Token);
+        await unread.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Patience);
         Assert.Equal(0, await cluster[1].TerminateAsync());
         Assert.Empty(Directory.GetDirectories(cluster.SnapshotsOf(1), "*.work"));
         await giveUp.CancelAsync();

@@ -27,13 +27,16 @@ internal sealed class RegionBackupCommand(ActorSelection region, TimeSpan timeou
         var command = new RegionBackupCommand(source.Actor, call.Timeout, silence);
         try
         {
+            var list = await command.AskAsync<StateMachineList>(new ListStateMachines());
+            List<string> leftOut = [.. list.Items.Select(item => $"{StateMachineChoice.Option} {item.Name}")];
             await WorkProgress.ShowAsync(call.Json, progress => command.DownloadAsync(path, progress, call.Client.System.Scheduler));
             using var backup = RegionBackupFile.Open(path);
             var contents = string.Join(" and ", backup.Regions.Select(saved => $"the {saved.Groups.Count} groups of '{saved.Name}'"));
             var regions = backup.Regions.Select(saved => new { name = saved.Name, groups = saved.Groups.Count });
             call.Print(
-                $"{path}: backed up {contents}, {backup.SizeBytes} bytes from {source.Answer.Status.Node}, read back and checked.",
-                new { file = path, regions, sizeBytes = backup.SizeBytes, sha256 = backup.Checksum });
+                $"{path}: backed up {contents}, {backup.SizeBytes} bytes from {source.Answer.Status.Node}, read back and checked."
+                + SnapshotCommands.LeftOutText(leftOut),
+                new { file = path, regions, sizeBytes = backup.SizeBytes, sha256 = backup.Checksum, leftOut });
         }
         catch (Exception failure) when (failure is IOException or InvalidDataException or UnauthorizedAccessException)
         {
@@ -51,23 +54,15 @@ internal sealed class RegionBackupCommand(ActorSelection region, TimeSpan timeou
         using var target = new DurableFile(path + ".unfinished");
         progress.Report("the node is writing the backup", ProgressUnit.Bytes, done: 0, total: 0);
         var taken = await AskAsync<BackupTaken>(new TakeBackup(_token));
-        var checksum = await BackupDownload.CopyAsync(taken, _token, AskAsync<BackupPart>, async (part, total) =>
-        {
-            await target.WriteAsync(part);
-            progress.Report("downloading the backup", ProgressUnit.Bytes, target.SizeBytes, total);
-        }, clock);
+        await BackupDownload.CopyAsync(
+            taken, _token, AskAsync<BackupPart>, part => SnapshotCommands.SaveAsync(target, part, estimatedBytes: 0, progress), clock);
         await AskAsync<BackupPart>(new DropBackup(_token));
-        if (checksum != taken.Checksum)
-        {
-            throw new InvalidDataException($"The SHA-256 of the downloaded backup is {checksum} instead of {taken.Checksum}.");
-        }
-
         target.Keep(path);
         return taken;
     }
 
     /// <summary>All queries share one timeout, which each answer restarts. On a slow link, the last parts of a window take long.</summary>
-    private async Task<object> SendAsync(BackupQuery query)
+    private async Task<object> SendAsync(IRaftWireMessage query)
     {
         silence.CancelAfter(timeout);
         var answer = await region.Ask<object>(query, silence.Token);
@@ -76,7 +71,7 @@ internal sealed class RegionBackupCommand(ActorSelection region, TimeSpan timeou
     }
 
     /// <summary>Sends a query about the backup, and asks again for as long as the node answers that it is still writing.</summary>
-    private async Task<T> AskAsync<T>(BackupQuery query)
+    private async Task<T> AskAsync<T>(IRaftWireMessage query)
     {
         try
         {

@@ -12,6 +12,8 @@ namespace AkkaRaft.Node.Commands.Administration;
 /// <summary>The commands <c>snapshot</c> and <c>backup</c>.</summary>
 internal static class SnapshotCommands
 {
+    private const string Downloading = "downloading the backup";
+
     public static Command CreateSnapshot() => new("snapshot", "Manages the snapshots on the nodes' disks.")
     {
         ClientCall.Define(
@@ -41,26 +43,37 @@ internal static class SnapshotCommands
             var (summary, digest) = await WorkProgress.ShowAsync(call.Json, progress => DownloadAsync(call.Client, server, path, progress));
             var index = summary.Index.Value;
             var sizeBytes = summary.SizeBytes;
+            var leftOut = call.OtherStateMachines;
             call.Print(
-                $"{path}: backed up to index {index}, {sizeBytes} bytes from {server.Name}, read back and checked.",
-                new { file = path, index, term = summary.Term.Value, sizeBytes, sha256 = summary.Checksum, digest });
+                $"{path}: backed up to index {index}, {sizeBytes} bytes from {server.Name}, read back and checked.{LeftOutText(leftOut)}",
+                new { file = path, index, term = summary.Term.Value, sizeBytes, sha256 = summary.Checksum, digest, leftOut });
         }, RegionScope.WholeRegion);
     }
+
+    /// <summary>Writes a part of a backup. The progress bar has no end once the backup is larger than the estimate.</summary>
+    public static Task SaveAsync(DurableFile target, ReadOnlyMemory<byte> part, long estimatedBytes, WorkProgress progress)
+    {
+        target.Write(part.Span);
+        progress.Report(Downloading, ProgressUnit.Bytes, target.SizeBytes, target.SizeBytes < estimatedBytes ? estimatedBytes : 0);
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Returns the line about the rest of a host, given the options that select it. Empty if there is no rest.</summary>
+    public static string LeftOutText(IReadOnlyList<string> options) => options.Count == 0
+        ? ""
+        : $"{Environment.NewLine}The host has state machines that are not in this file. Back them up with: {string.Join("; ", options)}";
 
     private static async Task<(BackupSummary Summary, string? Digest)> DownloadAsync(
         RaftClient client, NodeReport server, string path, WorkProgress progress)
     {
-        progress.Report($"{server.Name} is writing the backup", ProgressUnit.Bytes, done: 0, total: 0);
         var download = new BackupDownload(client, server.Contact);
         download.StayWith(server.Status!);
         BackupSummary summary;
         try
         {
             using var target = new DurableFile(path + ".unfinished");
-            summary = await download.WriteToAsync(
-                target,
-                (done, total) => progress.Report("downloading the backup", ProgressUnit.Bytes, done, total),
-                CancellationToken.None);
+            summary = await download.ReadAsync(part => SaveAsync(target, part, server.Status!.SnapshotSizeBytes, progress), default);
+            progress.Report(Downloading, ProgressUnit.Bytes, summary.SizeBytes, summary.SizeBytes);
             target.Keep(path);
         }
         catch (Exception failure) when (failure is IOException or InvalidDataException or UnauthorizedAccessException)
@@ -69,7 +82,7 @@ internal static class SnapshotCommands
         }
 
         var read = SnapshotInspection.Of(path, progress);
-        await download.WhenDroppedAsync();
+        await download.WhenDroppedAsync(CancellationToken.None);
         if (read.Fault is not null)
         {
             throw new NodeException($"{path} is {(read.IsOnlyUnreadable ? "unreadable" : "damaged")}: {read.Fault}", ExitCodes.Failure);

@@ -58,6 +58,9 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
 
     public bool Json => parsed.GetValue<bool>(JsonOption);
 
+    /// <summary>The options that select what else the host runs, if it was asked for its state machines.</summary>
+    public IReadOnlyList<string> OtherStateMachines { get; private set; } = [];
+
     public RaftClient Client => Connect().Client;
 
     public KeyValueClient Store => Connect().KeyValue;
@@ -346,7 +349,12 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
             return;
         }
 
-        _serverPath = await StateMachineChoice.PathAsync(Client.System, Contacts, name, Timeout);
+        var list = await StateMachineChoice.ListAsync(Client.System, Contacts, name, Timeout);
+        _serverPath = StateMachineChoice.PathOf(list, name);
+
+        // One backup has all regions of a host.
+        var others = list.Items.Where(item => item.Path != _serverPath).Select(item => $"{StateMachineChoice.Option} {item.Name}");
+        OtherStateMachines = [.. others, .. list.Regions.Take(1).Select(region => $"{RegionChoice.RegionOption} {region}")];
     }
 
     private TlsIdentity? LoadIdentity()

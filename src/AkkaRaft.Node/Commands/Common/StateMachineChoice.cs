@@ -15,9 +15,8 @@ internal static class StateMachineChoice
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(1);
 
     /// <summary>Returns the path of the state machine's actor, such as <c>/user/raft-payments</c>.</summary>
-    public static async Task<string> PathAsync(ActorSystem system, IReadOnlyList<string> contacts, string? name, TimeSpan timeout)
+    public static string PathOf(StateMachineList list, string? name)
     {
-        var list = await ListAsync(system, contacts, name, timeout);
         var names = string.Join(", ", list.Items.Select(item => item.Name));
         var regions = string.Join(", ", list.Regions);
         return (name, list.Items) switch

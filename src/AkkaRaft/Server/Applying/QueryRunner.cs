@@ -114,7 +114,8 @@ internal sealed class QueryRunner(
             user.ThrowIfEngineFailed();
 
             // A query changes nothing, so only its client is affected.
-            var why = $"the state machine threw {cause.GetType().Name}: {FailureText.MessageOf(cause)}";
+            var culprit = query is BackupQuery ? "the backup has failed with" : "the state machine threw";
+            var why = $"{culprit} {cause.GetType().Name}: {FailureText.MessageOf(cause)}";
             return new NoResultAnswer(0, user.LastApplied, why);
         }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
+using Akka.Event;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
@@ -72,7 +73,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _mark = host.Mark;
         _applier = new Applier<Answer>(_user.State, this, mark: default);
         _replies = new ReplyBatcher(settings, Context.Parent);
-        var backups = new BackupService(settings, _user, Context.System.Tasks(), () => self.Tell(new RunDueQueries(), self));
+        var backups = new BackupService(settings, _user, Context.System, Timers, () => self.Tell(new RunDueQueries(), self));
         _events = new EventFeed(settings, _user);
         _origins = stateMachines.EventOrigins;
         var gate = new RequestGate(Context.System, host, stateMachines);
@@ -99,6 +100,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         Receive<WaitIsOver>(_ => OnWaitOver());
         Receive<RunDueQueries>(_ => OnRunDueQueries());
         Receive<EndWaitingQueries>(OnEndWaitingQueries);
+        Receive<CheckBackups>(_ => backups.OnCheck());
         Receive<StateBegins>(OnBegins);
     }
 
@@ -118,7 +120,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     {
         _restorer.Stop();
 
-        // The rows come first, because deleting a backup's file may throw. They stay open until each backup has closed its view.
+        // The rows stay open until each backup has closed its view.
         _user.Dispose();
         _queries.Stop();
         base.PostStop();
@@ -454,7 +456,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _queries.OnWaitOver();
     }
 
-    private sealed record RunDueQueries;
+    private sealed record RunDueQueries : IDeadLetterSuppression;
 }
 
 /// <summary>

@@ -80,7 +80,8 @@ internal sealed class BackupScheduler : ReceiveActor, IWithTimers
             }
 
             using var file = _folder.Begin();
-            using var target = new StoppableStream(file, _stopped);
+            using var guarded = new DiskReserve(file, _settings.BackupDirectory, _settings);
+            using var target = new StoppableStream(guarded, _stopped);
             var contents = await _source.WriteAsync(target).ConfigureAwait(false);
 
             // Another node with the same folder has been faster. A second copy of that moment would displace an older backup.

@@ -1,76 +1,100 @@
+using Akka.Actor;
+using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 using AkkaRaft.Rules;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Server.Backups;
 
 /// <summary>Serves backups. Backup requests are sent as queries, so a backup is as consistent as any other read.</summary>
-internal sealed class BackupService(RaftSettings settings, UserStateMachine user, TaskScheduler tasks, Action written)
+internal sealed class BackupService(RaftSettings settings, UserStateMachine user, ActorSystem system, ITimerScheduler timers, Action wake)
 {
-    /// <summary>Room for the answer's envelope around a part.</summary>
-    private const int PartOverheadBytes = 128;
+    /// <summary>Room for the checksum and the answer's envelope around a part.</summary>
+    public const int PartOverheadBytes = 256;
 
-    /// <summary>
-    /// How long a backup may get no requests before it counts as abandoned. Its file is deleted when the next backup starts.
-    /// </summary>
-    private static readonly TimeSpan AbandonedAfter = TimeSpan.FromMinutes(1);
+    /// <summary>How long a backup may get no requests before it is dropped.</summary>
+    public static readonly TimeSpan AbandonedAfter = TimeSpan.FromMinutes(1);
 
-    private readonly Dictionary<long, BackupFile> _backups = [];
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
-    private int MaxPartBytes => settings.MaxAnswerBytes - PartOverheadBytes;
+    private readonly Dictionary<long, OpenBackup> _backups = [];
+
+    private TimeSpan Now => system.Scheduler.HighResMonotonicClock;
 
     public object? Answer(BackupQuery query)
     {
         var backup = _backups.GetValueOrDefault(query.Token);
-        backup?.Idle.Restart();
+        backup?.UsedAt = Now;
         switch (query)
         {
             case TakeBackup:
-                backup ??= Begin(query.Token);
-                return backup.Taken.IsCompleted ? backup.Taken.Result : BlockingQuery.Instance;
+                return (backup ?? Begin(query.Token)).Stream.Taken;
+            case ReadBackup { Length: <= 0 } when backup is not null:
+                return BackupPart.Empty;
             case ReadBackup read when backup is not null:
-                return backup.Read(Math.Max(0, read.Offset), Math.Clamp(read.Length, 0, MaxPartBytes));
+                var length = Math.Min(read.Length, settings.MaxAnswerBytes - PartOverheadBytes);
+                return backup.Stream.TryRead(Math.Max(0, read.Offset), length) ?? (object)BlockingQuery.Instance;
             case DropBackup:
                 Drop(each => each == backup);
                 return null;
             default:
-                throw new InvalidOperationException("the backup was discarded because the server restarted or the download stalled");
+                throw new InvalidOperationException(
+                    "it was discarded because the server restarted, its disk was nearly full, or the download stalled for a minute");
+        }
+    }
+
+    public void OnCheck()
+    {
+        // An open backup keeps the engine from deleting rows that have been replaced since.
+        var room = RoomForRows();
+        Drop(each => Now - each.UsedAt > AbandonedAfter || (room < 0 && room < each.RoomAtStart - DiskReserve.StepBytes));
+        if (_backups.Count == 0)
+        {
+            timers.Cancel(nameof(CheckBackups));
         }
     }
 
     public void Stop() => Drop(_ => true);
 
-    private BackupFile Begin(long token)
+    private long? RoomForRows() => settings.StorageEngine is null ? null : DiskReserve.RoomIn(settings.SnapshotDirectory, settings);
+
+    private OpenBackup Begin(long token)
     {
         if (!user.HasSnapshots)
         {
             throw new NotSupportedException("the state machine does not support snapshots");
         }
 
-        if (settings.SnapshotDirectory.Length == 0)
-        {
-            throw new NotSupportedException("the server has no folder for temporary backup files; set akka-raft.snapshot-directory");
-        }
-
-        Drop(each => each.Taken.IsFaulted || (each.Taken.IsCompleted && each.Idle.Elapsed > AbandonedAfter));
+        Drop(each => each.Stream.HasFailed);
         if (_backups.Count >= settings.MaxBackups)
         {
             throw new InvalidOperationException(
                 $"this server is already serving {settings.MaxBackups} backups; try again in a minute, or raise akka-raft.max-backups");
         }
 
-        var path = Path.Combine(Path.GetFullPath(settings.SnapshotDirectory), $"backup-{token:x16}.part");
-        var backup = new BackupFile(path, user.Capture(isBackup: true), tasks);
-        backup.Taken.ContinueWith(_ => written(), tasks);
+        if (!timers.IsTimerActive(nameof(CheckBackups)))
+        {
+            timers.StartPeriodicTimer(nameof(CheckBackups), new CheckBackups(), CheckInterval);
+        }
+
+        var backup = new OpenBackup(new BackupStream(user.Capture(isBackup: true), system.Tasks(), wake), RoomForRows()) { UsedAt = Now };
         _backups[token] = backup;
         return backup;
     }
 
-    private void Drop(Func<BackupFile, bool> matches)
+    private void Drop(Func<OpenBackup, bool> matches)
     {
         foreach (var (token, backup) in _backups.Where(pair => matches(pair.Value)).ToList())
         {
             _backups.Remove(token);
-            backup.Dispose();
+            backup.Stream.Dispose();
         }
     }
+
+    private sealed record OpenBackup(BackupStream Stream, long? RoomAtStart)
+    {
+        public TimeSpan UsedAt { get; set; }
+    }
 }
+
+internal sealed record CheckBackups;

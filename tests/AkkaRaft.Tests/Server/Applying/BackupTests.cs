@@ -9,12 +9,13 @@ public sealed class BackupTests : LedgerKit
     public async Task Two_concurrent_backups_do_not_cancel_each_other()
     {
         await Deposit(1);
-        var first = await Take(1);
-        var second = await Take(2);
+        await Take(1);
+        await Take(2);
 
-        Assert.Equal(first.SizeBytes, (await Query<BackupPart>(new ReadBackup(1, 0, int.MaxValue))).Data.Length);
+        var first = await Query<BackupPart>(new ReadBackup(1, 0, int.MaxValue));
         await Query<object?>(new DropBackup(1));
-        Assert.Equal(second.SizeBytes, (await Query<BackupPart>(new ReadBackup(2, 0, int.MaxValue))).Data.Length);
+
+        Assert.Equal(first.Data.ToArray(), (await Query<BackupPart>(new ReadBackup(2, 0, int.MaxValue))).Data.ToArray());
     }
 
     [Fact]
@@ -31,21 +32,20 @@ public sealed class BackupTests : LedgerKit
         await Take(100);
     }
 
-    /// <summary>The file is written in real time, so the query may time out in virtual time.</summary>
-    private async Task<BackupTaken> Take(long token)
+    [Fact]
+    public async Task The_backup_of_a_killed_client_is_dropped_by_itself_and_the_state_machine_is_not_blamed()
     {
-        for (var attempt = 1; ; attempt++)
-        {
-            try
-            {
-                return await Query<BackupTaken>(new TakeBackup(token));
-            }
-            catch (QueryFailedException failure) when (failure.TimedOut && attempt < 100)
-            {
-                // A retry with the same token continues the same backup.
-            }
-        }
+        await Deposit(1);
+        await Take(1);
+
+        await Advance(TimeSpan.FromSeconds(62));
+
+        var failure = await Assert.ThrowsAsync<QueryFailedException>(() => Query<BackupPart>(new ReadBackup(1, 0, 1)));
+        Assert.Contains("was discarded", failure.Message);
+        Assert.DoesNotContain("state machine", failure.Message);
     }
+
+    private Task<BackupTaken> Take(long token) => Query<BackupTaken>(new TakeBackup(token));
 
     private Task<T> Query<T>(object query) => Await(Client.QueryAsync<T>(query, Consistency.LinearizableLocal, AddressOf(Members[0])));
 }
