@@ -1,4 +1,7 @@
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Core.Tests.Harness;
 using static AkkaRaft.Core.Tests.Harness.Story;
 
@@ -15,7 +18,33 @@ public class InvariantTests
 
         var broken = Assert.Throws<InvariantViolationException>(() => scene.Receive(scene.Append(S2, 1, 1, LogFrom(2, 2))));
 
-        Assert.Equal("s1 (Follower, term 2, last index 3, commit index 3): the committed entry 2 would be overwritten.", broken.Message);
+        Assert.Equal("s1 has the committed entries up to 3, but entry 2 of the leader s2 contradicts them", broken.Message);
+    }
+
+    [Fact]
+    public void A_restarted_follower_keeps_what_it_has_applied_from_entries_from_snapshots_and_from_a_second_leader_of_its_term()
+    {
+        Func<Scene, RaftMessage>[] messages =
+        [
+            scene => scene.Append(S2, 1, 1, LogFrom(2, 3)),
+            scene => scene.Append(S2, 2, 3, Nothing),
+            scene => scene.Append(S2, 2, 2, [new LogEntry(I(3), T(2), Put("another"))]),
+            _ => new InstallSnapshot(S2, S1, T(3), Snapshot(2, 3, Members(3)), 0, new byte[1], 1),
+        ];
+
+        Assert.All(messages, message =>
+        {
+            var scene = Restarted(applied: new Promise(T(2), I(3)));
+            Assert.True(Assert.Throws<InvariantViolationException>(() => scene.Receive(message(scene))).IsLostWrite);
+        });
+    }
+
+    [Fact]
+    public void A_follower_that_crashed_between_applying_and_syncing_replaces_its_stale_entries()
+    {
+        var scene = Restarted(applied: new Promise(T(3), I(3)));
+
+        Assert.NotEmpty(scene.Receive(scene.Append(S2, 1, 1, LogFrom(2, 3, 3))).Written<EntriesAppended>());
     }
 
     [Fact]
@@ -54,4 +83,8 @@ public class InvariantTests
         Assert.Throws<InvariantViolationException>(() => scene.Receive(scene.Append(S2, 1, 2, LogFrom(2, 1))));
         Assert.Throws<InvariantViolationException>(() => scene.Receive(scene.Append(S2, 1, 2, LogFrom(2, 9))));
     }
+
+    private static Scene Restarted(Promise applied) => new(
+        Disk(Members(3), term: 3, vote: null, 1, 2, 2),
+        stateMachine: new StateMachineProfile { Mark = new AppliedMark(1, applied.Index, LogIndex.Zero) { Committed = applied } });
 }

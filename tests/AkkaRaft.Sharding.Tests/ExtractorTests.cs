@@ -23,6 +23,7 @@ public sealed class ExtractorTests
 
         Assert.Contains($"the extractor of {AddressOf(cluster, 3)} maps the id", status.WhyWaiting);
         Assert.Contains("GetHashCode", status.WhyWaiting);
+        await cluster.AwaitLogAsync("Give all nodes the same extractor");
     }
 
     [Fact]

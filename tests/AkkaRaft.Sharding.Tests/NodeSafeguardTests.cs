@@ -143,4 +143,37 @@ public sealed class NodeSafeguardTests
         await cluster.AwaitLogAsync("was formed separately");
         Assert.All(await cluster.DepositEverywhereAsync(3), balance => Assert.Equal(2m, balance));
     }
+
+    [Fact]
+    [Trait("Lane", "nightly-regions")]
+    public async Task The_node_with_the_only_good_copy_stops_and_the_region_is_recovered_from_it()
+    {
+        await using var cluster = new RegionCluster(groups: 4);
+        await cluster.StartAsync(1, 2, 3);
+        await cluster.DepositEverywhereAsync(1, 2m);
+        string[] others = [await cluster.IdOfAsync(2), await cluster.IdOfAsync(3)];
+        await cluster.KillAsync(2, 3);
+        Folders.Copy(cluster.DirectoryOf(3), cluster.PathOf("old"));
+        await cluster.StartAsync(3);
+        await cluster.DepositEverywhereAsync(1, 50m);
+        await cluster.DepositEverywhereAsync(1, 50m);
+        await cluster.KillAsync(1);
+        await cluster.LoseAsync(3);
+        Directory.Move(cluster.PathOf("old"), cluster.DirectoryOf(3));
+        await cluster.StartAsync(2, 3);
+        Assert.All(await cluster.DepositEverywhereAsync(2), balance => Assert.Equal(3m, balance));
+
+        await cluster.LaunchAsync(1);
+        Assert.Equal(1, await cluster.ExitCode.Task.WaitAsync(Eventually.Patience));
+
+        // These are the steps of the guide.
+        await cluster.KillAsync(1);
+        await cluster.LoseAsync(2, 3);
+        File.Delete(Path.Combine(cluster.DirectoryOf(1), "banned"));
+        cluster.Configure = (region, _) => region.Join = true;
+        await Task.WhenAll(cluster.LaunchAsync(1), cluster.LaunchAsync(2), cluster.LaunchAsync(3));
+        await RecoveryTests.AwaitAllAsync(cluster, [1, 2, 3], others);
+        await Eventually.IsTrueAsync("all groups", async () => (await cluster[1].RecoverAsync(others)).StillDown.Count == 0);
+        Assert.All(await cluster.BalancesAsync(1), balance => Assert.Equal(102m, balance));
+    }
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Core.Replicated;
 
@@ -18,4 +19,10 @@ public readonly record struct AppliedMark(long Id, LogIndex Applied, LogIndex Sk
 {
     /// <summary>The commands that the server has applied and the others have skipped, until the log records their loss; or null.</summary>
     public CommandsLost? UnrecordedLoss { get; init; }
+
+    /// <summary>
+    /// The last entry that it has applied during the entry's own term. Each leader from that term on must have this entry. An inherited
+    /// entry would not prove that (Raft paper, figure 8).
+    /// </summary>
+    public Promise Committed { get; init; }
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Core.Replicated;
 
@@ -199,7 +200,7 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
     private void ApplyBatch(EntryBatch batch)
     {
         var failure = ApplyUntilFailure(batch);
-        var summary = StoreMark();
+        var summary = StoreMark(batch);
         var needsRebuild = failure is { NeedsRebuild: true };
         if (needsRebuild)
         {
@@ -225,10 +226,11 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
     }
 
     /// <summary>Returns the summary of the state, with what the mark has revealed.</summary>
-    private StateSummary StoreMark()
+    private StateSummary StoreMark(EntryBatch batch)
     {
+        var committed = batch.Entries is [.., var last] && last.Term == batch.Term ? new Promise(last.Term, last.Index) : default;
         var summary = state.Summary;
-        if (_keeper.Update(state.LastApplied, summary.LastSkipped, summary.Presumed))
+        if (_keeper.Update(state.LastApplied, summary.LastSkipped, summary.Presumed, committed))
         {
             shell.Store(_keeper.Mark);
         }

@@ -1,4 +1,5 @@
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Core.Replicated;
 
@@ -8,7 +9,7 @@ internal sealed class MarkKeeper(AppliedMark atStart)
     public AppliedMark Mark { get; private set; } = atStart;
 
     /// <summary>Advances the mark, and looks for an unrecorded loss. Returns whether the mark has changed.</summary>
-    public bool Update(LogIndex applied, LogIndex skipped, IReadOnlyList<PresumedFailure> presumed)
+    public bool Update(LogIndex applied, LogIndex skipped, IReadOnlyList<PresumedFailure> presumed, Promise committed)
     {
         var before = Mark;
 
@@ -17,6 +18,7 @@ internal sealed class MarkKeeper(AppliedMark atStart)
         Mark = new AppliedMark(before.Id, LogIndex.Max(before.Applied, applied), LogIndex.Max(before.Skipped, skipped))
         {
             UnrecordedLoss = mayHaveChanged ? UnrecordedLossIn(presumed) : before.UnrecordedLoss,
+            Committed = Promise.Max(before.Committed, committed),
         };
         return Mark != before;
     }

@@ -127,6 +127,7 @@ internal sealed class FollowerState(
     private void OnAppendEntries(AppendEntries request)
     {
         FollowLeader(request.From);
+        LostWriteCheck.Check(State, request);
         State.Fitness.LeaderCommit = request.LeaderCommit;
         State.Fitness.IsLeaderCommitRecent = true;
         if (State.History.IsNew && request.Initial is { } initial)
@@ -165,6 +166,7 @@ internal sealed class FollowerState(
     private void OnInstallSnapshot(InstallSnapshot install)
     {
         FollowLeader(install.From);
+        LostWriteCheck.Check(State, install);
 
         // A snapshot would be restored only after the backlog, so it would not help. But it takes a state machine past a failed entry.
         if (!State.Commits.Backlog.IsFull || State.Failures.Current is not null)

@@ -28,6 +28,9 @@ internal sealed class RegionFormation(string name, FormingNode self, int initial
 
     public string WhyWaiting { get; private set; } = "the node is starting";
 
+    /// <summary>What is wrong with the nodes' settings, or null. Waiting does not end it.</summary>
+    public string? Mistake { get; private set; }
+
     /// <inheritdoc cref="RegionStatus.IsUnformed" />
     /// <remarks>Once this node has agreed to a formation, a node with a region is just its founder.</remarks>
     public bool IsUnformed(TimeSpan now) => !joins && !self.HasBackup && now >= listensUntil && (_withRegion.Count == 0 || _hasAgreed);
@@ -63,6 +66,7 @@ internal sealed class RegionFormation(string name, FormingNode self, int initial
     {
         View = 0;
         List<FormingNode> nodes = [.. others.Append(self).OrderBy(node => node.Id.Value)];
+        Mistake = _withRegion.Count == 0 ? MistakeIn(nodes) : null;
         var obstacle = WhyNot(nodes, [.. members.Except(others.Select(node => node.Address))], now);
         if (obstacle is not null)
         {
@@ -87,31 +91,13 @@ internal sealed class RegionFormation(string name, FormingNode self, int initial
         return PlacementMap.First(history, placed, self.Groups, restorer?.Id) with { SampleGroups = [.. self.SampleGroups] };
     }
 
-    private string? WhyNot(List<FormingNode> nodes, List<string> silent, TimeSpan now)
+    private string? MistakeIn(List<FormingNode> nodes)
     {
-        const string waits = "this node has no data, and waits for the placement from another node";
-        if (_withRegion.Min is { } formed)
-        {
-            return self.HasBackup ? WhyNotJoin(formed) : $"{waits}: {formed} has a region";
-        }
-
         var restorers = nodes.FindAll(node => node.HasBackup).ConvertAll(node => node.Address);
         if (restorers.Count > 1)
         {
             return $"{string.Join(" and ", restorers)} have each restored a backup. On all but one of them, unset {Options}.RestoreFrom"
                 + " and delete the data directory";
-        }
-
-        // Join prevents an empty region that nobody has asked for. An operator has asked for a restore.
-        if (joins && restorers.Count == 0)
-        {
-            return waits;
-        }
-
-        if (silent.Count > 0)
-        {
-            return $"there is no answer from {string.Join(", ", silent)}. If that member does not run the region, set {Options}.Role."
-                + " Otherwise it is starting, down or cut off";
         }
 
         if (nodes.Find(node => node.Groups != self.Groups) is { } other)
@@ -125,6 +111,34 @@ internal sealed class RegionFormation(string name, FormingNode self, int initial
             {
                 return $"the extractor of {node.Address} {difference}. Give all nodes the same extractor. {SampleIds.Advice}";
             }
+        }
+
+        return null;
+    }
+
+    private string? WhyNot(List<FormingNode> nodes, List<string> silent, TimeSpan now)
+    {
+        const string waits = "this node has no data, and waits for the placement from another node";
+        if (_withRegion.Min is { } formed)
+        {
+            return self.HasBackup ? WhyNotJoin(formed) : $"{waits}: {formed} has a region";
+        }
+
+        if (Mistake is not null)
+        {
+            return Mistake;
+        }
+
+        // Join prevents an empty region that nobody has asked for. An operator has asked for a restore.
+        if (joins && !nodes.Exists(node => node.HasBackup))
+        {
+            return waits;
+        }
+
+        if (silent.Count > 0)
+        {
+            return $"there is no answer from {string.Join(", ", silent)}. If that member does not run the region, set {Options}.Role."
+                + " Otherwise it is starting, down or cut off";
         }
 
         if (nodes.Count < initialNodes)

@@ -4,6 +4,7 @@ using Akka.Event;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Messages;
+using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
@@ -81,7 +82,7 @@ internal sealed class NodeActor : LinkActor
         Receive<TurnWanted>(OnTurnWanted);
         Receive<ReplicaRefused>(OnReplicaRefused);
         Receive<ReplicaReleased>(released => _core.OnReleased(released.Replica));
-        Receive<CopyIsOutdated>(outdated => StopIfOutdated(outdated.Proof));
+        Receive<BanDirectory>(ban => throw DirectoryBan.Impose(_setup.Data, ban.Why));
         Receive<Answers>(_ => { });
 
         // From timers and background work.
@@ -341,6 +342,11 @@ internal sealed class NodeActor : LinkActor
         if (_core.Maps.Latest is null && _admission.TryForm(Context.System.Scheduler.Now) is { } first)
         {
             Offer(first, isNews: true);
+        }
+
+        if (_core.Maps.Latest is null && _admission.TakeMistake() is { } mistake)
+        {
+            Log.Error("{Region}: {Why}", _setup.Name, mistake);
         }
 
         Peers.OnTick();

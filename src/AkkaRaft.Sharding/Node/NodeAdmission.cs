@@ -19,6 +19,8 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
     /// <summary>When each member of the Akka.Cluster last said that it is a proxy. Only a node without a placement keeps this.</summary>
     private readonly Dictionary<Address, TimeSpan> _proxies = [];
 
+    private string? _loggedMistake;
+
     /// <inheritdoc cref="RegionFormation.View" />
     public ulong View => _formation.View;
 
@@ -85,6 +87,18 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
         {
             _proxies[sender] = peers.Now;
         }
+    }
+
+    /// <summary>Returns why only an operator can let the region form, once for each reason. Otherwise null.</summary>
+    public string? TakeMistake()
+    {
+        if (_formation.Mistake is not { } mistake || mistake == _loggedMistake)
+        {
+            return null;
+        }
+
+        _loggedMistake = mistake;
+        return $"the region cannot form: {mistake}";
     }
 
     /// <summary>Returns the first placement if this node is the founder, and all others agree.</summary>

@@ -143,9 +143,15 @@ internal sealed class Replica(LocalReplica local, ReplicaServices node) : IServe
     public void OnRefused(RaftStatus status, Exception cause)
     {
         node.Actor.Tell(new ReplicaRefused(local, status, IsDamaged: cause is DataDamagedException), ActorRefs.NoSender);
-        if (cause.InnerException is OutdatedCopyException proof)
+        var ban = cause switch
         {
-            node.Actor.Tell(new CopyIsOutdated($"in {Settings.ClusterId}, {proof.Message}"), ActorRefs.NoSender);
+            { InnerException: OutdatedCopyException proof } => DirectoryBan.Outdated($"in {Settings.ClusterId}, {proof.Message}"),
+            InvariantViolationException { IsLostWrite: true } => DirectoryBan.HasLostWrites($"in {Settings.ClusterId}, {cause.Message}"),
+            _ => null,
+        };
+        if (ban is not null)
+        {
+            node.Actor.Tell(new BanDirectory(ban), ActorRefs.NoSender);
         }
     }
 
@@ -190,7 +196,7 @@ internal sealed record ReplicaChanged(LocalReplica Replica, GroupReport? State) 
 /// <summary>A replica's server has stopped, and will not be restarted.</summary>
 internal sealed record ReplicaRefused(LocalReplica Replica, RaftStatus Status, bool IsDamaged) : IDeadLetterSuppression;
 
-/// <summary>A replica has proof that the node's directory is an outdated copy.</summary>
-internal sealed record CopyIsOutdated(string Proof) : IDeadLetterSuppression;
+/// <summary>A replica has proof that the node must stop, and must not use its directory again.</summary>
+internal sealed record BanDirectory(string Why) : IDeadLetterSuppression;
 
 internal sealed record TurnWanted(LocalReplica Replica, ElectionTimeout Timeout) : IDeadLetterSuppression;

@@ -5,6 +5,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
+using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
@@ -461,6 +462,11 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         try
         {
             effects = _server.Protocol.Step(input, _server.UtcNow);
+        }
+        catch (InvariantViolationException cause) when (cause.IsLostWrite && _host.Data is { } directory)
+        {
+            _server.Refuse(DirectoryBan.Impose(directory, DirectoryBan.HasLostWrites(cause.Message)));
+            throw;
         }
         catch (InvariantViolationException cause)
         {

@@ -18,7 +18,10 @@ internal sealed class MarkFile : IDisposable
     public const string Name = "applied";
 
     /// <summary>The size of a record. With this size, a record never spans two sectors.</summary>
-    private const int RecordBytes = 64;
+    private const int RecordBytes = 128;
+
+    /// <summary>The checksum has the same place in each format, so that another format is not taken for damage.</summary>
+    private const int ChecksumAt = RecordBytes - sizeof(uint);
     private const int Header = -1;
     private const long Closed = 0;
     private const string LinuxBootId = "/proc/sys/kernel/random/boot_id";
@@ -73,9 +76,9 @@ internal sealed class MarkFile : IDisposable
     public long[]? Read(int slot, int count)
     {
         var length = count * sizeof(long);
-        var bytes = new byte[length + sizeof(uint)];
+        var bytes = new byte[RecordBytes];
         var isValid = RandomAccess.Read(_handle, bytes, OffsetOf(slot)) == bytes.Length
-            && BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(length)) == Crc32C.Of(bytes.AsSpan(0, length));
+            && BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(ChecksumAt)) == Crc32C.Of(bytes.AsSpan(0, ChecksumAt));
         return isValid ? [.. bytes[..length].Chunk(sizeof(long)).Select(number => BinaryPrimitives.ReadInt64LittleEndian(number))] : null;
     }
 
@@ -86,14 +89,13 @@ internal sealed class MarkFile : IDisposable
             return;
         }
 
-        var length = numbers.Length * sizeof(long);
-        Span<byte> bytes = stackalloc byte[length + sizeof(uint)];
+        Span<byte> bytes = stackalloc byte[RecordBytes];
         for (var i = 0; i < numbers.Length; i++)
         {
             BinaryPrimitives.WriteInt64LittleEndian(bytes[(i * sizeof(long))..], numbers[i]);
         }
 
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes[length..], Crc32C.Of(bytes[..length]));
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes[ChecksumAt..], Crc32C.Of(bytes[..ChecksumAt]));
         try
         {
             RandomAccess.Write(_handle, bytes, OffsetOf(slot));

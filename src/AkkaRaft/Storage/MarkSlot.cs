@@ -1,5 +1,6 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Replicated;
 
 namespace AkkaRaft.Storage;
@@ -12,11 +13,7 @@ namespace AkkaRaft.Storage;
 internal sealed class MarkSlot(Func<MarkFile>? file = null, int slot = 0)
 {
     private const long Format = 1;
-
-    /// <summary>
-    /// How many numbers a slot has. They fill a record of the file, so the checksum of any other format is in the same place.
-    /// </summary>
-    private const int Numbers = 7;
+    private const int Numbers = 9;
 
     private MarkFile? _file;
     private long _owner;
@@ -53,7 +50,7 @@ internal sealed class MarkSlot(Func<MarkFile>? file = null, int slot = 0)
         }
 
         var own = found?[1] == owner ? found : null;
-        var stored = own is not null && hasLog ? own : [Format, owner, newId(), 0, 0, 0, 0];
+        var stored = own is not null && hasLog ? own : [Format, owner, newId(), 0, 0, 0, 0, 0, 0];
         _id = stored[2];
 
         // Messages carry only numbers up to half of the range, and 0 means none.
@@ -69,6 +66,7 @@ internal sealed class MarkSlot(Func<MarkFile>? file = null, int slot = 0)
         Current = new AppliedMark(id, new LogIndex(stored[3]), new LogIndex(stored[4]))
         {
             UnrecordedLoss = stored[5] == 0 ? null : new CommandsLost(new LogIndex(stored[5]), new LogIndex(stored[6])),
+            Committed = new Promise(new Term(stored[7]), new LogIndex(stored[8])),
         };
         return Current;
     }
@@ -76,7 +74,11 @@ internal sealed class MarkSlot(Func<MarkFile>? file = null, int slot = 0)
     public void Store(AppliedMark mark)
     {
         var loss = mark.UnrecordedLoss;
-        _file?.Write(slot, [Format, _owner, _id, mark.Applied.Value, mark.Skipped.Value, loss?.First.Value ?? 0, loss?.Last.Value ?? 0]);
+        var (term, index) = mark.Committed;
+        _file?.Write(slot, [
+            Format, _owner, _id, mark.Applied.Value, mark.Skipped.Value, loss?.First.Value ?? 0, loss?.Last.Value ?? 0,
+            term.Value, index.Value,
+        ]);
         Current = mark;
     }
 }

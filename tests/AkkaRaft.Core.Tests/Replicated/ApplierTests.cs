@@ -204,10 +204,10 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
         _applier = new Applier<string>(_state, this, new AppliedMark(5, I(2), I(0)));
 
         Commit(Put("a"), new SkippedPayload(Put("bad"), "it threw") { IsPresumed = true }, Decision);
-        Assert.Equal(new AppliedMark(5, I(3), I(2)) { UnrecordedLoss = new CommandsLost(I(2), I(2)) }, _stored);
+        Assert.Equal(new AppliedMark(5, I(3), I(2)) { UnrecordedLoss = new CommandsLost(I(2), I(2)) }, _stored with { Committed = default });
 
         Commit(new CommandsLost(I(2), I(2)));
-        Assert.Equal(new AppliedMark(5, I(4), I(2)), _stored);
+        Assert.Equal(new AppliedMark(5, I(4), I(2)) { Committed = new(T(1), I(4)) }, _stored);
         Assert.True(_state.Summary.Presumed.Single().IsLost);
     }
 

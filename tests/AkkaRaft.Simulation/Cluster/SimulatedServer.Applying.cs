@@ -195,7 +195,8 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
         switch (effect)
         {
             case Apply apply:
-                _applier.Apply(new EntryBatch(apply.Entries, [.. apply.Requests.Select(TakeRequest)], Term.Zero, LocalTime));
+                var term = Core?.CurrentTerm ?? Term.Zero;
+                _applier.Apply(new EntryBatch(apply.Entries, [.. apply.Requests.Select(TakeRequest)], term, LocalTime));
                 break;
             case ApplySkip decision:
                 _applier.Skip(decision);
