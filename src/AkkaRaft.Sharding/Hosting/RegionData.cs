@@ -25,8 +25,7 @@ internal static class RegionData
     public static DataDirectory Lock(HostedStart start, string name, string path, RaftJournal journal)
     {
         var owner = new DirectoryIdentity(DirectoryIdentity.LatestFormat, name, SharedJournal.PersistenceId) { IsRegion = true };
-        var data = start.Lock(path, journal, owner);
-        return DirectoryBan.Of(data.Path) is { } ban ? throw ban : data;
+        return start.Lock(path, journal, owner);
     }
 
     /// <exception cref="DataDamagedException">The journal has lost records.</exception>

@@ -60,7 +60,7 @@ internal sealed class DataDirectory : IDisposable
     /// <param name="owner">Who wants to use it.</param>
     /// <param name="warn">Tells the operator what happens.</param>
     /// <exception cref="RaftJournalException">The directory is in use, cannot be written, or has another format.</exception>
-    /// <exception cref="RaftConfigurationException">The directory has another owner.</exception>
+    /// <exception cref="RaftConfigurationException">The directory has another owner, is banned, or overlaps another.</exception>
     public static DataDirectory Lock(string path, RaftJournal journal, DirectoryIdentity owner, Action<string> warn)
     {
         path = GetFullPath(path);
@@ -72,11 +72,23 @@ internal sealed class DataDirectory : IDisposable
             throw new RaftJournalException($"The data directory {path} {why}.");
         }
 
+        if (Writing(path, () => NestedDirectories.WhyNested(WithoutLinks(path), owner)) is { } nesting)
+        {
+            throw Refusal(path, $"{nesting}. Stop their servers, move the inner directory next to the outer one, and change its setting");
+        }
+
         var held = Writing(path, () => DirectoryLock.Take(path));
         try
         {
             RequireOwner(path, owner);
-            return new DataDirectory(path, journal, owner, held, warn);
+            if (DirectoryBan.Of(path) is { } ban)
+            {
+                throw ban;
+            }
+
+            var directory = new DataDirectory(path, journal, owner, held, warn);
+            NestedDirectories.Locked[directory] = WithoutLinks(path);
+            return directory;
         }
         catch
         {
@@ -229,6 +241,7 @@ internal sealed class DataDirectory : IDisposable
     {
         using var scope = _gate.EnterScope();
         _isDisposed = true;
+        NestedDirectories.Locked.TryRemove(this, out _);
         using (_lock)
         {
             if (Journal.Files?.NoteOtherUsers() is { } failure)

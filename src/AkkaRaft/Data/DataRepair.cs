@@ -8,7 +8,7 @@ namespace AkkaRaft.Data;
 /// Moves damaged data aside, so that its owner can catch up from the other nodes. It first waits until those run with intact data. A
 /// subclass says who the others are.
 /// </summary>
-/// <param name="directory">The data directory. Other servers may have theirs inside it.</param>
+/// <param name="directory">The data directory.</param>
 /// <param name="isEnabled">If false, damage stops the owner.</param>
 internal abstract class DataRepair(DataDirectory directory, bool isEnabled)
 {

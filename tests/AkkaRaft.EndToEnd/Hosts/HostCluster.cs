@@ -27,7 +27,7 @@ internal sealed class HostCluster(string machine, string journal, int size) : IA
     /// <summary>Settings over the usual ones, for hosts that start later.</summary>
     public Func<int, string> Hocon { get; set; } = _ => "akka.loglevel = WARNING";
 
-    /// <summary>Whether the hosts also run a guest list named <c>second</c>, whose directory is inside that of the first.</summary>
+    /// <summary>Whether the hosts also run a guest list named <c>second</c>, whose directory has the suffix <c>-second</c>.</summary>
     public bool HasSecond { get; init; }
 
     public IReadOnlyList<int> MemberPorts => [.. Enumerable.Range(0, size).Select(_hosts.PortOf)];
@@ -72,7 +72,7 @@ internal sealed class HostCluster(string machine, string journal, int size) : IA
             });
         if (HasSecond)
         {
-            akka.WithRaft<GuestList>("second", raft => UseJournal(raft, Path.Combine(DirectoryOf(host), "second")));
+            akka.WithRaft<GuestList>("second", raft => UseJournal(raft, $"{DirectoryOf(host)}-second"));
         }
     });
 

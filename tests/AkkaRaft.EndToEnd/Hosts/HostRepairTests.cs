@@ -43,8 +43,8 @@ public sealed class HostRepairTests
     }
 
     [Theory]
-    [InlineData(Sqlite, "", "second")]
-    [InlineData(RaftLog, "second", "")]
+    [InlineData(Sqlite, "", "-second")]
+    [InlineData(RaftLog, "-second", "")]
     public async Task Repairing_one_state_machine_leaves_the_files_of_the_other_alone(string journal, string damaged, string intact)
     {
         await using var cluster = new HostCluster(Store, journal, size: 3) { HasSecond = true };
@@ -54,15 +54,15 @@ public sealed class HostRepairTests
         await cluster.SecondOf(0).TakeSnapshotAsync(cluster.ContactOf(0));
         await cluster.TakeSnapshotAsync(0);
         await cluster.StopAsync(0);
-        Damage(Path.Combine(cluster.DirectoryOf(0), damaged, "snapshots"), "*.snapshot");
+        Damage(Path.Combine(cluster.DirectoryOf(0) + damaged, "snapshots"), "*.snapshot");
 
         await cluster.StartAsync(0);
 
         await cluster.UntilVoterAsync(0);
         await Eventually.IsTrueAsync(
             "second/a to vote", async () => await SecondStatusAsync(cluster) is { Down: null, Membership: MembershipStatus.Voter });
-        Assert.NotEmpty(Directory.GetFileSystemEntries(Path.Combine(cluster.DirectoryOf(0), damaged), SetAside));
-        Assert.Empty(Directory.GetFileSystemEntries(Path.Combine(cluster.DirectoryOf(0), intact), SetAside));
+        Assert.NotEmpty(Directory.GetFileSystemEntries(cluster.DirectoryOf(0) + damaged, SetAside));
+        Assert.Empty(Directory.GetFileSystemEntries(cluster.DirectoryOf(0) + intact, SetAside));
         Assert.Equal(["ann"], await cluster.SecondOf(0).QueryAsync(new ListGuests()));
     }
 

@@ -93,4 +93,17 @@ public sealed class NodeFileTests
             await system.Terminate();
         }
     }
+
+    [Fact]
+    public async Task Two_new_directories_of_which_one_is_inside_the_other_are_refused()
+    {
+        await using var nodes = new PlainNodes { Hocon = "akkaraft.state-machines.inner.data-directory = ${akkaraft.data-directory}/inner" };
+        var system = ActorSystem.Create("app", Raft.CreateSetup(Raft.LoadConfig(nodes.WriteFile(0))));
+        Raft.Start(system, () => new GuestList(), RaftSettings.Of(system, "inner"));
+
+        var refusal = Record.Exception(() => Raft.Start(system, () => new GuestList()));
+
+        await system.Terminate();
+        Assert.Contains("it contains the data directory", refusal?.Message);
+    }
 }

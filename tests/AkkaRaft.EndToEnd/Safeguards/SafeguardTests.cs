@@ -2,6 +2,7 @@ using System.Runtime.Versioning;
 using System.Text.Json.Nodes;
 using AkkaRaft.Data;
 using AkkaRaft.EndToEnd.Disks;
+using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.EndToEnd.Hosts;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Configuration;
@@ -177,6 +178,52 @@ public sealed class SafeguardTests
         await AssertTakenOutAsync(nodes);
     }
 
+    [Theory]
+    [Trait("Lane", "ci")]
+    [MemberData(nameof(Kinds))]
+    public async Task A_directory_around_or_inside_another_is_refused(NodeKind kind)
+    {
+        await using var nodes = Of(kind);
+        var other = new DirectoryIdentity(DirectoryIdentity.LatestFormat, "other", "a");
+        var inner = Directory.CreateDirectory(Path.Combine(nodes.DirectoryOf(0), "persistence")).FullName;
+        other.Write(inner);
+        Assert.Contains($"it contains the data directory {inner}", await nodes.RefusalAsync(0));
+
+        Directory.Delete(inner, recursive: true);
+        other.Write(nodes.PathOf(""));
+        Assert.Contains("it is inside the data directory", await nodes.RefusalAsync(0));
+    }
+
+    /// <summary>Node 1 has missed a write, and node 2 returns with a copy from before it. Neither can know, so they elect a leader.</summary>
+    [Theory]
+    [Trait("Lane", "nightly-safeguards")]
+    [MemberData(nameof(Kinds))]
+    public async Task The_only_node_with_an_acknowledged_write_stops_and_keeps_it(NodeKind kind)
+    {
+        await using var nodes = Of(kind);
+        await FillAsync(nodes);
+        await nodes.KillAsync(1, 2);
+        Folders.Copy(nodes.DirectoryOf(2), nodes.PathOf("copy"));
+        nodes.Launch(2);
+        await nodes.AddAsync(0, "bob");
+
+        // Node 0 stores this write only after it has learned that the one before is committed.
+        await nodes.AddAsync(0, "bea");
+        await nodes.KillAsync(0, 2);
+        Directory.Delete(nodes.DirectoryOf(2), recursive: true);
+        Directory.Move(nodes.PathOf("copy"), nodes.DirectoryOf(2));
+        nodes.Launch(1);
+        nodes.Launch(2);
+        await nodes.AwaitLiveAsync(1);
+        await nodes.AddAsync(1, "cid");
+
+        nodes.Launch(0);
+
+        await nodes.AwaitLogAsync("it has acknowledged writes that the other members have lost");
+        await nodes.KillAsync(All);
+        Assert.Contains("it has acknowledged writes that the other members have lost", await nodes.RefusalAsync(0));
+    }
+
     // Damage.
 
     [Theory]
@@ -338,6 +385,21 @@ public sealed class SafeguardTests
         await Eventually.IsTrueAsync(
             "the warning to end", async () => await nodes.ProbeAsync(0, "ready") is (true, var words) && !words.Contains(warning));
         Assert.NotEmpty(Directory.GetFiles(folder, "*.backup"));
+    }
+
+    [Theory]
+    [Trait("Lane", "nightly-safeguards")]
+    [MemberData(nameof(Kinds))]
+    public async Task A_scheduled_backup_leaves_the_reserve_of_its_disk_alone(NodeKind kind)
+    {
+        using var disk = new SmallDisk();
+        await using var nodes = Of(kind);
+        nodes.Hocon = $"akka-raft {{ backup-directory = {HoconText.Quote(disk.Path)}, backup-interval = 1s, min-free-disk = 95MiB }}";
+
+        await nodes.StartAsync(All);
+
+        // A disk that could not be mounted has room.
+        await nodes.AwaitLogAsync(disk.IsItsOwn ? "has too little room for the backup" : "wrote the backup");
     }
 
     // The command line.
