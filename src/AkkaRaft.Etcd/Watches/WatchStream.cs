@@ -1,4 +1,6 @@
 using System.Threading.Channels;
+using Akka.Event;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Etcd.Proto;
 using AkkaRaft.Etcd.Services;
 using AkkaRaft.KeyValue.Client;
@@ -246,6 +248,12 @@ internal sealed class WatchStream(EtcdCall call, WatchConnection connection, Bur
         {
             response.Header = call.Header();
             response.CompactRevision = progress.Revision;
+
+            // Some clients hide this response from their users.
+            BoundedLog.For(call.Member.RaftClient.System, typeof(WatchStream)).About("compacted").Warning(
+                "Canceled a watch of {0}: the revisions before {1} are compacted. That client must read its keys and watch again.",
+                EtcdConnection.Of(call.Http)!.CallerOf(call.Login?.User),
+                progress.Revision);
         }
         else
         {
