@@ -28,7 +28,11 @@ public sealed class TestAuthority : IDisposable
 
     /// <summary>The CA's list of revoked certificates.</summary>
     public string Crl =>
-        PemEncoding.WriteString("X509 CRL", _revoked.Build(_certificate, crlNumber: 1, End, HashAlgorithmName.SHA256));
+        PemEncoding.WriteString(
+            "X509 CRL", _revoked.Build(_certificate, crlNumber: 1, NextUpdate, HashAlgorithmName.SHA256, thisUpdate: Begin));
+
+    /// <summary>When the CA promises its next list.</summary>
+    public DateTimeOffset NextUpdate { get; set; } = End;
 
     private static DateTimeOffset End => Begin.AddDays(365);
 

@@ -19,6 +19,9 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     /// <summary>How long a server may be silent before local reads go elsewhere, and how often waiting queries probe.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
+    /// <summary>How often each client asks for the members. All of them can be replaced while it is idle, or reads only locally.</summary>
+    private static readonly TimeSpan IdleMembersInterval = TimeSpan.FromSeconds(10);
+
     private readonly RaftClientSettings _settings;
     private readonly CallQueue _arrivals;
     private readonly Contacts _contacts;
@@ -44,6 +47,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         Receive<Relayed>(OnRelayed);
         Receive<BackoffEnded>(_ => SendWaiting());
         Receive<CheckDeadlines>(_ => OnCheckDeadlines());
+        Receive<RefreshMembers>(_ => _contacts.AskForStatus(Now, only: null));
         Receive<ConnectionEnded>(ended => OnConnectionEnded(ended.Node));
         Receive<ConnectionClosed>(closed => OnConnectionEnded(closed.Node));
     }
@@ -64,6 +68,14 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private TimeSpan ProbeInterval => ExpectsElection ? _settings.ProbeInterval / FastProbeFactor : _settings.ProbeInterval;
 
     private bool ExpectsElection => !KnowsLeader && Now - _disconnectedAt < FastProbePeriod * _settings.ProbeInterval;
+
+    protected override void PreStart()
+    {
+        if (!_settings.AsksOneFirst)
+        {
+            Timers.StartPeriodicTimer(nameof(RefreshMembers), new RefreshMembers(), IdleMembersInterval);
+        }
+    }
 
     protected override void PostStop()
     {
@@ -433,4 +445,6 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private sealed record CheckDeadlines;
 
     private sealed record BackoffEnded;
+
+    private sealed record RefreshMembers;
 }

@@ -1,6 +1,8 @@
 using Akka.Actor;
 using Akka.Event;
+using Akka.Hosting;
 using Akka.Remote;
+using Akka.TestKit;
 using AkkaRaft.Hosting;
 using AkkaRaft.Testing;
 
@@ -80,6 +82,41 @@ public sealed class HostLogTests : IAsyncLifetime
 
         static Warning Failure(string node, string why) =>
             new("remoting", typeof(object), $"AssociationError [akka.tcp://app@[::1]:5000] -> {node}: Error [{why}] []");
+    }
+
+    /// <summary>In Akka.Hosting 1.5.75, each call of ConfigureLoggers replaces the list of loggers.</summary>
+    [Fact]
+    public async Task The_listener_of_EventFilter_stays_and_no_line_is_logged_twice()
+    {
+        var host = await _hosts.StartAsync(0, akka => akka
+            .ConfigureLoggers(loggers => loggers.AddLogger<TestEventListener>().AddLoggerFactory())
+            .WithRaftLogging()
+            .WithRaftLogging());
+
+        Assert.Equal([typeof(TestEventListener), typeof(RaftLogger)], host.System.Settings.Loggers.Select(Type.GetType));
+    }
+
+    [Fact]
+    public async Task The_guards_keep_the_transport_adapters_of_the_application()
+    {
+        const string key = "akka.remote.dot-netty.tcp.applied-adapters";
+
+        var host = await _hosts.StartAsync(0, akka => akka.AddHocon($"{key} = [trttl]", HoconAddMode.Prepend).WithRaftGuards());
+
+        Assert.Equal(["raft-gate", "trttl"], host.System.Settings.Config.GetStringList(key));
+    }
+
+    [Fact]
+    public async Task A_client_without_health_checks_warns_before_its_certificate_expires()
+    {
+        using var authority = new TestAuthority("the CA");
+        using var tls = new TestTls(authority);
+        authority.Issue(tls.Folder, "client", daysLeft: 2);
+
+        var host = await _hosts.StartAsync(0, akka => akka.AddHocon(Raft.ClientConfig, HoconAddMode.Append).WithRaftLogging()
+            .WithRaftTls(tls.FileOf("ca.pem"), tls.FileOf("client.pem"), tls.FileOf("client.key")));
+
+        await host.PrintsAsync("certificate expires on");
     }
 
     /// <summary>These report that a process was paused, which happens on a busy machine.</summary>

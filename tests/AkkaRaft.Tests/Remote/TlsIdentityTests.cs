@@ -1,3 +1,4 @@
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Remote.Tls;
 using AkkaRaft.Testing;
 
@@ -161,6 +162,34 @@ public sealed class TlsIdentityTests : IDisposable
 
         Assert.Null(_identity.Failure);
         Assert.Equal("CN=intermediate", Assert.Single(_identity.Current.Own!.IntermediateCertificates).Subject);
+    }
+
+    [Fact]
+    public void An_intermediate_certificate_in_the_nodes_own_file_is_reported_before_it_expires()
+    {
+        using var intermediate = new TestAuthority("intermediate", _authority);
+        intermediate.Issue(_tls.Folder, "node1");
+        Write("node1.pem", $"{Read("node1.pem")}\n{intermediate.Pem}");
+
+        Settle();
+
+        Assert.Contains("CN=intermediate expires", CertificateInUse.WhatExpires([_identity], new("node1"), DateTimeOffset.UtcNow.AddDays(320)));
+    }
+
+    [Fact]
+    public void A_revocation_list_that_is_overdue_is_reported_until_it_is_replaced()
+    {
+        _authority.NextUpdate = DateTimeOffset.UtcNow.AddDays(-1);
+        _tls.WriteCrl();
+        Settle();
+        Assert.Contains("the revocation list of CN=the CA expired", WhatExpires());
+
+        _authority.NextUpdate = DateTimeOffset.UtcNow.AddDays(100);
+        _tls.WriteCrl();
+        Settle();
+        Assert.Null(WhatExpires());
+
+        string? WhatExpires() => CertificateInUse.WhatExpires([_identity], new("node1"), DateTimeOffset.UtcNow);
     }
 
     private void AssertKeptWith(string failure)

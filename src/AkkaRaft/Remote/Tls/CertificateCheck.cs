@@ -116,7 +116,7 @@ internal static class CertificateCheck
             return $"presents a certificate that is not valid for TLS {(host is null ? "clients" : "servers")} ({name})";
         }
 
-        if (path.Find(element => trusted.Revoked.Contains(IssuedCertificate.Of(element.Certificate)))?.Certificate is { } revoked)
+        if (path.Find(element => trusted.IsRevoked(element.Certificate))?.Certificate is { } revoked)
         {
             return $"presents a certificate that is revoked ({OneLine(revoked.Subject)}, serial number {revoked.SerialNumber})";
         }

@@ -1,14 +1,18 @@
 using System.Formats.Asn1;
 using System.Numerics;
 using System.Security.Cryptography.X509Certificates;
+using AkkaRaft.Diagnostics;
 
 namespace AkkaRaft.Remote.Tls;
 
 /// <summary>
 /// A CRL (RFC 5280, section 5.1). .NET can write one, but has no API that reads its entries or checks a chain against a file.
 /// </summary>
-internal sealed record RevocationList(string Issuer, IReadOnlyList<IssuedCertificate> Revoked)
+internal sealed record RevocationList(string Issuer, IReadOnlySet<IssuedCertificate> Revoked)
 {
+    /// <summary>The time until the CA publishes its next list; null if it names none.</summary>
+    public CertificateInUse? Validity { get; init; }
+
     /// <exception cref="AsnContentException">The bytes are not a CRL.</exception>
     public static RevocationList Parse(byte[] der)
     {
@@ -23,21 +27,26 @@ internal sealed record RevocationList(string Issuer, IReadOnlyList<IssuedCertifi
         list.ReadSequence();
         var issuer = new X500DistinguishedName(list.ReadEncodedValue().Span).Name;
 
-        // The dates are skipped. An outdated list still applies, because refusing all peers would be an outage.
-        List<IssuedCertificate> revoked = [];
-        while (list.HasData && list.PeekTag() != Asn1Tag.Sequence)
+        // An outdated list is reported, but still applies, because refusing all peers would be an outage.
+        List<DateTimeOffset> dates = [];
+        while (list.HasData && (list.PeekTag() == Asn1Tag.UtcTime || list.PeekTag() == Asn1Tag.GeneralizedTime))
         {
-            list.ReadEncodedValue();
+            dates.Add(list.PeekTag() == Asn1Tag.UtcTime ? list.ReadUtcTime() : list.ReadGeneralizedTime());
         }
 
         // A list without entries has no sequence for them.
-        var entries = list.HasData ? list.ReadSequence() : list;
-        while (entries.HasData)
+        HashSet<IssuedCertificate> revoked = [];
+        var entries = list.HasData && list.PeekTag() == Asn1Tag.Sequence ? list.ReadSequence() : null;
+        while (entries is { HasData: true })
         {
             revoked.Add(new IssuedCertificate(issuer, entries.ReadSequence().ReadInteger()));
         }
 
-        return new RevocationList(issuer, revoked);
+        return new RevocationList(issuer, revoked)
+        {
+            // A CA may publish just in time, so the list gets no notice before its date.
+            Validity = dates is [_, var next] ? new CertificateInUse($"the revocation list of {issuer}", NotBefore: next, next) : null,
+        };
     }
 }
 

@@ -6,15 +6,20 @@ namespace AkkaRaft.Remote.Tls;
 /// <summary>What a process trusts and presents until its files change. The machine's certificate store is not used.</summary>
 /// <param name="Authorities">The CAs of members and operators.</param>
 /// <param name="ClientAuthorities">The CAs of clients.</param>
-/// <param name="Revoked">The certificates that are refused although a CA has issued them.</param>
+/// <param name="Revocations">The lists of certificates that are refused although a CA has issued them.</param>
 /// <param name="Own">The process's certificate, or null for a client without one.</param>
 internal sealed record TlsCertificates(
     IReadOnlyList<X509Certificate2> Authorities,
     IReadOnlyList<X509Certificate2> ClientAuthorities,
-    IReadOnlySet<IssuedCertificate> Revoked,
+    IReadOnlyList<RevocationList> Revocations,
     SslStreamCertificateContext? Own)
 {
     public IEnumerable<X509Certificate2> AllAuthorities => Authorities.Concat(ClientAuthorities);
+
+    public IEnumerable<IssuedCertificate> Revoked => Revocations.SelectMany(list => list.Revoked);
+
+    public bool IsRevoked(X509Certificate2 certificate) =>
+        Revocations.Any(list => list.Revoked.Contains(IssuedCertificate.Of(certificate)));
 
     /// <summary>
     /// Returns the role that a CA's certificates have, or null if it is not trusted. The key decides, because a CA can have several

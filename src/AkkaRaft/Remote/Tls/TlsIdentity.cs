@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Akka.Event;
+using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
 
 namespace AkkaRaft.Remote.Tls;
@@ -25,6 +26,7 @@ internal sealed class TlsIdentity : ICertificateSource
 
     private string _lastSeen;
     private string _lastLoaded;
+    private string? _lastExpiry;
 
     private TlsIdentity(TlsFiles files, TlsReader reader)
     {
@@ -32,7 +34,7 @@ internal sealed class TlsIdentity : ICertificateSource
         var clientAuthorities = reader.Authorities(files.ClientCa);
         X509Certificate2[] all = [.. authorities, .. clientAuthorities];
         Files = files;
-        _current = new TlsCertificates(authorities, clientAuthorities, reader.Revoked(all), reader.Own(all));
+        _current = new TlsCertificates(authorities, clientAuthorities, reader.Revocations(all), reader.Own(all));
         _lastSeen = reader.Digest;
         _lastLoaded = _lastSeen;
         RequireUsable(_current);
@@ -54,7 +56,9 @@ internal sealed class TlsIdentity : ICertificateSource
     public IReadOnlyList<CertificateInUse> InUse =>
     [
         .. Current.Own is { } own ? [CertificateInUse.Of(Label, own.TargetCertificate)] : Array.Empty<CertificateInUse>(),
-        .. Current.AllAuthorities.Select(each => CertificateInUse.Of($"the CA certificate {each.Subject}", each)),
+        .. Current.AllAuthorities.Concat(Current.Own?.IntermediateCertificates ?? [])
+            .Select(each => CertificateInUse.Of($"the CA certificate {each.Subject}", each)),
+        .. Current.Revocations.Select(list => list.Validity).OfType<CertificateInUse>(),
     ];
 
     /// <exception cref="TlsFileException">A file cannot be used.</exception>
@@ -88,6 +92,8 @@ internal sealed class TlsIdentity : ICertificateSource
                     onChanged();
                     LogChange(log);
                 }
+
+                WarnOfExpiry(log);
             }
             catch (Exception cause)
             {
@@ -133,9 +139,9 @@ internal sealed class TlsIdentity : ICertificateSource
             Authorities = OrElse(() => reader.Authorities(Files.Ca), old.Authorities),
             ClientAuthorities = OrElse(() => reader.Authorities(Files.ClientCa), old.ClientAuthorities),
         };
-        var revoked = OrElse(() => reader.Revoked(trusted.AllAuthorities.Concat(old.AllAuthorities)), old.Revoked);
+        var revoked = OrElse(() => reader.Revocations(trusted.AllAuthorities.Concat(old.AllAuthorities)), old.Revocations);
         var own = OrElse(() => reader.Own(trusted.AllAuthorities), old.Own);
-        var whole = trusted with { Revoked = revoked, Own = own };
+        var whole = trusted with { Revocations = revoked, Own = own };
         if (WhyUnusable(whole) is not { } why)
         {
             return whole;
@@ -143,7 +149,7 @@ internal sealed class TlsIdentity : ICertificateSource
 
         // The certificate and the CAs do not fit together, so at most one of them can be new.
         failures.Add(why);
-        var unchanged = old with { Revoked = revoked };
+        var unchanged = old with { Revocations = revoked };
         TlsCertificates[] halves = [whole with { Own = old.Own }, unchanged with { Own = own }];
         return Array.Find(halves, half => WhyUnusable(half) is null) ?? unchanged;
 
@@ -218,6 +224,18 @@ internal sealed class TlsIdentity : ICertificateSource
         return Judge(chain, certificates with { ClientAuthorities = [] }).IssuedAs == CertificateRole.Member;
     }
 
+    /// <summary>A server reports this as a problem. A client has only its log, and its connections outlast its certificate.</summary>
+    private void WarnOfExpiry(ILoggingAdapter log)
+    {
+        var expiry = _host is null ? CertificateInUse.WhatExpires([this], new ServerId("this process"), DateTimeOffset.UtcNow) : null;
+        if (expiry is not null && expiry != _lastExpiry)
+        {
+            log.Warning("{0}: {1}.", ProblemKind.CertificateExpires, expiry);
+        }
+
+        _lastExpiry = expiry;
+    }
+
     private void LogChange(ILoggingAdapter log)
     {
         if (Failure is { } failure)
@@ -231,6 +249,6 @@ internal sealed class TlsIdentity : ICertificateSource
         log.Info(
             "Loaded the changed TLS files: {Label} has the serial number {Serial}, {Authorities} CAs are trusted, and {Revoked}"
             + " certificates are revoked.",
-            Label, own?.SerialNumber ?? "none", certificates.AllAuthorities.Count(), certificates.Revoked.Count);
+            Label, own?.SerialNumber ?? "none", certificates.AllAuthorities.Count(), certificates.Revoked.Count());
     }
 }

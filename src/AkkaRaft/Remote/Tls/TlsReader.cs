@@ -22,15 +22,15 @@ internal sealed class TlsReader(TlsFiles files)
         file is null ? [] : Certificates(file, "a PEM file with one or more CA certificates");
 
     /// <summary>
-    /// Returns the certificates that the CRLs list. Their signatures are not checked: the file is as trusted as the CA's.
+    /// Returns the CRLs. Their signatures are not checked: the file is as trusted as the CA's.
     /// </summary>
-    public IReadOnlySet<IssuedCertificate> Revoked(IEnumerable<X509Certificate2> authorities)
+    public IReadOnlyList<RevocationList> Revocations(IEnumerable<X509Certificate2> authorities)
     {
         const string expected =
             "a PEM file with the CRL of a trusted CA. For the CRL of an intermediate CA, add that CA to the trusted ones";
         if (files.Crl is not { } file)
         {
-            return new HashSet<IssuedCertificate>();
+            return [];
         }
 
         List<RevocationList> lists;
@@ -46,7 +46,7 @@ internal sealed class TlsReader(TlsFiles files)
         // The list of an unrelated CA would silently let all revoked certificates in again.
         var names = authorities.SelectMany(authority => new[] { authority.Subject, authority.Issuer }).ToHashSet();
         return lists.Exists(list => files.IsCrlShared || names.Contains(list.Issuer))
-            ? lists.SelectMany(list => list.Revoked).ToHashSet()
+            ? lists
             : throw new TlsFileException(file, "the file contains no CRL of a trusted CA", expected);
     }
 

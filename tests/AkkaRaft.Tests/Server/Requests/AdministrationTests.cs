@@ -96,6 +96,24 @@ public sealed class AdministrationTests() : RaftTestKit(stateMachine: () => new 
     }
 
     [Fact]
+    public async Task An_idle_client_finds_the_cluster_after_all_members_have_been_replaced()
+    {
+        using var client = CreateClient();
+        using var idle = CreateClient(settings => settings, ContactPoints[0]);
+        await Finish(idle.ProposeAsync<long>(1L));
+        await Finish(client.AddMemberAsync(Fourth, AddressOf(Fourth)));
+        await Advance(TimeSpan.FromSeconds(11));
+        var leader = await AwaitLeader();
+        foreach (var former in Servers.Take(3).OrderBy(server => server == leader))
+        {
+            await Finish(client.RemoveMemberAsync(former));
+            await Crash(former);
+        }
+
+        Assert.Equal(2, (await Finish(idle.ProposeAsync<long>(1L))).Result);
+    }
+
+    [Fact]
     public async Task A_client_at_work_finds_the_cluster_when_its_contact_point_has_gone()
     {
         using var client = CreateClient();
