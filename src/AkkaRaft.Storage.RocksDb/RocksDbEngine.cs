@@ -68,7 +68,7 @@ internal sealed class RocksDbEngine : IStorageEngine
             throw new RaftConfigurationException(
                 nameof(StateOnDiskExtensions.UseStateOnDisk), "called",
                 $"RocksDB cannot be loaded on {RuntimeInformation.RuntimeIdentifier}. It needs Linux or macOS on x64 or Arm64, or Windows"
-                + " on x64, and its native library must be deployed with the application",
+                + " on x64, and its native library must be next to the application. Do not set IncludeNativeLibrariesForSelfExtract",
                 cause);
         }
     }

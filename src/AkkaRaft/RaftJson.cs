@@ -11,8 +11,7 @@ namespace AkkaRaft;
 /// </summary>
 public static class RaftJson
 {
-    private static ImmutableArray<IJsonTypeInfoResolver> _resolvers =
-        JsonSerializer.IsReflectionEnabledByDefault ? [new DefaultJsonTypeInfoResolver()] : [];
+    private static ImmutableArray<IJsonTypeInfoResolver> _resolvers = [new DefaultJsonTypeInfoResolver()];
 
     /// <summary>The options for commands. They reject unknown properties, because a server that ignored one would diverge.</summary>
     internal static JsonSerializerOptions Commands { get; } = new(JsonSerializerOptions.Strict)
@@ -45,6 +44,18 @@ public static class RaftJson
     {
         ArgumentNullException.ThrowIfNull(context);
         ImmutableInterlocked.Update(ref _resolvers, resolvers => resolvers.Contains(context) ? resolvers : resolvers.Insert(0, context));
+    }
+
+    /// <summary>Throws in an application that has turned reflection off, as trimming does. AkkaRaft's own files need it.</summary>
+    internal static void RequireReflection()
+    {
+        if (!JsonSerializer.IsReflectionEnabledByDefault)
+        {
+            throw new RaftConfigurationException(
+                "JsonSerializerIsReflectionEnabledByDefault",
+                "false, as in a trimmed application",
+                "a server needs it, even with RaftJson.AddContext. Set it to true in the project file, and set TrimMode to partial");
+        }
     }
 
     private static JsonSerializerOptions CreateStateOptions()

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Testing;
 
@@ -37,5 +38,22 @@ public sealed class HoconCounterSampleTests
 
         Task<CommandLineRun> AddAsync(int amount) =>
             CommandLineRun.RunInAsync(folder.Path, "dotnet", sample, "add", $"{amount}", $"127.0.0.1:{ports}2");
+    }
+
+    /// <summary>The .NET 10 SDK turns this switch off in each trimmed application.</summary>
+    [Fact]
+    public async Task Without_reflection_for_JSON_the_error_names_the_switch()
+    {
+        using var folder = new TemporaryFolder();
+        var sample = ReadmeProgram.SampleAssembly("HoconCounter");
+        var runtime = JsonNode.Parse(File.ReadAllText(Path.ChangeExtension(sample, ".runtimeconfig.json")))!;
+        runtime["runtimeOptions"]!["configProperties"] = new JsonObject { ["System.Text.Json.JsonSerializer.IsReflectionEnabledByDefault"] = false };
+        var trimmed = folder.File("trimmed.runtimeconfig.json", runtime.ToJsonString());
+        var shipped = HoconText.Quote(Path.Combine(Checkout.Root, "samples", "HoconCounter", "node1.conf"));
+        var file = folder.File("node.conf", $"include {shipped}\nakka.remote.dot-netty.tcp {{ port = 0, public-port = 5001 }}");
+
+        var run = await CommandLineRun.RunInAsync(folder.Path, "dotnet", "exec", "--runtimeconfig", trimmed, sample, "node", file);
+
+        Assert.Contains("JsonSerializerIsReflectionEnabledByDefault is false", run.Error);
     }
 }

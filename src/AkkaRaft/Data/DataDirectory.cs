@@ -63,6 +63,7 @@ internal sealed class DataDirectory : IDisposable
     /// <exception cref="RaftConfigurationException">The directory has another owner, is banned, or overlaps another.</exception>
     public static DataDirectory Lock(string path, RaftJournal journal, DirectoryIdentity owner, Action<string> warn)
     {
+        RaftJson.RequireReflection();
         path = GetFullPath(path);
 
         // This check comes before the lock is written, so that the directory stays untouched for the version that can read it.
