@@ -30,6 +30,7 @@ internal static class BenchmarkCommands
             RestartCommand.Create(),
             OverloadCommand.Create(),
             FloodCommand.Create(),
+            BackupCommand.Create(),
             LongLinksCommand.Create(),
             LoadCommand.Create(),
             ShardingHostCommand.Create(),
