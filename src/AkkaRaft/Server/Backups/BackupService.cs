@@ -77,7 +77,8 @@ internal sealed class BackupService(RaftSettings settings, UserStateMachine user
             timers.StartPeriodicTimer(nameof(CheckBackups), new CheckBackups(), CheckInterval);
         }
 
-        var backup = new OpenBackup(new BackupStream(user.Capture(isBackup: true), system.Tasks(), wake), RoomForRows()) { UsedAt = Now };
+        var stream = new BackupStream(user.Capture(isBackup: true), system.Tasks(), wake, AbandonedAfter);
+        var backup = new OpenBackup(stream, RoomForRows()) { UsedAt = Now };
         _backups[token] = backup;
         return backup;
     }

@@ -13,7 +13,8 @@ namespace AkkaRaft.Server.Backups;
 /// <param name="content">The captured state. This object disposes of it.</param>
 /// <param name="tasks">Runs the writer.</param>
 /// <param name="wake">Called on any thread when a part that was missing can be read.</param>
-internal sealed class BackupStream(WriteSnapshot content, TaskScheduler tasks, Action wake) : ForwardStream
+/// <param name="readTimeout">How long the writer waits for the next read before it fails.</param>
+internal sealed class BackupStream(WriteSnapshot content, TaskScheduler tasks, Action wake, TimeSpan readTimeout) : ForwardStream
 {
     /// <summary>How far the writer may pass the last requested byte.</summary>
     private const int ReadAheadBytes = 4 << 20;
@@ -79,7 +80,8 @@ internal sealed class BackupStream(WriteSnapshot content, TaskScheduler tasks, A
                 _verifier ??= Task.Factory.StartNew(Verify, CancellationToken.None, TaskCreationOptions.LongRunning, tasks);
             }
 
-            WaitUntil(() => !_mayWait || (end - ReadAheadBytes <= _requested && end - BufferBytes <= _verified));
+            // The actor cannot end this wait if Apply is blocked on a lock that the user's WriteTo holds.
+            WaitUntil(() => !_mayWait || (end - ReadAheadBytes <= _requested && end - BufferBytes <= _verified), readTimeout);
             Append(buffer);
             Monitor.PulseAll(_gate);
             if (_written < _wakeAt)
@@ -153,7 +155,7 @@ internal sealed class BackupStream(WriteSnapshot content, TaskScheduler tasks, A
     {
         lock (_gate)
         {
-            WaitUntil(() => _verified < _written || _hasEnded);
+            WaitUntil(() => _verified < _written || _hasEnded, Timeout.InfiniteTimeSpan);
             var length = (int)Math.Min(target.Length, _written - _verified);
             CopyFrom(_verified, target[..length]);
             _verified += length;
@@ -190,11 +192,14 @@ internal sealed class BackupStream(WriteSnapshot content, TaskScheduler tasks, A
         _buffer.AsSpan(0, target.Length - beforeWrap).CopyTo(target[beforeWrap..]);
     }
 
-    private void WaitUntil(Func<bool> condition)
+    private void WaitUntil(Func<bool> condition, TimeSpan timeout)
     {
         while (!_isStopped && !condition())
         {
-            Monitor.Wait(_gate);
+            if (!Monitor.Wait(_gate, timeout))
+            {
+                throw new TimeoutException("no part was read in time. IStateCapture.WriteTo must not hold a lock that Apply takes");
+            }
         }
 
         if (_isStopped)
