@@ -47,7 +47,8 @@ public sealed class HoconCounterSampleTests
         using var folder = new TemporaryFolder();
         var sample = ReadmeProgram.SampleAssembly("HoconCounter");
         var runtime = JsonNode.Parse(File.ReadAllText(Path.ChangeExtension(sample, ".runtimeconfig.json")))!;
-        runtime["runtimeOptions"]!["configProperties"] = new JsonObject { ["System.Text.Json.JsonSerializer.IsReflectionEnabledByDefault"] = false };
+        runtime["runtimeOptions"]!["configProperties"] =
+            new JsonObject { ["System.Text.Json.JsonSerializer.IsReflectionEnabledByDefault"] = false };
         var trimmed = folder.File("trimmed.runtimeconfig.json", runtime.ToJsonString());
         var shipped = HoconText.Quote(Path.Combine(Checkout.Root, "samples", "HoconCounter", "node1.conf"));
         var file = folder.File("node.conf", $"include {shipped}\nakka.remote.dot-netty.tcp {{ port = 0, public-port = 5001 }}");

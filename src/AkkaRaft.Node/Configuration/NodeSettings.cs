@@ -65,11 +65,12 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server, RaftJour
 
     private static void CheckOwnSections(Config config)
     {
-        RefuseMisspelt(
+        SettingsChecks.RefuseMisspelt(
             config, "akkaraft",
             [DataKey, NodeRemoting.Key, HttpSettings.Key, OtlpSettings.Key, DashboardKey, RepairKey, EtcdSettings.Key,
                 ConfiguredLimits.Key]);
-        RefuseMisspelt(config, RaftLogJournalSettings.Plugin, KeysOf(RaftLogJournal.DefaultConfig, RaftLogJournalSettings.Plugin));
+        SettingsChecks.RefuseMisspelt(
+            config, RaftLogJournalSettings.Plugin, SettingsChecks.KeysOf(RaftLogJournal.DefaultConfig, RaftLogJournalSettings.Plugin));
 
         // Reading a section checks it. Do that now, so that a mistake is reported before anything starts.
         CheckTls(config);
@@ -121,20 +122,4 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server, RaftJour
             throw new RaftConfigurationException(DataPath, found, "the path of a folder is expected");
         }
     }
-
-    /// <summary>Rejects likely typos of known keys. Other unknown keys are allowed: substitutions or plugins may use them.</summary>
-    private static void RefuseMisspelt(Config config, string section, IReadOnlyList<string> known)
-    {
-        foreach (var key in KeysOf(config, section).Except(known))
-        {
-            // Allow an edit distance of only 1 for short keys, because two edits can turn them into unrelated words.
-            if (known.FirstOrDefault(each => SettingsChecks.Distance(each, key) <= (each.Length > 4 ? 2 : 1)) is { } nearest)
-            {
-                throw new RaftConfigurationException($"{section}.{key}", $"The closest match is {section}.{nearest}.");
-            }
-        }
-    }
-
-    private static IReadOnlyList<string> KeysOf(Config config, string section) =>
-        config.GetValue(section)?.GetObject()?.Items.Keys.ToList() ?? [];
 }

@@ -24,6 +24,10 @@ internal static class NodeJournal
     public static string? DirectoryIn(Config config, string? name = null) =>
         config.GetString(DirectoryKey(name)) is { Length: > 0 } path ? Path.GetFullPath(path) : null;
 
+    /// <summary>Refuses a typo in the keys that an application shares with the program. It would silently change a safeguard.</summary>
+    public static void CheckKeys(Config config) =>
+        SettingsChecks.RefuseMisspelt(config, "akkaraft", ["data-directory", "state-machines", "repair", "tls"]);
+
     public static bool Repairs(Config config) => SwitchReader.Of(config, RepairKey, byDefault: true);
 
     /// <summary>Returns the journal of a server that has a data directory. The default is SQLite, in that directory.</summary>

@@ -26,6 +26,7 @@ internal sealed class ConfiguredServers : Setup
     public static ActorSystemSetup SetupOf(Config config, IEnumerable<Setup> others)
     {
         AkkaChecks.CheckForms(config);
+        NodeJournal.CheckKeys(config);
         var servers = new ConfiguredServers();
 
         // The last setup of a type wins, so the application's own filter replaces this one.

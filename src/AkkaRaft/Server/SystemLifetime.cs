@@ -29,6 +29,7 @@ internal static class SystemLifetime
     {
         // The port is open already, and a wait for the journal must not put off this check.
         Exposure.Of(system).Check();
+        NodeJournal.CheckKeys(system.Settings.Config);
         journal.CheckSetup(system);
         var log = BoundedLog.For(system, typeof(DataDirectory));
         var directory = DataDirectory.Lock(path, journal, owner, line => log.Warning("{0}", line));

@@ -285,6 +285,22 @@ internal static class SettingsChecks
         text.Length is > 0 and <= 64 && text.Any(char.IsAsciiLetterOrDigit)
         && text.All(character => char.IsAsciiLetterOrDigit(character) || character is '-' or '_' or '.');
 
+    /// <summary>Rejects likely typos of known keys. Other unknown keys are allowed: substitutions or plugins may use them.</summary>
+    public static void RefuseMisspelt(Config config, string section, IReadOnlyList<string> known)
+    {
+        foreach (var key in KeysOf(config, section).Except(known))
+        {
+            // Allow an edit distance of only 1 for short keys, because two edits can turn them into unrelated words.
+            if (known.FirstOrDefault(each => Distance(each, key) <= (each.Length > 4 ? 2 : 1)) is { } nearest)
+            {
+                throw new RaftConfigurationException($"{section}.{key}", $"The closest match is {section}.{nearest}.");
+            }
+        }
+    }
+
+    public static IReadOnlyList<string> KeysOf(Config config, string section) =>
+        config.GetValue(section)?.GetObject()?.Items.Keys.ToList() ?? [];
+
     /// <summary>Returns the Levenshtein distance between two texts.</summary>
     public static int Distance(string left, string right)
     {

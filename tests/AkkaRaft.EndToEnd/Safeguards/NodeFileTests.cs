@@ -95,6 +95,16 @@ public sealed class NodeFileTests
     }
 
     [Fact]
+    public void A_misspelt_key_of_a_safeguard_is_refused()
+    {
+        var config = Raft.LoadConfig(Path.Combine(Checkout.Root, "hocon", "node1.conf"), "akkaraft.repiar=off");
+
+        var refusal = Assert.Throws<RaftConfigurationException>(() => Raft.CreateSetup(config));
+
+        Assert.Contains("The closest match is akkaraft.repair.", refusal.Message);
+    }
+
+    [Fact]
     public async Task Two_new_directories_of_which_one_is_inside_the_other_are_refused()
     {
         await using var nodes = new PlainNodes { Hocon = "akkaraft.state-machines.inner.data-directory = ${akkaraft.data-directory}/inner" };
