@@ -146,7 +146,6 @@ public static class AkkaSettings
         Remoting("akka.remote.default-remote-dispatcher.type", "ForkJoinDispatcher") with { Host = null },
         new("untrusted mode", "akka.remote { untrusted-mode = on, trusted-selection-paths = [\"/user/orders\"] }")
         {
-            Node = "akka.remote.trusted-selection-paths",
             Host = "akka.remote.trusted-selection-paths",
         },
         Refused($"{Tcp}.applied-adapters", "[throttle]"),

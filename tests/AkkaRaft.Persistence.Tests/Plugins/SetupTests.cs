@@ -181,7 +181,7 @@ public sealed class SetupTests : IAsyncLifetime
             raft.ServerId = "a";
             raft.AddMembers($"a=127.0.0.1:{_hosts.PortOf(0)}");
         }));
-        var system = StartPlain(journal: "");
+        var system = _hosts.StartSystem(PlainConfig(journal: ""));
         var inPlainSystem = Assert.Throws<RaftConfigurationException>(() => RaftSettings.Of(system, RaftPersistence.Name));
 
         Assert.Contains("The server has no durable journal", inHost);
@@ -210,7 +210,7 @@ public sealed class SetupTests : IAsyncLifetime
     [Fact]
     public async Task Plain_HOCON_runs_a_server_and_a_client()
     {
-        var system = StartPlain(journal: "akka.persistence.journal.raft-log");
+        using var system = ActorSystem.Create("app", Raft.CreateSetup(PlainConfig(journal: "akka.persistence.journal.raft-log")));
         var settings = RaftSettings.Of(system, RaftPersistence.Name).WithStateOnDisk();
         var server = Raft.Start(system, RaftPersistence.CreateStateMachine, settings);
         var client = StartClient($"akka.persistence.raft.contact-points = [\"{Contact}\"]");
@@ -219,6 +219,7 @@ public sealed class SetupTests : IAsyncLifetime
 
         Assert.Equal(["one"], await Writer.RecoverAsync(client, "ann"));
         await Raft.StopAsync(server);
+        await system.Terminate();
     }
 
     [Fact]
@@ -240,22 +241,19 @@ public sealed class SetupTests : IAsyncLifetime
         ConfigurationFactory.ParseString($"{Stores.Quiet}, akka.loglevel = OFF\n{AsDefault}\n{hocon}")
             .WithFallback(RaftPersistence.DefaultConfig).WithFallback(Raft.ClientConfig));
 
-    private ActorSystem StartPlain(string journal) => _hosts.StartSystem(ConfigurationFactory.ParseString(
+    private Config PlainConfig(string journal) => ConfigurationFactory.ParseString(
         $$"""
         {{Stores.Quiet}}, akka.loglevel = OFF
         {{AsDefault}}
         akka.actor.provider = remote
         akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{_hosts.PortOf(0)}} }
-        akka.persistence.journal.raft-log.directory = {{HoconText.Quote(_hosts.PathOf("raft-log"))}}
+        akkaraft.state-machines.persistence.data-directory = {{HoconText.Quote(_hosts.PathOf("data"))}}
         akka-raft {
           server-id = a
           members { a = "127.0.0.1:{{_hosts.PortOf(0)}}" }
-          state-machines.persistence {
-            journal-plugin-id = "{{journal}}"
-            snapshot-directory = {{HoconText.Quote(_hosts.PathOf("snapshots"))}}
-          }
+          state-machines.persistence.journal-plugin-id = "{{journal}}"
         }
-        """).WithFallback(RaftPersistence.DefaultConfig).WithFallback(Journal.Files.RaftLogJournal.DefaultConfig));
+        """).WithFallback(RaftPersistence.DefaultConfig);
 
     private async Task<string> RefusalAsync(Action<AkkaConfigurationBuilder> configure)
     {

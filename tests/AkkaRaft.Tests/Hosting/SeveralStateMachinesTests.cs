@@ -200,7 +200,8 @@ public sealed class SeveralStateMachinesTests : IDisposable
                 .WithRaft(NewTally, raft =>
                 {
                     raft.ServerId = $"node{node + 1}";
-                    raft.AddMembers(_ports.Select((port, member) => $"node{member + 1}=127.0.0.1:{port}")).UseSqlite(data);
+                    raft.AddMembers(_ports.Select((port, member) => $"node{member + 1}=127.0.0.1:{port}"));
+                    raft.UseSqlite(Path.Combine(data, "default"));
                 })
                 .WithRaft("payments", _ => new Tally(new Step(100)), raft =>
                 {
