@@ -210,7 +210,7 @@ public sealed class SetupTests : IAsyncLifetime
     [Fact]
     public async Task Plain_HOCON_runs_a_server_and_a_client()
     {
-        using var system = ActorSystem.Create("app", Raft.CreateSetup(PlainConfig(journal: "akka.persistence.journal.raft-log")));
+        var system = _hosts.StartSystem(Raft.CreateSetup(PlainConfig(journal: "akka.persistence.journal.raft-log")));
         var settings = RaftSettings.Of(system, RaftPersistence.Name).WithStateOnDisk();
         var server = Raft.Start(system, RaftPersistence.CreateStateMachine, settings);
         var client = StartClient($"akka.persistence.raft.contact-points = [\"{Contact}\"]");
@@ -219,7 +219,6 @@ public sealed class SetupTests : IAsyncLifetime
 
         Assert.Equal(["one"], await Writer.RecoverAsync(client, "ann"));
         await Raft.StopAsync(server);
-        await system.Terminate();
     }
 
     [Fact]
