@@ -96,7 +96,7 @@ public sealed record RaftStatus : ISurrogated
     /// <summary>Whether an operator began the history with restored or recovered data.</summary>
     public bool IsRestored { get; init; }
 
-    /// <summary>The server's lasting problems; empty if it has none.</summary>
+    /// <summary>The server's lasting problems; empty if it has none. A server that has stopped says why in <see cref="Down"/>.</summary>
     public IReadOnlyList<ServerProblem> Problems { get; init; } = [];
 
     /// <summary>
@@ -266,5 +266,6 @@ public sealed record StateDivergence(
     /// <inheritdoc />
     public override string ToString() => $"states diverged between entries {LastEqual} and {FirstDifferent}: " + (Majority.Count > 0
         ? $"the state on {string.Join(", ", Servers)} differs from the majority ({string.Join(", ", Majority)}). {LikelyCauses}"
+            + ". Copy its data directory first: if another member has started from an old disk, it may have writes that the others lost"
         : $"no majority agrees among {string.Join(", ", Servers)}. {LikelyCauses}");
 }

@@ -39,6 +39,22 @@ public class InvariantTests
         });
     }
 
+    /// <summary>Term 2 has had two leaders. The index and the term of the probe match, so no entry of that term is ever sent.</summary>
+    [Fact]
+    public void A_later_leaders_probe_shows_that_a_term_has_had_two_leaders()
+    {
+        var leader = Scene.Leader(term: 3, log: [1, 2, 2]);
+        var probe = leader.HeartbeatTimeout().Sent<AppendEntries>().First() with { From = S2, To = S1 };
+        var alike = Scene.Follower(term: 2, log: [1, 2, 2]);
+        var other = Scene.FollowerOf(S3, term: 2, log: [1, 2]);
+        other.Receive(other.Append(S3, 2, 2, [new LogEntry(I(3), T(2), Put("another"))], commit: 3));
+
+        alike.Receive(probe);
+
+        Assert.Equal(S2, alike.Server.Leader);
+        Assert.True(Assert.Throws<InvariantViolationException>(() => other.Receive(probe)).IsLostWrite);
+    }
+
     [Fact]
     public void A_follower_that_crashed_between_applying_and_syncing_replaces_its_stale_entries()
     {

@@ -175,6 +175,7 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Sn
         {
             Initial = previous == LogIndex.Zero ? state.Configurations.At(LogIndex.Zero) : null,
             LeaderApplied = applied,
+            PrevLogHash = peer.State == ProgressState.Probe ? state.Log.HashAt(previous) : 0,
         });
         if (peer.Installing is null)
         {

@@ -9,6 +9,9 @@ internal sealed class RaftLog
     // A larger command stays in its own array. Copying it would cost more than the garbage collector saves.
     private const int MaxPackedBytes = 4096;
 
+    // Each heartbeat to an absent follower hashes an entry, which may have megabytes.
+    private const int MaxHashedBytes = 1024;
+
     private readonly List<Slot> _entries = [];
     private long _bytesDiscarded;
     private RecordQueue _packed = new(1);
@@ -38,6 +41,9 @@ internal sealed class RaftLog
     public Term TermAt(LogIndex index) => index == LastIncludedIndex ? LastIncludedTerm : _entries[PositionOf(index)].Term;
 
     public bool Holds(LogIndex index, Term term) => index >= LastIncludedIndex && index <= LastIndex && TermAt(index) == term;
+
+    /// <summary>A hash of an entry that is the same on every server, or 0 if the log lacks the entry. It is part of the protocol.</summary>
+    public ulong HashAt(LogIndex index) => HasEntry(index) ? HashOf(this[index].Payload).Value : 0;
 
     public void Append(LogEntry entry)
     {
@@ -134,6 +140,15 @@ internal sealed class RaftLog
 
         return new LogIndex(low);
     }
+
+    private static StableHash HashOf(EntryPayload payload) => payload switch
+    {
+        Command command => StableHash.Empty.Add(command with { Data = command.Data[..Math.Min(command.Data.Length, MaxHashedBytes)] }),
+        SessionCommand session => HashOf(session.Command).Add(session.SessionId.Value).Add(session.Sequence),
+        OpenSession open => StableHash.Empty.Add(open.Id.Value),
+        TimeEntry time => StableHash.Empty.Add(time.Elapsed.Ticks),
+        _ => StableHash.Empty,
+    };
 
     private int PositionOf(LogIndex index) => (int)(index - LastIncludedIndex) - 1;
 

@@ -33,4 +33,10 @@ public sealed record AppendEntries(
     /// find out whether a command throws.
     /// </summary>
     public LogIndex LeaderApplied { get; init; }
+
+    /// <summary>
+    /// A hash of the entry at PrevLogIndex while the leader probes the follower's log; otherwise 0. A voter that has started from an old
+    /// copy of its disk can vote twice in one term, and then an index and a term no longer identify an entry.
+    /// </summary>
+    public ulong PrevLogHash { get; init; }
 }

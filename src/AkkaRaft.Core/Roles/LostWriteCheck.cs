@@ -14,12 +14,17 @@ internal static class LostWriteCheck
     {
         var committed = LastCommitted(state);
         Check(state, committed, request.PrevLogIndex, request.PrevLogTerm);
+
+        // The old copy has also forgotten its vote, so one term can have had two leaders. Only the content tells their entries apart.
+        if (HasAnotherPrevious(state.Log, request))
+        {
+            throw Loss(state, committed, request.PrevLogIndex);
+        }
+
         for (var i = 0; i < request.Entries.Count && request.Entries[i].Index <= committed; i++)
         {
             var entry = request.Entries[i];
             Check(state, committed, entry.Index, entry.Term);
-
-            // The old copy has also forgotten its vote, so one term can have had two leaders.
             if (state.Log.HasEntry(entry.Index) && Differ(state.Log[entry.Index].Payload, entry.Payload))
             {
                 throw Loss(state, committed, entry.Index);
@@ -48,6 +53,12 @@ internal static class LostWriteCheck
             throw Loss(state, committed, index);
         }
     }
+
+    private static bool HasAnotherPrevious(RaftLog log, AppendEntries request) =>
+        request.PrevLogHash != 0
+        && log.HasEntry(request.PrevLogIndex)
+        && log.TermAt(request.PrevLogIndex) == request.PrevLogTerm
+        && log.HashAt(request.PrevLogIndex) != request.PrevLogHash;
 
     private static bool Differ(EntryPayload own, EntryPayload other) =>
         own is NoOp or Command or SessionCommand or OpenSession ? own != other : own.GetType() != other.GetType();
