@@ -169,6 +169,33 @@ public sealed class HostedBackupTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task A_cancelled_backup_does_not_make_commands_wait_for_its_capture()
+    {
+        var capture = new HeldCapture();
+        await using var node = await StartAsync("new", () => new Echo(capture), _ => { });
+        await node.Client.ProposeAsync<long>(1L);
+        using var cancellation = new CancellationTokenSource();
+        try
+        {
+            capture.Holds = true;
+            var backup = node.Client.BackupAsync(Stream.Null, Contact, cancellation.Token);
+            await capture.Begun.Task.WaitAsync(Eventually.Patience);
+            await cancellation.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => backup);
+
+            // The first commands may overtake the request that drops the backup.
+            for (var command = 0L; command < 20; command++)
+            {
+                Assert.Equal(command, (await node.Client.ProposeAsync<long>(command)).Result);
+            }
+        }
+        finally
+        {
+            capture.Released.SetResult();
+        }
+    }
+
     private void Schedule(RaftServerOptions raft)
     {
         raft.BackupDirectory = Backups;
@@ -240,5 +267,34 @@ public sealed class HostedBackupTests : IDisposable
             await Released.Task;
             return "nothing";
         }
+    }
+
+    private sealed class HeldCapture : IStateCapture
+    {
+        public bool Holds { get; set; }
+
+        public TaskCompletionSource Begun { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource Released { get; } = new();
+
+        public void WriteTo(Stream target)
+        {
+            if (Holds)
+            {
+                Begun.TrySetResult();
+                Released.Task.Wait();
+            }
+        }
+    }
+
+    private sealed class Echo(IStateCapture capture) : ISnapshotStateMachine
+    {
+        public object Apply(LogIndex index, object command) => command;
+
+        public object Query(object query) => query;
+
+        public IStateCapture Capture() => capture;
+
+        public void Restore(Stream source) => source.CopyTo(Stream.Null);
     }
 }

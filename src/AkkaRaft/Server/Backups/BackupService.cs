@@ -19,6 +19,9 @@ internal sealed class BackupService(RaftSettings settings, UserStateMachine user
 
     private readonly Dictionary<long, OpenBackup> _backups = [];
 
+    /// <summary>Dropped backups whose writer is still in the user's code. Waiting for it would stop the state machine.</summary>
+    private readonly List<BackupStream> _stopping = [];
+
     private TimeSpan Now => system.Scheduler.HighResMonotonicClock;
 
     public object? Answer(BackupQuery query)
@@ -48,13 +51,17 @@ internal sealed class BackupService(RaftSettings settings, UserStateMachine user
         // An open backup keeps the engine from deleting rows that have been replaced since.
         var room = RoomForRows();
         Drop(each => Now - each.UsedAt > AbandonedAfter || (room < 0 && room < each.RoomAtStart - DiskReserve.StepBytes));
-        if (_backups.Count == 0)
+        if (_backups.Count == 0 && _stopping.Count == 0)
         {
             timers.Cancel(nameof(CheckBackups));
         }
     }
 
-    public void Stop() => Drop(_ => true);
+    public void Stop()
+    {
+        Drop(_ => true);
+        _stopping.ForEach(stream => stream.Dispose());
+    }
 
     private long? RoomForRows() => settings.StorageEngine is null ? null : DiskReserve.RoomIn(settings.SnapshotDirectory, settings);
 
@@ -66,7 +73,7 @@ internal sealed class BackupService(RaftSettings settings, UserStateMachine user
         }
 
         Drop(each => each.Stream.HasFailed);
-        if (_backups.Count >= settings.MaxBackups)
+        if (_backups.Count >= settings.MaxBackups || _stopping.Count > settings.MaxBackups)
         {
             throw new InvalidOperationException(
                 $"this server is already serving {settings.MaxBackups} backups; try again in a minute, or raise akka-raft.max-backups");
@@ -88,7 +95,17 @@ internal sealed class BackupService(RaftSettings settings, UserStateMachine user
         foreach (var (token, backup) in _backups.Where(pair => matches(pair.Value)).ToList())
         {
             _backups.Remove(token);
-            backup.Stream.Dispose();
+            _stopping.Add(backup.Stream);
+        }
+
+        foreach (var stream in _stopping.ToList())
+        {
+            var writer = stream.StopAsync();
+            if (writer.IsCompleted)
+            {
+                _stopping.Remove(stream);
+                stream.Dispose();
+            }
         }
     }
 

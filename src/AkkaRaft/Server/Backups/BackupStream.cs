@@ -95,15 +95,21 @@ internal sealed class BackupStream(WriteSnapshot content, TaskScheduler tasks, A
         wake();
     }
 
-    /// <summary>Stops the writer and waits for it, because the rows must not be closed under it.</summary>
-    protected override void Dispose(bool disposing)
+    /// <summary>Makes the writer fail at its next write, which may be much later. Returns the writer's task.</summary>
+    public Task StopAsync()
     {
         Signal(() => _isStopped = true);
 
-        // Only the writer disposes of the user's capture, which may throw. The wait also runs a task that has not begun, which a spec's
-        // only thread would otherwise wait for forever. Nobody needs its outcome.
-        Task writer = _writer ?? StartWriter();
-        writer.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
+        // Only the writer disposes of the user's capture, which may throw.
+        return _writer ??= StartWriter();
+    }
+
+    /// <summary>Stops the writer and waits for it, because the rows must not be closed under it.</summary>
+    protected override void Dispose(bool disposing)
+    {
+        // The wait also runs a task that has not begun, which a spec's only thread would otherwise wait for forever. Nobody needs its
+        // outcome.
+        StopAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
         _hash.Dispose();
         base.Dispose(disposing);
     }
