@@ -25,8 +25,8 @@ public enum WithoutMajority
     LeaveOut,
 
     /// <summary>
-    /// The backup has what the group's survivor has applied, and leaves out a group that has none. A survivor that has restarted may have
-    /// applied much less than its log holds. <see cref="RaftRegion.RecoverAsync"/> keeps the whole log.
+    /// The backup has what the group's survivor has applied, and leaves out a group that has none. It fails if a survivor has restarted,
+    /// and so has not applied its log. <see cref="RaftRegion.RecoverAsync"/> keeps the whole log.
     /// </summary>
     UseSurvivor,
 }

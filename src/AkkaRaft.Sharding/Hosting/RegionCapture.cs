@@ -182,7 +182,9 @@ internal sealed class RegionCapture(RaftRegion region)
         // Only a leader can tell a restarted replica which entries after its snapshot are committed.
         if (best.LastApplied <= best.SnapshotIndex && best.LastApplied < best.LastLogIndex)
         {
-            throw WithoutSource($"the survivor of group {group} has not applied its log, as after a restart");
+            throw WithoutSource(
+                $"the survivor of group {group} has not applied its log, as after a restart. {nameof(WithoutMajority.LeaveOut)} would save"
+                + " only the groups that have a majority");
         }
 
         var download = new BackupDownload(client, best.Server.Value) { Consistency = Consistency.Local };
