@@ -21,6 +21,9 @@ internal class HostNodes : ThreeNodes
     /// <summary>The backup that node 0 gets at its next start.</summary>
     public string? RestoreFrom { get; set; }
 
+    /// <summary>The survivor's directory that node 0 gets at its next start.</summary>
+    public string? RecoverFrom { get; set; }
+
     /// <summary>The exception whose message <see cref="RefusalAsync"/> has returned last.</summary>
     public RaftStartException? LastRefusal { get; private set; }
 
@@ -76,6 +79,7 @@ internal class HostNodes : ThreeNodes
         raft.ServerId = IdOf(node);
         raft.Repair = Repairs;
         raft.RestoreFrom = node == 0 ? RestoreFrom : null;
+        raft.RecoverFrom = node == 0 ? RecoverFrom : null;
         raft.AddMembers(All.Select(member => $"{IdOf(member)}={AddressOf(member)}"));
         WithJournal(raft, node);
     });

@@ -194,34 +194,47 @@ public sealed class SafeguardTests
         Assert.Contains("it is inside the data directory", await nodes.RefusalAsync(0));
     }
 
-    /// <summary>Node 1 has missed a write, and node 2 returns with a copy from before it. Neither can know, so they elect a leader.</summary>
     [Theory]
     [Trait("Lane", "nightly-safeguards")]
     [MemberData(nameof(Kinds))]
     public async Task The_only_node_with_an_acknowledged_write_stops_and_keeps_it(NodeKind kind)
     {
         await using var nodes = Of(kind);
-        await FillAsync(nodes);
-        await nodes.KillAsync(1, 2);
-        Folders.Copy(nodes.DirectoryOf(2), nodes.PathOf("copy"));
-        nodes.Launch(2);
-        await nodes.AddAsync(0, "bob");
-
-        // Node 0 stores this write only after it has learned that the one before is committed.
-        await nodes.AddAsync(0, "bea");
-        await nodes.KillAsync(0, 2);
-        Directory.Delete(nodes.DirectoryOf(2), recursive: true);
-        Directory.Move(nodes.PathOf("copy"), nodes.DirectoryOf(2));
-        nodes.Launch(1);
-        nodes.Launch(2);
-        await nodes.AwaitLiveAsync(1);
-        await nodes.AddAsync(1, "cid");
+        await LoseWritesAsync(nodes);
 
         nodes.Launch(0);
 
         await nodes.AwaitLogAsync("it has acknowledged writes that the other members have lost");
         await nodes.KillAsync(All);
         Assert.Contains("it has acknowledged writes that the other members have lost", await nodes.RefusalAsync(0));
+    }
+
+    /// <summary>A region has other steps, which <c>NodeSafeguardTests</c> follows.</summary>
+    [Theory]
+    [Trait("Lane", "nightly-safeguards")]
+    [InlineData(NodeKind.Program)]
+    [InlineData(NodeKind.Host)]
+    public async Task Lost_writes_are_recovered_from_the_banned_directory(NodeKind kind)
+    {
+        await using var nodes = Of(kind);
+        await LoseWritesAsync(nodes);
+        nodes.Launch(0);
+        await nodes.AwaitLogAsync("it has acknowledged writes that the other members have lost");
+        await nodes.KillAsync(All);
+        Array.ForEach(All, node => Directory.Move(nodes.DirectoryOf(node), nodes.PathOf($"old{node}")));
+
+        if (nodes is ProgramNodes program)
+        {
+            var run = await CommandLineRun.RunAsync("recover", nodes.PathOf("old0"), "--config", program.FileOf(0), "--i-accept-data-loss");
+            Assert.True(run.ExitCode == 0, run.Error);
+        }
+        else
+        {
+            ((HostNodes)nodes).RecoverFrom = nodes.PathOf("old0");
+        }
+
+        await nodes.StartAsync(All);
+        Assert.Equal(["ann", "bea", "bob"], (await nodes.ReadAsync(1)).Order());
     }
 
     // Damage.
@@ -434,6 +447,26 @@ public sealed class SafeguardTests
     {
         await nodes.StartAsync(All);
         await nodes.AddAsync(0, "ann");
+    }
+
+    /// <summary>Node 1 has missed a write, and node 2 returns with a copy from before it. Neither can know, so they elect a leader.</summary>
+    private static async Task LoseWritesAsync(ThreeNodes nodes)
+    {
+        await FillAsync(nodes);
+        await nodes.KillAsync(1, 2);
+        Folders.Copy(nodes.DirectoryOf(2), nodes.PathOf("copy"));
+        nodes.Launch(2);
+        await nodes.AddAsync(0, "bob");
+
+        // Node 0 stores this write only after it has learned that the one before is committed.
+        await nodes.AddAsync(0, "bea");
+        await nodes.KillAsync(0, 2);
+        Directory.Delete(nodes.DirectoryOf(2), recursive: true);
+        Directory.Move(nodes.PathOf("copy"), nodes.DirectoryOf(2));
+        nodes.Launch(1);
+        nodes.Launch(2);
+        await nodes.AwaitLiveAsync(1);
+        await nodes.AddAsync(1, "cid");
     }
 
     private static async Task AssertTakenOutAsync(ThreeNodes nodes)
