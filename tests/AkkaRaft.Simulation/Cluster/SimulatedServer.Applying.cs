@@ -11,7 +11,7 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
     private const int PageBytes = 2000;
     private static readonly DateTime Epoch = new(2030, 1, 1, 0, 0, 0, DateTimeKind.Utc);
 
-    private readonly Queue<RaftEffect> _forStateMachine = new();
+    private readonly Queue<(RaftEffect Effect, Term Term)> _forStateMachine = new();
     private readonly Queue<RaftInput> _fromStateMachine = new();
     private Applier<StoredAnswer> _applier = null!;
     private AppliedMark _mark;
@@ -128,7 +128,7 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
             EntriesWaitSince = null;
         }
 
-        _forStateMachine.Enqueue(effect);
+        _forStateMachine.Enqueue((effect, Core?.CurrentTerm ?? Term.Zero));
         if (_forStateMachine.Count == 1)
         {
             ScheduleStateMachine();
@@ -138,7 +138,7 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
     private void ScheduleStateMachine()
     {
         var delay = (20 * Duration.Microsecond) + _random.Exponential((long)(MeanApplyTime * ApplySlowness));
-        Schedule(EventKind.StateMachine, delay + (_forStateMachine.TryPeek(out var next) ? CostOf(next) : 0));
+        Schedule(EventKind.StateMachine, delay + (_forStateMachine.TryPeek(out var next) ? CostOf(next.Effect) : 0));
     }
 
     private void RunStateMachine()
@@ -151,10 +151,10 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
         EntriesWaitSince = null;
         try
         {
-            while (_forStateMachine.TryDequeue(out var effect))
+            while (_forStateMachine.TryDequeue(out var work))
             {
-                Perform(effect);
-                if (_forStateMachine.TryPeek(out var next) && CostOf(next) is > 0 and var cost)
+                Perform(work.Effect, work.Term);
+                if (_forStateMachine.TryPeek(out var next) && CostOf(next.Effect) is > 0 and var cost)
                 {
                     Schedule(EventKind.StateMachine, cost);
                     break;
@@ -190,12 +190,11 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
         }
     }
 
-    private void Perform(RaftEffect effect)
+    private void Perform(RaftEffect effect, Term term)
     {
         switch (effect)
         {
             case Apply apply:
-                var term = Core?.CurrentTerm ?? Term.Zero;
                 _applier.Apply(new EntryBatch(apply.Entries, [.. apply.Requests.Select(TakeRequest)], term, LocalTime));
                 break;
             case ApplySkip decision:
