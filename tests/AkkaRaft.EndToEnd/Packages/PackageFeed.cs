@@ -53,7 +53,7 @@ public sealed class PackageFeed : IAsyncLifetime, IDisposable
         await User.CloneAsync();
         await User.RunAsync(User.Clone, NewUser.CommandsIn(GettingStarted)[0]);
         Files = Directory.GetFiles(Path.Combine(User.Clone, "packages"), "*.nupkg");
-        var program = ReadmeProgram.BlockWith("csharp", "WithRaft<Counter>");
+        var program = ReadmeProgram.BlockWith("csharp", "builder.Build()");
         await File.WriteAllTextAsync(Path.Combine(Counter, "Program.cs"), WithFreePorts(program));
         BuildOutput = await User.RunAsync(Counter, Printed("dotnet build"));
 

@@ -121,6 +121,29 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
     }
 
     [Fact]
+    public async Task The_program_in_the_main_packages_readme_works_as_printed()
+    {
+        const string readme = "src/AkkaRaft/README.md";
+        var folder = feed.NewFolder("Plain");
+        await feed.User.RunAsync(folder, $"dotnet new console\n{NewUser.CommandsIn(readme)[0]}");
+
+        // Only the ports are changed, because they may be taken.
+        var program = Regex.Match(ReadmeProgram.Read(readme), "```csharp\n(.*?)```", RegexOptions.Singleline).Groups[1].Value;
+        await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), program.Replace("500", $"{Ports.Row(3) / 10}"));
+        await feed.User.RunAsync(folder, "dotnet build -warnaserror");
+        var nodes = "123".Select(node => feed.User.Start(folder, $"dotnet run --no-build {node}")).ToList();
+        try
+        {
+            await Task.WhenAll(nodes.Select(node => node.PrintsAsync("The counter is ")));
+            Assert.Single(nodes, node => node.Output.Contains("The counter is 15."));
+        }
+        finally
+        {
+            nodes.ForEach(node => node.Dispose());
+        }
+    }
+
+    [Fact]
     public void A_host_on_SQLite_ships_no_other_storage()
     {
         var files = Directory.GetFiles(Path.GetDirectoryName(UserHost)!).Select(Path.GetFileName).ToList();
