@@ -73,7 +73,7 @@ public sealed class RaftRegion
 
     internal IReadOnlyList<int> SampleGroups => Hosted.Running.Setup.SampleGroups;
 
-    private HostedRegion Hosted => _backend as HostedRegion ?? throw new InvalidOperationException(
+    internal HostedRegion Hosted => _backend as HostedRegion ?? throw new InvalidOperationException(
         "A spec's region has no nodes and no placement, so it has no status and takes no backups. Use the TestKit's Status instead.");
 
     /// <summary>

@@ -79,7 +79,7 @@ public sealed class LongOperationTests
         // Node 1 cannot capture its group while its only thread for state machines is taken.
         cluster.SystemOf(1).Dispatchers.Lookup("akka-raft-regions.wallets.state-machines").Schedule(() => gate.Wait(Eventually.Patience));
         var backup = cluster[1].BackupAsync(target);
-        await cluster.AwaitLogAsync("admitted a backup");
+        await Eventually.IsTrueAsync("node 3 to pause its handlers", () => !cluster[3].Hosted.Handlers.WaitAsync(default).IsCompleted);
         await cluster.KillAsync(3);
         await cluster.StartAsync(3);
         gate.Set();

@@ -116,7 +116,7 @@ internal sealed class Shops(ShopKind kind) : HostNodes
             WithJournal(raft, node);
         }
 
-        void ConfigureNamed(RaftServerOptions raft) => raft.UseSqlite(Path.Combine(DirectoryOf(node), "named"));
+        void ConfigureNamed(RaftServerOptions raft) => raft.UseSqlite($"{DirectoryOf(node)}-named");
 
         void ConfigureRegion(RaftRegionOptions region)
         {
