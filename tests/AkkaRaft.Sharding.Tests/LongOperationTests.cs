@@ -81,7 +81,9 @@ public sealed class LongOperationTests
         var backup = cluster[1].BackupAsync(target);
         await Eventually.IsTrueAsync("node 3 to pause its handlers", () => !cluster[3].Hosted.Handlers.WaitAsync(default).IsCompleted);
         await cluster.KillAsync(3);
-        await cluster.StartAsync(3);
+
+        // Node 3 may not become ready while node 1 applies nothing.
+        await cluster.LaunchAsync(3);
         gate.Set();
 
         Assert.Equal(2, (await backup.WaitAsync(Eventually.Patience)).Groups);
