@@ -75,6 +75,7 @@ public sealed class Writer
     {
         private TaskCompletionSource<long>? _writing;
         private TaskCompletionSource<object>? _waiting;
+        private Exception? _rejection;
 
         public override string PersistenceId => id;
 
@@ -105,7 +106,7 @@ public sealed class Writer
                         PersistAllAsync(atomic, _ => { });
                     }
 
-                    DeferAsync(write, done => done.Done.TrySetResult(LastSequenceNr));
+                    DeferAsync(write, Complete);
                     break;
                 case Save save:
                     _waiting = save.Done;
@@ -125,7 +126,19 @@ public sealed class Writer
 
         protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr) => _writing!.TrySetException(cause);
 
-        protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr) =>
-            _writing!.TrySetException(new RejectedException(cause));
+        protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr) => _rejection ??= cause;
+
+        /// <summary>Each event is rejected by itself. If the first ended the call, the others could fail the next one.</summary>
+        private void Complete(Write write)
+        {
+            if (_rejection is null)
+            {
+                write.Done.TrySetResult(LastSequenceNr);
+                return;
+            }
+
+            write.Done.TrySetException(new RejectedException(_rejection));
+            _rejection = null;
+        }
     }
 }
