@@ -55,6 +55,25 @@ public class InvariantTests
         Assert.True(Assert.Throws<InvariantViolationException>(() => other.Receive(probe)).IsLostWrite);
     }
 
+    /// <summary>With another hash, a rolling upgrade would make healthy followers stop.</summary>
+    [Fact]
+    public void The_hash_of_a_probed_entry_is_the_same_in_every_release()
+    {
+        var command = new Command(1, "m", new byte[2000]);
+        EntryPayload[] payloads =
+        [
+            command,
+            new SessionCommand(new SessionId(7), Sequence: 3, Acknowledged: 2, command),
+            new OpenSession(TimeSpan.FromMinutes(1), new SessionId(7)),
+            new TimeEntry(TimedPart.Sessions, TimeSpan.FromTicks(5)),
+            NoOp.Instance,
+        ];
+
+        var hashes = payloads.Select(payload => new RaftLog([new LogEntry(I(1), T(1), payload)]).HashAt(I(1)));
+
+        Assert.Equal<ulong>([0x17719c9ea6d73064, 0x057e20cc749aa448, 0x90c03658d5ec7749, 0x90c035ec15ec7709, 0xcbf29ce484222325], hashes);
+    }
+
     [Fact]
     public void A_follower_that_crashed_between_applying_and_syncing_replaces_its_stale_entries()
     {

@@ -174,8 +174,11 @@ public sealed class WireSamples : IDisposable
         ["timed-entries"] = Peer(new AppendEntries(A, B, Term, Index, Earlier, TimedEntries, new LogIndex(6), 99)),
         ["failure-report"] = new ReportMessage("app", FailureReport, []),
         ["halt-report"] = new ReportMessage("app", Report with { IsBlocked = true, UnrecordedLoss = new(new LogIndex(3), Index) }, []),
-        ["decisions"] = Peer(
-            new AppendEntries(A, B, Term, Index, Earlier, Decisions, new LogIndex(6), 99) { LeaderApplied = new(5), PrevLogHash = ulong.MaxValue }),
+        ["decisions"] = Peer(new AppendEntries(A, B, Term, Index, Earlier, Decisions, new LogIndex(6), 99)
+        {
+            LeaderApplied = new(5),
+            PrevLogHash = ulong.MaxValue,
+        }),
         ["leader-entries"] = Peer(new AppendEntries(A, B, Term, Index, Earlier, LeaderEntries, new LogIndex(6), 99)),
         ["read-events"] = new ReadEvents(After: -1, MaxBytes: 1000) { Handler = "mail" },
         ["event-page"] = new EventPage([new StoredEvent(5, Index, Time, 13, Command)], Oldest: 2, Last: 6),
