@@ -266,6 +266,6 @@ public sealed record StateDivergence(
     /// <inheritdoc />
     public override string ToString() => $"states diverged between entries {LastEqual} and {FirstDifferent}: " + (Majority.Count > 0
         ? $"the state on {string.Join(", ", Servers)} differs from the majority ({string.Join(", ", Majority)}). {LikelyCauses}"
-            + ". Copy its data directory first: if another member has started from an old disk, it may have writes that the others lost"
+            + ". If a member has started from an old disk, the majority may have lost writes, so keep the diverged server's data directory"
         : $"no majority agrees among {string.Join(", ", Servers)}. {LikelyCauses}");
 }
