@@ -13,8 +13,12 @@ internal sealed class PersistenceCommand
     private const int RecoveringActors = 1_000;
     private const int EventsPerActor = 100;
 
-    private static readonly Dictionary<int, Row> Speeds =
-        new[] { 1, 64, 256 }.ToDictionary(actors => actors, actors => new Row($"Events/s, {actors} actors", 1.0, IsHigherBetter: true));
+    private static readonly Dictionary<int, Row> Speeds = new()
+    {
+        [1] = new Row("Events/s, 1 actor", Target: 1.0, IsHigherBetter: true),
+        [64] = new Row("Events/s, 64 actors", Target: 1.3, IsHigherBetter: true),
+        [256] = new Row("Events/s, 256 actors", Target: 1.3, IsHigherBetter: true),
+    };
 
     private static readonly Row Recovery = new("Seconds to recover 1,000 actors with 100 events", Target: 1.0);
     private static readonly Row Pause = new("Seconds of the longest write at kill -9 of the leader");
@@ -40,10 +44,8 @@ internal sealed class PersistenceCommand
         var figures = new Figures(new ReportFolder(Path.Combine(Repository.Root, "artifacts", "benchmarks")), Name);
         using var database = new PostgresTrio();
         await database.StartAsync(cancellation);
-        var usesEventLoop = parsed.GetValue(_eventLoop);
-        using var servers = new StoreTrio(usesEventLoop);
-        var ofClient = new PersistenceHostOptions { Ports = servers.Ports, UsesEventLoop = usesEventLoop };
-        using var onRaft = new Application(ofClient, cancellation);
+        using var servers = new StoreTrio(parsed.GetValue(_eventLoop));
+        using var onRaft = new Application(servers.Options, cancellation);
         using var onPostgres = new Application(new PersistenceHostOptions { Database = database.ConnectionString }, cancellation);
         (string Label, Application Application)[] sides = [(Raft, onRaft), (Postgres, onPostgres)];
         foreach (var (_, application) in sides)
@@ -71,7 +73,7 @@ internal sealed class PersistenceCommand
         await Task.Delay(TimeSpan.FromSeconds(2), cancellation);
         servers.Kill(leader);
         figures.Add(Pause, Raft, (await load).LongestSeconds);
-        figures.Print("Persistent actors with events of 100 bytes: medians", [.. Speeds.Values, Recovery, Pause], [Raft, Postgres]);
+        figures.Print("Persistent actors, TLS, events of 100 bytes: medians", [.. Speeds.Values, Recovery, Pause], [Raft, Postgres]);
 
         async Task MeasureAsync(Row row, ActorOrder order, Func<OrderResult, double> figureOf)
         {

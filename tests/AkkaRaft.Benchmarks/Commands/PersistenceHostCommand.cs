@@ -5,6 +5,7 @@ using Akka.Configuration;
 using Akka.Hosting;
 using Akka.Persistence.Sql;
 using Akka.Remote.Hosting;
+using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.Benchmarks.Persistence;
 using AkkaRaft.Hosting;
 using AkkaRaft.Persistence;
@@ -73,6 +74,7 @@ internal static class PersistenceHostCommand
             akka.AddHocon(Config.Empty.WithEventLoop(), HoconAddMode.Prepend);
         }
 
+        var tls = new Certificates(options.Folder);
         if (options.Database is { } connection)
         {
             var database = $"provider-name = \"PostgreSQL.15\", connection-string = \"{connection}\"";
@@ -84,6 +86,7 @@ internal static class PersistenceHostCommand
         }
         else if (options.Server is { } server)
         {
+            akka.WithRaftTls(tls.Ca, tls.CertificateOf($"node{server + 1}"), tls.KeyOf($"node{server + 1}"), clientCaFile: tls.ClientCa);
             akka.WithRaftPersistence(raft =>
             {
                 raft.ServerId = $"{server}";
@@ -93,6 +96,7 @@ internal static class PersistenceHostCommand
         }
         else
         {
+            akka.WithRaftTls(tls.Ca, tls.CertificateOf(Certificates.Client), tls.KeyOf(Certificates.Client));
             akka.WithRemoting("127.0.0.1", 0).WithRaftPersistenceClient(client =>
             {
                 foreach (var port in options.Ports)

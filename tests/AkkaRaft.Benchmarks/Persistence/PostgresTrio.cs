@@ -1,10 +1,11 @@
 using System.Diagnostics;
+using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.Testing;
 using Npgsql;
 
 namespace AkkaRaft.Benchmarks.Persistence;
 
-/// <summary>Debian's PostgreSQL with its defaults, and with two standbys. One of them must have each commit on its disk.</summary>
+/// <summary>Debian's PostgreSQL with its defaults, TLS and two standbys. One of them must have each commit on its disk.</summary>
 internal sealed class PostgresTrio : IDisposable
 {
     private const string Installations = "/usr/lib/postgresql";
@@ -13,7 +14,10 @@ internal sealed class PostgresTrio : IDisposable
     private readonly IReadOnlyList<int> _ports = Ports.Free(3);
     private readonly List<RunningProgram> _servers = [];
 
-    public string ConnectionString => $"Host=127.0.0.1;Port={_ports[0]};Username=postgres;Database=postgres";
+    public string ConnectionString =>
+        $"Host=127.0.0.1;Port={_ports[0]};Username=postgres;Database=postgres;SSL Mode=VerifyFull;Root Certificate={Tls.Ca}";
+
+    private Certificates Tls => new(_folder.Path);
 
     private static string Programs =>
         (Directory.Exists(Installations) ? Directory.GetDirectories(Installations) : [])
@@ -23,17 +27,20 @@ internal sealed class PostgresTrio : IDisposable
 
     public async Task StartAsync(CancellationToken cancellation)
     {
+        Certificates.Issue(_folder.Path);
+        await RunAsync("chmod", "600", Tls.KeyOf("node1"));
         if (Environment.IsPrivilegedProcess)
         {
-            await RunAsync("chown", "postgres", _folder.Path);
+            await RunAsync("chown", "-R", "postgres", _folder.Path);
         }
 
         await RunAsync(AsItsUser("initdb", "--auth=trust", "--username=postgres", "--pgdata", DataOf(0)));
-        Start(0, "-c", "synchronous_standby_names=ANY 1 (*)");
+        string[] tls = ["--ssl=on", $"--ssl_cert_file={Tls.CertificateOf("node1")}", $"--ssl_key_file={Tls.KeyOf("node1")}"];
+        Start(0, [.. tls, "--synchronous_standby_names=ANY 1 (*)"]);
         await _servers[0].PrintsAsync("ready to accept connections");
         foreach (var standby in (int[])[1, 2])
         {
-            string[] primary = ["-h", "127.0.0.1", "-p", $"{_ports[0]}", "-U", "postgres"];
+            string[] primary = ["-d", $"host=127.0.0.1 port={_ports[0]} user=postgres sslmode=verify-full sslrootcert={Tls.Ca}"];
             await RunAsync(AsItsUser("pg_basebackup", [.. primary, "--write-recovery-conf", "--checkpoint=fast", "-D", DataOf(standby)]));
             Start(standby);
             await _servers[standby].PrintsAsync("started streaming WAL");
@@ -71,7 +78,7 @@ internal sealed class PostgresTrio : IDisposable
     {
         string[] command = [Path.Combine(Programs, program), .. arguments];
         return Environment.IsPrivilegedProcess
-            ? ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", .. command]
+            ? ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", "--reset-env", .. command]
             : command;
     }
 
@@ -87,7 +94,8 @@ internal sealed class PostgresTrio : IDisposable
     {
         await using var connection = new NpgsqlConnection($"{ConnectionString};Pooling=false");
         await connection.OpenAsync(cancellation);
-        await using var command = new NpgsqlCommand("SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'quorum'", connection);
+        await using var command = new NpgsqlCommand(
+            "SELECT count(*) FROM pg_stat_replication JOIN pg_stat_ssl USING (pid) WHERE sync_state = 'quorum' AND ssl", connection);
         return (long)(await command.ExecuteScalarAsync(cancellation))!;
     }
 }

@@ -1,10 +1,11 @@
 using System.Text.Json;
+using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.Benchmarks.Commands;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.Benchmarks.Persistence;
 
-/// <summary>Three processes that are the servers of AkkaRaft.Persistence.</summary>
+/// <summary>Three processes that are the servers of AkkaRaft.Persistence, with TLS.</summary>
 internal sealed class StoreTrio : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -12,16 +13,18 @@ internal sealed class StoreTrio : IDisposable
 
     public StoreTrio(bool usesEventLoop)
     {
-        var options = new PersistenceHostOptions { Ports = Ports, Folder = _folder.Path, UsesEventLoop = usesEventLoop };
-        for (var server = 0; server < Ports.Count; server++)
+        Certificates.Issue(_folder.Path);
+        Options = new PersistenceHostOptions { Ports = Ports.Free(3), Folder = _folder.Path, UsesEventLoop = usesEventLoop };
+        for (var server = 0; server < Options.Ports.Count; server++)
         {
-            _servers.Add(Worker.OfThisProgram(PersistenceHostCommand.Name, JsonSerializer.Serialize(options with { Server = server })));
+            _servers.Add(Worker.OfThisProgram(PersistenceHostCommand.Name, JsonSerializer.Serialize(Options with { Server = server })));
         }
     }
 
-    public IReadOnlyList<int> Ports { get; } = Testing.Ports.Free(3);
+    /// <summary>The options of a client.</summary>
+    public PersistenceHostOptions Options { get; }
 
-    public static string AddressOf(int port) => $"akka.tcp://app@127.0.0.1:{port}";
+    public static string AddressOf(int port) => $"akka.ssl.tcp://app@127.0.0.1:{port}";
 
     public void Kill(int server) => _servers[server].Program.Kill();
 
