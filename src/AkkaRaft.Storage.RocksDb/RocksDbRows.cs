@@ -9,6 +9,7 @@ internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowDatabase
     private static readonly WriteOptions WithoutLog = new WriteOptions().DisableWal(1);
 
     private readonly EmptyRanges _empty = new();
+    private readonly SequenceEnds _ends = new();
 
     public static StorageEngineException FailureOf(RocksDbException cause) => new($"RocksDB reports: {cause.Message}", cause)
     {
@@ -18,9 +19,20 @@ internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowDatabase
 
     public StoredRow? Find(byte[] key)
     {
+        if (_ends.IsBeyondEnd(key))
+        {
+            return null;
+        }
+
         try
         {
-            return database.Get(key) is { } value ? new StoredRow(key, value) : null;
+            if (database.Get(key) is { } value)
+            {
+                return new StoredRow(key, value);
+            }
+
+            _ends.OnMiss(key, Scan);
+            return null;
         }
         catch (RocksDbException cause)
         {
@@ -56,6 +68,7 @@ internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowDatabase
             {
                 writes.Put(row.Key, row.Value);
                 _empty.OnAdded(row.Key);
+                _ends.OnAdded(row.Key);
             }
         }
 

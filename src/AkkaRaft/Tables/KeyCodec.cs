@@ -60,6 +60,10 @@ internal sealed class KeyCodec
     /// <summary>The parts of each key, such as "integer, string". Keys of different kinds never have the same bytes.</summary>
     public string Kind { get; }
 
+    /// <summary>Whether a stored key looks as if its last eight bytes were a non-negative integer. A few other keys do so too.</summary>
+    public static bool MayEndWithInteger(byte[] stored) =>
+        stored.Length > sizeof(ulong) && stored[^(sizeof(ulong) + 1)] == (byte)Part.OtherInteger;
+
     /// <summary>Returns an error if a stored key of this table is of another kind; otherwise null.</summary>
     public SerializationException? MismatchOf(byte[] stored)
     {

@@ -108,6 +108,52 @@ public sealed class RocksDbRowsTests : RowStoreContract, IDisposable
         Assert.Empty(Directory.GetDirectories(_folder.Path));
     }
 
+    [Fact]
+    public void The_end_of_a_sequence_never_hides_a_row()
+    {
+        var keys = new Table<(int, int), int>("events").Keys;
+        var random = new Random(1);
+        using var store = CreateStore();
+        HashSet<(int, int)> present = [];
+
+        for (var step = 0; step < 20_000; step++)
+        {
+            // The numbers drift upwards, so lookups hit rows, gaps and ends.
+            var key = (random.Next(50), (step / 100) + random.Next(-10, 10));
+            var stored = keys.Encode(key);
+            Assert.Equal(present.Contains(key), store.Find(stored) is not null);
+            if (present.Remove(key))
+            {
+                store.Write([StoredRow.RemovalOf(stored)]);
+            }
+            else if (random.Next(2) == 0)
+            {
+                present.Add(key);
+                store.Write([StoredRow.Of(stored, hash: 0, [])]);
+            }
+        }
+    }
+
+    [Fact]
+    public void An_append_needs_no_lookup_until_too_many_other_sequences_are_remembered()
+    {
+        var keys = new Table<(int, int), int>("events").Keys;
+        var ends = new SequenceEnds();
+        for (var number = 0; number < SequenceEnds.MissesPerScan; number++)
+        {
+            ends.OnMiss(keys.Encode((0, number)), _ => []);
+        }
+
+        var next = keys.Encode((0, SequenceEnds.MissesPerScan));
+        Assert.True(ends.IsBeyondEnd(next));
+        for (var id = 1; id < SequenceEnds.MaxBytes / 100; id++)
+        {
+            ends.OnMiss(keys.Encode((id, 0)), _ => []);
+        }
+
+        Assert.False(ends.IsBeyondEnd(next));
+    }
+
     public void Dispose() => _folder.Dispose();
 
     private protected override IRowStore CreateStore() => new WorkingCopy(new RocksDbEngine(cacheBytes: 1 << 20), _folder.Path);
