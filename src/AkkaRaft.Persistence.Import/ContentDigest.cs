@@ -19,7 +19,9 @@ internal sealed class ContentDigest
         Add(key, counts => counts with { PersistenceIds = counts.PersistenceIds + 1 });
     }
 
-    public void AddEvent(Proto.Event @event) => Add(@event, counts => counts with { Events = counts.Events + 1 });
+    /// <remarks>The database has no blocks.</remarks>
+    public void AddEvent(Proto.Event @event) =>
+        Add(new Proto.Event(@event) { BlockEnd = 0 }, counts => counts with { Events = counts.Events + 1 });
 
     public void AddSnapshot(string persistenceId, WholeSnapshot snapshot)
     {

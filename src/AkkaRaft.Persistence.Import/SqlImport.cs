@@ -34,12 +34,12 @@ public sealed class SqlImport
     private ParallelOptions InParallel => new() { MaxDegreeOfParallelism = Parallelism, CancellationToken = _cancellation };
 
     /// <summary>
-    /// Copies all events and snapshots into an empty store, and verifies them. Events keep their offsets, tags and times, and each id keeps
-    /// its highest number. The bytes are not decoded, and the database is only read. Stop the application first.
+    /// Copies all events and snapshots into an empty namespace, and verifies them. Events keep their offsets, tags and times, and each id
+    /// keeps its highest number. The bytes are not decoded, and the database is only read. Stop the application first.
     /// </summary>
     /// <remarks>
-    /// The store serves nobody else until the import is verified. If it fails after <see cref="ImportStage.Checking"/>, stop the servers,
-    /// empty their data directories, and begin again. The import keeps all persistence ids in memory.
+    /// The namespace serves nobody else until the import is verified. If the import fails, run it again: it first removes what the last
+    /// one has copied. It keeps all persistence ids in memory.
     /// </remarks>
     /// <param name="system">A server or a client of the store. Its HOCON also has the settings of the SQL plugin.</param>
     /// <param name="progress">Is called at the beginning and the end of each stage, and about once a second.</param>
@@ -47,10 +47,11 @@ public sealed class SqlImport
     /// <param name="snapshotStoreId">
     /// The section of the SQL snapshot store. Pass null if the snapshots are elsewhere, and keep that store as Akka's default.
     /// </param>
+    /// <param name="targetJournalId">The section of the journal on Raft. The events and the snapshots go to its namespace.</param>
     /// <param name="cancellationToken">Interrupts the import, and the wait for a leader before it.</param>
     /// <exception cref="RaftConfigurationException">A setting is missing or invalid.</exception>
     /// <exception cref="InvalidDataException">The store cannot hold an event or a snapshot, or the copy differs.</exception>
-    /// <exception cref="InvalidOperationException">The store is not empty.</exception>
+    /// <exception cref="InvalidOperationException">The namespace is not empty, or another import has begun in it.</exception>
     /// <exception cref="System.Data.Common.DbException">The database cannot be read.</exception>
     /// <exception cref="RaftRequestException">The store was unavailable for longer than the client's timeout.</exception>
     public static async Task<ImportResult> RunAsync(
@@ -58,13 +59,16 @@ public sealed class SqlImport
         Action<ImportProgress>? progress = null,
         string journalId = SqlPersistence.JournalConfigPath,
         string? snapshotStoreId = SqlPersistence.SnapshotStoreConfigPath,
+        string targetJournalId = RaftPersistence.JournalId,
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(system);
         ArgumentException.ThrowIfNullOrEmpty(journalId);
+        ArgumentException.ThrowIfNullOrEmpty(targetJournalId);
         var sql = new SqlTables(system.Settings.Config, journalId, snapshotStoreId);
-        var snapshotsMove = system.Settings.Config.GetString(SnapshotPluginKey) == RaftPersistence.SnapshotStoreId;
-        var store = RaftPersistence.Get(system).Store with { IsImport = true };
+        var plugins = RaftPersistence.Get(system);
+        var snapshotsMove = plugins.HasSection(system.Settings.Config.GetString(SnapshotPluginKey) ?? "");
+        var store = plugins.For(targetJournalId).Store with { ImportId = $"{Guid.NewGuid():N}" };
         var import = new SqlImport(sql, store, cancellationToken) { LosesSnapshots = snapshotsMove && snapshotStoreId is null };
         return await import.RunStagesAsync(progress).ConfigureAwait(false);
     }
@@ -85,11 +89,11 @@ public sealed class SqlImport
         var expected = await CheckAsync(new ProgressReporter(report, ImportStage.Checking, total)).ConfigureAwait(false);
 
         await _store.Raft.WhenReadyAsync(_cancellation).ConfigureAwait(false);
-        await _store.ProposeAsync(new Proto.Command { BeginImport = new() }).ConfigureAwait(false);
+        await BeginAsync().ConfigureAwait(false);
         await CopyAsync(new ProgressReporter(report, ImportStage.Copying, total)).ConfigureAwait(false);
         var found = await ReadBackAsync(new ProgressReporter(report, ImportStage.Verifying, total)).ConfigureAwait(false);
 
-        const string advice = "Stop everything that writes to the database, empty the store's data directories, and import again.";
+        const string advice = "Stop everything that writes to the database, and import again.";
         if (await _sql.ExtentAsync(_cancellation).ConfigureAwait(false) != extent)
         {
             throw new InvalidDataException($"The database has changed during the import. {advice}");
@@ -104,7 +108,7 @@ public sealed class SqlImport
         return found.Counts;
     }
 
-    /// <summary>Reads the whole database before anything is written, so that a refusal leaves the store empty.</summary>
+    /// <summary>Reads the whole database before anything is written, so that a refusal leaves the namespace empty.</summary>
     private async Task<ContentDigest> CheckAsync(ProgressReporter progress)
     {
         if (await _sql.DuplicateAsync(_cancellation).ConfigureAwait(false) is { } duplicate)
@@ -155,6 +159,17 @@ public sealed class SqlImport
     }
 
     private void NoteNumber(string id, long number) => _highest[id] = Math.Max(_highest.GetValueOrDefault(id), number);
+
+    private async Task BeginAsync()
+    {
+        Proto.Reply reply;
+        do
+        {
+            _cancellation.ThrowIfCancellationRequested();
+            reply = await _store.ProposeAsync(new Proto.Command { BeginImport = new() }).ConfigureAwait(false);
+        }
+        while (reply.IsClearing);
+    }
 
     private async Task CopyAsync(ProgressReporter progress)
     {

@@ -1,11 +1,14 @@
+using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Configuration.Hocon;
 using AkkaRaft.Persistence.Client;
+using AkkaRaft.Persistence.Plugins;
 using AkkaRaft.Persistence.Store;
 
 namespace AkkaRaft.Persistence;
 
-/// <summary>The connection of an actor system to the store of its events and snapshots. The three plugins share it.</summary>
+/// <summary>The connection of an actor system to the store of its events and snapshots. All its plugins share it.</summary>
 public sealed class RaftPersistence : IExtension
 {
     /// <summary>The name of the store's state machine, for <c>akkaraft --name</c>, health checks and keyed clients.</summary>
@@ -24,6 +27,11 @@ public sealed class RaftPersistence : IExtension
     /// <summary>Each node must be able to take the batches, pages and parts of all others, whatever the size of their frames.</summary>
     private const int MinCommandBytes = StoreLimits.PageBytes + StoreClient.HeaderBytes;
 
+    private readonly PluginSections _sections;
+    private readonly StoreClient _store;
+    private readonly StoreClient _queries;
+    private readonly ConcurrentDictionary<string, NamespaceClient> _namespaces = new();
+
     private RaftPersistence(ActorSystem system)
     {
         var config = system.Settings.Config;
@@ -36,11 +44,11 @@ public sealed class RaftPersistence : IExtension
 
         // Without a session, a failover would stop each actor that has an open write.
         var settings = RaftClientSettings.From(config, Name) with { Session = true };
-        CheckLimits(config.WithFallback(Akka.Persistence.Persistence.DefaultConfig()), settings);
+        _sections = new PluginSections(config, settings.Timeout);
+        CheckCommandSize(settings);
         Client = CreateClient(system, settings);
-        Store = new StoreClient(Client, settings);
-        Queries = new StoreClient(CreateClient(system, settings), settings) { RetriesOnOverload = false };
-        Writes = new WriteBatcher(Store);
+        _store = new StoreClient(Client, settings);
+        _queries = new StoreClient(CreateClient(system, settings), settings) { RetriesOnOverload = false };
     }
 
     /// <summary>
@@ -54,13 +62,6 @@ public sealed class RaftPersistence : IExtension
     /// </summary>
     public RaftClient Client { get; }
 
-    internal StoreClient Store { get; }
-
-    /// <summary>The read journal's own client. Under overload, the recoveries of actors then do not wait for its queries.</summary>
-    internal StoreClient Queries { get; }
-
-    internal WriteBatcher Writes { get; }
-
     /// <summary>Returns a system's connection. The first call checks the settings, and does not wait for the cluster.</summary>
     /// <exception cref="RaftConfigurationException">A setting is invalid; the message names its key.</exception>
     public static RaftPersistence Get(ActorSystem system)
@@ -72,12 +73,57 @@ public sealed class RaftPersistence : IExtension
     /// <summary>Creates an empty store, for <c>Raft.Start</c>, <c>Raft.RestoreAsync</c> or <c>RaftData.InspectBackup</c>.</summary>
     public static ISnapshotStateMachine CreateStateMachine() => new PersistenceStore();
 
+    /// <summary>
+    /// Returns the sections of a journal, a snapshot store and a read journal with a namespace of their own. For the name <c>audit</c>,
+    /// their ids are <c>akka.persistence.journal.audit-raft</c>, <c>akka.persistence.snapshot-store.audit-raft</c> and
+    /// <c>akka.persistence.query.journal.audit-raft</c>. In a host, call <c>WithRaftPersistenceNamespace</c> instead.
+    /// </summary>
+    /// <param name="name">The permanent name: up to 32 lower-case letters, digits and hyphens.</param>
+    /// <exception cref="ArgumentException">The name is invalid.</exception>
+    public static string NamespaceHocon(string name)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        if (PluginSections.WhyInvalidName(name) is { } why)
+        {
+            throw new ArgumentException($"'{name}' cannot name a namespace: {why}.", nameof(name));
+        }
+
+        var journal = $"akka.persistence.journal.{name}-raft";
+        var snapshots = $"akka.persistence.snapshot-store.{name}-raft";
+        var queries = $"akka.persistence.query.journal.{name}-raft";
+        return $"""
+            {CopyOf(Reference.GetValue(JournalId), journal)}
+            {CopyOf(Reference.GetValue(SnapshotStoreId), snapshots)}
+            {CopyOf(Reference.GetValue(RaftReadJournal.Identifier), queries)}
+            {journal}.namespace = "{name}"
+            {snapshots}.namespace = "{name}"
+            {queries}.write-plugin = "{journal}"
+
+            """;
+
+        // Akka's own rendering leaves out the quotes of an empty string, which then swallows the next key.
+        static string CopyOf(HoconValue value, string path) => value.IsObject()
+            ? string.Join('\n', value.GetObject().Items.Select(item => CopyOf(item.Value, $"{path}.{item.Key}")))
+            : $"{path} = \"{value.GetString()}\"";
+    }
+
     internal static IList<string> ContactPointsIn(Config config)
     {
         var contactPoints = config.GetValue(ContactPointsKey);
         return contactPoints.GetString() is { Length: > 0 } single
             ? throw new RaftConfigurationException(ContactPointsKey, $"'{single}'", $"a list is expected, such as [\"{single}\"]")
             : contactPoints.GetStringList();
+    }
+
+    internal bool HasSection(string pluginId) => _sections.NamespaceOf(pluginId) is not null;
+
+    /// <summary>Returns the client for the section of a journal or a snapshot store.</summary>
+    /// <exception cref="RaftConfigurationException">There is no such section.</exception>
+    internal NamespaceClient For(string pluginId)
+    {
+        var name = _sections.NamespaceOf(pluginId) ?? throw new RaftConfigurationException(
+            pluginId, "unknown", "a section of these plugins is expected. Add it before the actor system is created");
+        return _namespaces.GetOrAdd(name, space => new NamespaceClient(_store.In(space), _queries.In(space)));
     }
 
     private static RaftClient CreateClient(ActorSystem system, RaftClientSettings settings)
@@ -94,46 +140,13 @@ public sealed class RaftPersistence : IExtension
         }
     }
 
-    /// <summary>Each timeout must end before the one around it. Otherwise an actor stops during a failover, or without a reason.</summary>
-    private static void CheckLimits(Config config, RaftClientSettings client)
+    private static void CheckCommandSize(RaftClientSettings client)
     {
-        const string clientKey = $"akka-raft.state-machines.{Name}.client.timeout";
-        const string journalKey = $"{JournalId}.circuit-breaker.call-timeout";
-        const string ownRecoveryKey = $"{JournalId}.recovery-event-timeout";
-        const string sharedRecoveryKey = "akka.persistence.journal-plugin-fallback.recovery-event-timeout";
-        var recoveryKey = config.HasPath(ownRecoveryKey) ? ownRecoveryKey : sharedRecoveryKey;
-        RequireLonger(journalKey, clientKey, client.Timeout);
-        RequireLonger($"{SnapshotStoreId}.circuit-breaker.call-timeout", clientKey, client.Timeout);
-        RequireLonger(recoveryKey, journalKey, TimeOf(config, journalKey));
-        TimeOf(config, $"{RaftReadJournal.Identifier}.{RaftReadJournal.RefreshKey}");
         if (client.MaxCommandBytes < MinCommandBytes)
         {
             var needed = $"the plugins need at least {MinCommandBytes}. Leave it at auto, and set"
                 + " akka.remote.dot-netty.tcp.maximum-frame-size = 2MiB on all nodes";
             throw new RaftConfigurationException("akka-raft.max-command-size", $"{client.MaxCommandBytes} bytes", needed);
-        }
-
-        void RequireLonger(string key, string innerKey, TimeSpan inner)
-        {
-            if (TimeOf(config, key) <= inner)
-            {
-                throw new RaftConfigurationException(
-                    key, config.GetString(key), $"it must be longer than {innerKey}, which is {inner.TotalSeconds}s");
-            }
-        }
-    }
-
-    private static TimeSpan TimeOf(Config config, string key)
-    {
-        const string expected = "a positive duration such as 25s is expected";
-        try
-        {
-            var time = config.GetTimeSpan(key, allowInfinite: false);
-            return time > TimeSpan.Zero ? time : throw new RaftConfigurationException(key, $"'{config.GetString(key)}'", expected);
-        }
-        catch (Exception cause) when (cause is FormatException or OverflowException or ArgumentException)
-        {
-            throw new RaftConfigurationException(key, $"'{config.GetString(key)}'", expected, cause);
         }
     }
 

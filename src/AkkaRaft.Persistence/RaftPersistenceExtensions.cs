@@ -60,6 +60,22 @@ public static class RaftPersistenceExtensions
         return AddPlugins(akka, journalBuilder, isDefaultPlugin);
     }
 
+    /// <summary>
+    /// Adds a journal, a snapshot store and a read journal whose data is separate from that of all others. The host also needs
+    /// <see cref="WithRaftPersistence"/> or <see cref="WithRaftPersistenceClient"/>. <see cref="RaftPersistence.NamespaceHocon"/> has the
+    /// ids of the plugins.
+    /// </summary>
+    /// <param name="akka">The system's builder.</param>
+    /// <param name="name">The permanent name: up to 32 lower-case letters, digits and hyphens.</param>
+    /// <param name="journalBuilder">Adds event adapters, or Akka's health check of the journal.</param>
+    /// <exception cref="ArgumentException">The name is invalid.</exception>
+    public static AkkaConfigurationBuilder WithRaftPersistenceNamespace(
+        this AkkaConfigurationBuilder akka, string name, Action<AkkaPersistenceJournalBuilder>? journalBuilder = null)
+    {
+        ArgumentNullException.ThrowIfNull(akka);
+        return akka.WithRaftDefaults(RaftPersistence.NamespaceHocon(name)).WithJournal(new PluginOptions($"{name}-raft"), journalBuilder);
+    }
+
     /// <summary>A plugin sees only HOCON, and the client's health check sees only the options. Both must reach the same servers.</summary>
     private static void ShareContactPoints(AkkaConfigurationBuilder akka, RaftClientOptions client)
     {
@@ -95,7 +111,7 @@ public static class RaftPersistenceExtensions
 
         return akka
             .WithRaftDefaults(RaftPersistence.Reference)
-            .WithJournal(new PluginOptions(), journalBuilder)
+            .WithJournal(new PluginOptions("raft"), journalBuilder)
             .WithRaftStartCheck(system => RaftPersistence.Get(system));
     }
 }

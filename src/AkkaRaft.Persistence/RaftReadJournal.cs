@@ -28,8 +28,6 @@ public sealed class RaftReadJournal
     /// <summary>The id of the plugin, for <see cref="PersistenceQuery.ReadJournalFor{TJournal}"/>.</summary>
     public const string Identifier = "akka.persistence.query.journal.raft";
 
-    internal const string RefreshKey = "refresh-interval";
-
     private readonly StoreClient _store;
     private readonly Payloads _payloads;
     private readonly EventAdapters _adapters;
@@ -38,10 +36,11 @@ public sealed class RaftReadJournal
     /// <remarks><see cref="RaftReadJournalProvider.GetReadJournal"/> calls this, once for each section.</remarks>
     internal RaftReadJournal(ActorSystem system, Config config)
     {
-        _store = RaftPersistence.Get(system).Queries;
+        var journalId = config.GetString("write-plugin");
+        _store = RaftPersistence.Get(system).For(journalId).Queries;
         _payloads = new Payloads(system);
-        _adapters = Akka.Persistence.Persistence.Instance.Apply(system).AdaptersFor(config.GetString("write-plugin"));
-        _refreshInterval = config.GetTimeSpan(RefreshKey);
+        _adapters = Akka.Persistence.Persistence.Instance.Apply(system).AdaptersFor(journalId);
+        _refreshInterval = config.GetTimeSpan("refresh-interval");
     }
 
     /// <summary>Emits each persistence id once, and then the new ones. An id stays when its events are deleted.</summary>

@@ -92,8 +92,9 @@ internal sealed class PageReader(StoreClient store, Proto.Read read, bool isLive
         if (read.HasStream && read.After > page.End)
         {
             throw new InvalidOperationException(
-                $"The query is at offset {read.After}, but the store's last one is {page.End}, so the query would miss new events. That"
-                + " offset is from a database that was not imported, or from before the store was emptied. Begin at Offset.NoOffset().");
+                $"The query is at offset {read.After}, but the last one is {page.End}, so the query would miss new events. That offset is"
+                + " from another namespace, from a database that was not imported, or from before the store was emptied. Begin at"
+                + " Offset.NoOffset().");
         }
 
         var history = store.Raft.History;

@@ -20,10 +20,12 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
     /// <summary>Limits concurrent uploads of snapshots. Events wait behind their parts, so a burst would stop other actors.</summary>
     public SemaphoreSlim Uploads { get; } = new(MaxUploads);
 
-    public SeenDeletions Deletions { get; } = new();
+    public SeenDeletions Deletions { get; private init; } = new();
 
-    /// <summary>Whether the requests are those of an import.</summary>
-    public bool IsImport { get; init; }
+    public string Namespace { get; private init; } = "";
+
+    /// <summary>Empty, unless the requests are those of an import.</summary>
+    public string ImportId { get; init; } = "";
 
     /// <summary>False for streams. There may be thousands, so they repeat their queries at a slower pace.</summary>
     public bool RetriesOnOverload { get; init; } = true;
@@ -39,6 +41,9 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
             throw new ArgumentException($"Raft cannot store this actor's data: {why}.", nameof(persistenceId));
         }
     }
+
+    /// <summary>Returns a client for a namespace. It shares the connection and the limit on uploads with this one.</summary>
+    public StoreClient In(string space) => this with { Namespace = space, Deletions = new SeenDeletions() };
 
     /// <summary>Says why a write of this size does not fit into a command, or returns null.</summary>
     public string? WhyTooLarge(int bytes)
@@ -57,7 +62,8 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
     /// <exception cref="InvalidOperationException">The store has refused the command.</exception>
     public async Task<Proto.Reply> ProposeAsync(Proto.Command command)
     {
-        command.IsImport = IsImport;
+        command.Namespace = Namespace;
+        command.ImportId = ImportId;
         var committed = await RetryOnOverloadAsync(() => Raft.ProposeAsync<Proto.Reply>(command)).ConfigureAwait(false);
         return Checked(committed.Result);
     }
@@ -67,7 +73,8 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
     /// <exception cref="InvalidOperationException">The store has refused the query.</exception>
     public async Task<Proto.Reply> QueryAsync(Proto.Query query, CancellationToken cancellation)
     {
-        query.IsImport = IsImport;
+        query.Namespace = Namespace;
+        query.ImportId = ImportId;
         return Checked(await RetryOnOverloadAsync(() => Raft.QueryAsync<Proto.Reply>(query, cancellation)).ConfigureAwait(false));
     }
 

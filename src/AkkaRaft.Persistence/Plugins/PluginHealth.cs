@@ -13,17 +13,17 @@ internal static class PluginHealth
     /// <summary>This outlasts an election, and ends before the 3 seconds of the recommended probe.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    public static async Task<PersistenceHealthCheckResult> CheckAsync(ActorSystem system, CancellationToken cancellation)
+    public static async Task<PersistenceHealthCheckResult> CheckAsync(ActorSystem system, string pluginId, CancellationToken cancellation)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         deadline.CancelAfter(Patience);
         try
         {
-            var extension = RaftPersistence.Get(system);
-            await extension.Store.ReadAsync(new Proto.Read { Stream = Streams.AllEvents }, deadline.Token).ConfigureAwait(false);
+            var client = RaftPersistence.Get(system).For(pluginId);
+            await client.Store.ReadAsync(new Proto.Read { Stream = Streams.AllEvents }, deadline.Token).ConfigureAwait(false);
 
             // This is only Degraded, because an unhealthy node might never get the request whose write would clear it.
-            return extension.Writes.LastFailure is { } failure
+            return client.Writes.LastFailure is { } failure
                 ? new PersistenceHealthCheckResult(PersistenceHealthStatus.Degraded, $"The last write failed. {failure.Message}", failure)
                 : new PersistenceHealthCheckResult(PersistenceHealthStatus.Healthy, "The store has answered a read.");
         }

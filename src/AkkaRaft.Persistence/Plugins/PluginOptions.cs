@@ -5,9 +5,9 @@ using Akka.Persistence.Hosting;
 namespace AkkaRaft.Persistence.Plugins;
 
 /// <summary>Names the journal for Akka.Persistence.Hosting, which needs such options to add event adapters and health checks.</summary>
-internal sealed class PluginOptions() : JournalOptions(isDefault: false)
+internal sealed class PluginOptions(string identifier) : JournalOptions(isDefault: false)
 {
-    public override string Identifier { get; set; } = "raft";
+    public override string Identifier { get; set; } = identifier;
 
     /// <summary>A placeholder that the journal ignores. Its real defaults must give way to later HOCON, and these would not.</summary>
     protected override Config InternalDefaultConfig => ConfigurationFactory.ParseString("auto-initialize = on");

@@ -14,16 +14,19 @@ internal sealed class RaftSnapshotStore : SnapshotStore
     private readonly IdQueue _calls = new();
     private readonly Payloads _payloads;
 
+    /// <summary>Akka names a plugin's actor after its section.</summary>
+    private readonly string _pluginId = Context.Self.Path.Name;
+
     /// <summary>The saves that have just failed, by the identity of their metadata.</summary>
     private readonly ConditionalWeakTable<SnapshotMetadata, SaveSnapshotFailure> _failedSaves = [];
 
     /// <remarks>If this threw, the plugin would stay dead, and actors would see only timeouts. So it does not create the client.</remarks>
     public RaftSnapshotStore(Config config) => _payloads = new Payloads(_system, config.GetString("serializer"));
 
-    private StoreClient Store => RaftPersistence.Get(_system).Store;
+    private StoreClient Store => field ??= RaftPersistence.Get(_system).For(_pluginId).Store;
 
     public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default) =>
-        PluginHealth.CheckAsync(_system, cancellationToken);
+        PluginHealth.CheckAsync(_system, _pluginId, cancellationToken);
 
     protected override async Task<SelectedSnapshot?> LoadAsync(
         string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken)

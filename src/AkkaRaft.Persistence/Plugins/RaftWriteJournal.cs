@@ -15,15 +15,18 @@ internal sealed class RaftWriteJournal : AsyncWriteJournal
     private readonly IdQueue _calls = new();
     private readonly Payloads _payloads;
 
+    /// <summary>Akka names a plugin's actor after its section.</summary>
+    private readonly string _pluginId = Context.Self.Path.Name;
+
     /// <remarks>If this threw, the plugin would stay dead, and actors would see only timeouts. So it does not create the client.</remarks>
     public RaftWriteJournal(Config config) => _payloads = new Payloads(_system, config.GetString("serializer"));
 
-    private RaftPersistence Extension => RaftPersistence.Get(_system);
+    private NamespaceClient Client => field ??= RaftPersistence.Get(_system).For(_pluginId);
 
     public override async Task<long> ReadHighestSequenceNrAsync(
         string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
     {
-        var store = Extension.Store;
+        var store = Client.Store;
         var reading = _calls.RunAsync(persistenceId, () => store.HighestOfAsync(persistenceId, cancellationToken));
         var highest = await reading.ConfigureAwait(false);
         if (highest <= fromSequenceNr)
@@ -39,7 +42,7 @@ internal sealed class RaftWriteJournal : AsyncWriteJournal
         IActorContext context, string persistenceId, long fromSequenceNr, long toSequenceNr, long max,
         Action<IPersistentRepresentation> recoveryCallback)
     {
-        var store = Extension.Store;
+        var store = Client.Store;
         var reader = PageReader.OfId(store, persistenceId, fromSequenceNr, toSequenceNr, max);
         reader.DeletedAtSelection = store.Deletions.Take(persistenceId);
         while (!reader.IsDone)
@@ -60,17 +63,17 @@ internal sealed class RaftWriteJournal : AsyncWriteJournal
     }
 
     public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default) =>
-        PluginHealth.CheckAsync(_system, cancellationToken);
+        PluginHealth.CheckAsync(_system, _pluginId, cancellationToken);
 
     protected override async Task<IImmutableList<Exception?>> WriteMessagesAsync(
         IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)
     {
-        var extension = Extension;
+        var client = Client;
         List<Proto.Write> writes = [];
         List<Exception?> rejections = [];
         foreach (var atomic in messages)
         {
-            writes.Add(WriteOf(atomic, extension.Store, out var rejection));
+            writes.Add(WriteOf(atomic, client.Store, out var rejection));
             rejections.Add(rejection);
         }
 
@@ -78,7 +81,7 @@ internal sealed class RaftWriteJournal : AsyncWriteJournal
         var calls =
             from write in writes
             group write by write.PersistenceId into ofId
-            select _calls.RunAsync(ofId.Key, () => SendAsync(ofId, extension, cancellationToken));
+            select _calls.RunAsync(ofId.Key, () => SendAsync(ofId, client, cancellationToken));
         await Task.WhenAll(calls).ConfigureAwait(false);
         return [.. rejections];
     }
@@ -86,16 +89,16 @@ internal sealed class RaftWriteJournal : AsyncWriteJournal
     protected override Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken)
     {
         var delete = new Proto.DeleteEvents { PersistenceId = persistenceId, To = toSequenceNr };
-        return _calls.RunAsync(persistenceId, () => Extension.Store.ProposeAsync(new Proto.Command { DeleteEvents = delete }));
+        return _calls.RunAsync(persistenceId, () => Client.Store.ProposeAsync(new Proto.Command { DeleteEvents = delete }));
     }
 
     /// <summary>Sends writes one by one, and stops at a failure: the next one could continue another writer's events.</summary>
-    private static async Task SendAsync(IEnumerable<Proto.Write> writes, RaftPersistence extension, CancellationToken cancellation)
+    private static async Task SendAsync(IEnumerable<Proto.Write> writes, NamespaceClient client, CancellationToken cancellation)
     {
         foreach (var write in Combine(writes))
         {
             cancellation.ThrowIfCancellationRequested();
-            await extension.Writes.WriteAsync(write).ConfigureAwait(false);
+            await client.Writes.WriteAsync(write).ConfigureAwait(false);
         }
     }
 

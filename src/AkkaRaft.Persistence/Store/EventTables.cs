@@ -2,67 +2,108 @@ using Google.Protobuf;
 
 namespace AkkaRaft.Persistence.Store;
 
-/// <summary>The tables of the journal. Their values are Protobuf messages, unless they are numbers.</summary>
-internal sealed class EventTables(IStateMachineContext context)
+/// <summary>The rows of one namespace's journal. Their values are Protobuf messages, unless they are numbers.</summary>
+internal sealed class EventTables(IStateMachineContext context, string space)
 {
     /// <summary>Each value is a <see cref="Proto.History"/>. An id stays for good, so that its numbers are never reused.</summary>
-    private static readonly Table<string, byte[]> IdTable = new("ids");
+    private static readonly Table<(string Namespace, string Id), byte[]> IdTable = new("ids");
 
-    /// <summary>Each value is a <see cref="Proto.Event"/>.</summary>
-    private static readonly Table<(string Id, long SequenceNr), byte[]> EventTable = new("events");
-
-    /// <summary>Each value is a <see cref="Proto.EventKey"/>.</summary>
-    private static readonly Table<(string Stream, long Offset), byte[]> StreamTable = new("streams");
+    /// <summary>Each value is a <see cref="Proto.Event"/>. The events of an id are adjacent, so a recovery reads sequentially.</summary>
+    private static readonly Table<(string Namespace, string Id, long SequenceNr), byte[]> EventTable = new("events");
 
     /// <summary>The ids whose deleted events still have rows, each with the number at which the sweep continues.</summary>
-    private static readonly Table<string, long> UnsweptTable = new("deleted-events");
+    private static readonly Table<(string Namespace, string Id), long> UnsweptTable = new("deleted-events");
 
-    private readonly TableRows<string, byte[]> _ids = context.Open(IdTable);
-    private readonly TableRows<(string Id, long SequenceNr), byte[]> _events = context.Open(EventTable);
-    private readonly TableRows<(string Stream, long Offset), byte[]> _streams = context.Open(StreamTable);
-    private readonly TableRows<string, long> _unswept = context.Open(UnsweptTable);
+    private readonly TableRows<(string Namespace, string Id), byte[]> _ids = context.Open(IdTable);
+    private readonly TableRows<(string Namespace, string Id, long SequenceNr), byte[]> _events = context.Open(EventTable);
+    private readonly TableRows<(string Namespace, string Id), long> _unswept = context.Open(UnsweptTable);
+    private readonly StreamIndex _streams = new(context, space);
 
-    public bool IsEmpty => !_ids.Range(limit: 1).Any();
+    public bool IsEmpty => !_ids.Range((space, ""), limit: 1).Any(row => row.Key.Namespace == space);
 
-    public Proto.History? HistoryOf(string id) => _ids.Get(id) is { } row ? Proto.History.Parser.ParseFrom(row) : null;
+    /// <summary>
+    /// Removes the rows of some deleted events. It goes round the ids of all namespaces, so that busy ones cannot starve the rest.
+    /// </summary>
+    /// <returns>Where to continue, or null if nothing is left.</returns>
+    public static SweepPosition? Sweep(IStateMachineContext context, SweepPosition first, SweepBudget budget)
+    {
+        var unswept = context.Open(UnsweptTable);
+        foreach (var (key, from) in unswept.Range((first.Namespace, first.PersistenceId), int.MaxValue))
+        {
+            if (budget.IsSpent || !new EventTables(context, key.Namespace).TrySweep(key.Id, from, budget))
+            {
+                return new SweepPosition(key.Namespace, key.Id);
+            }
+        }
 
+        return unswept.Range(limit: 1).Select(row => new SweepPosition(row.Key.Namespace, row.Key.Id)).FirstOrDefault();
+    }
+
+    public Proto.History? HistoryOf(string id) => _ids.Get((space, id)) is { } row ? Proto.History.Parser.ParseFrom(row) : null;
+
+    /// <summary>Uses the sequence numbers of a write. <see cref="Append"/> must store its events in the same command.</summary>
     /// <param name="state">The state before the write.</param>
     /// <param name="write">A write that continues the history.</param>
     /// <param name="history">The row of the write's id, or null if the id is new.</param>
-    public PersistenceState Append(PersistenceState state, Proto.Write write, Proto.History? history)
+    public NamespaceState Reserve(NamespaceState state, Proto.Write write, Proto.History? history)
     {
         var next = new Proto.History { Highest = write.Last, DeletedTo = history?.DeletedTo ?? 0, LastWriter = write.Writer };
-        _ids.Set(write.PersistenceId, next.ToByteArray());
-        if (history is null)
-        {
-            state = ListId(state, write.PersistenceId);
-        }
-
-        var offset = state.LastOffset;
-        foreach (var written in write.Events)
-        {
-            offset++;
-            Add(write.PersistenceId, new Proto.Event(written) { Writer = write.Writer, Timestamp = context.Now.UtcTicks, Offset = offset });
-        }
-
-        return state with { LastOffset = offset };
+        _ids.Set((space, write.PersistenceId), next.ToByteArray());
+        return history is null ? ListId(state, write.PersistenceId) : state;
     }
 
-    public PersistenceState Import(PersistenceState state, Proto.ImportedRows rows)
+    public NamespaceState Append(NamespaceState state, List<Proto.Write> writes)
+    {
+        List<Proto.Event> events = [];
+        var now = context.Now.UtcTicks;
+        foreach (var write in writes)
+        {
+            foreach (var written in write.Events)
+            {
+                var offset = state.LastOffset + events.Count + 1;
+                events.Add(new(written) { PersistenceId = write.PersistenceId, Writer = write.Writer, Timestamp = now, Offset = offset });
+            }
+        }
+
+        foreach (var block in StreamIndex.BlocksOf(events))
+        {
+            Add(block);
+        }
+
+        return state with { LastOffset = state.LastOffset + events.Count };
+    }
+
+    public NamespaceState Import(NamespaceState state, Proto.ImportedRows rows)
     {
         foreach (var highest in rows.Highest)
         {
-            _ids.Set(highest.PersistenceId, new Proto.History { Highest = highest.SequenceNr }.ToByteArray());
+            _ids.Set((space, highest.PersistenceId), new Proto.History { Highest = highest.SequenceNr }.ToByteArray());
             state = ListId(state, highest.PersistenceId);
         }
 
+        // Each event is a block of its own, so the events may come in any order.
         foreach (var imported in rows.Events)
         {
-            Add(imported.PersistenceId, new Proto.Event(imported) { PersistenceId = "" });
+            Add([imported.Clone()]);
             state = state with { LastOffset = Math.Max(state.LastOffset, imported.Offset) };
         }
 
         return state;
+    }
+
+    /// <summary>Removes the rows of an interrupted import until there are none, or the budget is spent.</summary>
+    public void Clear(SweepBudget budget)
+    {
+        _streams.Clear(budget);
+        foreach (var (key, _) in budget.Take(_events.Range((space, "", 0), int.MaxValue).TakeWhile(row => row.Key.Namespace == space)))
+        {
+            _events.Remove(key);
+        }
+
+        foreach (var (key, _) in budget.Take(_ids.Range((space, ""), int.MaxValue).TakeWhile(row => row.Key.Namespace == space)))
+        {
+            _ids.Remove(key);
+        }
     }
 
     /// <summary>Hides events at once. <see cref="Sweep"/> removes their rows later.</summary>
@@ -74,50 +115,16 @@ internal sealed class EventTables(IStateMachineContext context)
             return;
         }
 
-        if (!_unswept.TryGet(id, out _))
+        if (!_unswept.TryGet((space, id), out _))
         {
-            _unswept.Set(id, history.DeletedTo + 1);
+            _unswept.Set((space, id), history.DeletedTo + 1);
         }
 
         history.DeletedTo = Math.Min(delete.To, history.Highest);
-        _ids.Set(id, history.ToByteArray());
+        _ids.Set((space, id), history.ToByteArray());
     }
 
-    /// <summary>Removes the rows of some deleted events. It goes round the ids, so that busy ones cannot starve the rest.</summary>
-    /// <returns>The id to continue at, or null if nothing is left.</returns>
-    public string? Sweep(string firstId, SweepBudget budget)
-    {
-        foreach (var (id, from) in _unswept.Range(firstId, int.MaxValue))
-        {
-            if (budget.IsSpent)
-            {
-                return id;
-            }
-
-            var deletedTo = HistoryOf(id)!.DeletedTo;
-            foreach (var (key, row) in _events.Range((id, from), (id, deletedTo + 1), int.MaxValue))
-            {
-                var @event = Proto.Event.Parser.ParseFrom(row);
-                @event.PersistenceId = id;
-                var bytes = StoreLimits.StoredBytesOf(@event);
-                if (!budget.Allows(bytes))
-                {
-                    _unswept.Set(id, key.SequenceNr);
-                    return id;
-                }
-
-                Remove(@event);
-                budget.Spend(bytes);
-            }
-
-            _unswept.Remove(id);
-            budget.Spend(bytes: 0);
-        }
-
-        return _unswept.Range(limit: 1).Select(row => row.Key).FirstOrDefault();
-    }
-
-    public Proto.Page Read(PersistenceState state, Proto.Read read)
+    public Proto.Page Read(NamespaceState state, Proto.Read read)
     {
         var page = new Proto.Page();
         if (read.HasPersistenceId)
@@ -174,21 +181,15 @@ internal sealed class EventTables(IStateMachineContext context)
     }
 
     private IEnumerable<(long Position, Proto.Event? Event)> RowsOfId(string id, long after, long until) =>
-        from row in _events.Range((id, after + 1), (id, until + 1), StoreLimits.PageRows + 1)
+        from row in _events.Range((space, id, after + 1), (space, id, until + 1), StoreLimits.PageRows + 1)
         select (row.Key.SequenceNr, (Proto.Event?)Proto.Event.Parser.ParseFrom(row.Value));
 
     /// <summary>Returns the rows of a stream. An event that has been deleted is null.</summary>
     private IEnumerable<(long Position, Proto.Event? Event)> RowsOfStream(Proto.Read read, long after, long until)
     {
-        var stream = read.Stream;
-        var rows = read.Backward
-            ? _streams.Range((stream, until), (stream, after), StoreLimits.PageRows + 1, backward: true)
-            : _streams.Range((stream, after + 1), (stream, until + 1), StoreLimits.PageRows + 1);
-        foreach (var row in rows)
-        {
-            var key = Proto.EventKey.Parser.ParseFrom(row.Value);
-            yield return (row.Key.Offset, stream == Streams.PersistenceIds ? new() { PersistenceId = key.PersistenceId } : EventAt(key));
-        }
+        var entries = read.Backward ? _streams.Backward(read.Stream, after, until) : _streams.Forward(read.Stream, after, until);
+        var listsIds = read.Stream == Streams.PersistenceIds;
+        return entries.Select(key => (key.Offset, listsIds ? new Proto.Event { PersistenceId = key.PersistenceId } : EventAt(key)));
     }
 
     private Proto.Event? EventAt(Proto.EventKey key)
@@ -198,34 +199,55 @@ internal sealed class EventTables(IStateMachineContext context)
             return null;
         }
 
-        var @event = Proto.Event.Parser.ParseFrom(_events.Get((key.PersistenceId, key.SequenceNr)));
+        var @event = Proto.Event.Parser.ParseFrom(_events.Get((space, key.PersistenceId, key.SequenceNr)));
         @event.PersistenceId = key.PersistenceId;
         return @event;
     }
 
-    private PersistenceState ListId(PersistenceState state, string id)
+    private NamespaceState ListId(NamespaceState state, string id)
     {
         var offset = state.LastIdOffset + 1;
-        _streams.Set((Streams.PersistenceIds, offset), new Proto.EventKey { PersistenceId = id }.ToByteArray());
+        _streams.AddId(id, offset);
         return state with { LastIdOffset = offset };
     }
 
-    private void Add(string id, Proto.Event @event)
+    /// <summary>Stores a block. It changes the events into the form of their rows.</summary>
+    private void Add(List<Proto.Event> block)
     {
-        _events.Set((id, @event.SequenceNr), @event.ToByteArray());
-        var key = new Proto.EventKey { PersistenceId = id, SequenceNr = @event.SequenceNr }.ToByteArray();
-        foreach (var stream in Streams.Of(@event))
+        _streams.Add(block);
+        foreach (var @event in block)
         {
-            _streams.Set((stream, @event.Offset), key);
+            var key = (space, @event.PersistenceId, @event.SequenceNr);
+            @event.PersistenceId = "";
+            @event.BlockEnd = block[^1].Offset;
+            _events.Set(key, @event.ToByteArray());
         }
     }
 
-    private void Remove(Proto.Event @event)
+    /// <summary>Removes the rows of an id's deleted events. Returns false if the budget has not been enough for all.</summary>
+    private bool TrySweep(string id, long from, SweepBudget budget)
     {
-        _events.Remove((@event.PersistenceId, @event.SequenceNr));
-        foreach (var stream in Streams.Of(@event))
+        var deletedTo = HistoryOf(id)!.DeletedTo;
+        foreach (var (key, row) in _events.Range((space, id, from), (space, id, deletedTo + 1), int.MaxValue))
         {
-            _streams.Remove((stream, @event.Offset));
+            var @event = Proto.Event.Parser.ParseFrom(row);
+            @event.PersistenceId = id;
+
+            // The other entries of its block are written again.
+            var bytes = Math.Clamp(StoreLimits.StoredBytesOf(@event), StreamIndex.BlockBytes, StoreLimits.MaxStoredBytes);
+            if (!budget.Allows(bytes))
+            {
+                _unswept.Set((space, id), key.SequenceNr);
+                return false;
+            }
+
+            _events.Remove(key);
+            _streams.Remove(@event);
+            budget.Spend(bytes);
         }
+
+        _unswept.Remove((space, id));
+        budget.Spend(bytes: 0);
+        return true;
     }
 }

@@ -1,20 +1,13 @@
-namespace AkkaRaft.Persistence.Store;
+using System.Collections.Immutable;
 
-/// <summary>What the store keeps outside of its tables.</summary>
-/// <param name="LastOffset">The offset of the newest event. One counter numbers all events, so a reader never misses one.</param>
-/// <param name="LastIdOffset">The offset of the newest persistence id, in its own stream.</param>
-/// <param name="IsImporting">Whether an import has begun, and has not been verified.</param>
-/// <param name="SweepFrom">The persistence id at which the sweep continues, or null if the last one has removed all deleted events.</param>
-internal sealed record PersistenceState(long LastOffset, long LastIdOffset, bool IsImporting, string? SweepFrom = null);
+namespace AkkaRaft.Persistence.Store;
 
 /// <summary>
 /// The state machine behind the plugins. It stores bytes, and needs none of the application's types. <see cref="Apply"/> never throws,
 /// because an exception would hold up all actors. A conflict or a refusal is a result.
 /// </summary>
-internal sealed class PersistenceStore() : StateMachine<PersistenceState, Proto.Command, Proto.Query>(new(0, 0, IsImporting: false))
+internal sealed class PersistenceStore() : StateMachine<PersistenceState, Proto.Command, Proto.Query>(new(Namespaces: []))
 {
-    private const string Importing = "an import has not finished. If it was interrupted, empty the data directories and import again";
-
     /// <summary>
     /// How far the offsets jump after an import. The database may have had later events, which were deleted after a projection read them.
     /// </summary>
@@ -25,9 +18,10 @@ internal sealed class PersistenceStore() : StateMachine<PersistenceState, Proto.
     /// <summary>Lets one sweep serve many deletions.</summary>
     private static readonly TimeSpan SweepDelay = TimeSpan.FromSeconds(1);
 
-    private EventTables Events => new(((IWithContext)this).Context);
+    private IStateMachineContext Tables => ((IWithContext)this).Context;
 
-    private SnapshotTables Snapshots => new(((IWithContext)this).Context);
+    /// <summary>For the parts of snapshots, which belong to no namespace.</summary>
+    private SnapshotTables Uploads => Snapshots("");
 
     public override Acceptance Accepts(Proto.Command command) =>
         StoreLimits.WhyInvalid(command) is { } why ? Acceptance.No(why) : Acceptance.Yes;
@@ -41,38 +35,40 @@ internal sealed class PersistenceStore() : StateMachine<PersistenceState, Proto.
             return (state, reply);
         }
 
+        var space = command.Namespace;
         switch (command.KindCase)
         {
             case Proto.Command.KindOneofCase.Writes:
-                state = Write(state, command.Writes, reply);
+                state = state.With(space, Write(space, state.Of(space), command.Writes, reply));
                 state = KeepUpWith(state, command.Writes);
                 break;
             case Proto.Command.KindOneofCase.DeleteEvents:
-                Events.Delete(command.DeleteEvents);
+                Events(space).Delete(command.DeleteEvents);
                 SweepLater();
                 break;
             case Proto.Command.KindOneofCase.SavePart:
-                reply = Save(command.SavePart);
+                reply = Save(space, command.SavePart);
                 break;
             case Proto.Command.KindOneofCase.DeleteSnapshots:
-                reply = Snapshots.Delete(command.DeleteSnapshots);
+                reply = Snapshots(space).Delete(command.DeleteSnapshots);
                 SweepLater();
                 break;
             case Proto.Command.KindOneofCase.AbandonUpload:
-                Snapshots.Discard(command.AbandonUpload);
+                Uploads.Discard(command.AbandonUpload);
                 SweepLater();
                 break;
             case Proto.Command.KindOneofCase.Sweep:
                 state = Sweep(state);
                 break;
             case Proto.Command.KindOneofCase.BeginImport:
-                state = state with { IsImporting = true };
+                state = state.With(space, state.Of(space) with { ImportId = command.ImportId });
+                reply.IsClearing = Clear(space);
                 break;
             case Proto.Command.KindOneofCase.ImportRows:
-                state = Events.Import(state, command.ImportRows);
+                state = state.With(space, Events(space).Import(state.Of(space), command.ImportRows));
                 break;
             case Proto.Command.KindOneofCase.EndImport:
-                state = state with { IsImporting = false, LastOffset = state.LastOffset + GapAfterImport };
+                state = state.With(space, state.Of(space) with { ImportId = "", LastOffset = state.Of(space).LastOffset + GapAfterImport });
                 break;
         }
 
@@ -82,16 +78,17 @@ internal sealed class PersistenceStore() : StateMachine<PersistenceState, Proto.
     public override object? Query(PersistenceState state, Proto.Query query)
     {
         // An actor must not recover from half of an import.
-        if (state.IsImporting && !query.IsImport)
+        var space = query.Namespace;
+        if (WhyNotServed(state, space, query.ImportId) is { } why)
         {
-            return new Proto.Reply { Refusal = Importing };
+            return new Proto.Reply { Refusal = why };
         }
 
         return query.KindCase switch
         {
-            Proto.Query.KindOneofCase.Read => new Proto.Reply { Page = Read(state, query.Read) },
-            Proto.Query.KindOneofCase.SelectSnapshot => Select(query.SelectSnapshot),
-            Proto.Query.KindOneofCase.ReadPart => Snapshots.ReadPart(query.ReadPart),
+            Proto.Query.KindOneofCase.Read => new Proto.Reply { Page = Read(space, state.Of(space), query.Read) },
+            Proto.Query.KindOneofCase.SelectSnapshot => Select(space, query.SelectSnapshot),
+            Proto.Query.KindOneofCase.ReadPart => Uploads.ReadPart(query.ReadPart),
             _ => new Proto.Reply { Refusal = "the servers do not know this kind of query. Upgrade them first" },
         };
     }
@@ -99,31 +96,79 @@ internal sealed class PersistenceStore() : StateMachine<PersistenceState, Proto.
     /// <summary>Readers may have seen offsets that the backup lacks. They would miss new events with those offsets.</summary>
     public override PersistenceState BeginHistory(PersistenceState state, HistoryStart history) => state with
     {
-        LastOffset = history.ContinueAfter(state.LastOffset),
-        LastIdOffset = history.ContinueAfter(state.LastIdOffset),
+        InitialOffset = history.ContinueAfter(state.InitialOffset),
+        Namespaces = state.Namespaces.ToImmutableDictionary(each => each.Key, each => each.Value with
+        {
+            LastOffset = history.ContinueAfter(each.Value.LastOffset),
+            LastIdOffset = history.ContinueAfter(each.Value.LastIdOffset),
+        }),
     };
 
-    public override string? AlarmOf(PersistenceState state) => state.IsImporting ? Importing : null;
+    public override string? AlarmOf(PersistenceState state) =>
+        state.Namespaces.Where(each => each.Value.ImportId.Length > 0).Select(each => Importing(each.Key)).Min(StringComparer.Ordinal);
 
-    private string? WhyRefused(PersistenceState state, Proto.Command command) => command.KindCase switch
-    {
-        Proto.Command.KindOneofCase.Sweep or Proto.Command.KindOneofCase.AbandonUpload => null,
-        Proto.Command.KindOneofCase.BeginImport when state.IsImporting => Importing,
-        Proto.Command.KindOneofCase.BeginImport when Events.IsEmpty && Snapshots.IsEmpty => null,
-        Proto.Command.KindOneofCase.BeginImport => "an import needs an empty store, but this one has events or snapshots",
-        _ when command.IsImport == state.IsImporting => null,
-        _ => state.IsImporting ? Importing : "no import is running",
-    };
+    private static string Importing(string space) =>
+        $"an import has not finished in the namespace '{space}'. If it was interrupted, run it again";
 
-    private PersistenceState Write(PersistenceState state, Proto.Writes writes, Proto.Reply reply)
+    private static string? WhyNotServed(PersistenceState state, string space, string importId)
     {
-        var events = Events;
+        if (importId == state.Of(space).ImportId)
+        {
+            return null;
+        }
+
+        return importId.Length == 0 ? Importing(space) : "another import has taken the place of this one";
+    }
+
+    private EventTables Events(string space) => new(Tables, space);
+
+    private SnapshotTables Snapshots(string space) => new(Tables, space);
+
+    private string? WhyRefused(PersistenceState state, Proto.Command command)
+    {
+        if (command.KindCase is Proto.Command.KindOneofCase.Sweep or Proto.Command.KindOneofCase.AbandonUpload)
+        {
+            return null;
+        }
+
+        var space = command.Namespace;
+        if (state.Namespaces.Count >= StoreLimits.MaxNamespaces && !state.Namespaces.ContainsKey(space))
+        {
+            return $"it has {StoreLimits.MaxNamespaces} namespaces, which is the limit. Use one of them instead of '{space}'";
+        }
+
+        if (command.KindCase != Proto.Command.KindOneofCase.BeginImport)
+        {
+            return WhyNotServed(state, space, command.ImportId);
+        }
+
+        var wasInterrupted = state.Of(space).ImportId.Length > 0;
+        return wasInterrupted || (Events(space).IsEmpty && Snapshots(space).IsEmpty)
+            ? null
+            : $"an import needs an empty namespace, but '{space}' has events or snapshots";
+    }
+
+    /// <summary>Removes some rows of an interrupted import, and returns whether there may be more. No actor has seen them.</summary>
+    private bool Clear(string space)
+    {
+        var budget = new SweepBudget(StoreLimits.PageRows);
+        Events(space).Clear(budget);
+        Snapshots(space).Clear(budget);
+        SweepLater();
+        return budget.IsSpent;
+    }
+
+    private NamespaceState Write(string space, NamespaceState state, Proto.Writes writes, Proto.Reply reply)
+    {
+        var events = Events(space);
+        List<Proto.Write> accepted = [];
         foreach (var (position, write) in writes.Items.Index())
         {
             var history = events.HistoryOf(write.PersistenceId);
-            if (Continues(write, history?.Highest ?? 0))
+            if (Continues(space, write, history?.Highest ?? 0))
             {
-                state = events.Append(state, write, history);
+                state = events.Reserve(state, write, history);
+                accepted.Add(write);
             }
             else
             {
@@ -131,23 +176,23 @@ internal sealed class PersistenceStore() : StateMachine<PersistenceState, Proto.
             }
         }
 
-        return state;
+        return events.Append(state, accepted);
     }
 
     /// <summary>
     /// The rule for one writer: a write must begin with the next number. An actor that has recovered from a snapshot with a higher number
     /// continues after that snapshot.
     /// </summary>
-    private bool Continues(Proto.Write write, long highest)
+    private bool Continues(string space, Proto.Write write, long highest)
     {
         var previous = write.First - 1;
-        return previous == highest || (previous > highest && previous == Snapshots.NewestOf(write.PersistenceId));
+        return previous == highest || (previous > highest && previous == Snapshots(space).NewestOf(write.PersistenceId));
     }
 
     /// <summary>Each part removes up to two discarded ones. Otherwise busy nodes would outrun the timer, and fill the disk.</summary>
-    private Proto.Reply Save(Proto.SavePart save)
+    private Proto.Reply Save(string space, Proto.SavePart save)
     {
-        var snapshots = Snapshots;
+        var snapshots = Snapshots(space);
         var reply = snapshots.Save(save);
         var hasMoreParts = snapshots.Sweep(new SweepBudget(maxRows: 2, save.Data.Length));
         if (hasMoreParts)
@@ -158,21 +203,21 @@ internal sealed class PersistenceStore() : StateMachine<PersistenceState, Proto.
         return reply;
     }
 
-    private Proto.Page Read(PersistenceState state, Proto.Read read)
+    private Proto.Page Read(string space, NamespaceState state, Proto.Read read)
     {
-        var page = Events.Read(state, read);
+        var page = Events(space).Read(state, read);
         if (read.MaxCount > 0 && page.DeletedTo > read.After)
         {
-            page.NewestSnapshot = Snapshots.NewestOf(read.PersistenceId);
+            page.NewestSnapshot = Snapshots(space).NewestOf(read.PersistenceId);
         }
 
         return page;
     }
 
-    private Proto.Reply Select(Proto.SnapshotCriteria criteria)
+    private Proto.Reply Select(string space, Proto.SnapshotCriteria criteria)
     {
-        var reply = Snapshots.Select(criteria);
-        reply.DeletedTo = Events.HistoryOf(criteria.PersistenceId)?.DeletedTo ?? 0;
+        var reply = Snapshots(space).Select(criteria);
+        reply.DeletedTo = Events(space).HistoryOf(criteria.PersistenceId)?.DeletedTo ?? 0;
         return reply;
     }
 
@@ -188,8 +233,8 @@ internal sealed class PersistenceStore() : StateMachine<PersistenceState, Proto.
     private PersistenceState Sweep(PersistenceState state)
     {
         var budget = new SweepBudget(StoreLimits.PageRows);
-        var next = Events.Sweep(state.SweepFrom ?? "", budget);
-        var hasMoreParts = Snapshots.Sweep(budget);
+        var next = EventTables.Sweep(Tables, state.SweepFrom ?? new SweepPosition("", ""), budget);
+        var hasMoreParts = Uploads.Sweep(budget);
         if (next is not null || hasMoreParts)
         {
             StartSweep(TimeSpan.Zero);
@@ -210,7 +255,7 @@ internal sealed class PersistenceStore() : StateMachine<PersistenceState, Proto.
         }
 
         var budget = new SweepBudget(writes.Items.Sum(write => write.Events.Count), writes.Items.Sum(StoreLimits.StoredBytesOf));
-        return state with { SweepFrom = Events.Sweep(from, budget) };
+        return state with { SweepFrom = EventTables.Sweep(Tables, from, budget) };
     }
 
     private void StartSweep(TimeSpan delay) => Timers.StartSingleTimer(SweepTimer, new Proto.Command { Sweep = new() }, delay);

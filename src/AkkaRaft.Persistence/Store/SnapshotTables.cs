@@ -2,25 +2,26 @@ using Google.Protobuf;
 
 namespace AkkaRaft.Persistence.Store;
 
-/// <summary>The tables of the snapshot store. A snapshot is uploaded in parts, and its last part makes it visible.</summary>
-internal sealed class SnapshotTables(IStateMachineContext context)
+/// <summary>The rows of one namespace's snapshots. A snapshot is uploaded in parts, and its last part makes it visible.</summary>
+internal sealed class SnapshotTables(IStateMachineContext context, string space)
 {
     /// <summary>How long an upload may wait for its next part. By default, its sender gives up much earlier.</summary>
     public static readonly TimeSpan UploadTimeout = TimeSpan.FromMinutes(5);
 
     /// <summary>Each value is a <see cref="Proto.Snapshot"/>.</summary>
-    private static readonly Table<(string Id, long SequenceNr), byte[]> SnapshotTable = new("snapshots");
+    private static readonly Table<(string Namespace, string Id, long SequenceNr), byte[]> SnapshotTable = new("snapshots");
 
+    /// <summary>All namespaces share this table and the next, because the id of an upload is a GUID.</summary>
     private static readonly Table<(string Upload, int Part), byte[]> PartTable = new("parts");
 
     /// <summary>The uploads whose parts the sweep has to remove. The values are empty.</summary>
     private static readonly Table<string, byte[]> UnsweptTable = new("deleted-uploads");
 
-    private readonly TableRows<(string Id, long SequenceNr), byte[]> _snapshots = context.Open(SnapshotTable);
+    private readonly TableRows<(string Namespace, string Id, long SequenceNr), byte[]> _snapshots = context.Open(SnapshotTable);
     private readonly TableRows<(string Upload, int Part), byte[]> _parts = context.Open(PartTable);
     private readonly TableRows<string, byte[]> _unswept = context.Open(UnsweptTable);
 
-    public bool IsEmpty => !_snapshots.Range(limit: 1).Any();
+    public bool IsEmpty => !_snapshots.Range((space, "", 0), limit: 1).Any(row => row.Key.Namespace == space);
 
     /// <summary>Returns the number of an id's newest snapshot, or 0.</summary>
     public long NewestOf(string id) => NewestFirst(id, min: 0, max: long.MaxValue, limit: 1).FirstOrDefault()?.SequenceNr ?? 0;
@@ -43,7 +44,7 @@ internal sealed class SnapshotTables(IStateMachineContext context)
         }
 
         context.Timers.Cancel(timer);
-        var key = (save.PersistenceId, snapshot.SequenceNr);
+        var key = (space, save.PersistenceId, snapshot.SequenceNr);
         if (_snapshots.Get(key) is { } replaced)
         {
             Discard(Proto.Snapshot.Parser.ParseFrom(replaced).Upload);
@@ -74,11 +75,21 @@ internal sealed class SnapshotTables(IStateMachineContext context)
         var reply = new Proto.Reply();
         foreach (var snapshot in Matching(criteria, reply))
         {
-            _snapshots.Remove((criteria.PersistenceId, snapshot.SequenceNr));
+            _snapshots.Remove((space, criteria.PersistenceId, snapshot.SequenceNr));
             Discard(snapshot.Upload);
         }
 
         return reply;
+    }
+
+    /// <summary>Deletes the snapshots of an interrupted import until there are none, or the budget is spent.</summary>
+    public void Clear(SweepBudget budget)
+    {
+        foreach (var (key, row) in budget.Take(_snapshots.Range((space, "", 0), int.MaxValue).TakeWhile(row => row.Key.Namespace == space)))
+        {
+            _snapshots.Remove(key);
+            Discard(Proto.Snapshot.Parser.ParseFrom(row).Upload);
+        }
     }
 
     /// <summary>Leaves the parts of an upload to <see cref="Sweep"/>.</summary>
@@ -132,7 +143,7 @@ internal sealed class SnapshotTables(IStateMachineContext context)
     {
         // Akka's own actors pass bounds that are negative.
         var below = Math.Max(min, 0) - 1;
-        var rows = max > below ? _snapshots.Range((id, max), (id, below), limit, backward: true) : [];
+        var rows = max > below ? _snapshots.Range((space, id, max), (space, id, below), limit, backward: true) : [];
         return rows.Select(row => Proto.Snapshot.Parser.ParseFrom(row.Value));
     }
 }

@@ -22,11 +22,19 @@ internal static class StoreLimits
     /// <summary>The most bytes that a command adds and removes. The tables allow 16 MiB.</summary>
     public const int MaxStoredBytes = 12 << 20;
 
+    /// <summary>Their counters are in memory.</summary>
+    public const int MaxNamespaces = 1000;
+
+    /// <summary>The most bytes of a service's name, and of a namespace within it. Each key has both.</summary>
+    public const int MaxNamespacePart = 32;
+
+    private const int MaxNamespaceBytes = (2 * MaxNamespacePart) + 1;
+
     /// <summary>A key may have 4 KiB, and a zero takes two bytes in it.</summary>
     private const int MaxNameBytes = 1024;
 
-    /// <summary>More than a table adds to a row, with the numbers in its key and in its value.</summary>
-    private const int RowOverhead = 96;
+    /// <summary>More than a table adds to a row, with its namespace and with the numbers in its key and in its value.</summary>
+    private const int RowOverhead = 96 + MaxNamespaceBytes;
 
     /// <summary>As many as fit into a batch. Each can conflict, and a reply has the other writer's id for each conflict.</summary>
     private const int MaxWrites = PageBytes / (2 * RowOverhead);
@@ -41,16 +49,9 @@ internal static class StoreLimits
 
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    public static string? WhyInvalid(Proto.Command command) => command.KindCase switch
-    {
-        Proto.Command.KindOneofCase.Writes => WhyInvalid(command.Writes),
-        Proto.Command.KindOneofCase.DeleteEvents => WhyInvalidId(command.DeleteEvents.PersistenceId),
-        Proto.Command.KindOneofCase.SavePart => WhyInvalid(command.SavePart),
-        Proto.Command.KindOneofCase.DeleteSnapshots => WhyInvalidId(command.DeleteSnapshots.PersistenceId),
-        Proto.Command.KindOneofCase.BeginImport or Proto.Command.KindOneofCase.EndImport when command.IsImport => null,
-        Proto.Command.KindOneofCase.ImportRows when command.IsImport => WhyInvalid(command.ImportRows),
-        _ => "the servers do not accept this kind of command. If the client is newer, upgrade the servers first",
-    };
+    public static string? WhyInvalid(Proto.Command command) => WhyInvalidNamespace(command.Namespace)
+        ?? WhyInvalidName("the import's id", command.ImportId, MaxWriterBytes)
+        ?? WhyInvalidKind(command, isImport: command.ImportId.Length > 0);
 
     public static string? WhyInvalid(Proto.Write write)
     {
@@ -105,11 +106,27 @@ internal static class StoreLimits
     /// <summary>The same for the two rows of a new persistence id.</summary>
     public static long StoredBytesOf(Proto.EventKey highest) => 2 * RowBytesOf(highest.PersistenceId);
 
-    /// <summary>An event has its own row, one in the stream of all events, and one for each tag. Each row has the id.</summary>
+    /// <summary>At worst, an event has its own row, one in the stream of all events, and one per tag. Each row has the id.</summary>
     private static long StoredBytesOf(Proto.Event @event, long idBytes) =>
         @event.CalculateSize() + (2 * idBytes) + @event.Tags.Sum(tag => idBytes + RowBytesOf(tag));
 
     private static long RowBytesOf(string name) => RowOverhead + Encoding.UTF8.GetByteCount(name) + name.AsSpan().Count('\0');
+
+    private static string? WhyInvalidNamespace(string name) =>
+        name.Length <= MaxNamespaceBytes && !name.AsSpan().ContainsAnyExceptInRange('!', '~')
+            ? null
+            : $"a namespace may have {MaxNamespaceBytes} visible ASCII characters";
+
+    private static string? WhyInvalidKind(Proto.Command command, bool isImport) => command.KindCase switch
+    {
+        Proto.Command.KindOneofCase.Writes => WhyInvalid(command.Writes),
+        Proto.Command.KindOneofCase.DeleteEvents when !isImport => WhyInvalidId(command.DeleteEvents.PersistenceId),
+        Proto.Command.KindOneofCase.SavePart => WhyInvalid(command.SavePart),
+        Proto.Command.KindOneofCase.DeleteSnapshots => WhyInvalidId(command.DeleteSnapshots.PersistenceId),
+        Proto.Command.KindOneofCase.BeginImport or Proto.Command.KindOneofCase.EndImport when isImport => null,
+        Proto.Command.KindOneofCase.ImportRows when isImport => WhyInvalid(command.ImportRows),
+        _ => "the servers do not accept this kind of command. If the client is newer, upgrade the servers first",
+    };
 
     private static string? WhyInvalid(Proto.Writes writes) => writes.Items.Count > MaxWrites
         ? $"a command may have {MaxWrites} writes"

@@ -3,10 +3,6 @@ namespace AkkaRaft.Persistence.Store;
 /// <summary>The names of the streams. A stream lists events or persistence ids by offset. The names are stored, so keep them.</summary>
 internal static class Streams
 {
-    /// <summary>
-    /// This sorts after the other streams, and their table sorts after the other tables. So each new event has the highest key of all, and
-    /// the storage engine need not search its files for an earlier row with that key.
-    /// </summary>
     public const string AllEvents = "all";
 
     public const string PersistenceIds = "@ids";

@@ -8,7 +8,7 @@ internal sealed class SweepBudget(int maxRows, long writtenBytes = 0)
     private int _rows;
     private long _bytes = writtenBytes;
 
-    public bool IsSpent => _rows >= maxRows;
+    public bool IsSpent => _rows >= maxRows || _bytes >= StoreLimits.MaxStoredBytes;
 
     /// <summary>Whether a row of this size may still be removed. Any row fits into a command that has done nothing else.</summary>
     public bool Allows(long bytes) => !IsSpent && _bytes + bytes <= StoreLimits.MaxStoredBytes;
@@ -17,5 +17,15 @@ internal sealed class SweepBudget(int maxRows, long writtenBytes = 0)
     {
         _rows++;
         _bytes += bytes;
+    }
+
+    /// <summary>Returns rows until the budget is spent.</summary>
+    public IEnumerable<KeyValuePair<TKey, byte[]>> Take<TKey>(IEnumerable<KeyValuePair<TKey, byte[]>> rows)
+    {
+        foreach (var row in rows.TakeWhile(_ => !IsSpent))
+        {
+            Spend(row.Value.Length);
+            yield return row;
+        }
     }
 }

@@ -27,3 +27,9 @@ public sealed class RaftQueryContract(OnRaft host) : QueryContract(host);
 
 [Collection(nameof(OnSql))]
 public sealed class SqlQueryContract(OnSql host) : QueryContract(host);
+
+[Collection(nameof(OnRaft))]
+public sealed class RaftNamespaceContract(OnRaft host) : NamespaceContract(host);
+
+[Collection(nameof(OnSql))]
+public sealed class SqlNamespaceContract(OnSql host) : NamespaceContract(host);

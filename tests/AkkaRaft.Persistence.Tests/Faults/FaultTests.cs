@@ -203,7 +203,7 @@ public sealed class FaultTests : IAsyncLifetime
         await _store.StartAllAsync(Stores.Patient);
         var system = _store.System;
         await Writer.WithAsync(system, "old", "old");
-        var reader = PageReader.OfStream(RaftPersistence.Get(system).Store, Streams.AllEvents, isLive: true);
+        var reader = PageReader.OfStream(RaftPersistence.Get(system).For(RaftPersistence.JournalId).Store, Streams.AllEvents, isLive: true);
         Assert.Single(await reader.NextAsync(CancellationToken.None));
 
         _store.Kill(StoreProcesses.Nodes);

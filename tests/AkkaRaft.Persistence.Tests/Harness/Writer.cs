@@ -12,7 +12,8 @@ public sealed class Writer
 {
     private readonly TaskCompletionSource _recovered = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private Writer(ActorSystem system, string id) => Actor = system.ActorOf(Props.Create(() => new Recorder(id, this)));
+    private Writer(ActorSystem system, string id, string? plugins) =>
+        Actor = system.ActorOf(Props.Create(() => new Recorder(id, plugins, this)));
 
     public IActorRef Actor { get; }
 
@@ -22,9 +23,10 @@ public sealed class Writer
     public SnapshotOffer? Offered { get; private set; }
 
     /// <summary>Starts an actor, and waits for its recovery. If that fails, it throws the cause.</summary>
-    public static async Task<Writer> StartAsync(ActorSystem system, string id)
+    /// <remarks><c>plugins</c> is the last part of the ids of its journal and its snapshot store, unless it uses the defaults.</remarks>
+    public static async Task<Writer> StartAsync(ActorSystem system, string id, string? plugins = null)
     {
-        var writer = new Writer(system, id);
+        var writer = new Writer(system, id, plugins);
         await writer._recovered.Task.WaitAsync(Eventually.Patience);
         return writer;
     }
@@ -71,13 +73,24 @@ public sealed class Writer
 
     private sealed record Delete(long To, TaskCompletionSource<object> Done);
 
-    private sealed class Recorder(string id, Writer owner) : UntypedPersistentActor
+    private sealed class Recorder(string id, string? plugins, Writer owner) : UntypedPersistentActor
     {
         private TaskCompletionSource<long>? _writing;
         private TaskCompletionSource<object>? _waiting;
         private Exception? _rejection;
 
         public override string PersistenceId => id;
+
+        public override void AroundPreStart()
+        {
+            if (plugins is not null)
+            {
+                JournalPluginId = $"akka.persistence.journal.{plugins}";
+                SnapshotPluginId = $"akka.persistence.snapshot-store.{plugins}";
+            }
+
+            base.AroundPreStart();
+        }
 
         protected override void OnRecover(object message)
         {

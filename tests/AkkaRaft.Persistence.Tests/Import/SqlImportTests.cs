@@ -171,11 +171,8 @@ public sealed class SqlImportTests : IAsyncLifetime
 
         Assert.Contains(words, (await Assert.ThrowsAsync<InvalidDataException>(() => importing)).Message);
         var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => Writer.StartAsync(system, "ann"));
-        Assert.Contains("empty the data directories and import again", refusal.Message);
-
-        await _hosts.StopAsync(0);
-        Directory.Delete(_hosts.PathOf("store-0"), recursive: true);
-        Assert.Equal(1, (await SqlImport.RunAsync(await StartStoreAsync())).PersistenceIds);
+        Assert.Contains("If it was interrupted, run it again", refusal.Message);
+        Assert.Equal(1, (await SqlImport.RunAsync(system)).PersistenceIds);
     }
 
     [Fact]
@@ -212,9 +209,40 @@ public sealed class SqlImportTests : IAsyncLifetime
         var full = await Assert.ThrowsAsync<InvalidOperationException>(() => SqlImport.RunAsync(system, snapshotStoreId: null));
         var unset = await Assert.ThrowsAsync<RaftConfigurationException>(() => SqlImport.RunAsync(system, journalId: "other"));
 
-        Assert.Contains("an import needs an empty store", full.Message);
+        Assert.Contains("an import needs an empty namespace", full.Message);
         Assert.Equal("other.connection-string", unset.Key);
         Assert.Equal(["one"], await Writer.RecoverAsync(system, "bob"));
+    }
+
+    [Fact]
+    public async Task An_import_into_a_second_namespace_is_repeated_while_the_first_serves_its_actors()
+    {
+        await FillAsync(more: async ann =>
+        {
+            await ann.SaveAsync("state");
+            await ann.PersistEachAsync([.. Enumerable.Repeat(new Labeled("later", ["t"]), 600)]);
+        });
+        var system = await StartStoreAsync(RaftPersistence.NamespaceHocon("audit"));
+        var bystander = await Writer.WithAsync(system, "ann", "one");
+        const string target = "akka.persistence.journal.audit-raft";
+        await Assert.ThrowsAsync<IOException>(() => SqlImport.RunAsync(system, Interrupt, targetJournalId: target));
+        await bystander.PersistAsync("two");
+        await ExecuteAsync("DELETE FROM tags; DELETE FROM snapshot; DELETE FROM journal WHERE sequence_number > 3");
+
+        await SqlImport.RunAsync(system, targetJournalId: target);
+
+        var queries = system.ReadJournalFor<RaftReadJournal>("akka.persistence.query.journal.audit-raft");
+        Assert.Empty(await queries.CurrentEventsByTag("t", Offset.NoOffset()).EventsAsync(system));
+        Assert.Equal(Events.Numbered(3), (await Writer.StartAsync(system, "ann", "audit-raft")).Replayed);
+        Assert.Equal(["one", "two"], await Writer.RecoverAsync(system, "ann"));
+
+        static void Interrupt(ImportProgress progress)
+        {
+            if (progress.Stage == ImportStage.Verifying)
+            {
+                throw new IOException("The import is interrupted.");
+            }
+        }
     }
 
     private async Task FillAsync(string hocon = "", Func<Writer, Task>? more = null)

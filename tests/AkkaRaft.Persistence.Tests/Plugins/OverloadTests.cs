@@ -21,7 +21,7 @@ public sealed class OverloadTests
         await Task.WhenAll(ids.Select(id => Writer.WithAsync(system, id, "one")));
         var read = await Task.WhenAll(ids.Select(id => system.Queries().CurrentEventsByPersistenceId(id, 0, 9).EventsAsync(system)));
 
-        Assert.Equal(2, RaftPersistence.Get(system).Store.Settings.MaxPendingRequests);
+        Assert.Equal(2, RaftPersistence.Get(system).For(RaftPersistence.JournalId).Store.Settings.MaxPendingRequests);
         Assert.All(read, events => Assert.Equal(["one"], events));
     }
 }

@@ -20,7 +20,7 @@ public sealed class PluginTests(OnRaft host)
     private readonly ActorSystem _system = host.System;
     private readonly string _id = Events.NewId();
 
-    private StoreClient Store => RaftPersistence.Get(_system).Store;
+    private StoreClient Store => RaftPersistence.Get(_system).For(RaftPersistence.JournalId).Store;
 
     [Fact]
     public async Task The_second_writer_of_a_number_fails_and_stops()
@@ -66,7 +66,7 @@ public sealed class PluginTests(OnRaft host)
         var late = new Proto.Write { PersistenceId = _id, Writer = "old", First = 2, Last = 2 };
         late.Events.Add(new Proto.Event { SequenceNr = 2, Payload = payload });
 
-        await RaftPersistence.Get(_system).Writes.WriteAsync(late);
+        await RaftPersistence.Get(_system).For(RaftPersistence.JournalId).Writes.WriteAsync(late);
 
         await Assert.ThrowsAsync<WriteConflictException>(() => restarted.PersistAsync("two"));
         Assert.Equal(["one", new Note("late")], await Writer.RecoverAsync(_system, _id));
@@ -348,6 +348,17 @@ public sealed class PluginTests(OnRaft host)
     public void Another_kind_of_offset_is_refused() => Assert.Contains(
         "Use Sequence, FromEnd or NoOffset",
         Assert.Throws<ArgumentException>(() => _system.Queries().AllEvents(Offset.TimeBasedUuid(Guid.NewGuid()))).Message);
+
+    [Fact]
+    public async Task The_small_events_of_one_command_share_their_rows_in_the_streams()
+    {
+        var writer = await Writer.WithAsync(_system, _id, "first");
+        var before = await BackUpAsync();
+
+        await writer.PersistAsync([.. Enumerable.Repeat(new Labeled("small", ["tag"]), 8)]);
+
+        Assert.Equal(8 + 2, (await BackUpAsync()).Rows - before.Rows);
+    }
 
     private string Contact => $"akka.tcp://app@127.0.0.1:{host.Hosts.PortOf(0)}";
 

@@ -25,6 +25,9 @@ public sealed class SetupTests : IAsyncLifetime
         akka.persistence.snapshot-store.plugin = "akka.persistence.snapshot-store.raft"
         """;
 
+    private const string OurClass = "class = \"AkkaRaft.Persistence.Plugins.RaftWriteJournal, AkkaRaft.Persistence\"";
+    private const string Breaker = "circuit-breaker.max-failures = 1000000, circuit-breaker.call-timeout = 25s";
+
     private readonly TestHosts _hosts = new();
 
     private string Contact => $"akka.tcp://app@127.0.0.1:{_hosts.PortOf(0)}";
@@ -196,6 +199,15 @@ public sealed class SetupTests : IAsyncLifetime
     [InlineData("akka-raft.max-command-size = 10000", "the plugins need at least 270336")]
     [InlineData("akka.remote.dot-netty.tcp.maximum-frame-size = 256000b", "maximum-frame-size = 2MiB on all nodes")]
     [InlineData("akka.persistence.raft.contact-points = \"akka.tcp://app@127.0.0.1:1\"", "a list is expected")]
+    [InlineData($"my.journal {{ {OurClass} }}", "my.journal.namespace is missing, but each section needs its own")]
+    [InlineData($"my.journal {{ {OurClass}, namespace = mine }}", "my.journal.circuit-breaker.max-failures is missing")]
+    [InlineData($"my.journal {{ {OurClass}, {Breaker}, namespace = default }}", "akka.persistence.journal.raft has that namespace too")]
+    [InlineData($"my.journal {{ {OurClass}, {Breaker}, namespace = \"a/b\" }}", "1 to 32 lower-case letters")]
+    [InlineData($"my.journal {{ {OurClass}, contact-points = [] }}", "Set akka.persistence.raft.contact-points instead")]
+    [InlineData("akka.persistence.journal.raft.namespace = mine", "set akka.persistence.raft.service instead")]
+    [InlineData("akka.persistence.raft.namespace = mine", "It takes contact-points, service")]
+    [InlineData("akka.persistence.query.journal.raft.namespace = mine", "It takes class, refresh-interval, write-plugin")]
+    [InlineData("akka.persistence.query.journal.raft.write-plugin = akka.persistence.journal.inmem", "a journal on Raft is expected")]
     [InlineData("akka.loglevel = INFO", "check the ContactPoints of WithRaftPersistenceClient")]
     public async Task A_wrong_setting_stops_the_start_and_says_what_would_be_right(string hocon, string words)
     {
@@ -234,6 +246,28 @@ public sealed class SetupTests : IAsyncLifetime
 
         var health = await Akka.Persistence.Persistence.Instance.Apply(system).CheckSnapshotStoreHealthAsync("");
         Assert.Equal(PersistenceHealthStatus.Unhealthy, health.Status);
+    }
+
+    [Fact]
+    public async Task Two_services_share_a_store_but_none_of_their_namespaces()
+    {
+        var orders = await _hosts.StartAsync(0, akka => akka
+            .WithOwnStore(_hosts, "akka.persistence.raft.service = orders")
+            .WithRaftPersistenceNamespace("audit", journal => journal.AddEventAdapter<Adapter>("test", [typeof(Labeled)])));
+        var billing = StartClient(
+            $"{RaftPersistence.NamespaceHocon("audit")} akka.persistence.raft {{ service = billing, contact-points = [\"{Contact}\"] }}");
+
+        foreach (var plugins in (string[])["raft", "audit-raft"])
+        {
+            var writer = await Writer.StartAsync(orders.System, "ann", plugins);
+            await writer.SaveAsync("state");
+            await writer.PersistAsync(new Labeled(plugins, []));
+            var other = await Writer.StartAsync(billing, "ann", plugins);
+
+            Assert.Null(other.Offered);
+            Assert.Equal(1, await other.PersistAsync("of billing"));
+            Assert.Equal([plugins], (await Writer.StartAsync(orders.System, "ann", plugins)).Replayed);
+        }
     }
 
     private ActorSystem StartClient(string hocon) => _hosts.StartSystem(

@@ -33,10 +33,11 @@ public sealed class PersistenceStoreTests() : RaftTestKit(stateMachine: RaftPers
         { """{ "writes": { "items": [{ "first": 1, "last": "9223372036854775807" }] } }""", "must ascend" },
         { """{ "writes": { "items": [{ "first": 1, "last": 1, "events": [{ "sequenceNr": 2 }] }] } }""", "out of order" },
         { """{ "writes": { "items": [{ "first": 1, "last": 1, "events": [{ "sequenceNr": 1 }] }] } }""", "no payload" },
+        { """{ "namespace": "a b", "writes": {} }""", "65 visible ASCII characters" },
         { """{ "savePart": {} }""", "1 to 256 parts" },
         { """{ "savePart": { "snapshot": { "parts": 257 } } }""", "1 to 256 parts" },
         { """{ "savePart": { "snapshot": { "parts": 1, "sequenceNr": -1 } } }""", "must be from 0" },
-        { """{ "isImport": true, "importRows": { "events": [{ "sequenceNr": 1, "offset": 0 }] } }""", "its offset is 0" },
+        { """{ "importId": "first", "importRows": { "events": [{ "sequenceNr": 1, "offset": 0 }] } }""", "its offset is 0" },
     };
 
     [Theory]
@@ -65,10 +66,10 @@ public sealed class PersistenceStoreTests() : RaftTestKit(stateMachine: RaftPers
     {
         var write = new Proto.Write { Writer = new string('w', 128), First = 1, Last = 1 };
 
-        var reply = await WriteAsync([.. Enumerable.Repeat(write, 1365)]);
+        var reply = await WriteAsync([.. Enumerable.Repeat(write, 814)]);
 
-        Assert.InRange(reply.CalculateSize(), 1364 * 128, StoreLimits.PageBytes);
-        await Assert.ThrowsAsync<ProposalRejectedException>(() => WriteAsync([.. Enumerable.Repeat(write, 1366)]));
+        Assert.InRange(reply.CalculateSize(), 813 * 128, StoreLimits.PageBytes);
+        await Assert.ThrowsAsync<ProposalRejectedException>(() => WriteAsync([.. Enumerable.Repeat(write, 815)]));
         await Assert.ThrowsAsync<ProposalRejectedException>(() => WriteAsync(new Proto.Write(write) { Writer = new string('w', 129) }));
     }
 
@@ -238,20 +239,72 @@ public sealed class PersistenceStoreTests() : RaftTestKit(stateMachine: RaftPers
     }
 
     [Fact]
-    public async Task During_an_import_the_store_serves_nobody_else_and_says_so()
+    public async Task During_an_import_its_namespace_serves_nobody_else_and_says_so()
     {
         var leader = await AwaitLeader();
-        var begin = new Proto.Command { IsImport = true, BeginImport = new() };
+        var begin = new Proto.Command { ImportId = "first", BeginImport = new() };
         await ProposeAsync(begin);
 
         Assert.Contains("an import has not finished", (await WriteAsync(WriteOf("ann", 1, 1))).Refusal);
         Assert.Contains("an import has not finished", (await QueryAsync(new Proto.Query { Read = new() })).Refusal);
-        Assert.Contains("an import has not finished", (await ProposeAsync(begin)).Refusal);
+        Assert.Empty((await ProposeAsync(new Proto.Command(CommandOf(WriteOf("ann", 1, 1))) { Namespace = "other" })).Refusal);
         await Await(() => Status(leader).Problems.Any(problem => problem.Kind == ProblemKind.Alarm), "the alarm");
 
-        await ProposeAsync(new Proto.Command { IsImport = true, EndImport = new() });
+        await ProposeAsync(new Proto.Command(begin) { ImportId = "second" });
+        Assert.Contains("another import", (await ProposeAsync(new Proto.Command { ImportId = "first", EndImport = new() })).Refusal);
+        await ProposeAsync(new Proto.Command { ImportId = "second", EndImport = new() });
         Assert.Empty((await WriteAsync(WriteOf("ann", 1, 1))).Refusal);
-        Assert.Equal("no import is running", (await ProposeAsync(new Proto.Command { IsImport = true, ImportRows = new() })).Refusal);
+    }
+
+    [Fact]
+    [Trait("Lane", "ci")]
+    public async Task The_number_of_namespaces_has_a_limit()
+    {
+        var commands = Enumerable.Range(0, StoreLimits.MaxNamespaces).Select(number => In($"{number}"));
+        await Await(Task.WhenAll(commands.Select(command => Client.ProposeAsync<Proto.Reply>(command))));
+
+        Assert.Contains("1000 namespaces", (await ProposeAsync(In("another"))).Refusal);
+        Assert.Empty((await ProposeAsync(In("0"))).Refusal);
+
+        static Proto.Command In(string name) => new() { Namespace = name, Writes = new() };
+    }
+
+    [Fact]
+    public void A_restore_moves_the_offsets_of_a_namespace_that_its_backup_lacks()
+    {
+        var history = new HistoryStart(Id: 1L << 60);
+        var backup = new PersistenceState([]).With("old", new NamespaceState(LastOffset: 7, LastIdOffset: 1));
+
+        var restored = new PersistenceStore().BeginHistory(backup, history);
+
+        Assert.Equal(history.ContinueAfter(7), restored.Of("old").LastOffset);
+        Assert.Equal(history.ContinueAfter(0), restored.Of("new").LastOffset);
+    }
+
+    [Theory]
+    [InlineData(Streams.AllEvents, false)]
+    [InlineData(Streams.AllEvents, true)]
+    [InlineData("#third", false)]
+    [InlineData("#third", true)]
+    public async Task A_read_can_begin_and_end_within_blocks_that_have_lost_events(string stream, bool backward)
+    {
+        var writes = Enumerable.Range(1, 60).Select(offset => WriteOf($"{offset}", 1, 1)).ToArray();
+        Array.ForEach([.. writes.Where((_, index) => index % 3 == 2)], write => write.Events[0].Tags.Add("third"));
+        await WriteAsync(writes);
+        for (var id = 4; id <= 60; id += 4)
+        {
+            await ProposeAsync(new Proto.Command { DeleteEvents = new() { PersistenceId = $"{id}", To = 1 } });
+        }
+
+        await AwaitSweepAsync();
+
+        for (var after = 0; after <= 35; after++)
+        {
+            var read = new Proto.Read { Stream = stream, After = after, Until = after + 25, MaxCount = 99, MaxBytes = 9999 };
+            var page = (await QueryAsync(new Proto.Query { Read = new(read) { Backward = backward } })).Page;
+            var expected = Enumerable.Range(after + 1, 25).Where(offset => offset % 4 != 0 && (stream[0] != '#' || offset % 3 == 0));
+            Assert.Equal(backward ? expected.Reverse() : expected, page.Events.Select(each => (int)each.Offset));
+        }
     }
 
     private static Proto.Write WriteOf(string id, int first, int last) => new()
