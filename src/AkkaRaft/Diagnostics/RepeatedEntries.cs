@@ -30,7 +30,9 @@ internal sealed class RepeatedEntries
 
     private static readonly TimeSpan Window = TimeSpan.FromMinutes(5);
     private static readonly string[] BadInput = ["Error while decoding incoming", "Deserialization failed", "Error caught channel"];
-    private static readonly string[] Reconnects = ["AssociationError", "Tried to associate with unreachable", "Removing receive buffers"];
+    private static readonly string[] Reconnects =
+        ["AssociationError", "Tried to associate with unreachable", "Removing receive buffers", "Quarantined address"];
+
     private static readonly ConditionalWeakTable<ActorSystem, RepeatedEntries> BySystem = [];
 
     private readonly Dictionary<Fingerprint, Occurrences> _seen = [];
@@ -53,7 +55,7 @@ internal sealed class RepeatedEntries
         return kind is not null && !Admits(LogLevel.WarningLevel, kind, null, Uptime, out _);
     }
 
-    /// <summary>Whether Akka.Remote has already logged this line about a node that is down. It would do so twice a second.</summary>
+    /// <summary>Whether Akka.Remote has already logged this line about a node that is down. It would do so many times a second.</summary>
     public bool IsRepeatedReconnect(LogEvent log)
     {
         var text = $"{log.Message}";

@@ -93,6 +93,23 @@ public sealed class HostFailureTests : IDisposable
         Assert.Equal(2, node.Printed.Count(line => line.Contains("AssociationError [0]")));
     }
 
+    [Fact]
+    public async Task The_line_about_a_node_that_stays_quarantined_is_logged_once()
+    {
+        await using var node = new TestHost(_ => { });
+        await node.StartAsync();
+        var log = node.Services.GetRequiredService<ActorSystem>().Log;
+
+        for (var heartbeat = 0; heartbeat < 10; heartbeat++)
+        {
+            log.Info("Quarantined address [{0}] is still unreachable", "akka.tcp://app@127.0.0.1:1");
+        }
+
+        log.Warning("the last line");
+        await node.PrintsAsync("the last line");
+        Assert.Single(node.Printed, line => line.Contains("Quarantined address"));
+    }
+
     private static async Task ViolateInvariantAsync(TestHost node)
     {
         await node.StartAsync();
