@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Persistence;
 using Akka.Serialization;
@@ -25,16 +26,32 @@ internal sealed class Payloads(ActorSystem system, string? defaultSerializer = n
         });
     }
 
-    public object Deserialize(Proto.Payload payload) =>
-        system.Serialization.Deserialize(payload.Data.ToByteArray(), payload.SerializerId, payload.Manifest);
+    /// <summary>Reads an event or a snapshot. All but the first argument are only for the error.</summary>
+    /// <exception cref="SerializationException">The serializer is missing, or has failed.</exception>
+    public object Deserialize(Proto.Payload payload, string kind, string persistenceId, long sequenceNr)
+    {
+        try
+        {
+            return system.Serialization.Deserialize(payload.Data.ToByteArray(), payload.SerializerId, payload.Manifest);
+        }
+        catch (Exception cause)
+        {
+            // The application's serializer can throw anything.
+            throw new SerializationException(
+                $"The {kind} {sequenceNr} of '{persistenceId}' cannot be read. Check that this node has the serializer"
+                + $" {payload.SerializerId}, and that it knows the manifest '{payload.Manifest}'. {cause.Message}",
+                cause);
+        }
+    }
 
     /// <summary>Returns a stored event as Akka knows it, before its adapter.</summary>
     public IPersistentRepresentation Deserialize(Proto.Event stored)
     {
         // The SQL plugin gives adapters the serializer's manifest, and an application that has moved here may rely on that.
         var manifest = stored.AdapterManifest.Length > 0 ? stored.AdapterManifest : stored.Payload.Manifest;
+        var payload = Deserialize(stored.Payload, "event", stored.PersistenceId, stored.SequenceNr);
         return new Persistent(
-            Deserialize(stored.Payload), stored.SequenceNr, stored.PersistenceId, manifest, isDeleted: false, ActorRefs.NoSender,
+            payload, stored.SequenceNr, stored.PersistenceId, manifest, isDeleted: false, ActorRefs.NoSender,
             stored.Writer, stored.Timestamp);
     }
 }

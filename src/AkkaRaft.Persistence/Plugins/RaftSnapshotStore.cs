@@ -38,7 +38,7 @@ internal sealed class RaftSnapshotStore : SnapshotStore
         }
 
         var metadata = new SnapshotMetadata(persistenceId, found.SequenceNr, new DateTime(found.Timestamp, DateTimeKind.Utc));
-        return new SelectedSnapshot(metadata, _payloads.Deserialize(found.Payload));
+        return new SelectedSnapshot(metadata, _payloads.Deserialize(found.Payload, "snapshot", persistenceId, found.SequenceNr));
     }
 
     protected override async Task SaveAsync(SnapshotMetadata metadata, object snapshot, CancellationToken cancellationToken)

@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using System.Text;
 using Akka.Actor;
 using Akka.Persistence;
@@ -358,6 +359,25 @@ public sealed class PluginTests(OnRaft host)
         await writer.PersistAsync([.. Enumerable.Repeat(new Labeled("small", ["tag"]), 8)]);
 
         Assert.Equal(8 + 2, (await BackUpAsync()).Rows - before.Rows);
+    }
+
+    [Fact]
+    public async Task The_error_for_an_unreadable_event_or_snapshot_names_its_id_and_its_number()
+    {
+        var writer = await Writer.WithAsync(_system, _id, "one", new Note("unreadable"), "three");
+        List<object> emitted = [];
+        var query = _system.Queries().CurrentEventsByPersistenceId(_id, 0, 9).RunForeach(each => emitted.Add(each.Event), _system);
+
+        var ofQuery = await Assert.ThrowsAsync<SerializationException>(() => query.WaitAsync(Eventually.Patience));
+        var ofEvent = await Assert.ThrowsAsync<SerializationException>(() => Writer.StartAsync(_system, _id));
+        await writer.SaveAsync(new Note("unreadable"));
+        var ofSnapshot = await Assert.ThrowsAsync<SerializationException>(() => Writer.StartAsync(_system, _id));
+        await writer.DeleteAsync(3);
+
+        Assert.Equal(["one"], emitted);
+        Assert.StartsWith($"The event 2 of '{_id}' cannot be read", ofQuery.Message);
+        Assert.Equal(ofQuery.Message, ofEvent.Message);
+        Assert.StartsWith($"The snapshot 3 of '{_id}' cannot be read", ofSnapshot.Message);
     }
 
     private string Contact => $"akka.tcp://app@127.0.0.1:{host.Hosts.PortOf(0)}";
