@@ -4,8 +4,6 @@ using Akka.Configuration;
 using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
-using Akka.Util;
-using AkkaRaft.Core;
 using AkkaRaft.Persistence.Client;
 using AkkaRaft.Persistence.Plugins;
 using AkkaRaft.Persistence.Store;
@@ -13,7 +11,7 @@ using AkkaRaft.Persistence.Store;
 namespace AkkaRaft.Persistence;
 
 /// <summary>
-/// The queries of Akka.Persistence.Query. Each reads a page when there is demand, and applies the journal's event adapters.
+/// The queries of Akka.Persistence.Query. Each reads a page when it has emitted the last one, and applies the journal's event adapters.
 /// </summary>
 /// <remarks>
 /// <para>Offsets are <see cref="Sequence"/>s, and are exclusive. A new event always has a higher offset than all before it, so a reader
@@ -30,8 +28,13 @@ public sealed class RaftReadJournal
 
     private readonly StoreClient _store;
     private readonly Payloads _payloads;
-    private readonly EventAdapters _adapters;
     private readonly TimeSpan _refreshInterval;
+
+    /// <summary>
+    /// Asking for these starts the journal's actor, which waits until that call returns. A spec waits for each actor that it starts, so a
+    /// stream asks, and not the spec's own thread.
+    /// </summary>
+    private readonly Lazy<EventAdapters> _adapters;
 
     /// <remarks><see cref="RaftReadJournalProvider.GetReadJournal"/> calls this, once for each section.</remarks>
     internal RaftReadJournal(ActorSystem system, Config config)
@@ -39,7 +42,7 @@ public sealed class RaftReadJournal
         var journalId = config.GetString("write-plugin");
         _store = RaftPersistence.Get(system).For(journalId).Queries;
         _payloads = new Payloads(system);
-        _adapters = Akka.Persistence.Persistence.Instance.Apply(system).AdaptersFor(journalId);
+        _adapters = new(() => Akka.Persistence.Persistence.Instance.Apply(system).AdaptersFor(journalId));
         _refreshInterval = config.GetTimeSpan("refresh-interval");
     }
 
@@ -77,15 +80,16 @@ public sealed class RaftReadJournal
             : Streams.OfTag(tag);
     }
 
-    private Source<string, NotUsed> Ids(bool isLive) =>
-        Read(() => Task.FromResult(PageReader.OfStream(_store, Streams.PersistenceIds, after: 0, isLive)), isLive)
-            .Select(listed => listed.PersistenceId);
+    private Source<string, NotUsed> Ids(bool isLive) => Read<string>(
+        _ => Task.FromResult(PageReader.OfStream(_store, Streams.PersistenceIds, after: 0, isLive)),
+        listed => [listed.PersistenceId],
+        isLive);
 
     private Source<EventEnvelope, NotUsed> ById(string persistenceId, long from, long to, bool isLive)
     {
         ArgumentNullException.ThrowIfNull(persistenceId);
         StoreClient.CheckId(persistenceId);
-        return Read(() => Task.FromResult(PageReader.OfId(_store, persistenceId, from, to, isLive: isLive)), isLive).SelectMany(Adapt);
+        return Read(_ => Task.FromResult(PageReader.OfId(_store, persistenceId, from, to, isLive: isLive)), Adapt, isLive);
     }
 
     private Source<EventEnvelope, NotUsed> ByStream(string stream, Offset? offset, bool isLive)
@@ -95,76 +99,29 @@ public sealed class RaftReadJournal
             throw new ArgumentException($"{offset.GetType().Name} is not supported. Use Sequence, FromEnd or NoOffset.", nameof(offset));
         }
 
-        return Read(OpenAsync, isLive).SelectMany(Adapt);
+        return Read(OpenAsync, Adapt, isLive);
 
-        async Task<PageReader> OpenAsync()
+        async Task<PageReader> OpenAsync(CancellationToken end)
         {
             var after = offset switch
             {
                 Sequence sequence => sequence.Value,
-                FromEnd last => await PageReader.OffsetFromEndAsync(_store, stream, last.Count).ConfigureAwait(false),
+                FromEnd last => await PageReader.OffsetFromEndAsync(_store, stream, last.Count, end).ConfigureAwait(false),
                 _ => 0,
             };
             return PageReader.OfStream(_store, stream, after, isLive);
         }
     }
 
-    /// <summary>The one source behind all queries. Each run of it opens a reader of its own.</summary>
-    /// <remarks><c>UnfoldAsync</c> wraps a failure, and the application's handlers would not recognize it.</remarks>
-    private Source<Proto.Event, NotUsed> Read(Func<Task<PageReader>> open, bool isLive) =>
-        Source.Setup((_, _) => Pages(open, isLive))
-            .MapMaterializedValue(_ => NotUsed.Instance)
-            .SelectError(failure => failure is AggregateException { InnerException: { } cause } ? cause : failure)
-            .SelectMany(page => page);
-
-    /// <summary>Cancels its last query when it ends. Under overload, the queries of abandoned streams would take the capacity.</summary>
-    private Source<IReadOnlyList<Proto.Event>, Task> Pages(Func<Task<PageReader>> open, bool isLive)
-    {
-        var end = new CancellationTokenSource();
-        return Source.UnfoldAsync((PageReader?)null, reader => NextAsync(reader, open, isLive, end.Token))
-            .WatchTermination((_, ended) => ended.ContinueWith(_ => end.Cancel(), TaskScheduler.Default));
-    }
-
-    /// <summary>Reads one page. It is empty if the query has to be repeated.</summary>
-    private async Task<Option<(PageReader?, IReadOnlyList<Proto.Event>)>> NextAsync(
-        PageReader? reader, Func<Task<PageReader>> open, bool isLive, CancellationToken end)
-    {
-        if (reader is { IsDone: true })
-        {
-            return Option<(PageReader?, IReadOnlyList<Proto.Event>)>.None;
-        }
-
-        if (reader is { HasCaughtUp: true })
-        {
-            await Task.Delay(_refreshInterval, end).ConfigureAwait(false);
-        }
-
-        IReadOnlyList<Proto.Event> events = [];
-        try
-        {
-            reader ??= await open().ConfigureAwait(false);
-            events = await reader.NextAsync(end).ConfigureAwait(false);
-        }
-        catch (QueryFailedException failure) when (failure.Reason == RejectionReason.Overloaded)
-        {
-            // A stream has no deadline, so even a current query waits for its turn.
-            await Task.Delay(_refreshInterval, end).ConfigureAwait(false);
-        }
-        catch (QueryFailedException failure) when (isLive && !failure.IsFinal)
-        {
-            // The client logs what it is waiting for. The delay is for a leader that is ready, but rejects this query.
-            await _store.Raft.WhenReadyAsync(end).ConfigureAwait(false);
-            await Task.Delay(_refreshInterval, end).ConfigureAwait(false);
-        }
-
-        return (reader, events);
-    }
+    private Source<T, NotUsed> Read<T>(
+        Func<CancellationToken, Task<PageReader>> open, Func<Proto.Event, IEnumerable<T>> decode, bool isLive) => Source.FromGraph(
+        new QuerySource<T> { Client = _store.Raft, Open = open, Decode = decode, IsLive = isLive, RefreshInterval = _refreshInterval });
 
     /// <summary>An adapter can drop an event, or split it into several. Those have the same offset.</summary>
     private IEnumerable<EventEnvelope> Adapt(Proto.Event stored)
     {
         var persistent = _payloads.Deserialize(stored);
-        var adapted = _adapters.Get(persistent.Payload.GetType()).FromJournal(persistent.Payload, persistent.Manifest);
+        var adapted = _adapters.Value.Get(persistent.Payload.GetType()).FromJournal(persistent.Payload, persistent.Manifest);
         return adapted.Events.Select(@event => new EventEnvelope(
             new Sequence(stored.Offset), stored.PersistenceId, stored.SequenceNr, @event, stored.Timestamp, [.. stored.Tags]));
     }

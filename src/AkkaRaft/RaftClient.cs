@@ -42,6 +42,9 @@ public sealed class RaftClient : IDisposable
     /// </summary>
     public long History => _route.History;
 
+    /// <summary>The clock for your own delays and deadlines around requests: the machine's, or the virtual one in a spec.</summary>
+    public TimeProvider TimeProvider => (System.Scheduler as ITaskRunner)?.Clock ?? TimeProvider.System;
+
     internal ActorSystem System { get; }
 
     internal string? StateMachine => _settings.StateMachine;

@@ -30,12 +30,12 @@ internal sealed class PageReader(StoreClient store, Proto.Read read, bool isLive
         new(store, new Proto.Read { PersistenceId = id, After = Math.Max(from, 1) - 1, Until = to, MaxCount = max }, isLive);
 
     /// <summary>Returns the offset after which a stream has its last <c>count</c> events.</summary>
-    public static async Task<long> OffsetFromEndAsync(StoreClient store, string stream, int count)
+    public static async Task<long> OffsetFromEndAsync(StoreClient store, string stream, int count, CancellationToken cancellation)
     {
         var read = new Proto.Read { Stream = stream, Until = long.MaxValue, MaxCount = count, Backward = true };
         while (read.MaxCount > 0 && read.Until > 0)
         {
-            var page = await store.ReadAsync(read, CancellationToken.None).ConfigureAwait(false);
+            var page = await store.ReadAsync(read, cancellation).ConfigureAwait(false);
             read.MaxCount -= page.Events.Count;
             read.Until = page.Position;
         }

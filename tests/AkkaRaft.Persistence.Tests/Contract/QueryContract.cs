@@ -159,6 +159,15 @@ public abstract class QueryContract(PluginHost host)
         Assert.Equal(["one"], await source.EventsAsync(_system));
     }
 
+    [Fact]
+    public async Task A_current_query_completes_without_demand_beyond_its_last_event()
+    {
+        await Writer.WithAsync(_system, _id, new Labeled("one", [_tag]));
+
+        await Query<ICurrentEventsByPersistenceIdQuery>().CurrentEventsByPersistenceId(_id, 0, 9).CompletesAfterAsync(1, _system);
+        await Query<ICurrentEventsByTagQuery>().CurrentEventsByTag(_tag, Offset.NoOffset()).CompletesAfterAsync(1, _system);
+    }
+
     private T Query<T>()
         where T : IReadJournal => _system.ReadJournalFor<T>(host.ReadJournal);
 

@@ -4,6 +4,7 @@ using Akka.Persistence.Query;
 using Akka.Streams;
 using Akka.Streams.Dsl;
 using AkkaRaft.Testing;
+using Reactive.Streams;
 
 namespace AkkaRaft.Persistence.Tests.Harness;
 
@@ -37,5 +38,28 @@ public static class Reader
         }
 
         return rest;
+    }
+
+    /// <summary>Requests exactly this many elements, and waits for them and for the completion.</summary>
+    public static async Task CompletesAfterAsync<T>(this Source<T, NotUsed> source, int count, ActorSystem system)
+    {
+        var subscriber = new FixedDemand<T>(count);
+        source.RunWith(Sink.FromSubscriber(subscriber), system);
+        Assert.Equal(count, await subscriber.Completion.Task.WaitAsync(Eventually.Patience));
+    }
+
+    private sealed class FixedDemand<T>(int demand) : ISubscriber<T>
+    {
+        private int _received;
+
+        public TaskCompletionSource<int> Completion { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public void OnSubscribe(ISubscription subscription) => subscription.Request(demand);
+
+        public void OnNext(T element) => _received++;
+
+        public void OnError(Exception cause) => Completion.SetException(cause);
+
+        public void OnComplete() => Completion.SetResult(_received);
     }
 }
