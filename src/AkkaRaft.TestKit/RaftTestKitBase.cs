@@ -51,7 +51,10 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     /// <summary>Creates a cluster. Its servers start the first time the test waits for something.</summary>
     /// <param name="assertions">Reports failed expectations to the test framework.</param>
     /// <param name="servers">The number of servers, named node1, node2 and so on.</param>
-    /// <param name="stateMachine">Creates a state machine. The default echoes each command.</param>
+    /// <param name="stateMachine">
+    /// Creates a state machine. The default echoes each command. With <c>RaftPersistence.CreateStateMachine</c>, the spec's persistent
+    /// actors keep their events in this cluster.
+    /// </param>
     /// <param name="config">HOCON overrides, such as <c>akka-raft.forward-to-leader = off</c>.</param>
     /// <param name="seed">The seed for election timeouts, network faults and the order of messages.</param>
     /// <param name="joining">The number of extra servers that wait to be added.</param>
@@ -64,7 +67,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
         int seed = 1,
         int joining = 0,
         bool snapshots = false)
-        : base(assertions, SpecConfiguration.Of(servers, joining, config))
+        : base(assertions, SpecConfiguration.Of(servers, joining, config, stateMachine))
     {
         _founders = servers;
         _snapshotRoot = snapshots ? Directory.CreateTempSubdirectory("akkaraft-spec-").FullName : null;

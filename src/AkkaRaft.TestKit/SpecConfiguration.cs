@@ -1,7 +1,5 @@
 using Akka.Configuration;
 using Akka.Dispatch;
-using Akka.Persistence.Journal;
-using Akka.Persistence.Snapshot;
 using Akka.TestKit;
 using AkkaRaft.Core;
 using AkkaRaft.Settings;
@@ -59,7 +57,7 @@ internal static class SpecConfiguration
 
     public static IEnumerable<ServerId> Names(int servers) => Enumerable.Range(1, servers).Select(number => new ServerId($"node{number}"));
 
-    public static Config Of(int servers, int joining, string config)
+    public static Config Of(int servers, int joining, string config, Func<IStateMachine>? stateMachine)
     {
         var own = ConfigurationFactory.ParseString(config);
         if (own.GetString(SchedulerKey) is { } scheduler && Type.GetType(scheduler) != typeof(VirtualScheduler))
@@ -89,7 +87,9 @@ internal static class SpecConfiguration
             """);
         var members = ConfigurationFactory.ParseString($"akka-raft.members = [{string.Join(", ", Names(servers).Select(MemberOf))}]");
         var shared = NodeKeys.Any(own.HasPath) ? InsteadOfNode.WithFallback(own) : own;
-        var whole = VirtualClock.WithFallback(members).WithFallback(shared).WithFallback(defaults).WithFallback(Raft.DefaultConfig);
+        var ofStore = SpecPersistence.DefaultsFor(stateMachine);
+        var whole = VirtualClock.WithFallback(members).WithFallback(shared).WithFallback(defaults).WithFallback(ofStore)
+            .WithFallback(Raft.DefaultConfig);
         if (!own.IsEmpty)
         {
             // A mistake in a dispatcher's type is reported although the kit replaces that type, because the service would fail with it.
@@ -100,8 +100,7 @@ internal static class SpecConfiguration
 
         return Threads
             .WithFallback(Isolation)
-            .WithFallback(InMemory<MemoryJournal>(own, "journal", defaultId: "inmem"))
-            .WithFallback(InMemory<MemorySnapshotStore>(own, "snapshot-store", defaultId: "local"))
+            .WithFallback(SpecPersistence.Overrides(own, ofStore, Names(servers).Select(RelayAddress)))
             .WithFallback(whole);
     }
 
@@ -117,24 +116,7 @@ internal static class SpecConfiguration
         return RaftSettings.From(own.WithFallback(config));
     }
 
-    /// <summary>
-    /// Keeps the events and snapshots of the spec's persistent actors in memory. A database or a folder has threads of its own, and data
-    /// from earlier runs. The plugins keep their ids, and so their event adapters.
-    /// </summary>
-    private static Config InMemory<TPlugin>(Config own, string kind, string defaultId)
-    {
-        var id = own.GetString($"akka.persistence.{kind}.plugin") is { Length: > 0 } named ? named : $"akka.persistence.{kind}.{defaultId}";
-
-        // A spec may derive a plugin that fails on purpose.
-        var ownClass = own.GetString($"{id}.class");
-        var isInMemory = ownClass is { Length: > 0 } && Type.GetType(ownClass)?.IsAssignableTo(typeof(TPlugin)) == true;
-        return ConfigurationFactory.ParseString($"""
-            {id}.class = "{(isInMemory ? ownClass : NameOf<TPlugin>())}"
-            {id}.plugin-dispatcher = {Dispatchers.DefaultDispatcherId}
-            """);
-    }
+    public static string NameOf<T>() => $"{typeof(T).FullName}, {typeof(T).Assembly.GetName().Name}";
 
     private static string MemberOf(ServerId server) => $"{{ id = {server}, address = \"{RelayAddress(server)}\" }}";
-
-    private static string NameOf<T>() => $"{typeof(T).FullName}, {typeof(T).Assembly.GetName().Name}";
 }

@@ -20,7 +20,9 @@ internal sealed class IdQueue
     public async Task<T> RunAsync<T>(string persistenceId, Func<Task<T>> call)
     {
         StoreClient.CheckId(persistenceId);
-        var end = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        // The next call continues on this thread. The thread pool would be outside of a spec's virtual time.
+        var end = new TaskCompletionSource();
         try
         {
             await Enter(persistenceId, end.Task).ConfigureAwait(false);

@@ -28,7 +28,7 @@ internal static class SnapshotTransfer
             throw new ArgumentException($"The snapshot {whole.SequenceNr} of '{id}' cannot be stored: {why}.");
         }
 
-        await store.Uploads.WaitAsync(cancellation).ConfigureAwait(false);
+        await store.Uploads.AcquireAsync(cancellation).ConfigureAwait(false);
         try
         {
             await UploadAsync(store, id, whole, cancellation).ConfigureAwait(false);

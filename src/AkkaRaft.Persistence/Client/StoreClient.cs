@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using AkkaRaft.Core;
 using AkkaRaft.Persistence.Store;
 
@@ -18,7 +17,7 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Limits concurrent uploads of snapshots. Events wait behind their parts, so a burst would stop other actors.</summary>
-    public SemaphoreSlim Uploads { get; } = new(MaxUploads);
+    public Permits Uploads { get; } = new(MaxUploads);
 
     public SeenDeletions Deletions { get; private init; } = new();
 
@@ -97,16 +96,17 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
     /// </summary>
     private async Task<T> RetryOnOverloadAsync<T>(Func<Task<T>> send)
     {
-        var startedAt = Stopwatch.GetTimestamp();
+        var clock = Raft.TimeProvider;
+        var startedAt = clock.GetTimestamp();
         while (true)
         {
             try
             {
                 return await send().ConfigureAwait(false);
             }
-            catch (RaftRequestException failure) when (MayRetry(failure) && Stopwatch.GetElapsedTime(startedAt) < Settings.Timeout / 5)
+            catch (RaftRequestException failure) when (MayRetry(failure) && clock.GetElapsedTime(startedAt) < Settings.Timeout / 5)
             {
-                await Task.Delay(RetryPause).ConfigureAwait(false);
+                await Task.Delay(RetryPause, clock).ConfigureAwait(false);
             }
         }
     }

@@ -6,7 +6,10 @@ namespace AkkaRaft.Persistence.Client;
 /// <summary>
 /// Sends one command at a time, with all the writes that have arrived meanwhile. A command costs far more than an event in it. Thread-safe.
 /// </summary>
-/// <remarks>The queue has at most one write for each persistence id, and an outage empties it after the client's timeout.</remarks>
+/// <remarks>
+/// The queue has at most one write for each persistence id, and an outage empties it after the client's timeout. Continuations run on the
+/// completing thread, which keeps them in a spec's virtual time. So no task may be completed under the lock.
+/// </remarks>
 internal sealed class WriteBatcher(StoreClient store)
 {
     /// <summary>A batch with fewer writes means a light load, which should never wait.</summary>
@@ -33,24 +36,21 @@ internal sealed class WriteBatcher(StoreClient store)
     public Task WriteAsync(Proto.Write write)
     {
         var waiting = new Waiting(write, StoreLimits.StoredBytesOf(write));
-        if (Enqueue(waiting))
+        if (Enqueue(waiting, out var gathered))
         {
             _ = SendAllAsync();
         }
 
+        gathered?.TrySetResult();
         return waiting.Outcome.Task;
     }
 
-    /// <summary>Returns whether the caller must begin to send.</summary>
-    private bool Enqueue(Waiting waiting)
+    /// <summary>Returns whether the caller must begin to send. <c>gathered</c> is set if the batch is now full enough.</summary>
+    private bool Enqueue(Waiting waiting, out TaskCompletionSource? gathered)
     {
         using var scope = _gate.EnterScope();
         _waiting.Enqueue(waiting);
-        if (_waiting.Count >= _expected)
-        {
-            _gathered?.TrySetResult();
-        }
-
+        gathered = _waiting.Count >= _expected ? _gathered : null;
         var wasSending = _isSending;
         _isSending = true;
         return !wasSending;
@@ -94,7 +94,7 @@ internal sealed class WriteBatcher(StoreClient store)
         batch.ForEach(waiting => waiting.Outcome.TrySetResult());
 
         // After a timeout, the next command takes the writes that have arrived so far.
-        await gathered.WaitAsync(MaxGatherTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await gathered.WaitAsync(MaxGatherTime, store.Raft.TimeProvider).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>
@@ -106,7 +106,7 @@ internal sealed class WriteBatcher(StoreClient store)
         using var scope = _gate.EnterScope();
         _expected = Math.Min((confirmed + _waiting.Count) * 3 / 4, MaxGathered);
         var isWorthWaiting = confirmed >= MinBusyBatch && _waiting.Count < _expected;
-        _gathered = isWorthWaiting ? new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously) : null;
+        _gathered = isWorthWaiting ? new TaskCompletionSource() : null;
         return _gathered?.Task ?? Task.CompletedTask;
     }
 
@@ -136,6 +136,6 @@ internal sealed class WriteBatcher(StoreClient store)
 
     private sealed record Waiting(Proto.Write Write, long StoredBytes)
     {
-        public TaskCompletionSource Outcome { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource Outcome { get; } = new();
     }
 }

@@ -15,11 +15,11 @@ internal static class PluginHealth
 
     public static async Task<PersistenceHealthCheckResult> CheckAsync(ActorSystem system, string pluginId, CancellationToken cancellation)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        deadline.CancelAfter(Patience);
         try
         {
             var client = RaftPersistence.Get(system).For(pluginId);
+            using var timeout = new CancellationTokenSource(Patience, client.Store.Raft.TimeProvider);
+            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
             await client.Store.ReadAsync(new Proto.Read { Stream = Streams.AllEvents }, deadline.Token).ConfigureAwait(false);
 
             // This is only Degraded, because an unhealthy node might never get the request whose write would clear it.

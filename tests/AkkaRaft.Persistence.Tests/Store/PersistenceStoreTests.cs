@@ -8,19 +8,8 @@ using Google.Protobuf;
 namespace AkkaRaft.Persistence.Tests.Store;
 
 /// <summary>The state machine on three servers, in virtual time. A spec fails if it throws, or is not deterministic.</summary>
-public sealed class PersistenceStoreTests() : RaftTestKit(stateMachine: RaftPersistence.CreateStateMachine, config: Settings)
+public sealed class PersistenceStoreTests() : RaftTestKit(stateMachine: RaftPersistence.CreateStateMachine)
 {
-    private const string Settings =
-        """
-        akka.remote.dot-netty.tcp.maximum-frame-size = 2MiB
-        akka.actor.serializers.store = "AkkaRaft.Persistence.Store.PersistenceSerializer, AkkaRaft.Persistence"
-        akka.actor.serialization-bindings {
-          "AkkaRaft.Persistence.Proto.Command, AkkaRaft.Persistence" = store
-          "AkkaRaft.Persistence.Proto.Query, AkkaRaft.Persistence" = store
-          "AkkaRaft.Persistence.Proto.Reply, AkkaRaft.Persistence" = store
-        }
-        """;
-
     private RaftClient Client => field ??= CreateClient();
 
     public static TheoryData<string, string> InvalidCommands => new()
