@@ -115,7 +115,7 @@ public sealed class RaftReadJournal
 
     private Source<T, NotUsed> Read<T>(
         Func<CancellationToken, Task<PageReader>> open, Func<Proto.Event, IEnumerable<T>> decode, bool isLive) => Source.FromGraph(
-        new QuerySource<T> { Client = _store.Raft, Open = open, Decode = decode, IsLive = isLive, RefreshInterval = _refreshInterval });
+        new QuerySource<T> { Store = _store, Open = open, Decode = decode, IsLive = isLive, RefreshInterval = _refreshInterval });
 
     /// <summary>An adapter can drop an event, or split it into several. Those have the same offset.</summary>
     private IEnumerable<EventEnvelope> Adapt(Proto.Event stored)

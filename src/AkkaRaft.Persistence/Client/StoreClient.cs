@@ -16,6 +16,9 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>The timestamp of the last answer to a query, or 0.</summary>
+    private long _answeredAt;
+
     /// <summary>Limits concurrent uploads of snapshots. Events wait behind their parts, so a burst would stop other actors.</summary>
     public Permits Uploads { get; } = new(MaxUploads);
 
@@ -28,6 +31,10 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
 
     /// <summary>False for streams. There may be thousands, so they repeat their queries at a slower pace.</summary>
     public bool RetriesOnOverload { get; init; } = true;
+
+    /// <summary>Whether any query was answered lately. If so, a timeout means a backlog, and not an outage.</summary>
+    public bool IsAnswering =>
+        Volatile.Read(ref _answeredAt) is not 0 and var last && Raft.TimeProvider.GetElapsedTime(last) < Settings.Timeout / 2;
 
     /// <summary>The limit of an atomic write. A command is never larger than an answer, so nodes with equal frames can read it.</summary>
     public int MaxWriteBytes => Math.Min(Settings.MaxCommandBytes - HeaderBytes, StoreLimits.MaxWriteBytes);
@@ -74,7 +81,9 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
     {
         query.Namespace = Namespace;
         query.ImportId = ImportId;
-        return Checked(await RetryOnOverloadAsync(() => Raft.QueryAsync<Proto.Reply>(query, cancellation)).ConfigureAwait(false));
+        var reply = await RetryOnOverloadAsync(() => Raft.QueryAsync<Proto.Reply>(query, cancellation)).ConfigureAwait(false);
+        Volatile.Write(ref _answeredAt, Raft.TimeProvider.GetTimestamp());
+        return Checked(reply);
     }
 
     public async Task<Proto.Page> ReadAsync(Proto.Read read, CancellationToken cancellation)

@@ -13,7 +13,7 @@ internal sealed class QuerySource<T> : GraphStage<SourceShape<T>>
 {
     public override SourceShape<T> Shape { get; } = new(new Outlet<T>("RaftQuery.out"));
 
-    public required RaftClient Client { get; init; }
+    public required StoreClient Store { get; init; }
 
     /// <summary>Opens a reader. Each run of the source has its own.</summary>
     public required Func<CancellationToken, Task<PageReader>> Open { get; init; }
@@ -106,7 +106,7 @@ internal sealed class QuerySource<T> : GraphStage<SourceShape<T>>
                 _reader ??= await _source.Open(end).ConfigureAwait(false);
                 return await _reader.NextAsync(end).ConfigureAwait(false);
             }
-            catch (QueryFailedException failure) when (failure.Reason == RejectionReason.Overloaded)
+            catch (QueryFailedException failure) when (IsBacklog(failure))
             {
                 // A stream has no deadline, so even a current query waits for its turn.
                 await PauseAsync(end).ConfigureAwait(false);
@@ -114,13 +114,16 @@ internal sealed class QuerySource<T> : GraphStage<SourceShape<T>>
             catch (QueryFailedException failure) when (_source.IsLive && !failure.IsFinal)
             {
                 // The client logs what it is waiting for. The pause is for a leader that is ready, but rejects this query.
-                await _source.Client.WhenReadyAsync(end).ConfigureAwait(false);
+                await _source.Store.Raft.WhenReadyAsync(end).ConfigureAwait(false);
                 await PauseAsync(end).ConfigureAwait(false);
             }
 
             return [];
         }
 
-        private Task PauseAsync(CancellationToken end) => Task.Delay(_source.RefreshInterval, _source.Client.TimeProvider, end);
+        private bool IsBacklog(QueryFailedException failure) =>
+            failure.Reason == RejectionReason.Overloaded || (!failure.IsFinal && _source.Store.IsAnswering);
+
+        private Task PauseAsync(CancellationToken end) => Task.Delay(_source.RefreshInterval, _source.Store.Raft.TimeProvider, end);
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using Akka.Actor;
 using AkkaRaft.Persistence.Tests.Harness;
 using AkkaRaft.Testing;
@@ -11,6 +12,7 @@ internal sealed class Workload
     public const string Tag = "load";
 
     private readonly ConcurrentDictionary<string, int> _confirmed = new();
+    private readonly ConcurrentQueue<TimeSpan> _times = new();
     private readonly Task _running;
     private volatile bool _isEnding;
 
@@ -21,6 +23,8 @@ internal sealed class Workload
     public ConcurrentDictionary<string, Exception> Failures { get; } = new();
 
     public int Confirmed => _confirmed.Values.Sum();
+
+    public TimeSpan Longest => _times.Max();
 
     /// <summary>Waits until each actor has had some more events confirmed.</summary>
     public async Task AdvancesAsync()
@@ -58,7 +62,9 @@ internal sealed class Workload
         {
             for (var number = 1; !_isEnding; number++)
             {
+                var start = Stopwatch.GetTimestamp();
                 await writer.PersistAsync(new Labeled($"event {number}", [Tag]));
+                _times.Enqueue(Stopwatch.GetElapsedTime(start));
                 _confirmed[id] = number;
             }
         }

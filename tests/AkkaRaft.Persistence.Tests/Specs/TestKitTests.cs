@@ -50,6 +50,20 @@ public sealed class TestKitTests() : RaftTestKit(stateMachine: RaftPersistence.C
     }
 
     [Fact]
+    public async Task A_current_query_outlasts_its_timeout_while_others_are_answered_but_fails_in_an_outage()
+    {
+        _ = Sys.Queries().PersistenceIds().RunWith(Sink.Ignore<string>(), Sys);
+        Network.DropRequests(when: request => request is Proto.Query { Read.HasPersistenceId: true });
+        var late = Sys.Queries().CurrentEventsByPersistenceId("ann", 0, 9).RunWith(Sink.Seq<EventEnvelope>(), Sys);
+
+        await Advance(TimeSpan.FromSeconds(25));
+        Assert.False(late.IsCompleted);
+
+        await Task.WhenAll(Servers.Select(Crash));
+        await Assert.ThrowsAsync<QueryFailedException>(() => Await(late));
+    }
+
+    [Fact]
     public void A_spec_whose_cluster_is_not_the_store_refuses_the_plugin() => Assert.Contains(
         "Pass stateMachine: RaftPersistence.CreateStateMachine",
         Assert.Throws<RaftConfigurationException>(() => new LossyRun(seed: 1, stateMachine: null)).Message);
