@@ -1,7 +1,8 @@
-// Ordinary persistent actors under Akka.Cluster.Sharding, and a projection. Each run starts three nodes, adds four items, and stops.
+// Ordinary persistent actors under Akka.Cluster.Sharding, and a projection. A run starts three nodes, adds four items, and stops.
 //   dotnet run -- sql       stores the events in SQLite, with Akka.Persistence.Sql
 //   dotnet run -- import    copies them to the three nodes
 //   dotnet run -- raft      continues without the database
+//   dotnet run -- node0     runs one of those nodes until an empty line. Start node1 and node2 too, type a name, and kill any of them
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;
@@ -15,18 +16,25 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-if (args is not [("sql" or "import" or "raft") and var mode, .. var options])
+if (args is not [("sql" or "import" or "raft" or "node0" or "node1" or "node2") and var mode, .. var options])
 {
-    Console.Error.WriteLine("Pass sql, import or raft.");
+    Console.Error.WriteLine("Pass sql, import, raft, node0, node1 or node2.");
     return 2;
 }
 
 int[] ports = [.. Enumerable.Range(options is ["--port", var first] ? int.Parse(first) : 6311, 3)];
-IHost[] hosts = [.. Enumerable.Range(0, ports.Length).Select(BuildNode)];
+int[] nodes = mode.StartsWith("node", StringComparison.Ordinal) ? [int.Parse(mode[^1..])] : [0, 1, 2];
+IHost[] hosts = [.. nodes.Select(BuildNode)];
 await Task.WhenAll(hosts.Select(host => host.StartAsync()));
 try
 {
-    await (mode == "import" ? ImportAsync(hosts[0].Services) : ShopAsync(hosts[0].Services));
+    var services = hosts[0].Services;
+    await (mode switch
+    {
+        "import" => ImportAsync(services),
+        "sql" or "raft" => ShopAsync(services),
+        _ => ServeAsync(services),
+    });
 }
 finally
 {
@@ -51,7 +59,8 @@ IHost BuildNode(int node)
             return;
         }
 
-        akka.WithClustering(new ClusterOptions { SeedNodes = [$"akka.tcp://shop@127.0.0.1:{ports[0]}"], MinimumNumberOfMembers = 3 })
+        // Each node is a seed, so that any can rejoin. With MinimumNumberOfMembers, a new coordinator would wait for the dead node.
+        akka.WithClustering(new ClusterOptions { SeedNodes = [.. ports.Select(port => $"akka.tcp://shop@127.0.0.1:{port}")] })
             .WithShardRegion<Cart>(
                 "carts",
                 owner => Props.Create(() => new Cart(owner)),
@@ -94,4 +103,25 @@ static async Task ShopAsync(IServiceProvider services)
     }
 
     Console.WriteLine($"The carts have {items} items, and the projection has counted {sold}.");
+}
+
+static async Task ServeAsync(IServiceProvider services)
+{
+    var actors = services.GetRequiredService<ActorRegistry>();
+    var stopping = Task.Delay(Timeout.Infinite, services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping);
+    var patience = TimeSpan.FromSeconds(5);
+    Console.WriteLine("Type a name to add an item to that cart.");
+    while (await Task.WhenAny(Task.Run(Console.ReadLine), stopping) is Task<string?> { Result: { Length: > 0 } owner })
+    {
+        try
+        {
+            var items = await actors.Get<Cart>().Ask<int>(new ShardingEnvelope(owner, new AddItem("tea")), patience);
+            var sold = await actors.Get<Sales>().Ask<int>(new GetSales(), patience);
+            Console.WriteLine($"{owner}: {items} items. The projection has counted {sold} in all carts so far.");
+        }
+        catch (AskTimeoutException)
+        {
+            Console.WriteLine($"{owner}: no answer, but the item may be added. A dead node's actors move once the cluster has downed it.");
+        }
+    }
 }
