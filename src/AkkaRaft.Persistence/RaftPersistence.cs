@@ -46,6 +46,7 @@ public sealed class RaftPersistence : IExtension
         var settings = RaftClientSettings.From(config, Name) with { Session = true };
         _sections = new PluginSections(config, settings.Timeout);
         CheckCommandSize(settings);
+        RequireOtherServers(system);
         Client = CreateClient(system, settings);
         _store = new StoreClient(Client, settings);
         _queries = new StoreClient(CreateClient(system, settings), settings) { RetriesOnOverload = false };
@@ -137,6 +138,25 @@ public sealed class RaftPersistence : IExtension
         {
             var why = $"the client cannot use that. In a host, check the ContactPoints of WithRaftPersistenceClient. {cause.Message}";
             throw new RaftConfigurationException(ContactPointsKey, $"[{string.Join(", ", addresses)}]", why.TrimEnd('.'), cause);
+        }
+    }
+
+    /// <summary>A joining server learns of the others only when it is added, and cannot name them while it is down.</summary>
+    private static void RequireOtherServers(ActorSystem system)
+    {
+        var config = system.Settings.Config;
+        var joins = config.GetBoolean($"akka-raft.state-machines.{Name}.join", config.GetBoolean("akka-raft.join"));
+        if (!joins || ContactPointsIn(config).Count > 0)
+        {
+            return;
+        }
+
+        var hasServer = config.HasPath($"akka-raft.state-machines.{Name}.journal-plugin-id");
+        if (hasServer && RaftSettings.Of(system, Name) is { Discovery: not MemberDiscovery.Cluster, Members: [var own] })
+        {
+            const string why = "this node's persistent actors need the other servers while its own is joining or down."
+                + $" List the other members too, or set {ContactPointsKey}";
+            throw new RaftConfigurationException("akka-raft.members", $"only {own.Id}", why);
         }
     }
 
