@@ -14,6 +14,7 @@ internal sealed class KeyCodec
     /// <summary>This is not a setting, because all servers must fail the same commands.</summary>
     private const int MaxKeyBytes = 4 * 1024;
 
+    private const int UsualKeyBytes = 96;
     private const int GuidBytes = 16;
     private const string Advice = "Declare the table with its former type, and use a table with another name for the new type.";
 
@@ -91,7 +92,8 @@ internal sealed class KeyCodec
     /// <exception cref="ArgumentException">The key cannot be stored.</exception>
     public byte[] Encode(object? key)
     {
-        List<byte> bytes = [.. _all.Low];
+        var bytes = new List<byte>(UsualKeyBytes);
+        bytes.AddRange(_all.Low);
         Write(key, bytes);
         var sizeBytes = bytes.Count - _all.Low.Length;
         return sizeBytes <= MaxKeyBytes
@@ -130,15 +132,14 @@ internal sealed class KeyCodec
     private static void WriteText(string text, List<byte> bytes)
     {
         bytes.Add((byte)Part.Text);
-        foreach (var each in Encoding.UTF8.GetBytes(text))
+        ReadOnlySpan<byte> rest = Encoding.UTF8.GetBytes(text);
+        while (rest.IndexOf(End) is >= 0 and var zero)
         {
-            bytes.Add(each);
-            if (each == End)
-            {
-                bytes.Add(Escape);
-            }
+            bytes.AddRange(Take(zero + 1, ref rest));
+            bytes.Add(Escape);
         }
 
+        bytes.AddRange(rest);
         bytes.Add(End);
     }
 
