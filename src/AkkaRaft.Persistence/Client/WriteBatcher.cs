@@ -15,8 +15,8 @@ internal sealed class WriteBatcher(StoreClient store)
     /// <summary>A batch with fewer writes means a light load, which should never wait.</summary>
     private const int MinBusyBatch = 8;
 
-    /// <summary>A larger batch would save little, and leave the servers idle while it is gathered.</summary>
-    private const int MaxGathered = 128;
+    /// <summary>About as many small writes as fit into a command.</summary>
+    private const int MaxGathered = 256;
 
     /// <summary>The longest wait for a fuller batch. It is about the time of one command in the benchmark.</summary>
     private static readonly TimeSpan MaxGatherTime = TimeSpan.FromMilliseconds(4);
