@@ -6,6 +6,7 @@ using Akka.Delivery;
 using Akka.Hosting;
 using Akka.Persistence;
 using Akka.Persistence.Delivery;
+using Akka.Persistence.Query;
 using Akka.Remote.Hosting;
 using AkkaRaft.Persistence.Tests.Harness;
 using AkkaRaft.Testing;
@@ -132,6 +133,20 @@ public sealed class ShardingTests : IAsyncLifetime
         while (again.Message != "order 10");
     }
 
+    [Fact]
+    public async Task With_a_namespace_of_its_own_Sharding_stays_out_of_the_events_of_the_application()
+    {
+        var host = await _hosts.StartAsync(0, akka => WithCounters(
+            akka.WithOwnStore(_hosts).WithRaftPersistenceNamespace("sharding"), StateStoreMode.Persistence, "sharding-raft"));
+        var system = host.System;
+
+        await AddAsync("ann");
+
+        var ofSharding = system.ReadJournalFor<RaftReadJournal>("akka.persistence.query.journal.sharding-raft");
+        Assert.Single(await system.Queries().CurrentAllEvents(Offset.NoOffset()).ToListAsync(system));
+        Assert.NotEmpty(await ofSharding.CurrentAllEvents(Offset.NoOffset()).ToListAsync(system));
+    }
+
     private (Inbox Producer, Inbox Consumer) StartDelivery()
     {
         var system = _hosts[0].System;
@@ -147,14 +162,21 @@ public sealed class ShardingTests : IAsyncLifetime
 
     private Task<int> AddAsync(string entity) => Region.Ask<int>(new ShardingEnvelope(entity, "add"), Eventually.Patience);
 
-    private void WithCounters(AkkaConfigurationBuilder akka, StateStoreMode mode) => akka
+    private void WithCounters(AkkaConfigurationBuilder akka, StateStoreMode mode, string? plugins = null) => akka
         .AddHocon("akka.cluster.sharding.updating-state-timeout = 30s", HoconAddMode.Prepend)
         .WithClustering(new ClusterOptions { SeedNodes = [$"akka.tcp://app@127.0.0.1:{_hosts.PortOf(0)}"] })
         .WithShardRegion<Counter>(
             "counters",
             id => Props.Create(() => new Counter(id, _recoveries)),
             HashCodeMessageExtractor.Create(maxNumberOfShards: 1, entityIdExtractor: _ => null),
-            new() { StateStoreMode = mode, RememberEntities = true, RememberEntitiesStore = RememberEntitiesStore.Eventsourced });
+            new ShardOptions
+            {
+                StateStoreMode = mode,
+                RememberEntities = true,
+                RememberEntitiesStore = RememberEntitiesStore.Eventsourced,
+                JournalPluginId = plugins is null ? null : $"akka.persistence.journal.{plugins}",
+                SnapshotPluginId = plugins is null ? null : $"akka.persistence.snapshot-store.{plugins}",
+            });
 
     private Task<TestHost> StartAsync(
         int node, Action<AkkaConfigurationBuilder>? before = null, Action<AkkaConfigurationBuilder>? after = null) => _hosts.StartAsync(
