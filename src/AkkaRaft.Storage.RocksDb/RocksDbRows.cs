@@ -10,6 +10,7 @@ internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowDatabase
 
     private readonly EmptyRanges _empty = new();
     private readonly SequenceEnds _ends = new();
+    private readonly RecentWrites _recent = new();
 
     public static StorageEngineException FailureOf(RocksDbException cause) => new($"RocksDB reports: {cause.Message}", cause)
     {
@@ -19,6 +20,11 @@ internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowDatabase
 
     public StoredRow? Find(byte[] key)
     {
+        if (_recent.Find(key) is { } written)
+        {
+            return written.IsRemoval ? null : written;
+        }
+
         if (_ends.IsBeyondEnd(key))
         {
             return null;
@@ -47,6 +53,7 @@ internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowDatabase
             yield break;
         }
 
+        WriteRecent();
         using var cursor = new Cursor(database, range, new ReadOptions());
         for (var rest = range; NextRow(cursor, rest) is { } row; rest = rest.After(row.Key))
         {
@@ -56,34 +63,20 @@ internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowDatabase
 
     public void Write(IEnumerable<StoredRow> batch)
     {
-        using var writes = new WriteBatch();
         foreach (var row in batch)
         {
-            if (row.IsRemoval)
-            {
-                writes.Delete(row.Key);
-                _empty.OnRemoved(row.Key);
-            }
-            else
-            {
-                writes.Put(row.Key, row.Value);
-                _empty.OnAdded(row.Key);
-                _ends.OnAdded(row.Key);
-            }
+            _recent.Put(row);
         }
 
-        try
+        if (_recent.IsFull)
         {
-            database.Write(writes, WithoutLog);
-        }
-        catch (RocksDbException cause)
-        {
-            throw FailureOf(cause);
+            WriteRecent();
         }
     }
 
     public void Save(string folder)
     {
+        WriteRecent();
         try
         {
             // This flushes the buffer. With a logSizeForFlush above 0, it would rely on the log and lose the latest writes.
@@ -109,9 +102,47 @@ internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowDatabase
         }
     }
 
-    public IRowView TakeView() => new View(database, database.CreateSnapshot());
+    public IRowView TakeView()
+    {
+        WriteRecent();
+        return new View(database, database.CreateSnapshot());
+    }
 
     public void Dispose() => database.Dispose();
+
+    /// <summary>Passes the recent writes to RocksDB. Any read other than a lookup must do that first.</summary>
+    private void WriteRecent()
+    {
+        if (_recent.IsEmpty)
+        {
+            return;
+        }
+
+        using var writes = new WriteBatch();
+        foreach (var row in _recent.TakeAll())
+        {
+            if (row.IsRemoval)
+            {
+                writes.Delete(row.Key);
+                _empty.OnRemoved(row.Key);
+            }
+            else
+            {
+                writes.Put(row.Key, row.Value);
+                _empty.OnAdded(row.Key);
+                _ends.OnAdded(row.Key);
+            }
+        }
+
+        try
+        {
+            database.Write(writes, WithoutLog);
+        }
+        catch (RocksDbException cause)
+        {
+            throw FailureOf(cause);
+        }
+    }
 
     /// <summary>Returns the first row of a range. If many removed rows lie before it, later scans will jump over them.</summary>
     private StoredRow? NextRow(Cursor cursor, RowRange range)

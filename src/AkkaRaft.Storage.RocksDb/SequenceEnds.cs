@@ -18,8 +18,8 @@ internal sealed class SequenceEnds
 
     private const int EntryOverheadBytes = 100;
 
-    private static readonly EqualityComparer<byte[]> ByPrefix =
-        EqualityComparer<byte[]>.Create((left, right) => PrefixOf(left!).SequenceEqual(PrefixOf(right!)), HashOfPrefix);
+    private static readonly EqualityComparer<byte[]> ByPrefix = EqualityComparer<byte[]>.Create(
+        (left, right) => PrefixOf(left!).SequenceEqual(PrefixOf(right!)), key => RecentWrites.HashOf(PrefixOf(key)));
 
     /// <summary>Any key of a sequence finds its entry.</summary>
     private readonly Dictionary<byte[], Sequence> _sequences = new(ByPrefix);
@@ -57,13 +57,6 @@ internal sealed class SequenceEnds
     private static ReadOnlySpan<byte> PrefixOf(byte[] key) => key.AsSpan(..^sizeof(ulong));
 
     private static ulong NumberOf(byte[] key) => BinaryPrimitives.ReadUInt64BigEndian(key.AsSpan(^sizeof(ulong)));
-
-    private static int HashOfPrefix(byte[] key)
-    {
-        var hash = new HashCode();
-        hash.AddBytes(PrefixOf(key));
-        return hash.ToHashCode();
-    }
 
     /// <summary>Returns the range from a key to the highest one that its sequence can have.</summary>
     private static RowRange RestOf(byte[] key)

@@ -154,6 +154,24 @@ public sealed class RocksDbRowsTests : RowStoreContract, IDisposable
         Assert.False(ends.IsBeyondEnd(next));
     }
 
+    [Fact]
+    public void A_row_that_is_replaced_again_and_again_is_written_once_and_new_rows_fill_the_buffer()
+    {
+        var recent = new RecentWrites();
+        var value = new byte[RecentWrites.MaxBytes / 2];
+        for (var version = 1UL; version <= 10; version++)
+        {
+            recent.Put(StoredRow.Of([2], hash: version, value));
+        }
+
+        Assert.False(recent.IsFull);
+        recent.Put(StoredRow.Of([1], hash: 0, value));
+
+        Assert.True(recent.IsFull);
+        Assert.Equal([0UL, 10UL], recent.TakeAll().Select(row => row.Hash));
+        Assert.False(recent.IsFull);
+    }
+
     public void Dispose() => _folder.Dispose();
 
     private protected override IRowStore CreateStore() => new WorkingCopy(new RocksDbEngine(cacheBytes: 1 << 20), _folder.Path);
