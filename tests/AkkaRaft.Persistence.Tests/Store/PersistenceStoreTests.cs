@@ -296,6 +296,10 @@ public sealed class PersistenceStoreTests() : RaftTestKit(stateMachine: RaftPers
         }
     }
 
+    [Fact]
+    public void The_kit_adds_the_serializer_of_the_store() =>
+        Assert.IsType<PersistenceSerializer>(Sys.Serialization.FindSerializerFor(new Proto.Command()));
+
     private static Proto.Write WriteOf(string id, int first, int last) => new()
     {
         PersistenceId = id,
