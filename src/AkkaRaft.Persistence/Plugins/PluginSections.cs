@@ -16,7 +16,8 @@ internal sealed partial class PluginSections
     private const string HowToAdd = "WithRaftPersistenceNamespace and RaftPersistence.NamespaceHocon add complete sections";
 
     /// <summary>The keys that Akka and Akka.Hosting read or write, although Akka's defaults do not have them.</summary>
-    private static readonly string[] OtherKeys = ["event-adapters", "event-adapter-bindings", "max-concurrent-recoveries", "auto-initialize"];
+    private static readonly string[] OtherKeys =
+        ["event-adapters", "event-adapter-bindings", "max-concurrent-recoveries", "auto-initialize"];
 
     private readonly Config _config;
     private readonly TimeSpan _clientTimeout;
