@@ -105,18 +105,17 @@ internal static class SnapshotTransfer
     private static async Task<ByteString?> DownloadAsync(
         StoreClient store, Proto.Snapshot snapshot, ByteString firstPart, CancellationToken cancellation)
     {
+        var rest = await store.Downloads.ReadRestAsync(store, snapshot, cancellation).ConfigureAwait(false);
         using var data = new MemoryStream(Math.Min(firstPart.Length * snapshot.Parts, StoreLimits.MaxSnapshotBytes));
         firstPart.WriteTo(data);
-        for (var part = 1; part < snapshot.Parts; part++)
+        foreach (var part in rest)
         {
-            var query = new Proto.Query { ReadPart = new Proto.PartKey { Upload = snapshot.Upload, Part = part } };
-            var reply = await store.QueryAsync(query, cancellation).ConfigureAwait(false);
-            if (!reply.HasPart)
+            if (part is null)
             {
                 return null;
             }
 
-            reply.Part.WriteTo(data);
+            part.WriteTo(data);
         }
 
         return UnsafeByteOperations.UnsafeWrap(data.GetBuffer().AsMemory(0, (int)data.Length));

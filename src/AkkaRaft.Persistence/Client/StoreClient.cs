@@ -22,6 +22,8 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
     /// <summary>Limits concurrent uploads of snapshots. Events wait behind their parts, so a burst would stop other actors.</summary>
     public Permits Uploads { get; } = new(MaxUploads);
 
+    public SnapshotDownloads Downloads { get; } = new();
+
     public SeenDeletions Deletions { get; private init; } = new();
 
     public string Namespace { get; private init; } = "";
@@ -48,7 +50,7 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
         }
     }
 
-    /// <summary>Returns a client for a namespace. It shares the connection and the limit on uploads with this one.</summary>
+    /// <summary>Returns a client for a namespace. It shares the connection and the limits on snapshots with this one.</summary>
     public StoreClient In(string space) => this with { Namespace = space, Deletions = new SeenDeletions() };
 
     /// <summary>Says why a write of this size does not fit into a command, or returns null.</summary>

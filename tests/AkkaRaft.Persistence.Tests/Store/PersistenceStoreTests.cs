@@ -300,6 +300,30 @@ public sealed class PersistenceStoreTests() : RaftTestKit(stateMachine: RaftPers
     public void The_kit_adds_the_serializer_of_the_store() =>
         Assert.IsType<PersistenceSerializer>(Sys.Serialization.FindSerializerFor(new Proto.Command()));
 
+    [Fact]
+    [Trait("Lane", "ci")]
+    public async Task Large_snapshots_are_downloaded_in_turn_and_one_that_would_be_late_does_not_start()
+    {
+        const int parts = SnapshotDownloads.MaxParts + 1;
+        for (var part = 0; part < parts; part++)
+        {
+            await ProposeAsync(PartOf("large", part, parts));
+        }
+
+        var store = RaftPersistence.Get(Sys).For(RaftPersistence.JournalId).Store.In("");
+        Network.DelayReplies(by: TimeSpan.FromMilliseconds(400), when: request => request is Proto.Query { ReadPart: not null });
+        var loads = Enumerable.Range(0, 60).Select(_ => store.LoadSnapshotAsync(SnapshotTransfer.AllOf("ann"), default)).ToList();
+
+        await Advance(TimeSpan.FromSeconds(2));
+        Assert.InRange(loads.Count(load => load.IsCompletedSuccessfully), 2, 5);
+        var late = await Assert.ThrowsAsync<TimeoutException>(() => Await(Task.WhenAll(loads)));
+
+        Assert.Contains("lower akka.persistence.max-concurrent-recoveries", late.Message);
+        Assert.InRange(loads.Count(load => load.IsCompletedSuccessfully), 40, 52);
+        var again = await Await(store.LoadSnapshotAsync(SnapshotTransfer.AllOf("ann"), default));
+        Assert.Equal(string.Concat(Enumerable.Range(0, parts).Select(part => $"large {part}")), again!.Payload.Data.ToStringUtf8());
+    }
+
     private static Proto.Write WriteOf(string id, int first, int last) => new()
     {
         PersistenceId = id,
@@ -310,12 +334,12 @@ public sealed class PersistenceStoreTests() : RaftTestKit(stateMachine: RaftPers
 
     private static Proto.Command CommandOf(params Proto.Write[] writes) => new() { Writes = new() { Items = { writes } } };
 
-    private static Proto.Command PartOf(string upload, int part) => new()
+    private static Proto.Command PartOf(string upload, int part, int parts = 2) => new()
     {
         SavePart = new()
         {
             PersistenceId = "ann",
-            Snapshot = new() { SequenceNr = 1, Upload = upload, Parts = 2 },
+            Snapshot = new() { SequenceNr = 1, Upload = upload, Parts = parts },
             Part = part,
             Data = ByteString.CopyFromUtf8($"{upload} {part}"),
         },
