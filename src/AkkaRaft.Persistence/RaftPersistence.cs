@@ -44,7 +44,7 @@ public sealed class RaftPersistence : IExtension
 
         // Without a session, a failover would stop each actor that has an open write.
         var settings = RaftClientSettings.From(config, Name) with { Session = true };
-        _sections = new PluginSections(config, settings.Timeout);
+        _sections = new PluginSections(system, settings.Timeout);
         CheckCommandSize(settings);
         RequireOtherServers(system);
         Client = CreateClient(system, settings);

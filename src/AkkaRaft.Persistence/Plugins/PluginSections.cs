@@ -1,6 +1,8 @@
 using System.Text.RegularExpressions;
+using Akka.Actor;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
+using Akka.Serialization;
 using AkkaRaft.Persistence.Store;
 
 namespace AkkaRaft.Persistence.Plugins;
@@ -19,21 +21,23 @@ internal sealed partial class PluginSections
     private static readonly string[] OtherKeys =
         ["event-adapters", "event-adapter-bindings", "max-concurrent-recoveries", "auto-initialize"];
 
+    private readonly ExtendedActorSystem _system;
     private readonly Config _config;
     private readonly TimeSpan _clientTimeout;
     private readonly Dictionary<string, string> _namespaces = [];
 
     /// <exception cref="RaftConfigurationException">A setting is invalid.</exception>
-    public PluginSections(Config config, TimeSpan clientTimeout)
+    public PluginSections(ActorSystem system, TimeSpan clientTimeout)
     {
-        _config = config.WithFallback(Akka.Persistence.Persistence.DefaultConfig());
+        _system = (ExtendedActorSystem)system;
+        _config = system.Settings.Config.WithFallback(Akka.Persistence.Persistence.DefaultConfig());
         _clientTimeout = clientTimeout;
         RefuseUnknownKeys(Shared, KeysOf(RaftPersistence.Reference, Shared));
         var byClass = SectionsIn(_config.Root, "").ToLookup(section => section.Class, section => section.Id);
         List<string> journals = [.. byClass[typeof(RaftWriteJournal).FullName!]];
         AddPlugins(journals, RaftPersistence.JournalId, JournalFallback);
         AddPlugins(byClass[typeof(RaftSnapshotStore).FullName!], RaftPersistence.SnapshotStoreId, SnapshotFallback);
-        RequireSameDefaultNamespace();
+        journals.ForEach(RequireSameNamespaceForSnapshots);
         journals.ForEach(CheckRecoveryTimeout);
         foreach (var id in byClass[typeof(RaftReadJournalProvider).FullName!])
         {
@@ -72,7 +76,7 @@ internal sealed partial class PluginSections
     /// <summary>Adds all journals, or all snapshot stores.</summary>
     private void AddPlugins(IEnumerable<string> ids, string defaultId, string fallback)
     {
-        var prefix = string.IsNullOrEmpty(_config.GetString(ServiceKey)) ? "" : $"{NameAt(ServiceKey)}/";
+        var prefix = _config.GetString(ServiceKey) == "" ? "" : $"{NameAt(ServiceKey)}/";
         Dictionary<string, string> owners = [];
 
         // The default section comes first, so that an error names the copy.
@@ -82,6 +86,8 @@ internal sealed partial class PluginSections
 
             // Akka's default for the breaker would let ten conflicts stop all actors.
             RequireKeys(id, "namespace", "circuit-breaker.max-failures", "circuit-breaker.call-timeout");
+            RefuseUnknownKeys($"{id}.circuit-breaker", KeysOf(_config, $"{fallback}.circuit-breaker"));
+            CheckSerializer($"{id}.serializer");
             RequireLonger($"{id}.circuit-breaker.call-timeout", ClientTimeoutKey, _clientTimeout);
             var name = NameAt($"{id}.namespace");
             if (!owners.TryAdd(name, id))
@@ -94,13 +100,28 @@ internal sealed partial class PluginSections
     }
 
     /// <summary>If two services changed only their journals, they would recover from each other's snapshots.</summary>
-    private void RequireSameDefaultNamespace()
+    private void RequireSameNamespaceForSnapshots(string journal)
     {
-        const string ofJournal = $"{RaftPersistence.JournalId}.namespace";
-        const string ofSnapshots = $"{RaftPersistence.SnapshotStoreId}.namespace";
-        if (_config.GetString(ofJournal) != _config.GetString(ofSnapshots))
+        var snapshots = journal.Replace("journal", "snapshot-store", StringComparison.Ordinal);
+        if (NamespaceOf(snapshots) is { } name && name != NamespaceOf(journal))
         {
-            throw Wrong(ofSnapshots, $"it must equal {ofJournal}. To keep two services apart, set {ServiceKey} instead");
+            throw Wrong($"{snapshots}.namespace", $"it must equal {journal}.namespace. To keep services apart, set {ServiceKey} instead");
+        }
+    }
+
+    /// <summary>Akka would silently use its default serializer instead of an unknown one.</summary>
+    private void CheckSerializer(string key)
+    {
+        var name = _config.GetString(key);
+        if (string.IsNullOrEmpty(name) || KeysOf(_config, "akka.actor.serializers").Contains(name))
+        {
+            return;
+        }
+
+        var inCode = _system.Settings.Setup.Get<SerializationSetup>();
+        if (!inCode.HasValue || !inCode.Value.CreateSerializers(_system).Any(serializer => serializer.Alias == name))
+        {
+            throw Wrong(key, "a name from akka.actor.serializers or from WithCustomSerializer is expected");
         }
     }
 

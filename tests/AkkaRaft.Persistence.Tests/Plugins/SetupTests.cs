@@ -208,12 +208,18 @@ public sealed class SetupTests : IAsyncLifetime
     [InlineData("akka.persistence.raft.namespace = mine", "It takes contact-points, service")]
     [InlineData("akka.persistence.query.journal.raft.namespace = mine", "It takes class, refresh-interval, write-plugin")]
     [InlineData("akka.persistence.query.journal.raft.write-plugin = akka.persistence.journal.inmem", "a journal on Raft is expected")]
+    [InlineData("akka.persistence.journal.audit-raft.namespace = mine", "must equal akka.persistence.journal.audit-raft.namespace")]
+    [InlineData("akka.persistence.raft.service.name = orders", "1 to 32 lower-case letters")]
+    [InlineData("akka.persistence.raft.service = [orders]", "1 to 32 lower-case letters")]
+    [InlineData("akka.persistence.journal.raft.circuit-breaker.call-timout = 1s", "It takes call-timeout, max-failures")]
+    [InlineData("akka.persistence.journal.raft.serializer = unknown", "a name from akka.actor.serializers")]
     [InlineData("akka.loglevel = INFO", "check the ContactPoints of WithRaftPersistenceClient")]
     public async Task A_wrong_setting_stops_the_start_and_says_what_would_be_right(string hocon, string words)
     {
         var refusal = await RefusalAsync(akka => akka
             .AddHocon(hocon, HoconAddMode.Prepend)
             .WithRemoting("127.0.0.1", 0)
+            .WithRaftPersistenceNamespace("audit")
             .WithRaftPersistenceClient(_ => { }));
 
         Assert.Contains(words, refusal);
@@ -268,6 +274,18 @@ public sealed class SetupTests : IAsyncLifetime
             Assert.Equal(1, await other.PersistAsync("of billing"));
             Assert.Equal([plugins], (await Writer.StartAsync(orders.System, "ann", plugins)).Replayed);
         }
+    }
+
+    [Fact]
+    public async Task A_section_can_name_a_serializer_that_is_added_in_code()
+    {
+        var host = await _hosts.StartAsync(0, akka => akka
+            .WithRaftLogging()
+            .WithCustomSerializer("in-code", [], system => new NoteSerializer(system))
+            .AddHocon($"{Stores.Quiet}, akka.persistence.journal.raft.serializer = in-code", HoconAddMode.Prepend)
+            .WithRaftPersistence(raft => Stores.OneServer(raft, _hosts)));
+
+        await Assert.ThrowsAsync<RejectedException>(() => Writer.WithAsync(host.System, "ann", new Note("unwritable")));
     }
 
     private ActorSystem StartClient(string hocon) => _hosts.StartSystem(
