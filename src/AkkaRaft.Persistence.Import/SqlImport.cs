@@ -45,7 +45,7 @@ public sealed class SqlImport
     /// <param name="progress">Is called at the beginning and the end of each stage, and about once a second.</param>
     /// <param name="journalId">The section of the SQL journal.</param>
     /// <param name="snapshotStoreId">
-    /// The section of the SQL snapshot store. Pass null if the snapshots are elsewhere, and keep that store as Akka's default.
+    /// The section of the SQL snapshot store. Pass null if the snapshots are elsewhere, and let the actors keep that store.
     /// </param>
     /// <param name="targetJournalId">The section of the journal on Raft. The events and the snapshots go to its namespace.</param>
     /// <param name="cancellationToken">Interrupts the import, and the wait for a leader before it.</param>
@@ -136,7 +136,7 @@ public sealed class SqlImport
                 throw new InvalidDataException(
                     $"Nothing was imported. Events of '{deleted.PersistenceId}' have been deleted, and without its snapshot it would"
                     + $" recover a wrong state. Keep your snapshot store: on all nodes, set {SnapshotPluginKey} with"
-                    + " HoconAddMode.Prepend after WithRaftPersistence.");
+                    + " HoconAddMode.Prepend after WithRaftPersistence. An actor that sets its SnapshotPluginId must keep that too.");
             }
 
             NoteNumber(deleted.PersistenceId, deleted.SequenceNr);

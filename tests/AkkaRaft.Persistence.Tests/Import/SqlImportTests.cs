@@ -190,6 +190,7 @@ public sealed class SqlImportTests : IAsyncLifetime
         var refusal = await Assert.ThrowsAsync<InvalidDataException>(() => SqlImport.RunAsync(system, snapshotStoreId: null));
 
         Assert.Contains("Keep your snapshot store", refusal.Message);
+        Assert.Contains("its SnapshotPluginId must keep that", refusal.Message);
         await _hosts.StopAsync(0);
         var host = await _hosts.StartAsync(
             0, akka => akka.WithOwnStore(_hosts, $"{Stores.SqlSettings(Database)}\n{folder}").AddHocon(local, HoconAddMode.Prepend));
