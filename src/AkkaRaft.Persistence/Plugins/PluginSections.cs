@@ -196,5 +196,5 @@ internal sealed partial class PluginSections
     }
 
     private RaftConfigurationException Wrong(string key, string why, Exception? cause = null) =>
-        new(key, $"'{_config.GetString(key)}'", why, cause);
+        new(key, _config.GetString(key) is { } text ? $"'{text}'" : "not a string", why, cause);
 }

@@ -210,7 +210,7 @@ public sealed class SetupTests : IAsyncLifetime
     [InlineData("akka.persistence.query.journal.raft.write-plugin = akka.persistence.journal.inmem", "a journal on Raft is expected")]
     [InlineData("akka.persistence.journal.audit-raft.namespace = mine", "must equal akka.persistence.journal.audit-raft.namespace")]
     [InlineData("akka.persistence.raft.service.name = orders", "1 to 32 lower-case letters")]
-    [InlineData("akka.persistence.raft.service = [orders]", "1 to 32 lower-case letters")]
+    [InlineData("akka.persistence.raft.service = [orders]", "service is not a string, but 1 to 32 lower-case letters")]
     [InlineData("akka.persistence.journal.raft.circuit-breaker.call-timout = 1s", "It takes call-timeout, max-failures")]
     [InlineData("akka.persistence.journal.raft.serializer = unknown", "a name from akka.actor.serializers")]
     [InlineData("akka.loglevel = INFO", "check the ContactPoints of WithRaftPersistenceClient")]
