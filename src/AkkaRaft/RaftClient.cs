@@ -43,6 +43,7 @@ public sealed class RaftClient : IDisposable
     public long History => _route.History;
 
     /// <summary>The clock for your own delays and deadlines around requests: the machine's, or the virtual one in a spec.</summary>
+    /// <remarks>The virtual clock does not support periodic timers.</remarks>
     public TimeProvider TimeProvider => (System.Scheduler as ITaskRunner)?.Clock ?? TimeProvider.System;
 
     internal ActorSystem System { get; }

@@ -6,7 +6,7 @@ using AkkaRaft.Persistence.Client;
 namespace AkkaRaft.Persistence.Plugins;
 
 /// <summary>
-/// The source behind all queries. It stays one element ahead of the demand, so it completes right after its last one. Akka's
+/// The source behind all queries. It prefetches one element, so it completes right after its last one. Akka's
 /// <c>UnfoldAsync</c> would wait for more demand, and would continue on the thread pool, outside of a spec's virtual time.
 /// </summary>
 internal sealed class QuerySource<T> : GraphStage<SourceShape<T>>

@@ -55,7 +55,7 @@ internal sealed class RepeatedEntries
         return kind is not null && !Admits(LogLevel.WarningLevel, kind, null, Uptime, out _);
     }
 
-    /// <summary>Whether Akka.Remote has already logged this line about a node that is down. It would do so many times a second.</summary>
+    /// <summary>Whether Akka.Remote has already logged this line about a node that is down. It repeats the line at each attempt.</summary>
     public bool IsRepeatedReconnect(LogEvent log)
     {
         var text = $"{log.Message}";
