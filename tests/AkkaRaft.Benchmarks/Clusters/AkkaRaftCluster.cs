@@ -63,8 +63,8 @@ internal class AkkaRaftCluster : BenchmarkCluster
             return Contacts;
         }
 
-        string[] urls = [.. _etcdPorts.Select(port => $"http://127.0.0.1:{port}")];
-        using var http = new HttpClient();
+        string[] urls = [.. _etcdPorts.Select(port => $"{Scheme}://127.0.0.1:{port}")];
+        using var http = new HttpClient(new SocketsHttpHandler { SslOptions = Certificates?.ClientOptions() ?? new() });
         await WaitAsync($"the etcd ports of {System.Label}", async () =>
         {
             await Task.WhenAll(urls.Select(url => http.GetStringAsync($"{url}/health", cancellation)));
@@ -107,6 +107,8 @@ internal class AkkaRaftCluster : BenchmarkCluster
     private string TlsHocon(string node) => Certificates is not { } files ? "" : $$"""
         akkaraft.tls { ca = "{{files.Ca}}", client-ca = "{{files.ClientCa}}" }
         akkaraft.tls { certificate = "{{files.CertificateOf(node)}}", key = "{{files.KeyOf(node)}}" }
+        akkaraft.etcd { cert-file = "{{files.CertificateOf(node)}}", key-file = "{{files.KeyOf(node)}}" }
+        akkaraft.etcd.trusted-ca-file = "{{files.ClientCa}}"
         akka.remote.dot-netty.tcp { enable-ssl = on, ssl.require-mutual-authentication = on }
         """;
 }

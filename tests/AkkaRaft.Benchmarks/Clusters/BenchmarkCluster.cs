@@ -48,6 +48,9 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
     /// <summary>The files for TLS; null without it.</summary>
     public Certificates? Certificates { get; }
 
+    /// <summary>The scheme of the URLs of etcd's API.</summary>
+    protected string Scheme => Settings.Tls ? "https" : "http";
+
     /// <summary>Prepares a cluster and starts nothing yet.</summary>
     public static BenchmarkCluster Create(SystemUnderTest system, ClusterSettings settings) =>
         system.Kind == SystemKind.Etcd ? new EtcdCluster(system, settings) : new AkkaRaftCluster(system, settings);

@@ -1,3 +1,5 @@
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.Benchmarks.Clusters;
@@ -36,4 +38,13 @@ internal sealed record Certificates(string Folder)
     public string CertificateOf(string name) => Path.Combine(Folder, $"{name}.pem");
 
     public string KeyOf(string name) => Path.Combine(Folder, $"{name}.key");
+
+    /// <summary>Returns the options with which an HTTP client trusts the nodes, and shows the client's certificate.</summary>
+    public SslClientAuthenticationOptions ClientOptions()
+    {
+        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        policy.CustomTrustStore.ImportFromPemFile(Ca);
+        var own = X509Certificate2.CreateFromPemFile(CertificateOf(Client), KeyOf(Client));
+        return new SslClientAuthenticationOptions { CertificateChainPolicy = policy, ClientCertificates = [own] };
+    }
 }

@@ -24,8 +24,6 @@ internal sealed class EtcdCluster : BenchmarkCluster
 
     public override IReadOnlyList<string> Contacts { get; }
 
-    private string Scheme => Settings.Tls ? "https" : "http";
-
     public override async Task<IReadOnlyList<string>> LoadContactsAsync(CancellationToken cancellation) =>
         Settings.AllEtcdEndpoints ? Contacts : [Contacts[await LeaderAsync(cancellation)]];
 

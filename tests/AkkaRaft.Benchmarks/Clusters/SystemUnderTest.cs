@@ -28,6 +28,6 @@ internal sealed record SystemUnderTest(string Label, SystemKind Kind, string Pro
     /// <summary>Whether each node of AkkaRaft opens its port for etcd clients.</summary>
     public bool ServesEtcd { get; init; }
 
-    /// <summary>Whose client carries the load.</summary>
-    public SystemKind Client { get; init; } = Kind;
+    /// <summary>Whose client carries the load. For etcd, the stub needs less CPU time than dotnet-etcd.</summary>
+    public SystemKind Client { get; init; } = Kind == SystemKind.Etcd ? SystemKind.Grpc : Kind;
 }

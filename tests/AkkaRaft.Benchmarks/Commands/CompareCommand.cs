@@ -37,13 +37,17 @@ internal static class CompareCommand
         {
             Description = "Use mutual TLS in all systems, between the nodes and for the client. It needs etcd 3.5.",
         };
+        var sameClient = new Option<bool>("--same-client")
+        {
+            Description = "Add a cluster for each variant of AkkaRaft, and load it through the etcd API with the gRPC stub that etcd gets.",
+        };
         var command = new Command(Name, "Throughput, latency and cost under closed-loop load, alternately.")
         {
-            workloads, clients, repeats, settle, warmUp, seconds, keys, valueBytes, tls,
+            workloads, clients, repeats, settle, warmUp, seconds, keys, valueBytes, tls, sameClient,
         };
         var options = new SystemOptions().AddTo(command);
         command.SetAction((parsed, cancellation) => RunAsync(
-            options.Systems(parsed),
+            parsed.GetValue(sameClient) ? WithEtcdApi(options.Systems(parsed)) : options.Systems(parsed),
             options.Settings(parsed) with { Tls = parsed.GetValue(tls) },
             new ComparePlan(
                 parsed.GetRequiredValue(workloads), parsed.GetRequiredValue(clients), parsed.GetValue(repeats), parsed.GetValue(settle),
@@ -52,6 +56,13 @@ internal static class CompareCommand
             cancellation));
         return command;
     }
+
+    private static List<SystemUnderTest> WithEtcdApi(IReadOnlyList<SystemUnderTest> systems) =>
+    [
+        .. systems,
+        .. systems.Where(system => system.Kind == SystemKind.AkkaRaft)
+            .Select(system => system with { Label = $"{system.Label}/grpc", ServesEtcd = true, Client = SystemKind.Grpc }),
+    ];
 
     private static async Task<int> RunAsync(
         IReadOnlyList<SystemUnderTest> systems,

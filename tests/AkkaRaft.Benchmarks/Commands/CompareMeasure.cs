@@ -142,8 +142,9 @@ internal sealed class CompareMeasure(ClusterSettings settings, ComparePlan plan)
     private static void Tell(CompareRun run)
     {
         Console.WriteLine(
-            $"repeat {run.Repeat} {run.System,-10} {run.Workload,-5} {run.Clients,5} clients {Layout.Round(run.Result.Throughput),7} ops/s"
+            $"repeat {run.Repeat} {run.System,-13} {run.Workload,-5} {run.Clients,5} clients {Layout.Round(run.Result.Throughput),7} ops/s"
             + $"  p50 {Layout.Fine(run.Result.Latency.P50)}  p99 {Layout.Fine(run.Result.Latency.P99)} ms"
+            + $"  client CPU {Layout.Round(1e6 * run.Usage.LoadCpuSeconds / Math.Max(1, run.Result.Operations))} us/op"
             + $"  others {Layout.Percent(run.Usage.OtherShare)}  stolen {Layout.Percent(run.Usage.StolenShare)}"
             + $"  JIT {Layout.Percent(run.JitShare)}"
             + $"  {Layout.Note(run.Result.Errors, run.Usage.OtherShare, run.Usage.StolenShare, run.Elections)}");

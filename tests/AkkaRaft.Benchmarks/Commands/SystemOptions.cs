@@ -38,11 +38,6 @@ internal sealed class SystemOptions
         DefaultValueFactory = _ => "etcd",
     };
 
-    private readonly Option<bool> _allEndpoints = new("--all-etcd-endpoints")
-    {
-        Description = "Connect the load to all nodes of etcd in turn, and not to the leader alone.",
-    };
-
     private readonly Option<string?> _directory = new("--directory")
     {
         Description = "The folder for the nodes' data, on the disk to be measured; each cluster removes its own. Without it: the"
@@ -57,7 +52,7 @@ internal sealed class SystemOptions
 
     public SystemOptions AddTo(Command command)
     {
-        foreach (var option in (Option[])[_programs, _hocon, _scraped, _withoutEtcd, _etcd, _allEndpoints, _directory, _output])
+        foreach (var option in (Option[])[_programs, _hocon, _scraped, _withoutEtcd, _etcd, _directory, _output])
         {
             command.Add(option);
         }
@@ -69,11 +64,7 @@ internal sealed class SystemOptions
     public ReportFolder Output(ParseResult parsed) => new(parsed.GetRequiredValue(_output));
 
     /// <summary>What clusters are started with.</summary>
-    public ClusterSettings Settings(ParseResult parsed) => new()
-    {
-        Directory = parsed.GetValue(_directory),
-        AllEtcdEndpoints = parsed.GetValue(_allEndpoints),
-    };
+    public ClusterSettings Settings(ParseResult parsed) => new() { Directory = parsed.GetValue(_directory) };
 
     /// <summary>The systems, etcd last.</summary>
     /// <exception cref="BenchmarkException">A program is not there.</exception>

@@ -1,5 +1,3 @@
-using System.Net.Security;
-using System.Security.Cryptography.X509Certificates;
 using AkkaRaft.Benchmarks.Clusters;
 using dotnet_etcd;
 using Etcdserverpb;
@@ -27,7 +25,7 @@ internal sealed class EtcdStore(IReadOnlyList<string> contacts, Certificates? ce
             options.HttpHandler = handler;
             if (certificates is not null)
             {
-                handler.SslOptions = SslOptionsOf(certificates);
+                handler.SslOptions = certificates.ClientOptions();
                 options.Credentials = ChannelCredentials.SecureSsl;
             }
 
@@ -53,13 +51,5 @@ internal sealed class EtcdStore(IReadOnlyList<string> contacts, Certificates? ce
     {
         _client.Dispose();
         return ValueTask.CompletedTask;
-    }
-
-    private static SslClientAuthenticationOptions SslOptionsOf(Certificates files)
-    {
-        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-        policy.CustomTrustStore.ImportFromPemFile(files.Ca);
-        var own = X509Certificate2.CreateFromPemFile(files.CertificateOf(Certificates.Client), files.KeyOf(Certificates.Client));
-        return new SslClientAuthenticationOptions { CertificateChainPolicy = policy, ClientCertificates = [own] };
     }
 }

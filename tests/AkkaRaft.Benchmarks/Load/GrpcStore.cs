@@ -1,3 +1,4 @@
+using AkkaRaft.Benchmarks.Clusters;
 using Etcdserverpb;
 using Google.Protobuf;
 using Grpc.Net.Client;
@@ -8,10 +9,13 @@ namespace AkkaRaft.Benchmarks.Load;
 /// Calls one node through the generated gRPC stub. The load shares the cores with the nodes, and with its retries and load balancing,
 /// <see cref="EtcdStore"/> can use more CPU than the server that it measures.
 /// </summary>
-internal sealed class GrpcStore(string url) : IStoreClient
+internal sealed class GrpcStore(string url, Certificates? certificates = null) : IStoreClient
 {
-    private readonly GrpcChannel _channel =
-        GrpcChannel.ForAddress(url, new GrpcChannelOptions { HttpHandler = new SocketsHttpHandler(), DisposeHttpClient = true });
+    private readonly GrpcChannel _channel = GrpcChannel.ForAddress(url, new GrpcChannelOptions
+    {
+        HttpHandler = new SocketsHttpHandler { SslOptions = certificates?.ClientOptions() ?? new() },
+        DisposeHttpClient = true,
+    });
 
     private KV.KVClient Keys => field ??= new(_channel);
 

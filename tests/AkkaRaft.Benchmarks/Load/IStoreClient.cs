@@ -30,11 +30,11 @@ internal static class StoreClient
     /// <summary>Opens a client of a system.</summary>
     /// <param name="kind">The kind of the system.</param>
     /// <param name="contacts">Where its nodes are reached.</param>
-    /// <param name="certificates">The files for TLS; null without it. The plain gRPC client has no TLS.</param>
+    /// <param name="certificates">The files for TLS; null without it.</param>
     public static IStoreClient Open(SystemKind kind, IReadOnlyList<string> contacts, Certificates? certificates) => kind switch
     {
         SystemKind.Etcd => new EtcdStore(contacts, certificates),
-        SystemKind.Grpc => new GrpcStore(contacts[0]),
+        SystemKind.Grpc => new GrpcStore(contacts[0], certificates),
         _ => new AkkaRaftStore(contacts, certificates),
     };
 }

@@ -39,7 +39,7 @@ internal static class Layout
         {
             Print(
                 $"{workload.Key}: medians of the repeats",
-                ["system", "clients", "ops/s", "least..most", "p50 ms", "p99 ms", "p99.9 ms", "node CPU us/op", "load CPU us/op",
+                ["system", "clients", "ops/s", "least..most", "p50 ms", "p99 ms", "p99.9 ms", "node CPU us/op", "client CPU us/op",
                     "written B/op", "RSS MiB", "x etcd ops/s", "x etcd p99", "errors", "note"],
                 workload.Select(line => (IReadOnlyList<string>)
                 [
