@@ -19,6 +19,10 @@ internal sealed class RocksDbEngine : IStorageEngine
             // Members send each other these files, so a newer RocksDB must not change their format.
             "format_version=6",
 
+            // All commands wait while one reads from the disk, and 16 KiB take about as long as the default of 4. So the page cache
+            // fills with a quarter of the reads, and the indexes need a quarter of the memory.
+            "block_size=16384",
+
             // Indexes and filters grow with the rows. So they are split into blocks, which share the cache with the rows.
             $"block_cache={{capacity={cacheBytes};num_shard_bits=2}}",
             "cache_index_and_filter_blocks=true",
@@ -30,9 +34,12 @@ internal sealed class RocksDbEngine : IStorageEngine
         _settings =
         [
             $"block_based_table_factory={{{string.Join(';', ofTableFiles)}}}",
-            "compression=kLZ4Compression",
             "max_open_files=256",
             "file_checksum_gen_factory=FileChecksumGenCrc32cFactory",
+
+            // Each lookup that misses the cache decompresses a block. That is worth it only if the block shrinks by a quarter.
+            "compression=kLZ4Compression",
+            "compression_opts={max_compressed_bytes_per_kb=768}",
 
             // Commands wait while a snapshot writes the buffer. That takes about 10 ms for each MiB.
             "write_buffer_size=4M",
