@@ -1,4 +1,5 @@
-// Arguments: immutable|mutable|disk FOLDER NODE PORT1 PORT2 PORT3, where NODE is 1, 2 or 3. The host ends with its standard input.
+// Arguments: immutable|mutable|disk FOLDER NODE CERTIFICATES PORT1 PORT2 PORT3, where NODE is 1, 2 or 3.
+// The host ends with its standard input.
 using System.Globalization;
 using Akka.Hosting;
 using AkkaRaft;
@@ -9,17 +10,16 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 var node = int.Parse(args[2], CultureInfo.InvariantCulture);
-var addresses = args[3..].Select(port => $"127.0.0.1:{port}").ToList();
+var certificates = args[3];
+var addresses = args[4..].Select(port => $"127.0.0.1:{port}").ToList();
 
 using var desk = new OrderDesk();
 
 var builder = Host.CreateApplicationBuilder();
 builder.Services.AddRaftClient().AddAkka("seats", akka =>
 {
-#if EVENT_LOOP
-    akka.AddHocon(AkkaRaft.Remote.EventLoopRemoting.WithEventLoop(Akka.Configuration.Config.Empty), HoconAddMode.Prepend);
-#endif
     akka.WithRaftLogging();
+    akka.WithRaftTls($"{certificates}/ca.pem", $"{certificates}/node{node}.pem", $"{certificates}/node{node}.key");
     if (args[0] == "mutable")
     {
         akka.WithRaft<MutableSeats>(Configure);
@@ -61,12 +61,12 @@ void Configure(RaftServerOptions raft)
 
 async Task<HostResult> TakeSnapshotAsync()
 {
-    await client.TakeSnapshotAsync($"akka.tcp://seats@{addresses[node - 1]}");
+    await client.TakeSnapshotAsync($"akka.ssl.tcp://seats@{addresses[node - 1]}");
     return new HostResult();
 }
 
 async Task<bool> IsLeaderAsync()
 {
-    var status = await client.StatusAsync($"akka.tcp://seats@{addresses[node - 1]}");
+    var status = await client.StatusAsync($"akka.ssl.tcp://seats@{addresses[node - 1]}");
     return status.Role == RaftRole.Leader;
 }

@@ -24,6 +24,7 @@ internal static class BenchmarkCommands
             KubernetesCommand.Create(),
             ShardingCommand.Create(),
             RegionsCommand.Create(),
+            WarmUpCommand.Create(),
             LargeStateCommand.Create(),
             StateOnDiskCommand.Create(),
             PersistenceCommand.Create(),

@@ -25,7 +25,7 @@ internal sealed class LargeStateCommand
 
     private readonly Option<Part[]> _parts = new("--parts")
     {
-        Description = "What to measure. Tuned adds the host with the guide's settings to the typed table.",
+        Description = "What to measure.",
         AllowMultipleArgumentsPerToken = true,
         DefaultValueFactory = _ => [Part.Typed, Part.Store, Part.Sizes],
     };
@@ -33,7 +33,6 @@ internal sealed class LargeStateCommand
     private enum Part
     {
         Typed,
-        Tuned,
         Store,
         Sizes,
     }
@@ -62,8 +61,9 @@ internal sealed class LargeStateCommand
         var etcd = parts.Contains(Part.Store) ? SystemOptions.FindEtcd(parsed.GetRequiredValue(_etcd)) : null;
         var current = Build.OfCheckout(Path.Combine(folder, "builds"));
         var baseline = Build.OfCommit(parsed.GetRequiredValue(_baseline), Path.Combine(folder, "builds"));
-        var hosts = HostsOf(parts, current, baseline);
-        var typed = hosts.Count == 0 ? null : new TypedTable(hosts, figures, repeats, seconds);
+        var typed = parts.Contains(Part.Typed)
+            ? new TypedTable([new(current.Label, current.Host), new(baseline.Label, baseline.Host)], figures, repeats, seconds)
+            : null;
         var store = etcd is null
             ? null
             : new StoreTable(SystemsOf(current, baseline, etcd), figures, repeats, loadSeconds: seconds / 5);
@@ -87,28 +87,6 @@ internal sealed class LargeStateCommand
 
         typed?.Print();
         store?.Print();
-    }
-
-    private static List<HostProgram> HostsOf(Part[] parts, Build current, Build baseline)
-    {
-        List<HostProgram> hosts = [];
-        if (parts.Contains(Part.Typed))
-        {
-            hosts.Add(new HostProgram(current.Label, current.Host));
-        }
-
-        if (parts.Contains(Part.Tuned))
-        {
-            hosts.Add(new HostProgram("tuned", current.TunedHost, IsBrief: true));
-        }
-
-        // The table compares its first column with its second.
-        if (hosts.Count > 0)
-        {
-            hosts.Insert(1, new HostProgram(baseline.Label, baseline.Host));
-        }
-
-        return hosts;
     }
 
     private static List<SystemUnderTest> SystemsOf(Build current, Build baseline, string etcd) =>

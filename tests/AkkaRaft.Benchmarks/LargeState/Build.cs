@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Formats.Tar;
+using AkkaRaft.Benchmarks.WarmUp;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.Benchmarks.LargeState;
@@ -25,9 +26,8 @@ internal sealed class Build(string label, string source, string output, bool reu
     /// <summary>The typed host, with default settings.</summary>
     public string Host => field ??= Publish(HostProject, "host", "AkkaRaft.Benchmarks.TypedHost");
 
-    /// <summary>The typed host, with the settings that the guide describes.</summary>
-    public string TunedHost => field ??= Publish(
-        HostProject, "tuned", "AkkaRaft.Benchmarks.TypedHost", "-p:Tuned=true", "-p:PublishReadyToRun=true", "--use-current-runtime");
+    /// <summary>The host that <c>dotnet new akkaraft</c> creates from the packages of this version.</summary>
+    public string TemplateHost => field ??= Produce("template", TemplateProject.Name, folder => TemplateProject.Publish(source, folder));
 
     public static Build OfCheckout(string folder) => new("this", Repository.Root, Path.Combine(folder, "this"), reusesPrograms: false);
 
@@ -84,14 +84,17 @@ internal sealed class Build(string label, string source, string output, bool reu
         return Path.Combine(source, "src", "AkkaRaft.Node", "bin", "Release", "net10.0", "akkaraft");
     }
 
-    private string Publish(string project, string name, string program, params string[] options)
+    private string Publish(string project, string name, string program) =>
+        Produce(name, program, folder => Run("dotnet", source, ["publish", project, "-c", "Release", "-o", folder]));
+
+    private string Produce(string name, string program, Action<string> publishTo)
     {
         var folder = Path.Combine(output, name);
         var mark = $"{folder}{PublishedMark}";
         if (!reusesPrograms || !File.Exists(mark))
         {
-            Console.WriteLine($"Publishing {project} of {label} to {folder} ...");
-            Run("dotnet", source, ["publish", project, "-c", "Release", "-o", folder, "-p:RunAnalyzers=false", .. options]);
+            Console.WriteLine($"Publishing {program} of {label} to {folder} ...");
+            publishTo(folder);
             File.WriteAllText(mark, "");
         }
 

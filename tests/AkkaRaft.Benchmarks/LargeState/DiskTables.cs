@@ -14,7 +14,7 @@ internal sealed class DiskTables(string program, string states, Figures figures,
     private const int Callers = 64;
 
     /// <summary>On two cores, the JIT of three hosts needs about this long to optimize the path of a command.</summary>
-    private const double WarmUpSeconds = 60;
+    private const double WarmUpSeconds = 90;
 
     private static readonly Subject Disk = new(StateKind.Disk, Million);
     private static readonly Subject Dictionary = new(StateKind.Immutable, Million);
@@ -37,13 +37,46 @@ internal sealed class DiskTables(string program, string states, Figures figures,
         _measured.AddRange(withPlot ? [.. turns, .. forPlot] : turns);
         foreach (var subject in _measured.Distinct())
         {
-            await FillIfMissingAsync(subject, cancellation);
+            await FillIfMissingAsync(program, subject, FolderOf(subject), cancellation);
         }
 
         foreach (var subject in _measured)
         {
             await MeasureAsync(subject, cancellation);
         }
+    }
+
+    /// <summary>Compares the speed on five million rows with that of another build. Both clusters stay up, and take turns.</summary>
+    public async Task CompareAsync(Build baseline, int pairs, CancellationToken cancellation)
+    {
+        using var earlier = new HostCluster(baseline.Host, LargeDisk.Rows, LargeDisk.Kind);
+        using var current = new HostCluster(program, LargeDisk.Rows, LargeDisk.Kind);
+        var earlierState = $"{FolderOf(LargeDisk)}-{baseline.Label}";
+        await FillIfMissingAsync(baseline.Host, LargeDisk, earlierState, cancellation);
+        await FillIfMissingAsync(program, LargeDisk, FolderOf(LargeDisk), cancellation);
+        earlier.LoadFrom(earlierState);
+        current.LoadFrom(FolderOf(LargeDisk));
+        await earlier.StartAsync(cancellation);
+        await current.StartAsync(cancellation);
+
+        // The warm-up has turns too. Otherwise the files of the first cluster could leave the page cache while it waits.
+        for (var warmed = 0.0; warmed < WarmUpSeconds; warmed += seconds)
+        {
+            await current.LoadAsync(Callers, seconds, cancellation);
+            await earlier.LoadAsync(Callers, seconds, cancellation);
+        }
+
+        (string Label, HostCluster Cluster)[] sides = [("this", current), (baseline.Label, earlier)];
+        for (var pair = 0; pair < pairs; pair++)
+        {
+            foreach (var (label, cluster) in pair % 2 == 0 ? sides : Enumerable.Reverse(sides))
+            {
+                Record(label, await cluster.LoadAsync(Callers, seconds, cancellation));
+            }
+        }
+
+        Row[] rows = [Rate with { Target = 1.4 }, Memory, Longest, Cpu, Failures];
+        figures.Print("Five million rows on disk", rows, [.. sides.Select(side => side.Label)]);
     }
 
     public void Print()
@@ -70,9 +103,8 @@ internal sealed class DiskTables(string program, string states, Figures figures,
 
     private string FolderOf(Subject subject) => Path.Combine(states, $"{subject.Kind}-{subject.Rows}");
 
-    private async Task FillIfMissingAsync(Subject subject, CancellationToken cancellation)
+    private static async Task FillIfMissingAsync(string host, Subject subject, string folder, CancellationToken cancellation)
     {
-        var folder = FolderOf(subject);
         if (HostCluster.IsSavedIn(folder))
         {
             return;
@@ -84,7 +116,7 @@ internal sealed class DiskTables(string program, string states, Figures figures,
             Directory.Delete(folder, recursive: true);
         }
 
-        using var cluster = new HostCluster(program, subject.Rows, subject.Kind);
+        using var cluster = new HostCluster(host, subject.Rows, subject.Kind);
         await cluster.StartAsync(cancellation);
         await cluster.FillAsync(cancellation);
         await cluster.LeaveLogAsync(commands: 0, cancellation);
@@ -104,18 +136,22 @@ internal sealed class DiskTables(string program, string states, Figures figures,
             await cluster.LoadAsync(Callers, WarmUpSeconds, cancellation);
         }
 
-        var load = await cluster.LoadAsync(Callers, seconds, cancellation);
-        figures.Add(Rate, subject.Label, load.Result.CommandsPerSecond);
-        figures.Add(Memory, subject.Label, load.LeaderBytes / Figures.Megabyte);
-        figures.Add(Longest, subject.Label, load.Result.LongestMilliseconds);
-        figures.Add(Cpu, subject.Label, load.CpuMicrosecondsPerCommand);
-        figures.Add(Failures, subject.Label, load.Result.Failures);
+        Record(subject.Label, await cluster.LoadAsync(Callers, seconds, cancellation));
 
         await cluster.LeaveLogAsync(subject.ReplayedCommands, cancellation);
         cluster.Kill();
         var restart = await cluster.StartAsync(cancellation);
         await cluster.RequireAllRecordsAsync(cancellation);
         figures.Add(Restart, subject.Label, restart.TotalSeconds);
+    }
+
+    private void Record(string label, HostLoad load)
+    {
+        figures.Add(Rate, label, load.Result.CommandsPerSecond);
+        figures.Add(Memory, label, load.LeaderBytes / Figures.Megabyte);
+        figures.Add(Longest, label, load.Result.LongestMilliseconds);
+        figures.Add(Cpu, label, load.CpuMicrosecondsPerCommand);
+        figures.Add(Failures, label, load.Result.Failures);
     }
 
     private void Draw(Plot plot, string title, Row row)

@@ -19,7 +19,7 @@ internal enum StateKind
     Disk,
 }
 
-/// <summary>Three processes of the typed host, with their data in a temporary folder.</summary>
+/// <summary>Three processes of the typed host with TLS, with their data in a temporary folder.</summary>
 internal sealed class HostCluster(string program, int records, StateKind kind = StateKind.Immutable) : IDisposable
 {
     private const int FillingCallers = 1024;
@@ -57,10 +57,12 @@ internal sealed class HostCluster(string program, int records, StateKind kind = 
     {
         // A .NET host watches its working directory for changes. With the data in there, each write would wake the watcher.
         var directory = _folder.CreateSubdirectory("content").FullName;
+        var tls = Certificates.Issue(Path.Combine(_folder.FullName, "certificates"));
+        var ports = MemberPorts.Select(port => $"{port}").ToList();
         var watch = Stopwatch.StartNew();
         for (var node = 1; node <= ClusterSettings.Nodes; node++)
         {
-            string[] arguments = [$"{kind}".ToLowerInvariant(), DataFolder, $"{node}", .. MemberPorts.Select(port => $"{port}")];
+            string[] arguments = [$"{kind}".ToLowerInvariant(), DataFolder, $"{node}", tls.Folder, .. ports];
             _hosts.Add(new Worker(directory, [program, .. arguments], ClusterSettings.NodeEnvironment));
         }
 

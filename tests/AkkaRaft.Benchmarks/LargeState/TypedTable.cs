@@ -2,8 +2,8 @@ using AkkaRaft.Benchmarks.Reports;
 
 namespace AkkaRaft.Benchmarks.LargeState;
 
-/// <summary>A column of the table. If it <c>IsBrief</c>, it has no target, and its long load takes only a third of the time.</summary>
-internal sealed record HostProgram(string Label, string Path, bool IsBrief = false);
+/// <summary>A column of the table.</summary>
+internal sealed record HostProgram(string Label, string Path);
 
 /// <summary>Measures the typed host with a small and with a large state. The programs take turns, so that they share the noise.</summary>
 internal sealed class TypedTable(IReadOnlyList<HostProgram> programs, Figures figures, int repeats, double longSeconds)
@@ -108,7 +108,7 @@ internal sealed class TypedTable(IReadOnlyList<HostProgram> programs, Figures fi
 
         // The first write needs only the leader. Let the followers finish their restore too.
         await cluster.LoadAsync(Callers, CatchUpSeconds, cancellation);
-        var load = await cluster.LoadAsync(Callers, program.IsBrief ? longSeconds / 3 : longSeconds, cancellation);
+        var load = await cluster.LoadAsync(Callers, longSeconds, cancellation);
         var label = program.Label;
         figures.Add(Rate, label, load.Result.CommandsPerSecond);
         figures.Add(Longest, label, load.Result.LongestMilliseconds);
