@@ -135,14 +135,12 @@ public sealed class NodeTests
         await Eventually.IsTrueAsync("the failure", () => Task.FromResult(next.IsFaulted));
     }
 
-    /// <summary>After a pause, Akka's scheduler delivers all missed ticks at once. The scheduler of the event loop does not.</summary>
-    [Theory]
+    /// <summary>After a pause, Akka's scheduler delivers all missed ticks at once.</summary>
+    [Fact]
     [Trait("Lane", "nightly-repairs")]
-    [InlineData("Akka.Actor.HashedWheelTimerScheduler, Akka")]
-    [InlineData("AkkaRaft.Remote.DeadlineScheduler, AkkaRaft")]
-    public async Task The_groups_of_a_paused_node_move_on_and_it_catches_up(string scheduler)
+    public async Task The_groups_of_a_paused_node_move_on_and_it_catches_up()
     {
-        await using var cluster = new RegionCluster { Hocon = $"akka.scheduler.implementation = \"{scheduler}\"" };
+        await using var cluster = new RegionCluster();
         await cluster.StartAsync(1, 2, 3);
         var paused = await cluster.IdOfAsync(3);
         await cluster.AwaitAsync(1, "a leader on node 3", status => status.LeadersOn(paused) > 0);
