@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.Reflection.PortableExecutable;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
 using AkkaRaft.EndToEnd.Harness;
@@ -95,6 +96,26 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
         finally
         {
             nodes.ForEach(node => node.Dispose());
+        }
+    }
+
+    [Fact]
+    public async Task The_published_template_is_precompiled_except_for_LanguageExt()
+    {
+        var folder = feed.NewFolder("Published");
+        const string hive = "--debug:custom-hive ../published-templates";
+        await feed.User.RunAsync(folder, $"dotnet new install AkkaRaft.Templates {hive}\ndotnet new akkaraft {hive}");
+
+        await feed.User.RunAsync(folder, "dotnet publish Published -o app");
+
+        Assert.True(IsPrecompiled("AkkaRaft.dll"));
+        Assert.False(IsPrecompiled("LanguageExt.Core.dll"));
+        Assert.Contains("CallCountThreshold", await File.ReadAllTextAsync(Path.Combine(folder, "app", "Published.runtimeconfig.json")));
+
+        bool IsPrecompiled(string name)
+        {
+            using var assembly = new PEReader(File.OpenRead(Path.Combine(folder, "app", name)));
+            return assembly.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size > 0;
         }
     }
 
