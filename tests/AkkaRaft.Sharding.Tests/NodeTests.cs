@@ -135,12 +135,14 @@ public sealed class NodeTests
         await Eventually.IsTrueAsync("the failure", () => Task.FromResult(next.IsFaulted));
     }
 
-    /// <summary>After a pause, Akka's scheduler delivers all missed ticks at once.</summary>
-    [Fact]
+    /// <summary>After a pause, Akka's scheduler delivers all missed ticks at once. The scheduler of the event loop does not.</summary>
+    [Theory]
     [Trait("Lane", "nightly-repairs")]
-    public async Task The_groups_of_a_paused_node_move_on_and_it_catches_up()
+    [InlineData("Akka.Actor.HashedWheelTimerScheduler, Akka")]
+    [InlineData("AkkaRaft.Remote.DeadlineScheduler, AkkaRaft")]
+    public async Task The_groups_of_a_paused_node_move_on_and_it_catches_up(string scheduler)
     {
-        await using var cluster = new RegionCluster();
+        await using var cluster = new RegionCluster { Hocon = $"akka.scheduler.implementation = \"{scheduler}\"" };
         await cluster.StartAsync(1, 2, 3);
         var paused = await cluster.IdOfAsync(3);
         await cluster.AwaitAsync(1, "a leader on node 3", status => status.LeadersOn(paused) > 0);

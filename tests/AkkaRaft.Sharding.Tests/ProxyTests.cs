@@ -223,13 +223,13 @@ public sealed class ProxyTests
     }
 
     [Fact]
-    public async Task Empty_roles_cause_no_error_and_no_warning()
+    public async Task Empty_roles_and_the_event_loop_cause_no_error_and_no_warning()
     {
         await using var cluster = new RegionCluster(groups: 1)
         {
             Hocon = "akka.loglevel = INFO",
             Configure = (region, _) => region.Role = "",
-            ConfigureAkka = akka => akka.WithRaftLogging(),
+            ConfigureAkka = akka => akka.WithRaftLogging().AddHocon(Config.Empty.WithEventLoop(), HoconAddMode.Prepend),
         };
 
         await cluster.StartAsync(1, 2, 3);

@@ -42,6 +42,8 @@ internal sealed record SoakOptions(SubjectKind Subject, int Seed)
 
     public bool HasMutableState => HasBit(1);
 
+    public bool UsesEventLoop => HasBit(2);
+
     /// <summary>The paper's timeouts cause elections without any fault. Our hosts are too slow to start for that.</summary>
     public bool HasShortTimeouts => HasBit(3) && Subject == SubjectKind.Store;
 
@@ -58,6 +60,7 @@ internal sealed record SoakOptions(SubjectKind Subject, int Seed)
     public string DescribeSetup()
     {
         List<string> parts = [$"{Nodes} nodes", "TLS", UsesRaftLog ? "the file journal" : "SQLite"];
+        parts.Add(UsesEventLoop ? "the event loop" : "asynchronous sockets");
         if (Subject is SubjectKind.Group or SubjectKind.Region)
         {
             parts.Add(HasMutableState ? "a mutable state" : "an immutable state");

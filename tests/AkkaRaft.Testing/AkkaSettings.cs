@@ -108,9 +108,9 @@ public static class AkkaSettings
             akka.scheduler.shutdown-timeout = 1s
             """) { Spec = "akka.scheduler.implementation" },
 
-        // The kit's scheduler has no ticks.
-        Refused("akka.scheduler.tick-duration", "1ms") with { Spec = null },
-        Refused("akka.scheduler.tick-duration", "1s") with { Spec = null },
+        // The schedulers of the event loop and of the kit have no ticks.
+        Refused("akka.scheduler.tick-duration", "1ms") with { Node = null, Spec = null },
+        Refused("akka.scheduler.tick-duration", "1s") with { Node = null, Spec = null },
         Refused("akka.scheduler.implementation", "\"My.Scheduler, My\""),
         new("coordinated shutdown", """
             akka.coordinated-shutdown { default-phase-timeout = 30s, run-by-clr-shutdown-hook = off, exit-clr = off }
@@ -142,8 +142,8 @@ public static class AkkaSettings
         Remoting($"{Tcp}.public-hostname", "\"127.0.0.2\""),
         Remoting($"{Tcp}.byte-order", "big-endian") with { Host = null },
         Remoting($"{Tcp}.maximum-frame-size", "16KiB") with { Node = null },
-        Remoting("akka.remote.use-dispatcher", "akka.actor.default-dispatcher") with { Node = null, Host = null },
-        Remoting("akka.remote.default-remote-dispatcher.type", "ForkJoinDispatcher") with { Node = null, Host = null },
+        Remoting("akka.remote.use-dispatcher", "akka.actor.default-dispatcher") with { Host = null },
+        Remoting("akka.remote.default-remote-dispatcher.type", "ForkJoinDispatcher") with { Host = null },
         new("untrusted mode", "akka.remote { untrusted-mode = on, trusted-selection-paths = [\"/user/orders\"] }")
         {
             Host = "akka.remote.trusted-selection-paths",

@@ -4,24 +4,47 @@ using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Configuration;
 
-/// <summary>The program's settings for Akka.Remote.</summary>
+/// <summary>Chooses a node's transport: the event loop, or Akka's default.</summary>
 internal static class NodeRemoting
 {
-    public static Config Defaults { get; } = $"""
-        # Only this transport answers through a forwarded port, so it is used without TLS too.
-        {TcpTransport.ClassKey} = "{TcpTransport.ClassName}"
+    public const string Key = "event-loop";
 
-        # No other actors use Akka.Remote here, so it can share one thread with the server. The transport then slows down a flood.
-        akka.remote.default-remote-dispatcher.type = "AkkaRaft.Dispatch.SingleThreadDispatcher, AkkaRaft"
-        akka-raft.dispatcher = "akka.remote.default-remote-dispatcher"
-        akka-raft.client.dispatcher = "akka.remote.default-remote-dispatcher"
-        """;
+    private const string StateMachineOnLoop = "akka-raft.state-machine-dispatcher = \"akka.remote.default-remote-dispatcher\"";
 
-    /// <summary>Refuses the settings of Akka.Remote that work in a host, but not with this program's clients.</summary>
+    /// <summary>Adds the event loop's default settings. The key-value state machine never blocks, so it runs on the loop too.</summary>
+    public static Config AddTo(Config file)
+    {
+        if (!SwitchReader.Of(file, $"akkaraft.{Key}", byDefault: true))
+        {
+            return file;
+        }
+
+        // On other systems than Linux, there is no loop and the configuration comes back unchanged.
+        var withLoop = file.WithEventLoop();
+        return ReferenceEquals(withLoop, file) ? file : withLoop.WithFallback(StateMachineOnLoop);
+    }
+
+    /// <summary>Refuses the settings of Akka.Remote that work in a host, but not with this program's clients or its event loop.</summary>
     public static void Check(Config config)
     {
+        var reader = new SettingsReader(config);
         const string orderKey = $"{AkkaChecks.Tcp}.byte-order";
-        new SettingsReader(config).Require(
+        reader.Require(
             config.GetString(orderKey) is null or "little-endian", orderKey, "the commands of akkaraft speak only little-endian");
+
+        if (!NamesEventLoop($"{AkkaChecks.Tcp}.transport-class"))
+        {
+            return;
+        }
+
+        const string useKey = "akka.remote.use-dispatcher";
+        var typeKey = $"{config.GetString(useKey) ?? "akka.remote.default-remote-dispatcher"}.type";
+        reader.Require(
+            NamesEventLoop(typeKey),
+            config.HasPath(useKey) ? useKey : typeKey,
+            $"the event loop needs its own dispatcher. Remove this setting, or set akkaraft.{Key} = off");
+
+        bool NamesEventLoop(string key) =>
+            config.GetString(key)?.StartsWith($"{typeof(EventLoopRemoting).Namespace}.", StringComparison.Ordinal) == true;
     }
 }

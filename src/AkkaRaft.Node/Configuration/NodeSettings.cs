@@ -33,8 +33,7 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server, RaftJour
         try
         {
             AkkaChecks.CheckForms(file.Config);
-            var config = file.Config.WithFallback(NodeRemoting.Defaults).WithRaftGuards().WithKeyValue()
-                .WithFallback(RaftLogJournal.DefaultConfig);
+            var config = NodeRemoting.AddTo(file.Config).WithRaftGuards().WithKeyValue().WithFallback(RaftLogJournal.DefaultConfig);
             CheckOwnSections(config);
             RequireDataDirectory(config);
             var journal = NodeJournal.Of(config);
@@ -68,7 +67,8 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server, RaftJour
     {
         SettingsChecks.RefuseMisspelt(
             config, "akkaraft",
-            [DataKey, HttpSettings.Key, OtlpSettings.Key, DashboardKey, RepairKey, EtcdSettings.Key, ConfiguredLimits.Key]);
+            [DataKey, NodeRemoting.Key, HttpSettings.Key, OtlpSettings.Key, DashboardKey, RepairKey, EtcdSettings.Key,
+                ConfiguredLimits.Key]);
         SettingsChecks.RefuseMisspelt(
             config, RaftLogJournalSettings.Plugin, SettingsChecks.KeysOf(RaftLogJournal.DefaultConfig, RaftLogJournalSettings.Plugin));
 

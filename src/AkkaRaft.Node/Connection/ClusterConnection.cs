@@ -51,7 +51,7 @@ internal sealed class ClusterConnection(ActorSystem system, KeyValueClient keyVa
                 dot-netty.tcp { hostname = "127.0.0.1", port = 0, enable-ssl = {{(identity is null ? "off" : "on")}} }
               }
             }
-            """).WithKeyValue();
+            """).WithEventLoop().WithKeyValue();
         var system = TlsSetup.Start(OperatorCommands.CommandSystem, config, identity, mutual: true);
         var settings = RaftClientSettings.From(system.Settings.Config) with
         {

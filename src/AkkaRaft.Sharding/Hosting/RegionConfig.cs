@@ -22,6 +22,9 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
     // beats would be seconds late whenever many groups wake, and the lost links would wake them again.
     private const int MessagesPerTurn = 10_000;
 
+    /// <summary>The dispatcher that <c>WithEventLoop</c> sets for single groups. That is not the user's mistake.</summary>
+    private const string EventLoop = "akka.remote.default-remote-dispatcher";
+
     private const string OwnPlacement = "Its nodes find each other through Akka.Cluster, and the placement chooses the members";
     private const string OwnStorage = "It keeps all its data where UseSqlite or UseRaftLog says";
     private const string OwnThreads = "It has threads of its own. See RaftRegionOptions.StateMachineThreads";
@@ -106,6 +109,7 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
         var log = BoundedLog.For(system);
         var level = HostedServers.Of(system).All.Count > 0 ? LogLevel.InfoLevel : LogLevel.WarningLevel;
         var ignored = Ignored.Where(setting => !HoconLines.HasDefault(config, setting.Key))
+            .Where(setting => config.GetValue(setting.Key).GetString() != EventLoop)
             .Select(setting => $"ignores {setting.Key}. {setting.Why}.")
             .ToList();
         if (ignored.Count > 0)

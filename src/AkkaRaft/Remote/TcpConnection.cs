@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -38,9 +39,11 @@ internal sealed class TcpConnection : AssociationHandle
     private static readonly TimeSpan ListenerPatience = TimeSpan.FromMinutes(1);
 
     private readonly Socket _socket;
+    private readonly LoopStream? _onLoop;
     private readonly ILoggingAdapter _log;
     private readonly int _maxFrameBytes;
     private readonly Timer _deadline;
+    private readonly Action _flush;
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _gate = new();
     private Stream _stream;
@@ -58,18 +61,21 @@ internal sealed class TcpConnection : AssociationHandle
     private volatile bool _isClosing;
 
     /// <param name="socket">A connected socket, which the connection owns from now on.</param>
+    /// <param name="loop">The event loop, or null to use .NET's asynchronous sockets.</param>
     /// <param name="maxFrameBytes">The largest frame that is accepted.</param>
     /// <param name="local">The transport's address.</param>
     /// <param name="remote">The address that was dialed, or the caller's IP address and port.</param>
     /// <param name="log">Gets the reason why the connection ends.</param>
-    public TcpConnection(Socket socket, int maxFrameBytes, Address local, Address remote, ILoggingAdapter log)
+    public TcpConnection(Socket socket, EventLoop? loop, int maxFrameBytes, Address local, Address remote, ILoggingAdapter log)
         : base(local, remote)
     {
         _socket = socket;
-        _stream = new NetworkStream(socket, ownsSocket: true);
+        _onLoop = loop is null ? null : new LoopStream(socket, loop);
+        _stream = (Stream?)_onLoop ?? new NetworkStream(socket, ownsSocket: true);
         _maxFrameBytes = maxFrameBytes;
         _log = log;
         _deadline = new Timer(_ => Close());
+        _flush = () => _ = FlushAsync();
     }
 
     public Task WhenClosed => _closed.Task;
@@ -87,8 +93,6 @@ internal sealed class TcpConnection : AssociationHandle
     /// two members that both paused would wait for each other.
     /// </summary>
     public bool PausesForReplies { get; set; }
-
-    public ReadBackpressure? Backpressure { get; init; }
 
     /// <summary>
     /// Waits for the first byte, and leaves it in the socket. Returns null if the peer closes the connection without one.
@@ -112,6 +116,7 @@ internal sealed class TcpConnection : AssociationHandle
     /// <summary>Begins to read as soon as Akka has registered its listener. Reading earlier would lose the first frame.</summary>
     public void Open()
     {
+        _onLoop?.ContinuesOnLoop = true;
         CloseAfter(ListenerPatience);
         _ = ReadAsync();
     }
@@ -147,7 +152,15 @@ internal sealed class TcpConnection : AssociationHandle
         }
 
         // The flush runs later, so that the frames which Akka writes until then share one system call.
-        ThreadPool.UnsafeQueueUserWorkItem(static connection => _ = connection.FlushAsync(), this, preferLocal: false);
+        if (_onLoop is null)
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(static flush => flush(), _flush, preferLocal: false);
+        }
+        else if (!_onLoop.TryPost(_flush))
+        {
+            Close();
+        }
+
         return true;
     }
 
@@ -207,9 +220,11 @@ internal sealed class TcpConnection : AssociationHandle
         _stream.Dispose();
     }
 
-    /// <summary>Whether an exception says that the connection is broken or closed.</summary>
+    /// <summary>
+    /// Whether an exception says that the connection is broken or closed. Epoll reports a lack of memory as a Win32 error.
+    /// </summary>
     internal static bool IsEnd(Exception cause) =>
-        cause is IOException or ObjectDisposedException or SocketException or AuthenticationException;
+        cause is IOException or ObjectDisposedException or Win32Exception or AuthenticationException;
 
     private async Task FlushAsync()
     {
@@ -302,10 +317,6 @@ internal sealed class TcpConnection : AssociationHandle
         do
         {
             await WhenRepliesAreTaken().ConfigureAwait(false);
-            if (Backpressure is not null)
-            {
-                await Backpressure.BeforeReadAsync().ConfigureAwait(false);
-            }
 
             // Wait without a buffer, because most connections are idle.
             _ = await _stream.ReadAsync(Memory<byte>.Empty).ConfigureAwait(false);
@@ -359,7 +370,7 @@ internal sealed class TcpConnection : AssociationHandle
                 var frame = ByteString.CopyFrom(received.Bytes.Span.Slice(LengthBytes, (int)length));
                 NoteFirstFrame(frame);
                 listener.Notify(new InboundPayload(frame));
-                Backpressure?.OnFrame();
+                _onLoop?.OnFrame();
             }
 
             received.Discard(LengthBytes + (int)length);

@@ -15,7 +15,7 @@ namespace AkkaRaft.Remote;
 
 /// <summary>
 /// A transport that is wire-compatible with Akka's TCP transport, also with TLS. Unlike that one, it knows the certificate of each
-/// connection. It does its I/O on the thread pool.
+/// connection. It does its I/O on the <see cref="EventLoop"/> if the remoting actors run there, and on the thread pool otherwise.
 /// </summary>
 #pragma warning disable CA1001 // Akka.Remote ends a transport with Shutdown. The token source has no timer, so it holds nothing.
 internal sealed class TcpTransport : Transport
@@ -34,6 +34,7 @@ internal sealed class TcpTransport : Transport
 
     private static readonly TimeSpan PauseAfterFailedAccept = TimeSpan.FromMilliseconds(100);
 
+    private readonly EventLoop? _loop;
     private readonly TlsPort? _tls;
     private readonly int _maxFrameBytes;
     private readonly TimeSpan _connectTimeout;
@@ -71,6 +72,7 @@ internal sealed class TcpTransport : Transport
             SendBuffer: config.GetByteSize("send-buffer-size", null),
             ReceiveBuffer: config.GetByteSize("receive-buffer-size", null));
         _log = new ConnectionLog(Logging.GetLogger(system, typeof(TcpTransport)));
+        _loop = EventLoopDispatcher.LoopOf(system);
         _results = DialResults.Of(system);
         _results.IsFedByTransport = true;
         _dialer = new Dialer(_names, _results, ConnectAsync);
@@ -149,8 +151,8 @@ internal sealed class TcpTransport : Transport
         if (system.Settings.Setup.Get<TlsTransportSetup>() is not { HasValue: true, Value: var setup })
         {
             throw new ConfigurationException(
-                $"{RemotePort.TlsKey} = on: AkkaRaft's transport does not read Akka's certificate settings. Call WithRaftTls, or remove"
-                + $" {ClassKey}. Without a host, set akkaraft.tls and use Raft.CreateSetup.");
+                $"{RemotePort.TlsKey} = on: AkkaRaft's transport does not read Akka's certificate settings. Call WithRaftTls, or leave out"
+                + " WithEventLoop. Without a host, set akkaraft.tls and use Raft.CreateSetup.");
         }
 
         // Akka would dial a client to answer it, but only members are dialed.
@@ -232,7 +234,8 @@ internal sealed class TcpTransport : Transport
         try
         {
             Configure(socket);
-            await socket.ConnectAsync(endpoint, deadline).ConfigureAwait(false);
+            var connecting = _loop is null ? socket.ConnectAsync(endpoint, deadline).AsTask() : ConnectOnOwnThread(socket, endpoint);
+            await connecting.WaitAsync(deadline).ConfigureAwait(false);
             return socket;
         }
         catch
@@ -267,6 +270,13 @@ internal sealed class TcpTransport : Transport
             _results.OnFailed(remote, "it does not speak Akka.Remote");
         }
     }
+
+    /// <summary>
+    /// Connects with a blocking call. An async call would register the socket with .NET's own epoll thread, which would then wake up for
+    /// every incoming message.
+    /// </summary>
+    private static Task ConnectOnOwnThread(Socket socket, IPEndPoint endpoint) => Task.Factory
+        .StartNew(() => socket.Connect(endpoint), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     private async Task AcceptAsync(Socket server)
     {
@@ -330,10 +340,7 @@ internal sealed class TcpTransport : Transport
                 return null;
             }
 
-            var connection = new TcpConnection(socket, _maxFrameBytes, _address!, remote, _log)
-            {
-                Backpressure = ReadBackpressure.For(System),
-            };
+            var connection = new TcpConnection(socket, _loop, _maxFrameBytes, _address!, remote, _log);
             _connections.Add(connection);
             connection.WhenClosed.ContinueWith(_ => Forget(connection), TaskScheduler.Default);
             return connection;

@@ -26,13 +26,14 @@ internal sealed class PersistenceCommand
     private readonly Option<int> _repeats = Measures.Number("--repeats", "How many times each figure is measured.", 5, 1);
     private readonly Option<double> _seconds = Measures.Number("--seconds", "How many seconds each load takes.", 5.0, 1);
     private readonly Option<double> _warmUp = Measures.Number("--warm-up", "How many seconds of load each side gets first.", 45.0, 0);
+    private readonly Option<bool> _eventLoop = new("--event-loop") { Description = "Use the event loop instead of Akka's transport." };
 
     public static Command Create()
     {
         var persistence = new PersistenceCommand();
         var command = new Command(Name, "Persistent actors on Raft, next to Akka.Persistence.Sql on PostgreSQL with two standbys.")
         {
-            persistence._repeats, persistence._seconds, persistence._warmUp,
+            persistence._repeats, persistence._seconds, persistence._warmUp, persistence._eventLoop,
         };
         command.SetAction(persistence.RunAsync);
         return command;
@@ -43,7 +44,7 @@ internal sealed class PersistenceCommand
         var figures = new Figures(new ReportFolder(Path.Combine(Repository.Root, "artifacts", "benchmarks")), Name);
         using var database = new PostgresTrio();
         await database.StartAsync(cancellation);
-        using var servers = new StoreTrio();
+        using var servers = new StoreTrio(parsed.GetValue(_eventLoop));
         using var onRaft = new Application(servers.Options, cancellation);
         using var onPostgres = new Application(new PersistenceHostOptions { Database = database.ConnectionString }, cancellation);
         (string Label, Application Application)[] sides = [(Raft, onRaft), (Postgres, onPostgres)];

@@ -26,6 +26,8 @@ internal sealed record PersistenceHostOptions
     public string Folder { get; init; } = "";
 
     public string? Database { get; init; }
+
+    public bool UsesEventLoop { get; init; }
 }
 
 /// <summary>
@@ -67,6 +69,11 @@ internal static class PersistenceHostCommand
 
     private static void Configure(AkkaConfigurationBuilder akka, PersistenceHostOptions options)
     {
+        if (options.UsesEventLoop)
+        {
+            akka.AddHocon(Config.Empty.WithEventLoop(), HoconAddMode.Prepend);
+        }
+
         var tls = new Certificates(options.Folder);
         if (options.Database is { } connection)
         {

@@ -11,10 +11,10 @@ internal sealed class StoreTrio : IDisposable
     private readonly TemporaryFolder _folder = new();
     private readonly List<Worker> _servers = [];
 
-    public StoreTrio()
+    public StoreTrio(bool usesEventLoop)
     {
         Certificates.Issue(_folder.Path);
-        Options = new PersistenceHostOptions { Ports = Ports.Free(3), Folder = _folder.Path };
+        Options = new PersistenceHostOptions { Ports = Ports.Free(3), Folder = _folder.Path, UsesEventLoop = usesEventLoop };
         for (var server = 0; server < Options.Ports.Count; server++)
         {
             _servers.Add(Worker.OfThisProgram(PersistenceHostCommand.Name, JsonSerializer.Serialize(Options with { Server = server })));

@@ -17,6 +17,7 @@ internal sealed class KilledNode(TestCluster cluster, LogIndex acknowledged) : I
         cluster.Nodes[0].ConfigFile,
         [
             "akka.loglevel=OFF", "akka.stdout-loglevel=OFF", "akka-raft.heartbeat-interval=2ms", "akka-raft.election-timeout-min=10ms",
+            "akka.scheduler.tick-duration=1ms",
         ]));
 
     /// <summary>The last entry that the node had on disk.</summary>

@@ -92,6 +92,21 @@ public sealed class HostedTlsTests : IDisposable
     }
 
     [Fact]
+    public async Task A_host_with_TLS_runs_on_the_event_loop_with_the_line_from_the_readme()
+    {
+        await using var server = HostWith(akka => WithBank(akka, "127.0.0.1")
+            .WithRaftTls(_tls.FileOf("ca.pem"), _tls.FileOf("node1.pem"), _tls.FileOf("node1.key"))
+            .AddHocon(Config.Empty.WithEventLoop(), HoconAddMode.Prepend));
+        await using var client = HostWith(akka => akka.WithRemoting("127.0.0.1", 0)
+            .WithRaftTls(_tls.FileOf("ca.pem"), _tls.FileOf("client.pem"), _tls.FileOf("client.key"))
+            .WithRaftClient(options => options.ContactPoints.Add($"akka.ssl.tcp://bank@127.0.0.1:{_port}")));
+        await server.StartAsync();
+
+        Assert.Equal(5, await DepositAsync(client, 5));
+        Assert.Equal(OperatingSystem.IsLinux(), EventLoopDispatcher.LoopOf(server.System) is not null);
+    }
+
+    [Fact]
     public async Task A_client_and_the_program_refuse_a_node_that_their_lists_revoke()
     {
         _tls.WithClientRole();

@@ -101,12 +101,14 @@ public sealed class ActorSelectionTests
         await secondWatch.WaitAsync(Eventually.Patience);
     }
 
-    [Fact]
+    [Theory]
+    [InlineData("")]
+    [InlineData("akkaraft.event-loop = off")]
     [Trait("Lane", "nightly-commands")]
-    public async Task A_flood_gets_one_reply_for_each_proposal_and_causes_no_election()
+    public async Task A_flood_gets_one_reply_for_each_proposal_and_causes_no_election(string transport)
     {
         const int proposals = 200_000;
-        await using var cluster = TestCluster.Start();
+        await using var cluster = TestCluster.Start(overrides: transport);
         var leader = cluster.Contacts[await ClusterChecks.LeaderAsync(cluster)];
         var config = ConfigurationFactory.ParseString("akka.loglevel = OFF").WithFallback(KeyValueConfiguration.ClientConfig);
         using var system = ActorSystem.Create("client", config);

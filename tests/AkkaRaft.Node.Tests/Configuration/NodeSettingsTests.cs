@@ -11,6 +11,8 @@ public sealed class NodeSettingsTests
     [Theory]
     [InlineData("akkaraft.data-directory=", "akkaraft.data-directory is empty", "the path of a folder is expected")]
     [InlineData("akkaraft.data-directry=data", "akkaraft.data-directry is not a setting", "akkaraft.data-directory")]
+    [InlineData("akkaraft.event-loop=perhaps", "akkaraft.event-loop is 'perhaps'", "on or off is expected")]
+    [InlineData("akkaraft.event-lop=off", "akkaraft.event-lop is not a setting", "akkaraft.event-loop")]
     [InlineData("akkaraft.http=on", "akkaraft.http is 'on'", "a section with port, hostname is expected")]
     [InlineData("akkaraft.http.prt=8080", "akkaraft.http.prt is not a setting", "port, hostname")]
     [InlineData("akkaraft.http.port=many", "akkaraft.http.port is 'many'", "a port from 1 to 65535")]
@@ -31,6 +33,19 @@ public sealed class NodeSettingsTests
 
         Assert.Contains(found, message);
         Assert.Contains(expected, message);
+    }
+
+    [Theory]
+    [InlineData("akkaraft.event-loop=on", true)]
+    [InlineData("akkaraft.event-loop=off", false)]
+    [InlineData("akka.remote.dot-netty.tcp.enable-ssl=on", true)]
+    public void A_node_on_Linux_has_an_event_loop_unless_it_is_told_not_to(string setting, bool onLinux)
+    {
+        var expected = onLinux && OperatingSystem.IsLinux();
+        var config = NodeRemoting.AddTo(File(setting).Config);
+
+        Assert.Equal(expected, config.HasPath("akka.remote.dot-netty.tcp.transport-class"));
+        Assert.Equal(expected, config.HasPath("akka-raft.state-machine-dispatcher"));
     }
 
     [Fact]

@@ -75,7 +75,7 @@ internal static class NodeHostCommand
     {
         var hocon = ConfigurationFactory.ParseString(node.Hocon());
         akka.WithRemoting("127.0.0.1", node.Ports.Listening, "127.0.0.1", node.Ports.Public);
-        akka.AddHocon(hocon, HoconAddMode.Prepend);
+        akka.AddHocon(node.Options.UsesEventLoop ? hocon.WithEventLoop() : hocon, HoconAddMode.Prepend);
         Secure(akka, node.Certificates, node.Name);
         akka.WithActors((system, _) => system.EventStream.Subscribe(system.ActorOf<LeadershipPrinter>(), typeof(LeadershipGained)));
         switch (node.Options.Subject)

@@ -53,6 +53,7 @@ internal sealed class StoreSubject(Cluster cluster) : SingleGroupSubject(cluster
             ]
             akkaraft {
               data-directory = {{HoconText.Quote(node.Directory)}}
+              event-loop = {{(options.UsesEventLoop ? "on" : "off")}}
               limits.history-size = 8MiB
               http.port = {{node.Ports.Http}}
               etcd.port = {{node.Ports.ListeningEtcd}}

@@ -36,9 +36,9 @@ public sealed class ClientConnectionTests : IAsyncLifetime, IDisposable
     public void Dispose() => _systems.Dispose();
 
     [Theory]
-    [InlineData(Io.Akka, Io.OneThread)]
+    [InlineData(Io.Akka, Io.Loop)]
     [InlineData(Io.Akka, Io.Sockets)]
-    [InlineData(Io.OneThread, Io.OneThread)]
+    [InlineData(Io.Loop, Io.Loop)]
     [InlineData(Io.Sockets, Io.Sockets)]
     public async Task A_client_finds_a_server_and_gets_its_replies(Io ofClient, Io ofNode)
     {
@@ -108,7 +108,7 @@ public sealed class ClientConnectionTests : IAsyncLifetime, IDisposable
     public async Task Answers_stop_only_while_probes_for_32_MiB_are_unanswered(string certificate, int mebibytes, int passed)
     {
         var answer = new Raft.Answered(LogIndex.Zero, new Payload(SerializerId: 4, "", new byte[mebibytes << 20]));
-        _node = _systems.Start("node", Io.OneThread, "node1");
+        _node = _systems.Start("node", Io.Loop, "node1");
         ClientRights.Of(_node).Open(_node.ActorOf(
             (actor, context) =>
             {
@@ -129,7 +129,7 @@ public sealed class ClientConnectionTests : IAsyncLifetime, IDisposable
     public async Task A_client_that_claims_the_address_of_a_member_gets_only_its_own_replies_and_breaks_no_link()
     {
         StartNode();
-        var member = _systems.Start("member", Io.OneThread, "node2");
+        var member = _systems.Start("member", Io.Loop, "node2");
         var address = TestSystems.AddressOf(member);
         member.ActorOf(actor => actor.ReceiveAny((message, context) => context.Sender.Tell(message)), "echo");
         var echo = _node.ActorSelection($"{address}/user/echo");
@@ -248,13 +248,13 @@ public sealed class ClientConnectionTests : IAsyncLifetime, IDisposable
         Assert.Null(await fourth.ReadAsync());
         await _systems.WarnsAsync("clients have 3 connections, and the rest is kept for members");
 
-        var server = _systems.Start("member", Io.OneThread, "node2").ActorSelection($"{Node}/user/raft");
+        var server = _systems.Start("member", Io.Loop, "node2").ActorSelection($"{Node}/user/raft");
         await server.Ask<GetStatus>(new GetStatus(), Eventually.Patience);
         clients.ForEach(client => client.Dispose());
     }
 
     [Theory]
-    [InlineData(Io.OneThread)]
+    [InlineData(Io.Loop)]
     [InlineData(Io.Sockets)]
     public async Task A_revocation_ends_the_connections_of_that_certificate_and_refuses_new_ones(Io io)
     {
@@ -276,7 +276,7 @@ public sealed class ClientConnectionTests : IAsyncLifetime, IDisposable
         Assert.Equal(Me, (await other.ReadContainerAsync()).Envelope.Recipient.Path);
     }
 
-    private async Task<RawCaller> AssociatedAsync(Io io = Io.OneThread)
+    private async Task<RawCaller> AssociatedAsync(Io io = Io.Loop)
     {
         StartNode(io);
         var client = await RawCaller.ConnectAsync(_systems.Tls, TestTls.App, Node);
@@ -284,7 +284,7 @@ public sealed class ClientConnectionTests : IAsyncLifetime, IDisposable
         return client;
     }
 
-    private void StartNode(Io io = Io.OneThread, string more = "")
+    private void StartNode(Io io = Io.Loop, string more = "")
     {
         _node = _systems.Start("node", io, "node1", more);
         _node.ActorOf(Echo, "orders");

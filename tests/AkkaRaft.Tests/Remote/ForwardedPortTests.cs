@@ -39,7 +39,7 @@ public sealed class ForwardedPortTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
-    [InlineData(Io.Akka, Io.OneThread, null)]
+    [InlineData(Io.Akka, Io.Loop, null)]
     [InlineData(Io.Akka, Io.Sockets, Operator)]
     [InlineData(Io.Sockets, Io.Sockets, TestTls.App)]
     public async Task A_client_a_selection_and_a_resolved_reference_all_work(Io ofClient, Io ofNodes, string? certificate)
@@ -159,7 +159,7 @@ public sealed class ForwardedPortTests : IAsyncLifetime, IDisposable
 
     [Theory]
     [InlineData(Io.Akka)]
-    [InlineData(Io.OneThread)]
+    [InlineData(Io.Loop)]
     public async Task The_error_says_that_Akkas_own_transport_cannot_serve_a_forwarded_port(Io ofClient)
     {
         await StartAsync(Io.Akka, hasTls: false, count: 2);

@@ -11,6 +11,8 @@ public sealed class HandshakeTests : IAsyncLifetime, IDisposable
 {
     private readonly TestSystems _systems = new();
 
+    public static TheoryData<Io> OurTransports => [Io.Loop, Io.Sockets];
+
     public Task InitializeAsync() => Task.CompletedTask;
 
     public Task DisposeAsync() => _systems.StopAsync();
@@ -21,10 +23,11 @@ public sealed class HandshakeTests : IAsyncLifetime, IDisposable
     /// If the first frame arrives during the check of the certificate, Akka's own transport holds back its reply until a second one comes.
     /// These callers send only one.
     /// </summary>
-    [Fact]
-    public async Task Each_first_frame_is_answered()
+    [Theory]
+    [MemberData(nameof(OurTransports))]
+    public async Task Each_first_frame_is_answered(Io io)
     {
-        var node = TestSystems.AddressOf(_systems.Start("node", Io.Sockets, "node1"));
+        var node = TestSystems.AddressOf(_systems.Start("node", io, "node1"));
 
         var confirmed = await Task.WhenAll(Enumerable.Range(1, 50).Select(async port =>
         {
@@ -35,40 +38,44 @@ public sealed class HandshakeTests : IAsyncLifetime, IDisposable
         Assert.DoesNotContain(false, confirmed);
     }
 
-    [Fact]
-    public async Task A_node_that_accepts_and_stays_silent_times_out()
+    [Theory]
+    [MemberData(nameof(OurTransports))]
+    public async Task A_node_that_accepts_and_stays_silent_times_out(Io io)
     {
         using var silent = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         silent.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         silent.Listen();
-        var caller = _systems.Start("caller", Io.Sockets, "node1", "akka.remote.dot-netty.tcp.connection-timeout = 1s");
+        var caller = _systems.Start("caller", io, "node1", "akka.remote.dot-netty.tcp.connection-timeout = 1s");
 
         await AssertFailsAsync(caller, ((IPEndPoint)silent.LocalEndPoint!).Port, "did not answer the handshake within");
     }
 
-    [Fact]
-    public async Task A_node_without_TLS_is_named_as_one()
+    [Theory]
+    [MemberData(nameof(OurTransports))]
+    public async Task A_node_without_TLS_is_named_as_one(Io io)
     {
-        var plain = TestSystems.AddressOf(_systems.Start("node", Io.OneThread, certificate: null));
+        var plain = TestSystems.AddressOf(_systems.Start("node", Io.Loop, certificate: null));
 
-        await AssertFailsAsync(_systems.Start("caller", Io.Sockets, "node1"), plain.Port!.Value, "It may not use TLS");
+        await AssertFailsAsync(_systems.Start("caller", io, "node1"), plain.Port!.Value, "It may not use TLS");
     }
 
-    [Fact]
-    public async Task A_member_does_not_take_a_client_for_a_node()
+    [Theory]
+    [MemberData(nameof(OurTransports))]
+    public async Task A_member_does_not_take_a_client_for_a_node(Io io)
     {
-        var client = TestSystems.AddressOf(_systems.Start("node", Io.Sockets, TestTls.App));
+        var client = TestSystems.AddressOf(_systems.Start("node", io, TestTls.App));
 
-        await AssertFailsAsync(_systems.Start("caller", Io.Sockets, "node1"), client.Port!.Value, "it presents a client's certificate (CN=app");
+        await AssertFailsAsync(_systems.Start("caller", io, "node1"), client.Port!.Value, "it presents a client's certificate (CN=app");
     }
 
-    [Fact]
-    public async Task Both_sides_say_why_a_caller_is_refused()
+    [Theory]
+    [MemberData(nameof(OurTransports))]
+    public async Task Both_sides_say_why_a_caller_is_refused(Io io)
     {
         using var other = new TestAuthority("another CA");
         other.Issue(_systems.Tls.Folder, "stranger");
-        var node = TestSystems.AddressOf(_systems.Start("node", Io.Sockets, "node1"));
-        var caller = _systems.Start("caller", Io.Sockets, "stranger");
+        var node = TestSystems.AddressOf(_systems.Start("node", io, "node1"));
+        var caller = _systems.Start("caller", io, "stranger");
 
         caller.ActorSelection($"{node}/user").Tell("hello");
 

@@ -22,12 +22,12 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
     /// </summary>
     public static TheoryData<Io, Io, bool> Pairs => new()
     {
-        { Io.OneThread, Io.OneThread, false },
-        { Io.OneThread, Io.Akka, false },
-        { Io.Akka, Io.OneThread, false },
-        { Io.OneThread, Io.OneThread, true },
+        { Io.Loop, Io.Loop, false },
+        { Io.Loop, Io.Akka, false },
+        { Io.Akka, Io.Loop, false },
+        { Io.Loop, Io.Loop, true },
         { Io.Sockets, Io.Sockets, true },
-        { Io.Akka, Io.OneThread, true },
+        { Io.Akka, Io.Loop, true },
         { Io.Akka, Io.Sockets, true },
     };
 
@@ -202,12 +202,11 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
 
     [Fact]
     [Trait("Lane", "ci")]
-    public async Task Only_a_system_whose_remoting_has_one_thread_gets_backpressure()
+    public async Task Without_its_dispatcher_the_transport_uses_the_thread_pool()
     {
         var one = Started("one", more: "akka.remote.default-remote-dispatcher { type = Dispatcher, executor = fork-join-executor }");
 
-        Assert.Null(ReadBackpressure.For(one));
-        Assert.NotNull(ReadBackpressure.For(Started("three")));
+        Assert.Null(EventLoopDispatcher.LoopOf(one));
         Assert.Equal("hears", await EchoOf(Started("two"), one).Ask<string>("hears", Patience));
     }
 
@@ -227,9 +226,22 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
     public void A_node_that_would_have_to_dial_its_clients_does_not_start()
     {
         var refusal = Assert.ThrowsAny<Exception>(
-            () => _systems.Start("one", Io.OneThread, "node1", "akka.remote.use-passive-connections = off"));
+            () => _systems.Start("one", Io.Loop, "node1", "akka.remote.use-passive-connections = off"));
 
         Assert.Contains(Causes(refusal), cause => cause.Message.Contains("a client is answered on its own connection"));
+    }
+
+    [Fact]
+    [Trait("Lane", "ci")]
+    public async Task The_thread_ends_with_the_system()
+    {
+        var one = Started("one");
+        var loop = EventLoopDispatcher.LoopOf(one)!;
+        await EchoOf(one, Started("two")).Ask<string>("hears", Patience);
+
+        await one.Terminate();
+
+        Assert.True(await RetryTimeoutsAsync(() => loop.IsShutDown ? Task.FromResult(true) : throw new TimeoutException("It runs.")));
     }
 
     private static IEnumerable<Exception> Causes(Exception failure) => failure switch
@@ -276,7 +288,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
     }
 
     private ActorSystem Started(string name, int port = 0, string more = "") =>
-        _systems.Start(name, Io.OneThread, certificate: null, $"akka.remote.dot-netty.tcp.port = {port}\n{more}");
+        _systems.Start(name, Io.Loop, certificate: null, $"akka.remote.dot-netty.tcp.port = {port}\n{more}");
 
     private sealed class Echo : ReceiveActor
     {

@@ -17,10 +17,10 @@ public enum Io
     /// <summary>Akka's own transport.</summary>
     Akka,
 
-    /// <summary>Ours, with Akka.Remote on one thread and with backpressure, as in the program.</summary>
-    OneThread,
+    /// <summary>Ours, on the event loop.</summary>
+    Loop,
 
-    /// <summary>Ours, as in a host with TLS.</summary>
+    /// <summary>Ours, on .NET's asynchronous sockets, as on Windows and macOS.</summary>
     Sockets,
 }
 
@@ -28,11 +28,6 @@ public enum Io
 internal sealed class TestSystems : IDisposable
 {
     public const int FrameBytes = 2 * 1024 * 1024;
-
-    private const string OneThread = $"""
-        {TcpTransport.ClassKey} = "{TcpTransport.ClassName}"
-        akka.remote.default-remote-dispatcher.type = "AkkaRaft.Dispatch.SingleThreadDispatcher, AkkaRaft"
-        """;
 
     private readonly TestAuthority _authority = new("the CA");
     private readonly List<ActorSystem> _systems = [];
@@ -70,7 +65,7 @@ internal sealed class TestSystems : IDisposable
               remote.retry-gate-closed-for = 100 ms
             }
             """);
-        config = io == Io.OneThread ? config.WithFallback(OneThread) : config;
+        config = io == Io.Loop ? config.WithEventLoop() : config;
         List<Setup> setups = [];
         if (certificate is not null && io == Io.Akka)
         {

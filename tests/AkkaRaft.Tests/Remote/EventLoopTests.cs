@@ -4,27 +4,58 @@ using Akka.Actor;
 using Akka.Dispatch;
 using Akka.Event;
 using Akka.Remote.Transport;
-using AkkaRaft.Dispatch;
 using AkkaRaft.Remote;
 using Google.Protobuf;
 
 namespace AkkaRaft.Tests.Remote;
 
-/// <summary>A connection, the thread that handles its frames, and the bytes between.</summary>
+/// <summary>The loop's thread, a connection on it, and the bytes between.</summary>
 [Trait("Lane", "ci")]
-public sealed class TcpConnectionTests : IDisposable
+public sealed class EventLoopTests : IDisposable
 {
     private const int MaxFrameBytes = 1000;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    private readonly DedicatedThread _thread = new("thread-of-a-spec");
-    private volatile bool _isDisposed;
+    private readonly EventLoop _loop = new("loop-of-a-spec");
 
-    public void Dispose() => Schedule(() =>
+    public void Dispose() => _loop.Shutdown();
+
+    [Fact]
+    public async Task What_it_is_given_by_many_runs_once_and_in_each_ones_order_on_one_thread()
     {
-        _isDisposed = true;
-        _thread.Shutdown();
-    });
+        var ran = new List<(int Giver, int Number)>();
+        var threads = new HashSet<int>();
+
+        await Task.WhenAll(Enumerable.Range(0, 4).Select(giver => Task.Run(() =>
+        {
+            for (var number = 0; number < 5000; number++)
+            {
+                var mine = (giver, number);
+                _loop.Execute(new ActionRunnable(() =>
+                {
+                    threads.Add(Environment.CurrentManagedThreadId);
+                    ran.Add(mine);
+                }));
+            }
+        })));
+        await DoneAsync();
+
+        Assert.Single(threads);
+        Assert.Equal(20_000, ran.Count);
+        Assert.All(ran.GroupBy(run => run.Giver), runs => Assert.Equal(Enumerable.Range(0, 5000), runs.Select(run => run.Number)));
+    }
+
+    [Fact]
+    public async Task What_it_had_at_its_shutdown_runs_and_more_is_refused()
+    {
+        var ran = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _loop.Execute(new ActionRunnable(() => Thread.Sleep(50)));
+        _loop.Execute(new ActionRunnable(ran.SetResult));
+        _loop.Shutdown();
+
+        await ran.Task.WaitAsync(Patience);
+        Assert.Throws<RejectedExecutionException>(() => _loop.Execute(new ActionRunnable(() => { })));
+    }
 
     [Fact]
     public async Task Frames_that_come_in_pieces_are_put_together_and_those_that_come_together_are_parted()
@@ -52,12 +83,12 @@ public sealed class TcpConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task A_flood_waits_in_the_socket_until_the_thread_has_worked_off_the_earlier_reads()
+    public async Task A_flood_waits_in_the_socket_until_the_loop_has_worked_off_the_last_read()
     {
         const int frames = 50_000;
         const int frameBytes = 128;
         var (near, far) = await PairAsync();
-        var busy = new BusyListener(Schedule, frames);
+        var busy = new BusyListener(_loop, frames);
         Connected(near, busy);
         var flood = new byte[frames * frameBytes];
         for (var start = 0; start < flood.Length; start += frameBytes)
@@ -68,12 +99,12 @@ public sealed class TcpConnectionTests : IDisposable
         await using var stream = new NetworkStream(far, ownsSocket: true);
         await stream.WriteAsync(flood).AsTask().WaitAsync(Patience);
 
-        // Two reads may be unfinished. Each takes up to 128 KiB, and follows fewer than MinFrames others.
-        Assert.InRange(await busy.LongestBacklog.WaitAsync(Patience), 1, 2 * ((128 * 1024 / frameBytes) + ReadBackpressure.MinFrames));
+        // A read may also complete the frame that the previous one has begun.
+        Assert.InRange(await busy.LongestBacklog.WaitAsync(Patience), 1, (LoopStream.BytesPerPoll / frameBytes) + 1);
     }
 
     [Fact]
-    public async Task A_connection_is_read_although_the_thread_never_runs_out_of_work()
+    public async Task A_connection_is_read_although_the_loop_never_runs_out_of_work()
     {
         var (near, far) = await PairAsync();
         var received = new Received();
@@ -87,7 +118,7 @@ public sealed class TcpConnectionTests : IDisposable
             await received.FramesAsync(100);
         }
 
-        void KeepBusy() => Schedule(KeepBusy);
+        void KeepBusy() => _loop.TryExecute(new ActionRunnable(KeepBusy));
     }
 
     [Fact]
@@ -130,7 +161,7 @@ public sealed class TcpConnectionTests : IDisposable
             left += sizeof(int) + (1 << 20);
         }
 
-        // A read that has begun takes the first request.
+        // A read that has begun takes the first request. The loop polls after each of the others.
         for (var round = 0; round < 20; round++)
         {
             await far.SendAsync(new byte[sizeof(int)]);
@@ -205,34 +236,24 @@ public sealed class TcpConnectionTests : IDisposable
         listener.Listen();
         var near = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         near.Connect(listener.LocalEndPoint!);
+        near.Blocking = false;
         return (near, await listener.AcceptAsync());
     }
 
     private TcpConnection Connected(Socket socket, IHandleEventListener listener, int maxFrameBytes = MaxFrameBytes)
     {
         var address = new Address("tcp", "spec", "127.0.0.1", 1);
-        var connection = new TcpConnection(socket, maxFrameBytes, address, address, NoLogger.Instance)
-        {
-            Backpressure = new ReadBackpressure(Schedule),
-        };
+        var connection = new TcpConnection(socket, _loop, maxFrameBytes, address, address, NoLogger.Instance);
         connection.Open();
         connection.ReadHandlerSource.SetResult(listener);
         return connection;
     }
 
-    private void Schedule(Action action)
-    {
-        if (!_isDisposed)
-        {
-            _thread.Execute(new ActionRunnable(action));
-        }
-    }
-
-    /// <summary>Returns when all that the thread has now has run.</summary>
+    /// <summary>Returns when all that the loop has now has run.</summary>
     private Task DoneAsync()
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _thread.Execute(new ActionRunnable(done.SetResult));
+        _loop.Execute(new ActionRunnable(done.SetResult));
         return done.Task.WaitAsync(Patience);
     }
 
@@ -268,7 +289,7 @@ public sealed class TcpConnectionTests : IDisposable
     }
 
     /// <summary>Handles each frame in several work items, like the chain of actors that a request passes.</summary>
-    private sealed class BusyListener(Action<Action> schedule, int frames) : IHandleEventListener
+    private sealed class BusyListener(EventLoop loop, int frames) : IHandleEventListener
     {
         private const int Steps = 8;
 
@@ -284,7 +305,7 @@ public sealed class TcpConnectionTests : IDisposable
             if (ev is InboundPayload)
             {
                 _arrived++;
-                _longestBacklog = Math.Max(_longestBacklog, _arrived - Volatile.Read(ref _handled));
+                _longestBacklog = Math.Max(_longestBacklog, _arrived - _handled);
                 Work(Steps);
             }
         }
@@ -293,12 +314,10 @@ public sealed class TcpConnectionTests : IDisposable
         {
             if (left > 0)
             {
-                schedule(() => Work(left - 1));
+                loop.TryExecute(new ActionRunnable(() => Work(left - 1)));
                 return;
             }
 
-            // Handling a frame takes longer than reading it.
-            Thread.SpinWait(100);
             _handled++;
             if (_handled == frames)
             {
