@@ -1,10 +1,14 @@
+using Akka.Configuration;
 using Akka.Hosting;
 using AkkaRaft;
 using AkkaRaft.Hosting;
+using AkkaRaft.Remote;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddAkka("app", akka =>
 {
+    // On Linux, this keeps heartbeats out of the thread pool, where a burst of requests or TLS handshakes would delay them.
+    akka.AddHocon(Config.Empty.WithEventLoop(), HoconAddMode.Prepend);
     akka.WithRaftLogging().WithRaft<Counter>(raft =>
     {
         builder.Configuration.Bind("Raft", raft);
