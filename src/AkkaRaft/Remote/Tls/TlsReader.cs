@@ -146,10 +146,12 @@ internal sealed class TlsReader(TlsFiles files)
 
         try
         {
-            var whole = isEncrypted
+            using var whole = isEncrypted
                 ? X509Certificate2.CreateFromEncryptedPem(bare.ExportCertificatePem(), key, password)
                 : X509Certificate2.CreateFromPem(bare.ExportCertificatePem(), key);
-            chain[0] = OperatingSystem.IsLinux() ? whole : Reloaded(whole);
+
+            // Reload the certificate through PKCS #12, because Windows cannot use an in-memory key for TLS.
+            chain[0] = X509CertificateLoader.LoadPkcs12(whole.Export(X509ContentType.Pkcs12), password: null);
             return chain;
         }
         catch (CryptographicException failure) when (isEncrypted)
@@ -163,15 +165,6 @@ internal sealed class TlsReader(TlsFiles files)
                 ? $"it is not the key of the certificate in '{file.Path}'"
                 : $"the file contains no key that matches the certificate in '{file.Path}'";
             throw new TlsFileException(keyFile, problem, expectedKey, failure);
-        }
-    }
-
-    /// <summary>Windows cannot use an in-memory key for TLS. OpenSSL can, so Linux saves this step and its key derivations.</summary>
-    private static X509Certificate2 Reloaded(X509Certificate2 certificate)
-    {
-        using (certificate)
-        {
-            return X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), password: null);
         }
     }
 
