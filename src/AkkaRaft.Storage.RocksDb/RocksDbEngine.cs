@@ -19,8 +19,8 @@ internal sealed class RocksDbEngine : IStorageEngine
             // Members send each other these files, so a newer RocksDB must not change their format.
             "format_version=6",
 
-            // All commands wait while one reads from the disk, and 16 KiB take about as long as the default of 4. So the page cache
-            // fills with a quarter of the reads, and the indexes need a quarter of the memory.
+            // All commands wait while one reads from the disk. Blocks that are larger than the default of 4 KiB fill the page cache
+            // with fewer reads, and have smaller indexes.
             "block_size=16384",
 
             // Indexes and filters grow with the rows. So they are split into blocks, which share the cache with the rows.

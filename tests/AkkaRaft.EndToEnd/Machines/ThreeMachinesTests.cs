@@ -60,7 +60,6 @@ public sealed class ThreeMachinesTests
         Assert.Contains("listens only on the loopback address 127.0.1.1", onLoopback.Output);
         Assert.Contains("set BindAddress to 0.0.0.0:5001", onLoopback.Output);
 
-        // Without TLS, Akka's own transport does the look-up.
         foreach (var transport in (string[])["", "--Tls:Ca= --Raft:AllowPlaintext=true"])
         {
             var nameless = await site.Nodes["a"].TryRunAsync($"{run} --Raft:BindAddress= --Raft:Members:a=x.example.com:5001 {transport}");
