@@ -76,6 +76,7 @@ public static class EtcdExtensions
             }
             else
             {
+                listen.Use(gate.QueueHandshakeAsync);
                 listen.UseHttps(https);
             }
 

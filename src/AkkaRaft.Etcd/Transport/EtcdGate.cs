@@ -1,6 +1,7 @@
 using System.Net;
 using Akka.Actor;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Dispatch;
 using AkkaRaft.Etcd.Services;
 using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Client;
@@ -41,6 +42,7 @@ internal sealed class EtcdGate
     private readonly EtcdOptions _options;
     private readonly Lazy<AccessLog> _log;
     private readonly ConnectionGate _connections;
+    private readonly FairQueue _handshakes = new("etcd-handshakes");
     private volatile LocalStore? _store;
 
     public EtcdGate(IServiceProvider services, EtcdOptions options)
@@ -75,6 +77,19 @@ internal sealed class EtcdGate
 
             return next();
         });
+
+    /// <summary>The connection middleware before TLS. It keeps a burst of handshakes out of the thread pool.</summary>
+    public async Task QueueHandshakeAsync(ConnectionContext context, Func<Task> next)
+    {
+        // Once the ClientHello has arrived, the key exchange and the signature happen within the turn.
+        if (await FirstBytes.PeekAsync(context, count: 1) is null)
+        {
+            return;
+        }
+
+        var address = context.Features.GetRequiredFeature<EtcdConnection>().Ticket.Address;
+        await _handshakes.RunAsync(address, () => context.ConnectionClosed.IsCancellationRequested ? Task.CompletedTask : next());
+    }
 
     /// <summary>The connection middleware after TLS, for a listener that checks the certificates of its clients.</summary>
     public static Task OnHandshakeAsync(ConnectionContext context, Func<Task> next)

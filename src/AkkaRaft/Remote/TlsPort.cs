@@ -6,6 +6,7 @@ using Akka.Actor;
 using Akka.Event;
 using Akka.Remote.Transport;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Dispatch;
 using AkkaRaft.Remote.Tls;
 using AkkaRaft.Remoting;
 using AkkaRaft.Security;
@@ -23,6 +24,7 @@ internal sealed class TlsPort
     private readonly ConnectionGate _gate;
     private readonly AccessLog _access;
     private readonly BoundedLog _log;
+    private readonly FairQueue _handshakes = new("akka-handshakes");
 
     /// <summary>How many connections clients may have. The rest of the port is kept for members that reconnect.</summary>
     private readonly int _maxClients;
@@ -160,7 +162,9 @@ internal sealed class TlsPort
                     return false;
             }
 
-            await connection.Encrypt().AuthenticateAsServerAsync(options).ConfigureAwait(false);
+            // The ClientHello has arrived, so the key exchange and the signature happen within the turn.
+            var tls = connection.Encrypt();
+            await _handshakes.RunAsync(connection.RemoteAddress.Host!, () => tls.AuthenticateAsServerAsync(options)).ConfigureAwait(false);
             return !IsMutual || handshake.Verdict?.Role is not null;
         }
         catch (Exception cause) when (IsFailedHandshake(cause))

@@ -1,0 +1,58 @@
+using AkkaRaft.Dispatch;
+
+namespace AkkaRaft.Tests.Dispatch;
+
+/// <summary>The queue of TLS handshakes and large JSON responses.</summary>
+public sealed class FairQueueTests
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+
+    private readonly FairQueue _queue = new("queue");
+
+    [Fact]
+    public async Task A_burst_from_one_address_stays_out_of_the_thread_pool_and_delays_another_by_one_turn()
+    {
+        using var release = new ManualResetEventSlim();
+        List<string> served = [];
+        string[] addresses = ["first", "stranger", "stranger", "stranger", "member"];
+        var all = Task.WhenAll(Array.ConvertAll(addresses, address => _queue.RunAsync(address, () =>
+        {
+            Assert.True(release.Wait(Patience));
+            Assert.False(Thread.CurrentThread.IsThreadPoolThread);
+            served.Add(address);
+            return Task.CompletedTask;
+        })));
+
+        release.Set();
+
+        await all.WaitAsync(Patience);
+        Assert.Equal(["first", "stranger", "member", "stranger", "stranger"], served);
+    }
+
+    [Fact]
+    public async Task Work_that_waits_or_fails_holds_up_no_other()
+    {
+        var reply = new TaskCompletionSource();
+        var waiting = _queue.RunAsync("slow", () => reply.Task);
+
+        await Assert.ThrowsAsync<IOException>(() => _queue.RunAsync("slow", () => throw new IOException()).WaitAsync(Patience));
+        await _queue.RunAsync("slow", () => Task.CompletedTask).WaitAsync(Patience);
+
+        Assert.False(waiting.IsCompleted);
+        reply.SetResult();
+        await waiting.WaitAsync(Patience);
+    }
+
+    [Fact]
+    public async Task A_caller_does_not_continue_on_the_thread_of_the_queue()
+    {
+        using var release = new ManualResetEventSlim();
+        var work = _queue.RunAsync("caller", () => Task.FromResult(release.Wait(Patience)));
+        var thread = work.ContinueWith(
+            _ => Thread.CurrentThread, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+
+        release.Set();
+
+        Assert.True((await thread.WaitAsync(Patience)).IsThreadPoolThread);
+    }
+}
