@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using AkkaRaft.Dispatch;
 using AkkaRaft.Etcd.Services;
 using AkkaRaft.Security;
 using Google.Protobuf;
@@ -25,6 +26,10 @@ internal static class JsonGateway
     // Base64 and field names make a JSON request larger than its Protobuf message.
     private const long JsonBytesPerMessageByte = 2;
 
+    // From this size on, formatting a message takes far longer than handing it to another thread.
+    private const int LargeResponseBytes = 64 * 1024;
+
+    private static readonly FairQueue LargeResponses = new("etcd-json");
     private static readonly JsonFormatter Formatter = new(JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true));
 
     public static void Map(IEndpointRouteBuilder endpoints, EtcdServer server, MethodTable table)
@@ -131,7 +136,7 @@ internal static class JsonGateway
             // An empty body stands for an empty request.
             var response = await method.ServeAsync(
                 server, async () => await requests.FirstOrDefaultAsync() ?? type.Parser.ParseFrom([]), http);
-            await WriteAsync(http, ToJson(response));
+            await RespondAsync(http, response, isStream: false);
         }
         catch (RpcException error)
         {
@@ -147,7 +152,7 @@ internal static class JsonGateway
     {
         try
         {
-            await server.StreamAsync(method, requests, SendAsync, http);
+            await server.StreamAsync(method, requests, (response, _) => RespondAsync(http, response, isStream: true), http);
         }
         catch (RpcException error)
         {
@@ -162,8 +167,25 @@ internal static class JsonGateway
             };
             await WriteAsync(http, new() { ["error"] = details }, status, isStream: true);
         }
+    }
 
-        Task SendAsync(IMessage response, bool hasMore) => WriteAsync(http, new() { ["result"] = ToJson(response) }, isStream: true);
+    private static Task RespondAsync(HttpContext http, IMessage response, bool isStream)
+    {
+        return response.CalculateSize() < LargeResponseBytes
+            ? FormatAndWriteAsync()
+            : LargeResponses.RunAsync(EtcdConnection.Of(http)!.Ticket.Address, FormatAndWriteAsync);
+
+        Task FormatAndWriteAsync()
+        {
+            // The caller may have given up while its response was queued.
+            if (http.RequestAborted.IsCancellationRequested)
+            {
+                return Task.CompletedTask;
+            }
+
+            var json = ToJson(response);
+            return WriteAsync(http, isStream ? new() { ["result"] = json } : json, isStream: isStream);
+        }
     }
 
     private static int HttpStatusOf(StatusCode code) => code switch

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using Akka.Hosting;
 using AkkaRaft.EndToEnd.Harness;
@@ -10,6 +11,7 @@ using AkkaRaft.Testing;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.Logging;
 using static AkkaRaft.EndToEnd.Etcd.Stubs;
@@ -92,6 +94,63 @@ public sealed class EtcdGateTests
         await app.StartAsync();
 
         await Eventually.IsTrueAsync("a write", async () => await Record.ExceptionAsync(() => etcd.PutAsync("key")) is null);
+        await app.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_ClientHello_is_answered_outside_of_the_thread_pool()
+    {
+        using var folder = new TemporaryFolder();
+        using var authority = new TestAuthority("members");
+        using var tls = new TestTls(authority);
+        authority.Issue(tls.Folder, "server");
+        string? thread = null;
+        var https = new HttpsConnectionAdapterOptions
+        {
+            ServerCertificateSelector = (_, _) =>
+            {
+                thread = Thread.CurrentThread.Name;
+                return tls.Certificate("server");
+            },
+        };
+        var endpoint = new IPEndPoint(IPAddress.Loopback, Ports.Free(1)[0]);
+        await using var app = CreateHost(folder, new(), web => web.ConfigureKestrel(kestrel => kestrel.ListenEtcd(endpoint, https)));
+        await app.StartAsync();
+        using var client = new TcpClient();
+        await client.ConnectAsync(endpoint);
+        await using var stream = new SslStream(client.GetStream(), false, (_, certificate, _, _) => certificate is not null);
+
+        await stream.AuthenticateAsClientAsync("127.0.0.1");
+
+        Assert.Equal("etcd-handshakes", thread);
+        await app.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_large_JSON_response_is_formatted_outside_of_the_thread_pool()
+    {
+        using var folder = new TemporaryFolder();
+        var endpoint = new IPEndPoint(IPAddress.Loopback, Ports.Free(1)[0]);
+        await using var app = CreateHost(folder, new(), web => web.ConfigureKestrel(kestrel => kestrel.ListenEtcd(endpoint)));
+        app.Use((context, next) =>
+        {
+            context.Response.OnStarting(() =>
+            {
+                context.Response.Headers["thread"] = Thread.CurrentThread.Name;
+                return Task.CompletedTask;
+            });
+            return next(context);
+        });
+        await app.StartAsync();
+        using var etcd = new Stubs($"http://{endpoint}");
+        using var http = new HttpClient();
+        const int size = 100_000;
+        await Eventually.IsTrueAsync("a write", async () => await Record.ExceptionAsync(() => etcd.PutAsync("key", size)) is null);
+
+        using var response = await http.PostAsync($"http://{endpoint}/v3/kv/range", new StringContent("""{"key": "a2V5"}"""));
+
+        Assert.Equal(["etcd-json"], response.Headers.GetValues("thread"));
+        Assert.Contains(Convert.ToBase64String(PutOf("key", size).Value.Span), await response.Content.ReadAsStringAsync());
         await app.StopAsync();
     }
 
