@@ -27,7 +27,7 @@ public class RaftJournal(string plugin, Config settings, Config defaults)
     public const string SqlPlugin = "akka.persistence.journal.raft-sql";
 
     /// <summary>Defaults for a journal on Akka.Persistence.Sql.</summary>
-    public static Config SqlDefaults => ConfigurationFactory.FromResource("AkkaRaft.sql-journal.conf", typeof(RaftJournal).Assembly);
+    public static Config SqlDefaults => field ??= ConfigurationFactory.FromResource<RaftJournal>("AkkaRaft.sql-journal.conf");
 
     /// <summary>
     /// The path of the plugin's HOCON section. A named state machine uses a copy of the journal, with <c>-NAME</c> appended.
