@@ -51,6 +51,7 @@ public static class EtcdExtensions
     /// <see cref="EtcdOptions.AllowAnyone"/>. gRPC clients are accepted once the server has reached a leader. This also adjusts Kestrel's
     /// limits of HTTP/2 for long-lived streams, which affects all of its endpoints.
     /// </summary>
+    /// <remarks>One thread begins all handshakes, so <c>ServerCertificateSelector</c> and <c>OnAuthenticate</c> must not block.</remarks>
     public static void ListenEtcd(this KestrelServerOptions kestrel, IPEndPoint endpoint, HttpsConnectionAdapterOptions? https = null)
     {
         kestrel.Limits.Http2.MaxStreamsPerConnection = Required<EtcdOptions>(kestrel.ApplicationServices).MaxStreamsPerConnection;

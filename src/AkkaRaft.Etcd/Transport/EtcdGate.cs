@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Net;
 using Akka.Actor;
 using AkkaRaft.Diagnostics;
@@ -7,6 +8,7 @@ using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.Messages;
+using AkkaRaft.Remote;
 using AkkaRaft.Remoting;
 using AkkaRaft.Security;
 using Grpc.Core;
@@ -36,6 +38,9 @@ internal sealed class EtcdGate
 
     /// <summary>A token that the store will refuse as invalid.</summary>
     private const string MalformedToken = "malformed";
+
+    /// <summary>The size of a TLS record's header, which ends with the length of the rest (RFC 8446, section 5.1).</summary>
+    private const int TlsHeaderBytes = 5;
 
     private const string BearerPrefix = "Bearer ";
 
@@ -81,8 +86,15 @@ internal sealed class EtcdGate
     /// <summary>The connection middleware before TLS. It keeps a burst of handshakes out of the thread pool.</summary>
     public async Task QueueHandshakeAsync(ConnectionContext context, Func<Task> next)
     {
-        // Once the ClientHello has arrived, the key exchange and the signature happen within the turn.
-        if (await FirstBytes.PeekAsync(context, count: 1) is null)
+        if (await FirstBytes.PeekAsync(context, TlsHeaderBytes) is not { } header)
+        {
+            return;
+        }
+
+        // The turn must begin with the whole ClientHello. The check of a client's certificate comes later, and stays in the thread pool:
+        // with a host's own options, it may wait for a download.
+        var helloBytes = header[0] == TcpConnection.TlsHandshakeType ? BinaryPrimitives.ReadUInt16BigEndian(header.AsSpan(^2)) : 0;
+        if (await FirstBytes.PeekAsync(context, TlsHeaderBytes + helloBytes) is null)
         {
             return;
         }

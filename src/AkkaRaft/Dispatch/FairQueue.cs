@@ -1,31 +1,44 @@
+using System.Runtime.CompilerServices;
+
 namespace AkkaRaft.Dispatch;
 
 /// <summary>
 /// Runs CPU-bound work for callers on one thread, round-robin by their address. In the thread pool, a burst of such work would delay every
-/// request and the journal's confirmations. The listener's limits on connections and calls bound this queue. Thread-safe.
+/// request and the journal's confirmations. The listener must limit how much it queues. Thread-safe.
 /// </summary>
 /// <param name="name">The name of the thread, which exists only while there is work.</param>
 internal sealed class FairQueue(string name)
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, Queue<Task>> _workByAddress = [];
+    private readonly Dictionary<string, Queue<Action>> _workByAddress = [];
 
     /// <summary>The addresses that have work, in the order of their turns.</summary>
     private readonly Queue<string> _turns = [];
-    private bool _hasThread;
+    private Thread? _thread;
+
+    private bool IsCurrent => _thread == Thread.CurrentThread;
 
     /// <summary>Runs the work in its turn. The turn ends when the work first waits, so a slow caller delays nobody.</summary>
-    public Task RunAsync(string address, Func<Task> work)
+    public async Task RunAsync(string address, Func<Task> work)
     {
-        // What the caller does afterwards must not run on the queue's thread.
-        var turn = new Task<Task>(work, TaskCreationOptions.RunContinuationsAsynchronously);
-        using var scope = _gate.EnterScope();
-        if (!_hasThread)
+        await TurnOf(address);
+        try
         {
-            new Thread(Drain) { IsBackground = true, Name = name }.UnsafeStart();
-            _hasThread = true;
+            await work().ConfigureAwait(false);
         }
+        finally
+        {
+            // What the caller does afterwards must not run on the queue's thread.
+            await Task.Yield();
+        }
+    }
 
+    /// <summary>Work that has waited awaits this, to continue in another turn.</summary>
+    public Turn TurnOf(string address) => new(this, address);
+
+    private void Add(string address, Action work)
+    {
+        using var scope = _gate.EnterScope();
         if (!_workByAddress.TryGetValue(address, out var waiting))
         {
             waiting = [];
@@ -33,24 +46,28 @@ internal sealed class FairQueue(string name)
             _turns.Enqueue(address);
         }
 
-        waiting.Enqueue(turn);
-        return turn.Unwrap();
+        waiting.Enqueue(work);
+        if (_thread is null)
+        {
+            _thread = new Thread(Drain) { IsBackground = true, Name = name };
+            _thread.UnsafeStart();
+        }
     }
 
     private void Drain()
     {
-        while (TakeNext() is { } turn)
+        while (TakeNext() is { } work)
         {
-            turn.RunSynchronously(TaskScheduler.Default);
+            work();
         }
     }
 
-    private Task? TakeNext()
+    private Action? TakeNext()
     {
         using var scope = _gate.EnterScope();
         if (!_turns.TryDequeue(out var address))
         {
-            _hasThread = false;
+            _thread = null;
             return null;
         }
 
@@ -65,5 +82,19 @@ internal sealed class FairQueue(string name)
         }
 
         return waiting.Dequeue();
+    }
+
+    /// <summary>An awaitable that continues on the queue's thread. During a turn, it continues at once.</summary>
+    internal readonly struct Turn(FairQueue queue, string address) : INotifyCompletion
+    {
+        public bool IsCompleted => queue.IsCurrent;
+
+        public Turn GetAwaiter() => this;
+
+        public void OnCompleted(Action continuation) => queue.Add(address, continuation);
+
+        public void GetResult()
+        {
+        }
     }
 }

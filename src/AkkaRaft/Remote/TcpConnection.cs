@@ -6,6 +6,7 @@ using System.Security.Authentication;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote.Transport;
+using AkkaRaft.Dispatch;
 using Google.Protobuf;
 
 namespace AkkaRaft.Remote;
@@ -111,6 +112,16 @@ internal sealed class TcpConnection : AssociationHandle
         var tls = new SslStream(_stream);
         _stream = tls;
         return tls;
+    }
+
+    /// <summary>Puts TLS over the socket of an incoming connection, and does the handshake in the turns of a queue.</summary>
+    public Task EncryptAsServerAsync(SslServerAuthenticationOptions options, FairQueue handshakes)
+    {
+        using var scope = _gate.EnterScope();
+        var below = new HandshakeStream(_stream, handshakes, RemoteAddress.Host!);
+        var tls = new SslStream(below);
+        _stream = tls;
+        return below.HandshakeAsync(() => tls.AuthenticateAsServerAsync(options));
     }
 
     /// <summary>Begins to read as soon as Akka has registered its listener. Reading earlier would lose the first frame.</summary>

@@ -162,9 +162,7 @@ internal sealed class TlsPort
                     return false;
             }
 
-            // The ClientHello has arrived, so the key exchange and the signature happen within the turn.
-            var tls = connection.Encrypt();
-            await _handshakes.RunAsync(connection.RemoteAddress.Host!, () => tls.AuthenticateAsServerAsync(options)).ConfigureAwait(false);
+            await connection.EncryptAsServerAsync(options, _handshakes).ConfigureAwait(false);
             return !IsMutual || handshake.Verdict?.Role is not null;
         }
         catch (Exception cause) when (IsFailedHandshake(cause))

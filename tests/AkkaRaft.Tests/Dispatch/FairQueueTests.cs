@@ -1,4 +1,6 @@
+using System.IO.Pipelines;
 using AkkaRaft.Dispatch;
+using AkkaRaft.Remote;
 
 namespace AkkaRaft.Tests.Dispatch;
 
@@ -41,6 +43,24 @@ public sealed class FairQueueTests
         Assert.False(waiting.IsCompleted);
         reply.SetResult();
         await waiting.WaitAsync(Patience);
+    }
+
+    [Fact]
+    public async Task A_handshake_whose_bytes_arrive_late_continues_in_another_turn()
+    {
+        var wire = new Pipe();
+        await using var stream = new HandshakeStream(wire.Reader.AsStream(), _queue, "caller");
+        var handshake = stream.HandshakeAsync(async () =>
+        {
+            await stream.ReadExactlyAsync(new byte[1]);
+            Assert.Equal("queue", Thread.CurrentThread.Name);
+        });
+
+        // This turn comes after the handshake's first one, in which it has begun to wait.
+        await _queue.RunAsync("caller", () => Task.CompletedTask).WaitAsync(Patience);
+        await wire.Writer.WriteAsync(new byte[1]);
+
+        await handshake.WaitAsync(Patience);
     }
 
     [Fact]
