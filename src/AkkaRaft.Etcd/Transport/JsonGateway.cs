@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Etcd.Services;
+using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.Security;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
@@ -29,8 +30,12 @@ internal static class JsonGateway
     // From this size on, formatting a message takes far longer than handing it to another thread.
     private const int LargeResponseBytes = 64 * 1024;
 
+    // Formatting this much takes seconds.
+    private const int MaxQueuedBytes = 32 * 1024 * 1024;
+
     private static readonly FairQueue LargeResponses = new("etcd-json");
     private static readonly JsonFormatter Formatter = new(JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true));
+    private static long _queuedBytes;
 
     public static void Map(IEndpointRouteBuilder endpoints, EtcdServer server, MethodTable table)
     {
@@ -169,11 +174,27 @@ internal static class JsonGateway
         }
     }
 
-    private static Task RespondAsync(HttpContext http, IMessage response, bool isStream)
+    private static async Task RespondAsync(HttpContext http, IMessage response, bool isStream)
     {
-        return response.CalculateSize() < LargeResponseBytes
-            ? FormatAndWriteAsync()
-            : LargeResponses.RunAsync(EtcdConnection.Of(http)!.Ticket.Address, FormatAndWriteAsync);
+        var size = response.CalculateSize();
+        if (size < LargeResponseBytes)
+        {
+            await FormatAndWriteAsync();
+            return;
+        }
+
+        // Only a range is refused. A write has taken effect by now, and a stream has one response at a time.
+        if (response is RangeResponse && Interlocked.Read(ref _queuedBytes) >= MaxQueuedBytes)
+        {
+            throw EtcdErrors.TooManyRequests;
+        }
+
+        Interlocked.Add(ref _queuedBytes, size);
+        await LargeResponses.RunAsync(EtcdConnection.Of(http)!.Ticket.Address, () =>
+        {
+            Interlocked.Add(ref _queuedBytes, -size);
+            return FormatAndWriteAsync();
+        });
 
         Task FormatAndWriteAsync()
         {

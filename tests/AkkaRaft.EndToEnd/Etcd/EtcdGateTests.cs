@@ -127,8 +127,9 @@ public sealed class EtcdGateTests
     }
 
     [Fact]
-    public async Task A_large_JSON_response_is_formatted_outside_of_the_thread_pool()
+    public async Task Large_JSON_ranges_queue_outside_of_the_thread_pool_up_to_a_limit()
     {
+        using var release = new ManualResetEventSlim();
         using var folder = new TemporaryFolder();
         var endpoint = new IPEndPoint(IPAddress.Loopback, Ports.Free(1)[0]);
         await using var app = CreateHost(folder, new(), web => web.ConfigureKestrel(kestrel => kestrel.ListenEtcd(endpoint)));
@@ -136,7 +137,11 @@ public sealed class EtcdGateTests
         {
             context.Response.OnStarting(() =>
             {
-                context.Response.Headers["thread"] = Thread.CurrentThread.Name;
+                if (Thread.CurrentThread.Name == "etcd-json")
+                {
+                    release.Wait(Eventually.Patience);
+                }
+
                 return Task.CompletedTask;
             });
             return next(context);
@@ -144,14 +149,21 @@ public sealed class EtcdGateTests
         await app.StartAsync();
         using var etcd = new Stubs($"http://{endpoint}");
         using var http = new HttpClient();
-        const int size = 100_000;
+        const int size = 1_000_000;
         await Eventually.IsTrueAsync("a write", async () => await Record.ExceptionAsync(() => etcd.PutAsync("key", size)) is null);
 
-        using var response = await http.PostAsync($"http://{endpoint}/v3/kv/range", new StringContent("""{"key": "a2V5"}"""));
+        var ranges = Enumerable.Range(0, 64).Select(_ => RangeAsync()).ToList();
 
-        Assert.Equal(["etcd-json"], response.Headers.GetValues("thread"));
-        Assert.Contains(Convert.ToBase64String(PutOf("key", size).Value.Span), await response.Content.ReadAsStringAsync());
+        using var first = await await Task.WhenAny(ranges);
+        release.Set();
+        Assert.Equal(HttpStatusCode.TooManyRequests, first.StatusCode);
+        Assert.InRange((await Task.WhenAll(ranges)).Count(range => range.IsSuccessStatusCode), 32, 63);
+        using var later = await RangeAsync();
+        Assert.Contains(Convert.ToBase64String(new byte[size]), await later.Content.ReadAsStringAsync());
         await app.StopAsync();
+
+        Task<HttpResponseMessage> RangeAsync() =>
+            http.PostAsync($"http://{endpoint}/v3/kv/range", new StringContent("""{"key": "a2V5"}"""));
     }
 
     [Theory]
