@@ -47,12 +47,16 @@ internal sealed class WarmUpCommand
             // Both are published first, so that no build separates the two runs of a pair.
             var hosts = turns.ConvertAll(build => (build.Label, build.TemplateHost));
             await WarmUpTable.WarmUpClientAsync(current.TemplateHost, cancellation);
+            var plot = output.FileOf(Name, "png");
             foreach (var (label, host) in hosts)
             {
                 await table.MeasureHostAsync(label, host, cancellation);
+
+                // As with the figures, an interrupted run leaves what it has.
+                table.SavePlot(plot);
             }
 
-            table.SavePlot(output.FileOf(Name, "png"));
+            Console.WriteLine($"The plot is in {plot}");
         }
 
         if (parts.Contains(Part.Program))

@@ -119,6 +119,5 @@ internal sealed class WarmUpTable(Figures figures)
         plot.Axes.SetLimits(0, LoadSeconds, 0, 1.1 * _minutes.Max(minute => minute.Seconds.Max(second => second.Commands)));
         plot.ShowLegend(Alignment.LowerRight);
         plot.SavePng(file, 800, 380);
-        Console.WriteLine($"The plot is in {file}");
     }
 }
