@@ -47,7 +47,7 @@ internal sealed class EtcdGate
     private readonly EtcdOptions _options;
     private readonly Lazy<AccessLog> _log;
     private readonly ConnectionGate _connections;
-    private readonly FairQueue _handshakes = new("etcd-handshakes");
+    private readonly FairWorker _handshakes = new("etcd-handshakes");
     private volatile LocalStore? _store;
 
     public EtcdGate(IServiceProvider services, EtcdOptions options)

@@ -33,7 +33,7 @@ internal static class JsonGateway
     // Formatting this much takes seconds.
     private const int MaxQueuedBytes = 32 * 1024 * 1024;
 
-    private static readonly FairQueue LargeResponses = new("etcd-json");
+    private static readonly FairWorker LargeResponses = new("etcd-json");
     private static readonly JsonFormatter Formatter = new(JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true));
     private static long _queuedBytes;
 

@@ -3,10 +3,10 @@ using AkkaRaft.Dispatch;
 namespace AkkaRaft.Remote;
 
 /// <summary>
-/// The stream below TLS of an incoming connection. During the handshake, each read continues in a turn of a <see cref="FairQueue"/>. So all
-/// signatures and certificate checks run there, however the caller splits its messages.
+/// The stream below TLS of an incoming connection. During the handshake, each read continues in a turn of a <see cref="FairWorker"/>. So
+/// all signatures and certificate checks run there, however the caller splits its messages.
 /// </summary>
-internal sealed class HandshakeStream(Stream inner, FairQueue queue, string address) : Stream
+internal sealed class HandshakeStream(Stream inner, FairWorker worker, string address) : Stream
 {
     private bool _isInHandshake = true;
 
@@ -22,7 +22,7 @@ internal sealed class HandshakeStream(Stream inner, FairQueue queue, string addr
 
     public async Task HandshakeAsync(Func<Task> authenticate)
     {
-        await queue.RunAsync(address, authenticate).ConfigureAwait(false);
+        await worker.RunAsync(address, authenticate).ConfigureAwait(false);
         _isInHandshake = false;
     }
 
@@ -53,7 +53,7 @@ internal sealed class HandshakeStream(Stream inner, FairQueue queue, string addr
     private async ValueTask<int> ReadInTurnAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
         var count = await inner.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
-        await queue.TurnOf(address);
+        await worker.TurnOf(address);
         return count;
     }
 }

@@ -114,8 +114,8 @@ internal sealed class TcpConnection : AssociationHandle
         return tls;
     }
 
-    /// <summary>Puts TLS over the socket of an incoming connection, and does the handshake in the turns of a queue.</summary>
-    public Task EncryptAsServerAsync(SslServerAuthenticationOptions options, FairQueue handshakes)
+    /// <summary>Puts TLS over the socket of an incoming connection, and does the handshake in the turns of a worker.</summary>
+    public Task EncryptAsServerAsync(SslServerAuthenticationOptions options, FairWorker handshakes)
     {
         using var scope = _gate.EnterScope();
         var below = new HandshakeStream(_stream, handshakes, RemoteAddress.Host!);

@@ -24,7 +24,7 @@ internal sealed class TlsPort
     private readonly ConnectionGate _gate;
     private readonly AccessLog _access;
     private readonly BoundedLog _log;
-    private readonly FairQueue _handshakes = new("akka-handshakes");
+    private readonly FairWorker _handshakes = new("akka-handshakes");
 
     /// <summary>How many connections clients may have. The rest of the port is kept for members that reconnect.</summary>
     private readonly int _maxClients;

@@ -4,12 +4,12 @@ using AkkaRaft.Remote;
 
 namespace AkkaRaft.Tests.Dispatch;
 
-/// <summary>The queue of TLS handshakes and large JSON responses.</summary>
-public sealed class FairQueueTests
+/// <summary>The worker of TLS handshakes and large JSON responses.</summary>
+public sealed class FairWorkerTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
-    private readonly FairQueue _queue = new("queue");
+    private readonly FairWorker _worker = new("worker");
 
     [Fact]
     public async Task A_burst_from_one_address_stays_out_of_the_thread_pool_and_delays_another_by_one_turn()
@@ -17,7 +17,7 @@ public sealed class FairQueueTests
         using var release = new ManualResetEventSlim();
         List<string> served = [];
         string[] addresses = ["first", "stranger", "stranger", "stranger", "member"];
-        var all = Task.WhenAll(Array.ConvertAll(addresses, address => _queue.RunAsync(address, () =>
+        var all = Task.WhenAll(Array.ConvertAll(addresses, address => _worker.RunAsync(address, () =>
         {
             Assert.True(release.Wait(Patience));
             Assert.False(Thread.CurrentThread.IsThreadPoolThread);
@@ -35,10 +35,10 @@ public sealed class FairQueueTests
     public async Task Work_that_waits_or_fails_holds_up_no_other()
     {
         var reply = new TaskCompletionSource();
-        var waiting = _queue.RunAsync("slow", () => reply.Task);
+        var waiting = _worker.RunAsync("slow", () => reply.Task);
 
-        await Assert.ThrowsAsync<IOException>(() => _queue.RunAsync("slow", () => throw new IOException()).WaitAsync(Patience));
-        await _queue.RunAsync("slow", () => Task.CompletedTask).WaitAsync(Patience);
+        await Assert.ThrowsAsync<IOException>(() => _worker.RunAsync("slow", () => throw new IOException()).WaitAsync(Patience));
+        await _worker.RunAsync("slow", () => Task.CompletedTask).WaitAsync(Patience);
 
         Assert.False(waiting.IsCompleted);
         reply.SetResult();
@@ -49,25 +49,25 @@ public sealed class FairQueueTests
     public async Task A_handshake_whose_bytes_arrive_late_continues_in_another_turn()
     {
         var wire = new Pipe();
-        await using var stream = new HandshakeStream(wire.Reader.AsStream(), _queue, "caller");
+        await using var stream = new HandshakeStream(wire.Reader.AsStream(), _worker, "caller");
         var handshake = stream.HandshakeAsync(async () =>
         {
             await stream.ReadExactlyAsync(new byte[1]);
-            Assert.Equal("queue", Thread.CurrentThread.Name);
+            Assert.Equal("worker", Thread.CurrentThread.Name);
         });
 
         // This turn comes after the handshake's first one, in which it has begun to wait.
-        await _queue.RunAsync("caller", () => Task.CompletedTask).WaitAsync(Patience);
+        await _worker.RunAsync("caller", () => Task.CompletedTask).WaitAsync(Patience);
         await wire.Writer.WriteAsync(new byte[1]);
 
         await handshake.WaitAsync(Patience);
     }
 
     [Fact]
-    public async Task A_caller_does_not_continue_on_the_thread_of_the_queue()
+    public async Task A_caller_does_not_continue_on_the_thread_of_the_worker()
     {
         using var release = new ManualResetEventSlim();
-        var work = _queue.RunAsync("caller", () => Task.FromResult(release.Wait(Patience)));
+        var work = _worker.RunAsync("caller", () => Task.FromResult(release.Wait(Patience)));
         var thread = work.ContinueWith(
             _ => Thread.CurrentThread, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 

@@ -7,7 +7,7 @@ namespace AkkaRaft.Dispatch;
 /// request and the journal's confirmations. The listener must limit how much it queues. Thread-safe.
 /// </summary>
 /// <param name="name">The name of the thread, which exists only while there is work.</param>
-internal sealed class FairQueue(string name)
+internal sealed class FairWorker(string name)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Queue<Action>> _workByAddress = [];
@@ -28,7 +28,7 @@ internal sealed class FairQueue(string name)
         }
         finally
         {
-            // What the caller does afterwards must not run on the queue's thread.
+            // What the caller does afterwards must not run on the worker's thread.
             await Task.Yield();
         }
     }
@@ -84,14 +84,14 @@ internal sealed class FairQueue(string name)
         return waiting.Dequeue();
     }
 
-    /// <summary>An awaitable that continues on the queue's thread. During a turn, it continues at once.</summary>
-    internal readonly struct Turn(FairQueue queue, string address) : INotifyCompletion
+    /// <summary>An awaitable that continues on the worker's thread. During a turn, it continues at once.</summary>
+    internal readonly struct Turn(FairWorker worker, string address) : INotifyCompletion
     {
-        public bool IsCompleted => queue.IsCurrent;
+        public bool IsCompleted => worker.IsCurrent;
 
         public Turn GetAwaiter() => this;
 
-        public void OnCompleted(Action continuation) => queue.Add(address, continuation);
+        public void OnCompleted(Action continuation) => worker.Add(address, continuation);
 
         public void GetResult()
         {
