@@ -20,6 +20,10 @@ internal sealed class TemplateCluster(string program) : IDisposable
     private readonly List<Uri> _urls = [];
     private readonly IReadOnlyList<int> _ports = Ports.Free(2 * ServerIds.Length);
     private long _commands;
+    private long _failures;
+
+    /// <summary>How many commands of the load have failed.</summary>
+    public long Failures => Interlocked.Read(ref _failures);
 
     /// <summary>Starts the hosts, or kills and restarts them. Returns the time until the first write.</summary>
     public async Task<TimeSpan> StartAsync(CancellationToken cancellation)
@@ -44,12 +48,12 @@ internal sealed class TemplateCluster(string program) : IDisposable
         await RetryUntilWrittenAsync(node: 0, cancellation);
         var firstWrite = watch.Elapsed;
 
-        // The others may not listen yet, and the load tolerates no failure.
+        // The others may not listen yet.
         await Task.WhenAll(RetryUntilWrittenAsync(node: 1, cancellation), RetryUntilWrittenAsync(node: 2, cancellation));
         return firstWrite;
     }
 
-    /// <summary>Runs callers in a closed loop. A failed command ends the benchmark.</summary>
+    /// <summary>Runs callers in a closed loop. Only successful commands count toward the rate.</summary>
     public async Task<List<LoadSecond>> LoadAsync(int callers, int seconds, CancellationToken cancellation)
     {
         var sampling = SampleAsync(seconds, cancellation);
@@ -60,8 +64,18 @@ internal sealed class TemplateCluster(string program) : IDisposable
         {
             for (var turn = first; !sampling.IsCompleted; turn++)
             {
-                await AddAsync(turn % _urls.Count, cancellation);
-                Interlocked.Increment(ref _commands);
+                try
+                {
+                    await AddAsync(turn % _urls.Count, cancellation);
+                    Interlocked.Increment(ref _commands);
+                }
+                catch (HttpRequestException failure) when (failure.StatusCode is not null)
+                {
+                    if (Interlocked.Increment(ref _failures) == 1)
+                    {
+                        Console.WriteLine($"The first failed command: {failure.Message}");
+                    }
+                }
             }
         }
     }
@@ -136,7 +150,8 @@ internal sealed class TemplateCluster(string program) : IDisposable
         using var response = await _http.PostAsync(_urls[node], content: null, cancellation);
         if (!response.IsSuccessStatusCode)
         {
-            throw new HttpRequestException($"{response.StatusCode}: {await response.Content.ReadAsStringAsync(cancellation)}");
+            var body = await response.Content.ReadAsStringAsync(cancellation);
+            throw new HttpRequestException($"{response.StatusCode}: {body}", inner: null, response.StatusCode);
         }
     }
 }

@@ -29,6 +29,8 @@ internal sealed class WarmUpTable(Figures figures)
     private static readonly Row Cpu = new("host: CPU of all three per command then, us");
     private static readonly Row ClientCpu = new("host: CPU of the client per command then, us");
     private static readonly Row HostMemory = new("host: resident memory then, MB", Target: 0.75);
+    private static readonly Row Failures = new("host: failed commands, 64 callers");
+    private static readonly Row Stolen = new("host: CPU time that other machines took, %");
     private static readonly Row ProgramMemory = new("program: resident memory, 20,000 keys, MB", Target: 0.75);
     private static readonly Row ProgramRate = new("program: puts/s meanwhile, 256 clients");
 
@@ -44,6 +46,7 @@ internal sealed class WarmUpTable(Figures figures)
 
     public async Task MeasureHostAsync(string label, string host, CancellationToken cancellation)
     {
+        var machine = MachineLoad.Now();
         using (var first = new TemplateCluster(host))
         {
             figures.Add(FirstWrite, label, (await first.StartAsync(cancellation)).TotalSeconds);
@@ -64,6 +67,8 @@ internal sealed class WarmUpTable(Figures figures)
         figures.Add(Cpu, label, 1e6 * warm.Sum(second => second.CpuSeconds) / commands);
         figures.Add(ClientCpu, label, 1e6 * warm.Sum(second => second.ClientCpuSeconds) / commands);
         figures.Add(HostMemory, label, warm.Average(second => second.ResidentBytes) / Figures.Megabyte);
+        figures.Add(Failures, label, cluster.Failures);
+        figures.Add(Stolen, label, 100 * MachineLoad.Now().StolenShare(machine));
     }
 
     /// <summary>The load uses the etcd API, which is the same in all versions.</summary>
@@ -94,7 +99,7 @@ internal sealed class WarmUpTable(Figures figures)
 
     public void Print(IReadOnlyList<string> labels) => figures.Print(
         "Three nodes on SQLite with TLS, as dotnet publish makes them",
-        [FirstWrite, Restart, ColdAlone, Cold, Warm, Cpu, ClientCpu, HostMemory, ProgramMemory, ProgramRate],
+        [FirstWrite, Restart, ColdAlone, Cold, Warm, Cpu, ClientCpu, HostMemory, Failures, Stolen, ProgramMemory, ProgramRate],
         labels);
 
     /// <summary>Draws each run as a thin line, and the median of each build as a thick one.</summary>
@@ -117,7 +122,7 @@ internal sealed class WarmUpTable(Figures figures)
         plot.Title("The template's host: commands per second with 64 callers");
         plot.XLabel("seconds after the first write");
         plot.Axes.SetLimits(0, LoadSeconds, 0, 1.1 * _minutes.Max(minute => minute.Seconds.Max(second => second.Commands)));
-        plot.ShowLegend(Alignment.LowerRight);
+        plot.ShowLegend(Alignment.UpperLeft);
         plot.SavePng(file, 800, 380);
     }
 }
