@@ -103,7 +103,7 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
     public async Task The_published_template_is_precompiled_except_for_LanguageExt()
     {
         var folder = feed.NewFolder("Published");
-        const string hive = "--debug:custom-hive ../published-templates";
+        var hive = $"--debug:custom-hive {feed.NewFolder("published-templates")}";
         await feed.User.RunAsync(folder, $"dotnet new install AkkaRaft.Templates {hive}\ndotnet new akkaraft {hive}");
 
         await feed.User.RunAsync(folder, "dotnet publish Published -o app");
