@@ -49,9 +49,11 @@ public sealed class EventLoopTests : IDisposable
     public async Task What_it_had_at_its_shutdown_runs_and_more_is_refused()
     {
         var ran = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _loop.Execute(new ActionRunnable(() => Thread.Sleep(50)));
+        using var release = new ManualResetEventSlim();
+        _loop.Execute(new ActionRunnable(() => release.Wait(Patience)));
         _loop.Execute(new ActionRunnable(ran.SetResult));
         _loop.Shutdown();
+        release.Set();
 
         await ran.Task.WaitAsync(Patience);
         Assert.Throws<RejectedExecutionException>(() => _loop.Execute(new ActionRunnable(() => { })));
