@@ -7,7 +7,7 @@ using AkkaRaft.Remote;
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddAkka("app", akka =>
 {
-    // On Linux, this keeps heartbeats out of the thread pool, where a burst of requests or TLS handshakes would delay them.
+    // On Linux, this keeps heartbeats out of the thread pool, where a burst of requests would delay them.
     akka.AddHocon(Config.Empty.WithEventLoop(), HoconAddMode.Prepend);
     akka.WithRaftLogging().WithRaft<Counter>(raft =>
     {
