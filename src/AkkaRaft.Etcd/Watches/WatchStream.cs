@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Akka.Event;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Dispatch;
 using AkkaRaft.Etcd.Proto;
 using AkkaRaft.Etcd.Services;
 using AkkaRaft.KeyValue.Client;
@@ -27,6 +28,9 @@ internal sealed class WatchStream(EtcdCall call, WatchConnection connection, Bur
 
     /// <summary>How many items the loop handles before it flushes, and lets the other streams of the connection run.</summary>
     private const int WorkPerFlush = 64;
+
+    /// <summary>Sends the events of all watches that are catching up. etcd also has one loop for its unsynced watchers.</summary>
+    private static readonly FairWorker Unsynced = new("etcd-watch-sync");
 
     /// <summary>The loop's queue. It holds each woken watch at most once, and a null for each request or progress tick.</summary>
     private readonly Channel<Watch?> _work = Channel.CreateUnbounded<Watch?>(new() { SingleReader = true });
@@ -206,6 +210,13 @@ internal sealed class WatchStream(EtcdCall call, WatchConnection connection, Bur
             Remove(watch);
             await sender.SendAsync(CancellationOf(watch, progress));
             return;
+        }
+
+        // Sends do not wait if the client is fast or gone, so a replay would hold a thread of the pool until its end. From here on,
+        // this method may run next to the other streams of the connection, and must not touch what they share.
+        if (watch.Source.NextRevision <= progress.Revision)
+        {
+            await Unsynced.TurnOf(EtcdConnection.Of(call.Http)!.Ticket.Address);
         }
 
         var response = new WatchResponse { Header = call.Header(progress.Revision), WatchId = watch.Id };

@@ -26,6 +26,9 @@ internal sealed class LocalWatch : IDisposable
         _watcher = new Watcher(new(permit.Keys.Key, permit.Keys.RangeEnd), fromRevision, Wake) { WithPrevious = withPrevious };
     }
 
+    /// <summary>The revision at which the next read begins.</summary>
+    public long NextRevision => _watcher.NextRevision;
+
     /// <summary>Whether every event up to a revision has been read. The revision must be one that the store has already had.</summary>
     public bool IsSyncedAt(long revision) => _isWaiting && _watcher.NextRevision - 1 <= revision;
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Text.Json.Nodes;
 using Akka.Hosting;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Etcd;
@@ -123,6 +124,48 @@ public sealed class EtcdGateTests
         await stream.AuthenticateAsClientAsync("127.0.0.1");
 
         Assert.Equal("etcd-handshakes", thread);
+        await app.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_watch_replays_its_history_in_order_and_outside_of_the_thread_pool()
+    {
+        using var folder = new TemporaryFolder();
+        var endpoint = new IPEndPoint(IPAddress.Loopback, Ports.Free(1)[0]);
+        await using var app = CreateHost(folder, new(), web => web.ConfigureKestrel(kestrel => kestrel.ListenEtcd(endpoint)));
+        app.Use((context, next) =>
+        {
+            context.Response.OnStarting(() =>
+            {
+                context.Response.Headers["thread"] = Thread.CurrentThread.Name;
+                return Task.CompletedTask;
+            });
+            return next(context);
+        });
+        await app.StartAsync();
+        using var etcd = new Stubs($"http://{endpoint}");
+        await Eventually.IsTrueAsync("a write", async () => await Record.ExceptionAsync(() => etcd.PutAsync("other")) is null);
+        List<long> written = [];
+        while (written.Count < 50)
+        {
+            written.Add((await etcd.Kv.PutAsync(PutOf("key", 10_000))).Header.Revision);
+        }
+
+        using var http = new HttpClient();
+        using var request = new HttpRequestMessage(HttpMethod.Post, $"http://{endpoint}/v3/watch");
+        request.Content = new StringContent("""{"create_request": {"key": "a2V5", "start_revision": 1}}""");
+        using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        using var lines = new StreamReader(await response.Content.ReadAsStreamAsync());
+        List<string> replayed = [];
+        while (replayed.Count < written.Count)
+        {
+            var line = await lines.ReadLineAsync().WaitAsync(Eventually.Patience);
+            var events = JsonNode.Parse(line!)!["result"]!["events"]?.AsArray() ?? [];
+            replayed.AddRange(events.Select(change => $"{change!["kv"]!["mod_revision"]}"));
+        }
+
+        Assert.Equal(["etcd-watch-sync"], response.Headers.GetValues("thread"));
+        Assert.Equal(written.Select(revision => $"{revision}"), replayed);
         await app.StopAsync();
     }
 
