@@ -213,7 +213,7 @@ internal sealed class WatchStream(EtcdCall call, WatchConnection connection, Bur
         }
 
         // Sends do not wait if the client is fast or gone, so a replay would hold a thread of the pool until its end. From here on,
-        // this method may run next to the other streams of the connection, and must not touch what they share.
+        // this method may run concurrently with the other streams of the connection, and must not touch what they share.
         if (watch.Source.NextRevision <= progress.Revision)
         {
             await Unsynced.TurnOf(EtcdConnection.Of(call.Http)!.Ticket.Address);
