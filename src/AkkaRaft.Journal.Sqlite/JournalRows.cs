@@ -4,8 +4,8 @@ using Microsoft.Data.Sqlite;
 namespace AkkaRaft.Journal.Sqlite;
 
 /// <summary>
-/// Checks a server's rows for damage that a replay would not notice. The table may also have the events of other persistent actors. Each
-/// method named Fault returns a description, or null.
+/// Checks a server's rows for damage that a replay would not notice. Events of other persistent actors are not damage:
+/// <see cref="SharedFileCheck"/> refuses them. Each method named Fault returns a description, or null.
 /// </summary>
 internal sealed class JournalRows(SqliteConnection connection, string serverId)
 {

@@ -46,7 +46,7 @@ internal static class SqliteFile
           sequence_nr INTEGER NOT NULL,
           persistence_id NVarChar(255) NOT NULL,
           CONSTRAINT PK_tags PRIMARY KEY (ordering_id, tag));
-        -- Each trim deletes from this table, which the application may fill.
+        -- Each trim deletes from this table.
         CREATE INDEX IF NOT EXISTS tags_persistence_id_sequence_nr_idx ON tags (persistence_id, sequence_nr);
         """;
 
@@ -57,7 +57,7 @@ internal static class SqliteFile
     /// <summary>Returns the path of a journal's <see cref="EndMark"/>, which holds the <c>ordering</c> of its last synced record.</summary>
     public static string EndMarkOf(string file) => $"{file}-end";
 
-    /// <summary>Creates the journal if necessary. Refuses one that is not durable, is damaged, or belongs to another server.</summary>
+    /// <summary>Creates the journal if necessary. Refuses one that is not durable, is damaged, or has the data of others.</summary>
     public static void Prepare(string connectionString, string serverId)
     {
         var file = NameOf(connectionString);
@@ -74,6 +74,7 @@ internal static class SqliteFile
             if (new FileInfo(file) is { Exists: true, Length: > 0 })
             {
                 Check(connectionString, serverId);
+                SharedFileCheck.CheckContent(connectionString, serverId);
             }
             else
             {
@@ -88,10 +89,6 @@ internal static class SqliteFile
 
             // SQLite ignores a failed sync of its directory, which need not be the data directory.
             DiskSync.SyncDirectory(DiskSync.ParentOf(log));
-            if (!OtherUsers.Note(connectionString, serverId))
-            {
-                File.Delete(OtherUsers.NoteOf(file));
-            }
         }
         catch (Exception failure) when (failure is SqliteException or IOException or UnauthorizedAccessException)
         {
@@ -170,7 +167,7 @@ internal static class SqliteFile
         var file = NameOf(connectionString);
         using var connection = Open(connectionString);
 
-        // The application may be writing. One transaction shows all checks the same rows.
+        // One transaction shows all checks the same rows.
         Scalar(connection, "BEGIN DEFERRED");
         var rows = new JournalRows(connection, serverId);
         if (!rows.HasTable())

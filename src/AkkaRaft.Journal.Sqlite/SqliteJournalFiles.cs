@@ -10,14 +10,10 @@ namespace AkkaRaft.Journal.Sqlite;
 internal sealed class SqliteJournalFiles(string connectionString) : IJournalFiles
 #pragma warning restore CA1001
 {
-    /// <summary>How often <see cref="Maintain"/> looks for other users. Each start and each stop do that too.</summary>
-    public const int RoundsPerNote = 5;
-
     private readonly Lock _gate = new();
 
     /// <summary>A second lock, so that a long checkpoint does not block <see cref="MarkEnd"/>.</summary>
     private readonly Lock _maintenance = new();
-    private int _roundsSinceNote;
 
     /// <summary>The journal's end mark. It stays open, so that a write needs no free file descriptor.</summary>
     private EndMark? _mark;
@@ -62,7 +58,7 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
         }
     }
 
-    /// <summary>Marks the server's last row. Rows of other persistent actors do not count, because they may be deleted.</summary>
+    /// <summary>Marks the server's last row.</summary>
     /// <exception cref="FileGoneException">The transaction may have gone into a deleted file. The mark does not count it.</exception>
     public void MarkEnd(SqliteConnection connection)
     {
@@ -97,8 +93,11 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
     /// <summary>Returns null. A missing file has no owner, and the check of an existing one names its owner.</summary>
     public string? OtherOwner(string serverId) => null;
 
-    public string? OtherUser(string serverId, string plugin, Config config) =>
-        OtherUsers.InFile(connectionString, serverId) ?? OtherUsers.InNote(Location) ?? OtherUsers.InSettings(Location, plugin, config);
+    public void RefuseShared(string serverId, string plugin, Config config)
+    {
+        SharedFileCheck.CheckSettings(Location, plugin, config);
+        SharedFileCheck.CheckContent(connectionString, serverId);
+    }
 
     public IEnumerable<string> PathsOf(string serverId) => [SqliteFile.EndMarkOf(Location), $"{Location}-wal", $"{Location}-shm", Location];
 
@@ -107,23 +106,22 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
     public string? Maintain()
     {
         using var scope = _maintenance.EnterScope();
+        if (_serverId is null)
+        {
+            // After ClosePool, the files may be renamed or have another owner.
+            return null;
+        }
 
-        // This comes first, because the note needs free space.
-        var whyHeld = TryWhileOpen(_ => ReclaimSpace());
-        _roundsSinceNote++;
-        var whyNotNoted = _roundsSinceNote >= RoundsPerNote ? NoteOtherUsers() : null;
-        return whyHeld ?? whyNotNoted;
+        try
+        {
+            RequireInPlace();
+            return ReclaimSpace();
+        }
+        catch (Exception failure) when (failure is RaftJournalException or SqliteException or IOException or UnauthorizedAccessException)
+        {
+            return $"the maintenance of {Location} has failed: {failure.Message}";
+        }
     }
-
-    public string? NoteOtherUsers() => TryWhileOpen(serverId =>
-    {
-        // A stop waits for this, so it gives up on a locked file after a second.
-        OtherUsers.Note($"{connectionString};Default Timeout=1", serverId);
-
-        // A failed note stays due, so that the status shows the failure until it ends.
-        _roundsSinceNote = 0;
-        return null;
-    });
 
     /// <summary>Does nothing, because the plugin returns each connection to the pool.</summary>
     public Task ClosePluginAsync(ActorSystem system, string plugin, string serverId) => Task.CompletedTask;
@@ -144,27 +142,6 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
 
         using var connection = new SqliteConnection(PooledConnectionString);
         SqliteConnection.ClearPool(connection);
-    }
-
-    /// <summary>Runs a step of maintenance with the server's id. Returns the step's problem or failure, or null.</summary>
-    private string? TryWhileOpen(Func<string, string?> step)
-    {
-        // After ClosePool, the files may be renamed or have another owner.
-        using var scope = _maintenance.EnterScope();
-        if (_serverId is not { } serverId)
-        {
-            return null;
-        }
-
-        try
-        {
-            RequireInPlace();
-            return step(serverId);
-        }
-        catch (Exception failure) when (failure is RaftJournalException or SqliteException or IOException or UnauthorizedAccessException)
-        {
-            return $"the maintenance of {Location} has failed: {failure.Message}";
-        }
     }
 
     /// <summary>Tries to shrink a large write-ahead log. Returns a problem if it stays far too large, or null.</summary>

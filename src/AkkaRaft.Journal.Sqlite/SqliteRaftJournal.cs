@@ -13,7 +13,7 @@ internal sealed class SqliteRaftJournal : SqlRaftJournal
     private readonly SqliteJournalFiles _files;
 
     public SqliteRaftJournal(string connectionString)
-        : base(SqliteFile.Provider, connectionString)
+        : base(SqliteFile.Provider, connectionString, RaftOnlyAdapter.Binding.WithFallback(SqlDefaults))
     {
         _files = new SqliteJournalFiles(connectionString);
         Files = _files;

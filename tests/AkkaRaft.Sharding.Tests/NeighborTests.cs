@@ -9,7 +9,7 @@ namespace AkkaRaft.Sharding.Tests;
 public sealed class NeighborTests
 {
     [Fact]
-    public async Task The_applications_events_survive_a_restart_and_damage()
+    public async Task A_file_with_the_applications_events_is_refused_and_left_alone()
     {
         await using var cluster = new RegionCluster(groups: 1);
         await cluster.StartAsync(1, 2, 3);
@@ -18,11 +18,6 @@ public sealed class NeighborTests
         Execute(
             cluster, "INSERT INTO journal (created, deleted, persistence_id, sequence_number, message) VALUES (0, 0, 'cart', 1, x'01')");
 
-        await cluster.StartAsync(3);
-        Assert.Equal([2m], await cluster.DepositEverywhereAsync(3));
-
-        await cluster.StopAsync(3);
-        File.Delete(Path.Combine(cluster.DirectoryOf(3), "placement"));
         var refusal = await Assert.ThrowsAsync<RaftStartException>(() => cluster.LaunchAsync(3));
         Assert.Contains("raft.db with the persistent actor 'cart'", refusal.Message);
         Assert.Equal(1L, Execute(cluster, "SELECT count(*) FROM journal WHERE persistence_id = 'cart'"));

@@ -7,8 +7,8 @@ using LinqToDB;
 namespace AkkaRaft.Journal.Sqlite.Plugin;
 
 /// <summary>An instance of Akka.Persistence.Sql with connections of its own. The PostgreSQL package compiles this folder too.</summary>
-internal abstract class SqlRaftJournal(string provider, string connectionString)
-    : RaftJournal(SqlPlugin, SqlSettings(provider, connectionString), PluginClass.WithFallback(SqlDefaults))
+internal abstract class SqlRaftJournal(string provider, string connectionString, Config defaults)
+    : RaftJournal(SqlPlugin, SqlSettings(provider, connectionString), PluginClass.WithFallback(defaults))
 {
     private static Config PluginClass => $"{SqlPlugin}.class = \"{typeof(HostedSqlWriteJournal).AssemblyQualifiedName}\"";
 

@@ -1,3 +1,4 @@
+using Akka.Configuration;
 using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Storage;
@@ -238,6 +239,9 @@ internal sealed class DataDirectory : IDisposable
         OpenJournal();
     }
 
+    /// <summary>Throws if the application keeps its own data in the journal's files. No other node has a copy of that data.</summary>
+    public void RefuseShared(Config config) => Journal.Files?.RefuseShared(Owner.Server, Journal.Plugin, config);
+
     public void Dispose()
     {
         using var scope = _gate.EnterScope();
@@ -245,11 +249,6 @@ internal sealed class DataDirectory : IDisposable
         NestedDirectories.Locked.TryRemove(this, out _);
         using (_lock)
         {
-            if (Journal.Files?.NoteOtherUsers() is { } failure)
-            {
-                Warn(failure);
-            }
-
             // A later owner in this process would get a pooled connection to the old files, even if they have been moved.
             Journal.Files?.ClosePool();
         }

@@ -37,7 +37,7 @@ internal abstract class DataRepair(DataDirectory directory, bool isEnabled)
     /// <summary>Keeps damage as <see cref="KnownDamage"/> if <see cref="RunAsync"/> could repair it, and otherwise throws.</summary>
     public async Task AcceptAsync(Config config, DataDamagedException damage)
     {
-        RefuseShared(config, damage);
+        directory.RefuseShared(config);
         await RequirePossibleAsync(damage).ConfigureAwait(false);
         KnownDamage = damage;
     }
@@ -53,7 +53,7 @@ internal abstract class DataRepair(DataDirectory directory, bool isEnabled)
         await directory.Journal.Files!.ClosePluginAsync(system, directory.Journal.Plugin, directory.Owner.Server).ConfigureAwait(false);
 
         // The application has been running during the wait.
-        RefuseShared(system.Settings.Config, damage);
+        directory.RefuseShared(system.Settings.Config);
 
         // A host that is stopping is about to unlock the directory.
         cancellation.ThrowIfCancellationRequested();
@@ -83,21 +83,6 @@ internal abstract class DataRepair(DataDirectory directory, bool isEnabled)
 
     /// <summary>The files and folders that belong to the journal's records, such as snapshots.</summary>
     protected abstract IEnumerable<string> OtherFiles();
-
-    /// <summary>
-    /// Throws if the application keeps its own data in the journal's files. No other node has a copy of that data. So the usual advice, to
-    /// move the files aside, is wrong too.
-    /// </summary>
-    private void RefuseShared(Config config, DataDamagedException damage)
-    {
-        if (directory.Journal.Files is { } files && files.OtherUser(directory.Owner.Server, directory.Journal.Plugin, config) is { } other)
-        {
-            throw new RaftJournalException(
-                $"{damage.Message} This node does not repair itself, because it shares {files.Location} with {other}. Leave that file to"
-                + $" the application, and check its data. Give this node a new, empty data directory once {Condition}."
-                + " If no other node has the data, restore a backup into the new directory.");
-        }
-    }
 
     /// <summary>Throws the damage unless the journal is in local files, and other nodes may have the data.</summary>
     private async Task RequirePossibleAsync(DataDamagedException damage)

@@ -98,6 +98,7 @@ internal sealed class StartSequence(HostHealth health, Config config, Cancellati
             try
             {
                 directory.OpenJournal();
+                directory.RefuseShared(config);
                 return;
             }
             catch (RaftJournalException outage) when (outage.IsTransient)

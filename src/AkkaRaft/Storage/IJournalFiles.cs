@@ -17,17 +17,16 @@ internal interface IJournalFiles
     /// <summary>Returns another server that has data in the same place, or null.</summary>
     string? OtherOwner(string serverId);
 
-    /// <summary>Describes something else that keeps its data in the server's files, or returns null. The files may be damaged.</summary>
+    /// <summary>Throws if the application keeps its own data in the server's files. The files may be damaged.</summary>
     /// <param name="serverId">The server.</param>
     /// <param name="plugin">The server's own section in <c>config</c>.</param>
     /// <param name="config">The settings of the actor system.</param>
-    string? OtherUser(string serverId, string plugin, Config config) => null;
+    void RefuseShared(string serverId, string plugin, Config config)
+    {
+    }
 
-    /// <summary>Frees disk space and notes other users, each second in the background. Returns what prevents that, or null.</summary>
+    /// <summary>Frees disk space, each second in the background. Returns what prevents that, or null.</summary>
     string? Maintain() => null;
-
-    /// <summary>Records that the files are shared, in case they become unreadable. Returns what prevents that, or null.</summary>
-    string? NoteOtherUsers() => null;
 
     /// <summary>The files and folders that belong to this server alone. The one that <see cref="Exists"/> looks for comes last.</summary>
     IEnumerable<string> PathsOf(string serverId);

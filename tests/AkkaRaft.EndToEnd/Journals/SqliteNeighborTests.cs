@@ -16,73 +16,35 @@ public sealed class SqliteNeighborTests
 {
     [Fact]
     [Trait("Lane", "ci")]
-    public async Task The_applications_events_in_the_journals_file_survive_a_restart_and_damage()
+    public async Task A_repair_does_not_rename_a_file_with_the_applications_table()
     {
         await using var cluster = new HostCluster(HostCluster.Typed, HostCluster.Sqlite, size: 3);
         var directory = cluster.DirectoryOf(0);
-        cluster.Hocon = host => CartsIn(cluster.DirectoryOf(host));
-        await cluster.StartAllAsync();
-        await cluster.AddAsync(0, "ann");
-        await cluster.TakeSnapshotAsync(0);
-        await Cart.AddAsync(cluster.ClientOf(0).System, 5);
-
-        await cluster.StopAsync(0);
-        await cluster.StartAsync(0);
-        Assert.Equal(5, await Cart.AddAsync(cluster.ClientOf(0).System, 0));
-
-        // The server finds damaged snapshots after the replay, and a lost record before it.
-        await cluster.StopAsync(0);
-        var shared = $"it shares {SqliteFile.PathIn(directory)} with the persistent actor 'cart'";
-        Array.ForEach(Directory.GetFiles(directory, "*.snapshot", SearchOption.AllDirectories), file => File.WriteAllText(file, "junk"));
-        Assert.Contains(shared, await cluster.RefusalAsync(0));
-        NodeData.Execute(directory, "DELETE FROM journal WHERE ordering = (SELECT max(ordering) FROM journal WHERE persistence_id = 'a')");
-        Assert.Contains(shared, await cluster.RefusalAsync(0));
-        Assert.Empty(Directory.GetFileSystemEntries(directory, "*.damaged-*"));
-
-        // This is what the error advises.
-        await cluster.StartAsync(0, raft => raft.UseSqlite(cluster.PathOf("new")));
-        await cluster.UntilVoterAsync(0);
-        Assert.Equal(["ann"], await cluster.ReadAsync(0));
-        Assert.Equal(5, await Cart.AddAsync(cluster.ClientOf(0).System, 0));
-    }
-
-    [Fact]
-    [Trait("Lane", "ci")]
-    public async Task A_stop_notes_the_applications_table_so_that_a_repair_does_not_rename_it()
-    {
-        await using var cluster = new HostCluster(HostCluster.Typed, HostCluster.Sqlite, size: 3);
-        var directory = cluster.DirectoryOf(0);
-
-        // This turns off the periodic note.
-        cluster.Hocon = _ => "akka-raft.min-free-disk = 0";
         await cluster.StartAllAsync();
         await cluster.AddAsync(0, "ann");
         NodeData.Execute(directory, "CREATE TABLE orders (amount)");
         await cluster.StopAsync(0);
 
-        await File.WriteAllBytesAsync(SqliteFile.PathIn(directory), new byte[4096]);
+        NodeData.Execute(directory, "DELETE FROM journal WHERE ordering = (SELECT max(ordering) FROM journal)");
 
-        Assert.Contains("the owner of the table 'orders'", await cluster.RefusalAsync(0));
+        Assert.Contains("the table 'orders'", await cluster.RefusalAsync(0));
         Assert.Empty(Directory.GetFileSystemEntries(directory, "*.damaged-*"));
     }
 
     [Fact]
     [Trait("Lane", "ci")]
-    public async Task A_server_moves_into_a_file_that_the_applications_plugin_has_created()
+    public async Task A_plugin_on_the_journals_file_is_refused_at_the_first_start()
     {
         await using var host = OnSqlite();
-        Directory.CreateDirectory(host.Directory);
-        host.Before = akka => akka.WithActors((system, _) => Cart.AddAsync(system, 1));
+        host.After = akka => akka.AddHocon(CartsIn(SqliteFile.PathIn(host.Directory)), HoconAddMode.Append);
+        Assert.Contains("raft.db with the plugin akka.persistence.journal.sql", await host.RefusalAsync());
 
-        // These settings come last, so the server's defaults must not hide them.
-        host.After = akka => akka.AddHocon(CartsIn(host.Directory), HoconAddMode.Append);
-        await host.StartAsync();
-        await host.CauseTrimAsync();
-
+        // This is what the error advises. The settings come last, so the server's defaults must not hide them.
+        host.After = akka => akka.AddHocon(CartsIn(Path.Combine(host.Directory, "carts.db")), HoconAddMode.Append);
         await host.StartAsync();
 
-        Assert.Equal(5, await host.AddAsync(1));
-        Assert.Equal(2, await Cart.AddAsync(host.System, 0));
+        Assert.Equal(1, await host.AddAsync(1));
+        Assert.Equal(2, await Cart.AddAsync(host.System, 2));
     }
 
     [Fact]
@@ -202,7 +164,7 @@ public sealed class SqliteNeighborTests
 
     private static CountingHost OnSqlite() => new((raft, directory) => raft.UseSqlite(directory));
 
-    private static string CartsIn(string directory) => Cart.JournalOn(SqliteFile.Provider, $"Data Source={SqliteFile.PathIn(directory)}");
+    private static string CartsIn(string file) => Cart.JournalOn(SqliteFile.Provider, $"Data Source={file}");
 
     /// <summary>Runs statements, and keeps their locks until the connection is disposed.</summary>
     private static SqliteConnection Hold(string directory, string statements)

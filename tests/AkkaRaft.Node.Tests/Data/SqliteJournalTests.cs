@@ -3,6 +3,7 @@ using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Persistence;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Data;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Configuration;
@@ -152,7 +153,7 @@ public sealed class SqliteJournalTests
         {
             SnapshotPluginId = "akka-raft.no-snapshot-store";
             RecoverAny(_ => { });
-            Command<string>(text => Persist(text, _ => written.SetResult()));
+            Command<string>(_ => Persist(new TermAndVote(new Term(1), null), _ => written.SetResult()));
             Self.Tell("event");
         }
 

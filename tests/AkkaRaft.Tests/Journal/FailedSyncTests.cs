@@ -45,31 +45,6 @@ public sealed class FailedSyncTests : IDisposable
         Assert.Same(ignored, failure.InnerException);
     }
 
-    [Fact]
-    public void A_note_of_other_users_that_cannot_be_written_is_written_again()
-    {
-        if (!OperatingSystem.IsLinux())
-        {
-            return;
-        }
-
-        var connectionString = $"Data Source={PathOf("raft.db")}";
-        SqliteFile.Prepare(connectionString, "node1");
-        using (var application = SqliteFile.OpenExisting(connectionString))
-        {
-            SqliteFile.Scalar(application, "CREATE TABLE customers (name)");
-        }
-
-        var obstacle = Directory.CreateDirectory(PathOf("raft.db-shared.tmp"));
-
-        Assert.Throws<UnauthorizedAccessException>(() => OtherUsers.Note(connectionString, "node1"));
-
-        Assert.Null(OtherUsers.InNote(PathOf("raft.db")));
-        obstacle.Delete();
-        OtherUsers.Note(connectionString, "node1");
-        Assert.Equal("the owner of the table 'customers'", OtherUsers.InNote(PathOf("raft.db")));
-    }
-
     public void Dispose() => _folder.Dispose();
 
     [DllImport("libc", EntryPoint = "dup2")]

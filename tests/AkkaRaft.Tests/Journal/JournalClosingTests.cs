@@ -63,7 +63,7 @@ public sealed class JournalClosingTests : IDisposable
     }
 
     [Fact]
-    public void A_stop_warns_and_unlocks_the_directory_if_a_tool_has_locked_the_file()
+    public void A_stop_unlocks_the_directory_if_a_tool_has_locked_the_file()
     {
         var journal = SqliteRaftJournal.In(_folder.Path);
         var directory = Lock(journal);
@@ -73,7 +73,7 @@ public sealed class JournalClosingTests : IDisposable
 
         directory.Dispose();
 
-        Assert.Single(_warnings, warning => warning.Contains("database is locked"));
+        Assert.Empty(_warnings);
         Lock(journal).Dispose();
     }
 

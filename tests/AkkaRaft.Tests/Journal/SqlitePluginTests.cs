@@ -114,17 +114,17 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
         Assert.Equal(3, ExpectMsg<RecoverySuccess>().HighestSequenceNr);
     }
 
-    [Fact]
-    public void Events_of_other_actors_are_no_damage_even_after_they_are_deleted()
+    [Theory]
+    [InlineData("cart")]
+    [InlineData("order")]
+    public void A_file_with_events_of_another_actor_is_refused_until_they_are_moved(string actor)
     {
-        AddEventOf("cart");
-        Prepare();
         Write(1, 2);
-        AddEventOf("order");
-        Prepare();
+        AddEventOf(actor);
+
+        Assert.Contains($"the persistent actor '{actor}'", Assert.Throws<RaftJournalException>(Prepare).Message);
 
         Execute($"DELETE FROM journal WHERE persistence_id <> '{Id}'");
-
         Prepare();
     }
 
@@ -139,47 +139,28 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
-    public void Events_tables_and_plugins_each_reveal_another_user_of_the_file()
+    public void A_file_with_another_plugin_or_table_is_refused()
     {
         Write(1);
-        Assert.Null(OtherUser(""));
-        Assert.Null(OtherUser("""carts.connection-string = "Host=db1" """));
-        Assert.Equal("the plugin carts", OtherUser($"carts.connection-string = {HoconText.Quote($"Filename={Database}")}"));
+        RefuseShared("""carts.connection-string = "Host=db1" """);
 
+        var carts = $"carts.connection-string = {HoconText.Quote($"Filename={Database}")}";
+        Assert.Contains("the plugin carts", Assert.Throws<RaftJournalException>(() => RefuseShared(carts)).Message);
         Execute("CREATE TABLE customers (name)");
-        Assert.Equal("the owner of the table 'customers'", OtherUser(""));
+        Assert.Contains("the table 'customers'", Assert.Throws<RaftJournalException>(Prepare).Message);
 
-        AddEventOf("cart");
-        Assert.Equal("the persistent actor 'cart'", OtherUser(""));
-
-        string? OtherUser(string hocon) => _sqlite.Files!.OtherUser(Id, _sqlite.Plugin, Sys.Settings.Config.WithFallback(hocon));
+        void RefuseShared(string hocon) => _sqlite.Files!.RefuseShared(Id, _sqlite.Plugin, Sys.Settings.Config.WithFallback(hocon));
     }
 
     [Fact]
-    public void A_file_stays_known_as_shared_when_it_becomes_unreadable()
+    public void Another_actor_cannot_write_through_the_servers_plugin()
     {
+        _journal.Tell(new WriteMessages([new AtomicWrite(new Persistent("an item", 1, "cart"))], TestActor, actorInstanceId: 1));
+
+        Assert.Contains("akka-raft.journal-plugin-id", $"{ExpectMsg<WriteMessagesFailed>().Cause}");
+        ExpectMsg<WriteMessageFailure>();
         Write(1);
-        AddEventOf("cart");
-        MaintainUntilANoteIsDue();
-
-        _sqlite.Files!.ClosePool();
-        File.WriteAllBytes(Database, new byte[4096]);
-
-        Assert.Equal("the persistent actor 'cart'", _sqlite.Files.OtherUser(Id, _sqlite.Plugin, Config.Empty));
-    }
-
-    [Fact]
-    public void A_failed_note_is_reported_in_each_round_until_it_is_written()
-    {
-        AddEventOf("cart");
-        var obstacle = Directory.CreateDirectory(OtherUsers.NoteOf(Database));
-        MaintainUntilANoteIsDue();
-
-        Assert.Contains($"the maintenance of {Database} has failed", _sqlite.Files!.Maintain());
-
-        obstacle.Delete();
-        Assert.Null(_sqlite.Files.Maintain());
-        Assert.Equal("the persistent actor 'cart'", OtherUsers.InNote(Database));
+        Assert.Equal(1L, Execute("SELECT count(*) FROM journal"));
     }
 
     [Fact]
@@ -190,10 +171,9 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
         SqliteFile.Scalar(nextOwner, $"CREATE TABLE large AS SELECT zeroblob({WriteAheadLog.KeptBytes + 100_000})");
         _sqlite.Files!.ClosePool();
 
-        MaintainUntilANoteIsDue();
+        _sqlite.Files.Maintain();
 
         Assert.True(new FileInfo($"{Database}-wal").Length > WriteAheadLog.KeptBytes);
-        Assert.Null(OtherUsers.InNote(Database));
     }
 
     [Fact]
@@ -207,7 +187,7 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
         foreach (var offset in Enumerable.Range(0, healthy.Length / length).Select(part => part * length))
         {
             File.WriteAllBytes(Database, [.. healthy[..offset], .. new byte[length], .. healthy[(offset + length)..]]);
-            Assert.Null(OtherUsers.InFile(ConnectionString, Id));
+            SharedFileCheck.CheckContent(ConnectionString, Id);
         }
     }
 
@@ -449,14 +429,6 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
     }
 
     private void Replay() => _journal.Tell(new ReplayMessages(1, long.MaxValue, long.MaxValue, Id, TestActor));
-
-    private void MaintainUntilANoteIsDue()
-    {
-        for (var round = 0; round < SqliteJournalFiles.RoundsPerNote; round++)
-        {
-            _sqlite.Files!.Maintain();
-        }
-    }
 
     private void Prepare() => _sqlite.Prepare(new ServerId(Id));
 

@@ -1,4 +1,3 @@
-using System.Text;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using AkkaRaft.Storage;
@@ -6,8 +5,10 @@ using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.Journal.Sqlite;
 
-/// <summary>Finds out who else keeps data in a journal's file. A repair must not rename such a file.</summary>
-internal static class OtherUsers
+/// <summary>
+/// Refuses a SQLite file that the application uses too. A repair renames the journal, and no other node has the application's data.
+/// </summary>
+internal static class SharedFileCheck
 {
     /// <summary>The query for a table of another user.</summary>
     /// <remarks>Litestream adds tables to the databases that it copies. They hold none of the application's data.</remarks>
@@ -17,55 +18,45 @@ internal static class OtherUsers
         WHERE type = 'table' AND name NOT IN ('journal', 'tags') AND name NOT GLOB 'sqlite_*' AND name NOT GLOB '_litestream_*'
         """;
 
-    /// <summary>Returns the path of the file that names another user. It stays readable when the database no longer is.</summary>
-    public static string NoteOf(string file) => $"{file}-shared";
-
-    /// <summary>Writes that note if the database is shared. Returns whether it is.</summary>
-    public static bool Note(string connectionString, string serverId)
+    /// <summary>Looks for other events and tables in the readable part of the file, and changes nothing.</summary>
+    /// <exception cref="RaftJournalException">The file is shared, or cannot be read for another reason than damage.</exception>
+    public static void CheckContent(string connectionString, string serverId)
     {
-        var note = NoteOf(SqliteFile.NameOf(connectionString));
-        var other = InFile(connectionString, serverId);
-        if (other is not null && JournalCopy.SizeOf(note) == 0)
+        var file = SqliteFile.NameOf(connectionString);
+        if (JournalCopy.SizeOf(file) == 0)
         {
-            using var file = new DurableFile($"{note}.tmp");
-            file.Write(Encoding.UTF8.GetBytes(other));
-            file.Keep(note);
-        }
-
-        return other is not null;
-    }
-
-    public static string? InNote(string file) => JournalCopy.SizeOf(NoteOf(file)) > 0 ? File.ReadAllText(NoteOf(file)) : null;
-
-    /// <summary>
-    /// Describes another user of the file, or returns null. It looks at the readable part of the file, and changes nothing.
-    /// </summary>
-    /// <exception cref="RaftJournalException">The file cannot be read for another reason than damage.</exception>
-    public static string? InFile(string connectionString, string serverId)
-    {
-        // SQLite would delete the write-ahead log of an empty database.
-        if (JournalCopy.SizeOf(SqliteFile.NameOf(connectionString)) == 0)
-        {
-            return null;
+            // SQLite would delete the write-ahead log of an empty database.
+            return;
         }
 
         var actor = TryRead(connectionString, connection => new JournalRows(connection, serverId).OtherActor(sortsBefore: true))
             ?? TryRead(connectionString, connection => new JournalRows(connection, serverId).OtherActor(sortsBefore: false));
         if (actor is not null)
         {
-            return $"the persistent actor '{actor}'";
+            throw SharedWith(file, $"the persistent actor '{actor}'");
         }
 
-        var table = TryRead(connectionString, connection => SqliteFile.Scalar(connection, OtherTable) as string);
-        return table is null ? null : $"the owner of the table '{table}'";
+        if (TryRead(connectionString, connection => SqliteFile.Scalar(connection, OtherTable) as string) is { } table)
+        {
+            throw SharedWith(file, $"the table '{table}'");
+        }
     }
 
     /// <summary>Looks for another plugin on the same file. It may have written nothing yet, or only to the damaged part.</summary>
-    public static string? InSettings(string file, string plugin, Config config)
+    /// <exception cref="RaftJournalException">The file is shared.</exception>
+    public static void CheckSettings(string file, string plugin, Config config)
     {
-        var other = SectionsOn(Path.GetFullPath(file), config.Root, "").FirstOrDefault(section => section != plugin);
-        return other is null ? null : $"the plugin {other}";
+        // A named state machine uses a copy of the default section.
+        var others = SectionsOn(Path.GetFullPath(file), config.Root, "").Except([plugin, RaftJournal.SqlPlugin]);
+        if (others.FirstOrDefault() is { } other)
+        {
+            throw SharedWith(file, $"the plugin {other}");
+        }
     }
+
+    private static RaftJournalException SharedWith(string file, string other) => new(
+        $"A server needs its SQLite file to itself, but this one shares {file} with {other}. Move the application's data to another file,"
+        + " and change the application's connection string.");
 
     private static IEnumerable<string> SectionsOn(string file, HoconValue? section, string path)
     {
