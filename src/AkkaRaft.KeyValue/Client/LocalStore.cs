@@ -103,15 +103,10 @@ internal sealed class LocalStore : IExtension
         return store.State.Metadata.Members.TryGetValue(member.Value, out var published) ? [.. published.ClientUrls] : null;
     }
 
-    /// <summary>The users who have the role root and a password.</summary>
-    public RootUsers ReadRootUsers()
+    public AuthStatus ReadAuthStatus()
     {
         using var scope = Enter(out var store);
-        var auth = store.State.Metadata.Auth;
-        var passwords = auth.Users
-            .Where(user => user.Value.Password is not null && user.Value.Roles.Contains(AuthTable.Root))
-            .ToDictionary(user => user.Key, user => user.Value.Password.Clone());
-        return new RootUsers(Server.Position().History, auth.Revision, store.Auth.IsEnabled, passwords);
+        return new AuthStatus(Server.Position().History, store.State.Metadata.Auth.Revision, store.Auth.IsEnabled);
     }
 
     /// <summary>Returns the revision of the next change in the ranges. It may return early, so the caller must read again.</summary>
@@ -190,5 +185,5 @@ internal sealed class LocalStore : IExtension
 internal readonly record struct StoreStatus(
     long Revision, long CompactedRevision, int KeyCount, UInt128 Hash, long SizeBytes, long QuotaBytes, bool IsOutOfSpace);
 
-/// <summary>The passwords of root users, by name. Within a history, <c>Revision</c> grows with each change of users or roles.</summary>
-internal sealed record RootUsers(long History, ulong Revision, bool IsAuthEnabled, IReadOnlyDictionary<string, PasswordHash> Passwords);
+/// <summary>Whether authentication is on. Within a history, <c>Revision</c> grows with each change of users or roles.</summary>
+internal readonly record struct AuthStatus(long History, ulong Revision, bool IsEnabled);

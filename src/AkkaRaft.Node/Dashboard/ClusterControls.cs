@@ -11,14 +11,17 @@ namespace AkkaRaft.Node.Dashboard;
 /// <summary>Applies dashboard actions to a local cluster, and streams its state to each open page as server-sent events.</summary>
 internal sealed class ClusterControls : IAsyncDisposable
 {
+    public const string Closed = "The dashboard has no login, so it is closed while the store has authentication on.";
+
     /// <summary>How many events a page may lag by before it is disconnected. It then reconnects and gets the current state.</summary>
     private const int MaxWaitingEvents = 2000;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<Channel<string>, RootUser?> _pages = [];
+    private readonly HashSet<Channel<string>> _pages = [];
     private readonly NodeChannel[] _channels;
     private readonly SortedDictionary<int, ObservedNode> _views = [];
     private readonly HashSet<Link> _cut = [];
+    private volatile AccessView? _access;
     private double _speed = 1;
     private string _publishedCluster = "";
 
@@ -32,19 +35,22 @@ internal sealed class ClusterControls : IAsyncDisposable
 
     public LocalCluster? Cluster { get; set; }
 
-    public DashboardLogins Access { get; } = new();
+    /// <summary>The newest authentication state that any node has reported, so it needs no quorum. Null until one has caught up.</summary>
+    public AccessView? Access => _access;
 
-    public Channel<string> Open(RootUser? user)
+    private bool IsOpen => _access is { IsEnabled: false };
+
+    public Channel<string> Open()
     {
         var page = Channel.CreateBounded<string>(MaxWaitingEvents);
         lock (_lock)
         {
             foreach (var text in _views.Select(view => NodeEvent(view.Key, view.Value)).Prepend(ClusterEvent()))
             {
-                Send(page, user, text);
+                Send(page, text);
             }
 
-            _pages.Add(page, user);
+            _pages.Add(page);
             SendOrders();
             return page;
         }
@@ -56,16 +62,16 @@ internal sealed class ClusterControls : IAsyncDisposable
         SendOrders();
     });
 
-    public void Execute(string[] path, string body, RootUser? user)
+    public void Execute(string[] path, string body) => Update(() =>
     {
-        // Check access again, because it may have been revoked while the client was sending the request body.
-        if (!Access.Allows(user))
+        // Check again, because authentication may have been turned on while the client was sending the request body.
+        if (!IsOpen)
         {
-            throw new ControlException("Log in again.", StatusCodes.Status403Forbidden);
+            throw new ControlException(Closed, StatusCodes.Status403Forbidden);
         }
 
-        Update(() => Act(path, body, user));
-    }
+        Act(path, body);
+    });
 
     public void Restore() => Update(() =>
     {
@@ -103,12 +109,12 @@ internal sealed class ClusterControls : IAsyncDisposable
         }
     }
 
-    private void Act(string[] path, string body, RootUser? user)
+    private void Act(string[] path, string body)
     {
         switch (path)
         {
             case ["nodes", var name, "proposals"]:
-                Propose(IndexOf(name), Parse<ProposedValue>(body), user);
+                Propose(IndexOf(name), Parse<ProposedValue>(body));
                 break;
             case ["nodes", var name, var action]:
                 ChangeProcess(name, action);
@@ -194,7 +200,7 @@ internal sealed class ClusterControls : IAsyncDisposable
         Publish(EventOf("step", new { milliseconds = NodeOrder.StepMilliseconds, speed = NodeOrder.StepSpeed }));
     }
 
-    private void Propose(int node, ProposedValue proposed, RootUser? user)
+    private void Propose(int node, ProposedValue proposed)
     {
         if (proposed is not { Key.Length: > 0, Value: not null })
         {
@@ -206,7 +212,7 @@ internal sealed class ClusterControls : IAsyncDisposable
             throw new ControlException($"{Nodes[node].Name} is not running.");
         }
 
-        _channels[node].Send(_channels[node].State with { Propose = proposed, ProposesAsRoot = Access.IsRoot(user) });
+        _channels[node].Send(_channels[node].State with { Propose = proposed });
     }
 
     private static Link LinkOf(int one, int other) => new(Math.Min(one, other), Math.Max(one, other));
@@ -233,25 +239,44 @@ internal sealed class ClusterControls : IAsyncDisposable
     {
         lock (_lock)
         {
-            Access.Learn(view.Access);
+            LearnAccess(view.Access);
             var known = _views.GetValueOrDefault(node);
             _views[node] = new ObservedNode(view.Server ?? known?.Server, view.Log ?? known?.Log, [], []);
             Publish(NodeEvent(node, view with { Access = null }));
         }
     }
 
-    private void Publish(string text)
+    private void LearnAccess(AccessView? reported)
     {
-        foreach (var (page, user) in _pages)
+        if (reported is null || !reported.IsNewerThan(_access))
         {
-            Send(page, user, text);
+            return;
+        }
+
+        _access = reported;
+        if (reported.IsEnabled)
+        {
+            // Nobody could undo these faults through a closed dashboard.
+            Restore();
+            foreach (var process in Cluster?.Processes.Where(process => process is { IsRunning: true, IsPaused: true }) ?? [])
+            {
+                process.Resume();
+            }
         }
     }
 
-    /// <summary>Sends an event to a page. Disconnects the page if its user has lost access, or if it lags too far.</summary>
-    private void Send(Channel<string> page, RootUser? user, string text)
+    private void Publish(string text)
     {
-        var isSent = Access.Allows(user) && page.Writer.TryWrite(text);
+        foreach (var page in _pages)
+        {
+            Send(page, text);
+        }
+    }
+
+    /// <summary>Sends an event to a page. Disconnects the page if authentication is on, or if it lags too far.</summary>
+    private void Send(Channel<string> page, string text)
+    {
+        var isSent = IsOpen && page.Writer.TryWrite(text);
         if (!isSent)
         {
             page.Writer.TryComplete();

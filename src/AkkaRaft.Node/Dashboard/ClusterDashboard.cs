@@ -1,7 +1,6 @@
 using System.Net;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Observer;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 
@@ -82,7 +81,7 @@ internal sealed class ClusterDashboard : IAsyncDisposable
 
     private void Map(WebApplication application)
     {
-        application.Use(GuardAsync).Use(RequireLoginAsync);
+        application.Use(GuardAsync).Use(RequireOpenAsync);
         application.MapGet("/{file=index.html}", SendFileAsync);
         application.MapGet("/events", StreamAsync);
         application.MapPost("/{**action}", ExecuteAsync);
@@ -111,24 +110,17 @@ internal sealed class ClusterDashboard : IAsyncDisposable
             : RefuseAsync(context, $"A page from '{origin}' may not change this cluster.");
     }
 
-    private async Task RequireLoginAsync(HttpContext context, RequestDelegate next)
+    private Task RequireOpenAsync(HttpContext context, RequestDelegate next)
     {
-        var isKnown = _controls.Access.IsKnown;
-        var user = await _controls.Access.LoginAsync(context.Request.Headers.Authorization.ToString(), context.RequestAborted);
-        if (_controls.Access.Allows(user))
+        switch (_controls.Access)
         {
-            context.Features.Set(user);
-            await next(context);
-        }
-        else if (isKnown)
-        {
-            context.Response.Headers.WWWAuthenticate = "Basic realm=\"AkkaRaft\", charset=\"UTF-8\"";
-            await RefuseAsync(context, "Authentication is on. Log in as a user with the role root.", StatusCodes.Status401Unauthorized);
-        }
-        else
-        {
-            context.Response.Headers["Refresh"] = "1";
-            await RefuseAsync(context, "The dashboard opens once the nodes have a leader.", StatusCodes.Status503ServiceUnavailable);
+            case null:
+                context.Response.Headers["Refresh"] = "1";
+                return RefuseAsync(context, "The dashboard opens once the nodes have a leader.", StatusCodes.Status503ServiceUnavailable);
+            case { IsEnabled: true }:
+                return RefuseAsync(context, ClusterControls.Closed);
+            default:
+                return next(context);
         }
     }
 
@@ -160,7 +152,7 @@ internal sealed class ClusterDashboard : IAsyncDisposable
         try
         {
             var path = context.Request.Path.Value!.Trim('/').Split('/');
-            _controls.Execute(path, await body.ReadToEndAsync(context.RequestAborted), context.Features.Get<RootUser>());
+            _controls.Execute(path, await body.ReadToEndAsync(context.RequestAborted));
             context.Response.StatusCode = StatusCodes.Status204NoContent;
         }
         catch (ControlException refusal)
@@ -173,7 +165,7 @@ internal sealed class ClusterDashboard : IAsyncDisposable
     {
         context.Response.ContentType = "text/event-stream";
         using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, _stop.Token);
-        var page = _controls.Open(context.Features.Get<RootUser>());
+        var page = _controls.Open();
         try
         {
             await foreach (var text in page.Reader.ReadAllAsync(end.Token))

@@ -1,28 +1,11 @@
-using AkkaRaft.KeyValue.Client;
-
 namespace AkkaRaft.Node.Observer;
 
-/// <summary>A node's authentication state. It is secret, so pages never get it.</summary>
-internal sealed record AccessView(long History, ulong Revision, bool HasCaughtUp, bool IsEnabled, IReadOnlyList<RootUser> Roots)
+/// <summary>Whether a node has authentication on, and how current that is.</summary>
+internal sealed record AccessView(long History, ulong Revision, bool HasCaughtUp, bool IsEnabled)
 {
     /// <summary>
-    /// Reads the node's authentication state. Returns null if nothing has changed since <paramref name="last"/>, or if the node has no
-    /// state yet.
+    /// Revisions compare only within one history. Another history, or the first one, counts only from a node that has caught up: a stale
+    /// node may report authentication as off.
     /// </summary>
-    public static AccessView? Read(LocalStore local, bool hasCaughtUp, AccessView? last)
-    {
-        var now = local.ReadRootUsers();
-        var isUnchanged = last is not null && last.History == now.History && last.Revision == now.Revision
-            && last.HasCaughtUp == hasCaughtUp;
-        if (now.History == 0 || isUnchanged)
-        {
-            return null;
-        }
-
-        var roots = now.Passwords.Select(user => new RootUser(user.Key, user.Value.Salt.ToBase64(), user.Value.Verifier.ToBase64()));
-        return new AccessView(now.History, now.Revision, hasCaughtUp, now.IsAuthEnabled, [.. roots]);
-    }
+    public bool IsNewerThan(AccessView? known) => History == known?.History ? Revision > known.Revision : HasCaughtUp;
 }
-
-/// <summary>A user with the role root. The record changes with the password, which ends that user's logins.</summary>
-internal sealed record RootUser(string Name, string Salt, string Verifier);

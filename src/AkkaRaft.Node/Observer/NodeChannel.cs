@@ -105,8 +105,7 @@ internal sealed class NodeChannel : IAsyncDisposable
 /// An order from the dashboard to a node: the full desired state, plus an optional one-time action. <c>Speed</c> scales protocol time, the
 /// clock that drives Raft's timers: 1 is real time, 0 is paused.
 /// </summary>
-internal sealed record NodeOrder(
-    bool Watched, List<string> CutOff, double Speed, bool Steps = false, ProposedValue? Propose = null, bool ProposesAsRoot = false)
+internal sealed record NodeOrder(bool Watched, List<string> CutOff, double Speed, bool Steps = false, ProposedValue? Propose = null)
 {
     /// <summary>How far a step advances protocol time: about the transit time of one message.</summary>
     public const double StepMilliseconds = 40;

@@ -102,19 +102,18 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
         _network.Obey(order);
         if (order.Propose is { } proposed)
         {
-            _ = ProposeAsync(proposed, order.ProposesAsRoot);
+            _ = ProposeAsync(proposed);
         }
 
         _wake.Release();
     }
 
     /// <summary>Proposes a write and reports the outcome. No timeout is needed, because the server always replies.</summary>
-    private async Task ProposeAsync(ProposedValue proposed, bool asRoot)
+    private async Task ProposeAsync(ProposedValue proposed)
     {
         await Task.WhenAll(_started.Task, _store.WhenAttached);
-        var token = asRoot ? _store.Server.MemberTokens.OfLeader : default;
         var put = new PutRequest { Key = ByteString.CopyFromUtf8(proposed.Key), Value = ByteString.CopyFromUtf8(proposed.Value) };
-        var reply = await _raft.Ask<Raft.Reply>(new Raft.Propose(new StoreRequest(put, token)), Timeout.InfiniteTimeSpan);
+        var reply = await _raft.Ask<Raft.Reply>(new Raft.Propose(new StoreRequest(put)), Timeout.InfiniteTimeSpan);
         var outcome = reply switch
         {
             Raft.Committed { Result: StoreResponse { Body: StoreError error } } => $"The store refused the write: {error.Text}.",
@@ -127,6 +126,14 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
         _wake.Release();
     }
 
+    /// <summary>Returns null if nothing has changed since the last report, or if the node has no state yet.</summary>
+    private AccessView? ChangedAccess(bool hasCaughtUp)
+    {
+        var auth = _store.ReadAuthStatus();
+        var access = new AccessView(auth.History, auth.Revision, hasCaughtUp, auth.IsEnabled);
+        return auth.History == 0 || access == _reportedAccess ? null : access;
+    }
+
     private async ValueTask<ObservedNode> NextViewAsync(Task caughtUp, CancellationToken cancellation)
     {
         await Task.WhenAll(_started.Task, _store.WhenAttached).WaitAsync(cancellation);
@@ -136,7 +143,7 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
             var view = _network.Order.Watched ? await ViewAsync(cancellation) : null;
 
             // Read the authentication state after the log, so that outdated permissions never expose new entries.
-            var access = AccessView.Read(_store, caughtUp.IsCompletedSuccessfully, _reportedAccess);
+            var access = ChangedAccess(caughtUp.IsCompletedSuccessfully);
             _reportedAccess = access ?? _reportedAccess;
             if (view is not null || access is not null)
             {

@@ -143,7 +143,7 @@ events.addEventListener('step', event => {
 events.addEventListener('error', () => {
   isConnected = false;
   if (events.readyState === EventSource.CLOSED && cluster) {
-    // The dashboard refused to reconnect. A reload clears the page and asks for a login.
+    // The dashboard refused to reconnect. A reload clears the page and shows why.
     location.reload();
   } else if (cluster) {
     show();
