@@ -40,9 +40,6 @@ public sealed record RaftServerOptions : IJournalOptions
     /// <summary><c>akka-raft.discovery-role</c>: the role of the Akka.Cluster nodes that run servers; <c>raft</c> by default.</summary>
     public string? DiscoveryRole { get; set; }
 
-    /// <summary><c>akka-raft.auto-join</c>: whether the leader adds discovered servers that wait to join.</summary>
-    public bool? AutoJoin { get; set; }
-
     /// <summary><c>akka-raft.allow-plaintext</c>: whether the server may use an address other than loopback without TLS.</summary>
     public bool? AllowPlaintext { get; set; }
 
@@ -187,7 +184,6 @@ public sealed record RaftServerOptions : IJournalOptions
         .Add("akka-raft.join", Join)
         .Add("akka-raft.discovery", Discovery)
         .Add("akka-raft.discovery-role", DiscoveryRole)
-        .Add("akka-raft.auto-join", AutoJoin)
         .Add("akka-raft.allow-plaintext", AllowPlaintext)
         .Add("akka-raft.snapshot-directory", KeepWholeLog ? "" : SnapshotDirectory, nameof(SnapshotDirectory))
         .Add("akka-raft.backup-directory", BackupDirectory)

@@ -36,9 +36,6 @@ public sealed record RaftSettings
     /// <summary>The Akka.Cluster role of the nodes that run servers.</summary>
     public required string DiscoveryRole { get; init; }
 
-    /// <summary>Whether the leader adds discovered servers that are waiting to join.</summary>
-    public required bool AutoJoin { get; init; }
-
     /// <summary>Whether to lift Akka.Remote's quarantine of a member's node even if the actor system uses Akka.Cluster.</summary>
     public bool LiftQuarantine { get; init; }
 
@@ -190,7 +187,6 @@ public sealed record RaftSettings
             UseConfiguredAddresses = reader.Switch("akka-raft.use-configured-addresses"),
             Discovery = Enum.Parse<MemberDiscovery>(reader.Choice("akka-raft.discovery"), ignoreCase: true),
             DiscoveryRole = reader.Text("akka-raft.discovery-role"),
-            AutoJoin = reader.Switch("akka-raft.auto-join"),
             ReconnectAfter = SettingsChecks.AtLeastElectionTimeout(reader, TimeSpan.FromSeconds(1)),
             LiftQuarantine = reader.Switch("akka-raft.lift-quarantine"),
             ActivateRules = reader.Switch("akka-raft.activate-rules"),

@@ -40,7 +40,6 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
         ("akka-raft.members", OwnPlacement),
         ("akka-raft.use-configured-addresses", OwnPlacement),
         ("akka-raft.discovery", OwnPlacement),
-        ("akka-raft.auto-join", OwnPlacement),
         ("akka-raft.discovery-role", "Set RaftRegionOptions.Role instead"),
         ("akka-raft.join", "Set RaftRegionOptions.Join instead"),
         ("akka-raft.forward-to-leader", "Each node sends its calls to the leader itself"),
@@ -135,7 +134,6 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
             .Add("akka-raft.server-id", self.Id.Value)
             .Add("akka-raft.members", new[] { self })
             .Add("akka-raft.discovery", MemberDiscovery.Static)
-            .Add("akka-raft.auto-join", false)
             .Add("akka-raft.disk-directory", options.DataDirectory)
             .Add("akka-raft.journal-plugin-id", Storage?.Plugin);
         var single = RaftSettings.From(own.ToConfig().WithFallback(config), hasJournal: !isProxy);

@@ -152,7 +152,6 @@ internal static class SettingsChecks
         else
         {
             CheckAddresses(reader, settings.Members);
-            reader.Require(!settings.AutoJoin, "akka-raft.auto-join", $"it needs {ByCluster} to discover new servers");
         }
 
         var list = ids.Count == 0 ? "an empty list" : string.Join(", ", ids);

@@ -44,7 +44,6 @@ public sealed class SettingsTableTests
         new("use-configured-addresses", "off", "on", Switches),
         new("discovery", "static", "cluster", ["\"\"", "dynamic", "on"]) { WithLargest = OfCluster },
         new("discovery-role", "raft", "other", ["\"\"", "third"]) { With = OfCluster, WithLargest = OfCluster, IsAnyKey = true },
-        new("auto-join", "off", "on", [.. Switches, "on"]) { WithLargest = OfCluster },
         new("lift-quarantine", "off", "on", Switches),
         new("activate-rules", "on", "off", Switches),
         new("on-exception", "fail-command", "halt", ["\"\"", "ignore", "on"]),

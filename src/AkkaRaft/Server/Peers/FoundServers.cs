@@ -8,10 +8,10 @@ namespace AkkaRaft.Server.Peers;
 internal sealed record FoundServers(ImmutableSortedDictionary<ServerId, FoundServer> Servers)
 {
     /// <summary>
-    /// Returns the next change that brings the membership in line with discovery, or null. It never removes a member. <c>turn</c> selects
+    /// Returns the next change of address that discovery calls for, or null. It never adds or removes a member. <c>turn</c> selects
     /// among the possible changes in rotation, so that a rejected change does not block the others.
     /// </summary>
-    public MemberChange? ChangeTo(ClusterConfiguration configuration, bool mayJoin, int turn)
+    public MemberChange? ChangeTo(ClusterConfiguration configuration, int turn)
     {
         List<MemberChange> changes = [];
         foreach (var (id, found) in Servers.Where(pair => pair.Value.IsPresent))
@@ -20,17 +20,13 @@ internal sealed record FoundServers(ImmutableSortedDictionary<ServerId, FoundSer
             {
                 changes.Add(new MoveMember(id, found.Address));
             }
-            else if (!configuration.IsMember(id) && mayJoin && found.IsWaiting)
-            {
-                changes.Add(new AddMember(id, found.Address, 0, AsLearner: false));
-            }
         }
 
         return changes.Count > 0 ? changes[turn % changes.Count] : null;
     }
 }
 
-internal sealed record FoundServer(string Address, bool IsPresent, bool IsWaiting)
+internal sealed record FoundServer(string Address, bool IsPresent)
 {
     public bool IsAt(string address) => new RaftMember(default, address).ServerPath == new RaftMember(default, Address).ServerPath;
 }

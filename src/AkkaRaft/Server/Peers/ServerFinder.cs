@@ -57,7 +57,7 @@ internal sealed class ServerFinder(RaftSettings settings, IServerNodes nodes, st
         PublishFound();
         if (Now >= _nextReview)
         {
-            Context.Parent.Tell(new ReviewMembers(discovery.Found, settings.AutoJoin, _turn));
+            Context.Parent.Tell(new ReviewMembers(discovery.Found, _turn));
         }
     }
 
@@ -108,7 +108,6 @@ internal sealed class ServerFinder(RaftSettings settings, IServerNodes nodes, st
             }
 
             _turn++;
-            table.AskWaitingAgain();
             _nextReview = Now + ServerTable.Backoff(Interval, _refusals, LongestWait);
             _refusals++;
         }
@@ -118,4 +117,4 @@ internal sealed class ServerFinder(RaftSettings settings, IServerNodes nodes, st
 }
 
 /// <summary>Asks the local server, if it is the leader, to propose the discovered membership changes.</summary>
-internal sealed record ReviewMembers(FoundServers Found, bool MayJoin, int Turn);
+internal sealed record ReviewMembers(FoundServers Found, int Turn);

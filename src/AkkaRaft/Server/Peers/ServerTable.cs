@@ -18,7 +18,7 @@ internal sealed class ServerTable(RaftMember self, string clusterId, TimeSpan re
 
     public FoundServers Found => new(_servers
         .ToImmutableSortedDictionary(pair => pair.Key, pair => pair.Value.Server! with { IsPresent = IsPresent(pair.Value) })
-        .Add(self.Id, new FoundServer(self.Address, IsPresent: true, IsWaiting: false)));
+        .Add(self.Id, new FoundServer(self.Address, IsPresent: true)));
 
     /// <summary>Doubles the delay with each attempt. The limit on the shift prevents an overflow.</summary>
     public static TimeSpan Backoff(TimeSpan first, int attempts, TimeSpan longest) =>
@@ -85,7 +85,7 @@ internal sealed class ServerTable(RaftMember self, string clusterId, TimeSpan re
             || now - holder.DoubtedAt >= reconnectAfter)
         {
             _servers[answer.Server] = node;
-            node.Server = new FoundServer(address, IsPresent: true, answer.IsWaiting);
+            node.Server = new FoundServer(address, IsPresent: true);
             node.DoubtedAt = null;
             node.AskAt = TimeSpan.MaxValue;
         }
@@ -93,14 +93,6 @@ internal sealed class ServerTable(RaftMember self, string clusterId, TimeSpan re
         {
             holder.DoubtedAt = now;
             holder.AskAgain();
-            node.AskAgain();
-        }
-    }
-
-    public void AskWaitingAgain()
-    {
-        foreach (var node in _nodes.Values.Where(node => node.Server is { IsWaiting: true }))
-        {
             node.AskAgain();
         }
     }

@@ -74,7 +74,7 @@ internal sealed class MemberChanges(
             return [];
         }
 
-        var change = review.Found.ChangeTo(server.Configuration, review.MayJoin, review.Turn);
+        var change = review.Found.ChangeTo(server.Configuration, review.Turn);
         return change is null ? [] : Submit(new ChangeMembersRequest([change]) { Id = review.Turn, Client = finder });
     }
 

@@ -94,16 +94,15 @@ public sealed class ClusterDiscoveryTests
 
     [Fact]
     [Trait("Lane", "nightly-membership")]
-    public async Task With_auto_join_a_server_that_waits_becomes_a_voter_and_only_a_command_takes_one_away()
+    public async Task Only_a_command_adds_or_removes_a_discovered_server()
     {
-        const string joining = "akka-raft { auto-join = on, join = on, members = [] }";
+        const string joining = "akka-raft { join = on, members = [] }";
         await using var cluster = new DiscoveryCluster();
-        foreach (var node in new[] { 1, 2, 3 })
-        {
-            cluster.StartNode(node, "akka-raft.auto-join = on");
-        }
+        cluster.StartNodes(1, 2, 3);
 
         cluster.StartNode(4, joining);
+        await cluster.AwaitStatusAsync(4, "that it waits", status => status.IsWaiting);
+        await cluster.Client.RaftClient.AddMemberAsync(new ServerId("node4"), $"{cluster.AddressOf(4)}");
         await cluster.AwaitStatusAsync(4, "that it votes", HasFourVoters);
 
         // Another node with the same id, and data of its own.

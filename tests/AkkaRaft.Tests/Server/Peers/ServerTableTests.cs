@@ -87,24 +87,21 @@ public sealed class ServerTableTests
     }
 
     [Fact]
-    public void What_was_found_moves_members_adds_servers_only_where_they_may_join_and_removes_nobody()
+    public void What_was_found_moves_members_but_adds_and_removes_nobody()
     {
         var members = ClusterConfiguration.Of(new ServerId("node1"), Other, new ServerId("node3"));
         var found = new FoundServers(ImmutableSortedDictionary.CreateRange(
         [
-            KeyValuePair.Create(Other, new FoundServer("akka.tcp://app@10.0.0.2:5001", IsPresent: true, IsWaiting: false)),
-            KeyValuePair.Create(new ServerId("node3"), new FoundServer("akka.tcp://app@10.0.0.3:5001", IsPresent: false, IsWaiting: false)),
-            KeyValuePair.Create(new ServerId("node4"), new FoundServer("akka.tcp://app@10.0.0.4:5001", IsPresent: true, IsWaiting: true)),
-            KeyValuePair.Create(new ServerId("node5"), new FoundServer("akka.tcp://app@10.0.0.5:5001", IsPresent: true, IsWaiting: false)),
+            KeyValuePair.Create(Other, new FoundServer("akka.tcp://app@10.0.0.2:5001", IsPresent: true)),
+            KeyValuePair.Create(new ServerId("node3"), new FoundServer("akka.tcp://app@10.0.0.3:5001", IsPresent: false)),
+            KeyValuePair.Create(new ServerId("node4"), new FoundServer("akka.tcp://app@10.0.0.4:5001", IsPresent: true)),
         ]));
         var move = new MoveMember(Other, "akka.tcp://app@10.0.0.2:5001");
-        var add = new AddMember(new ServerId("node4"), "akka.tcp://app@10.0.0.4:5001", 0, AsLearner: false);
 
-        Assert.Equal([move, move, move], Enumerable.Range(0, 3).Select(turn => found.ChangeTo(members, mayJoin: false, turn)));
-        Assert.Equal([move, add, move], Enumerable.Range(0, 3).Select(turn => found.ChangeTo(members, mayJoin: true, turn)));
+        Assert.Equal([move, move, move], Enumerable.Range(0, 3).Select(turn => found.ChangeTo(members, turn)));
         var moved = new ClusterConfiguration(
             members.Voters, [], [], [KeyValuePair.Create(Other, "akka.tcp://app@10.0.0.2:5001/user/raft")]);
-        Assert.Null(found.ChangeTo(moved, mayJoin: false, turn: 0));
+        Assert.Null(found.ChangeTo(moved, turn: 0));
     }
 
     private void Answer(ServerNode node, double seconds) => _table.OnAnswer(
