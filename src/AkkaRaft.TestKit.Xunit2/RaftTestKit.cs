@@ -18,7 +18,7 @@ public abstract class RaftTestKit : RaftTestKitBase
     /// <summary>Creates a cluster. Its servers start the first time the test waits for something.</summary>
     /// <param name="servers">The number of servers, named node1, node2 and so on.</param>
     /// <param name="stateMachine">Creates a state machine. The default echoes each command.</param>
-    /// <param name="config">HOCON overrides, such as <c>akka-raft.forward-to-leader = off</c>.</param>
+    /// <param name="config">HOCON overrides, such as <c>akka-raft.snapshot-entries = 10</c>.</param>
     /// <param name="seed">The seed for timeouts, faults and the order of messages. <see cref="SeedsAttribute"/> replaces it.</param>
     /// <param name="output">Receives the log and, at the end of a test, the last events.</param>
     /// <param name="joining">The number of extra servers that wait to be added.</param>

@@ -55,7 +55,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     /// Creates a state machine. The default echoes each command. With <c>RaftPersistence.CreateStateMachine</c>, the spec's persistent
     /// actors keep their events in this cluster.
     /// </param>
-    /// <param name="config">HOCON overrides, such as <c>akka-raft.forward-to-leader = off</c>.</param>
+    /// <param name="config">HOCON overrides, such as <c>akka-raft.snapshot-entries = 10</c>.</param>
     /// <param name="seed">The seed for election timeouts, network faults and the order of messages.</param>
     /// <param name="joining">The number of extra servers that wait to be added.</param>
     /// <param name="snapshots">Whether servers take snapshots, in temporary folders.</param>

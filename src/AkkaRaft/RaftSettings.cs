@@ -234,7 +234,6 @@ public sealed record RaftSettings
         ElectionTimeoutMin = reader.Time("akka-raft.election-timeout-min"),
         ElectionTimeoutMax = reader.Time("akka-raft.election-timeout-max"),
         HeartbeatInterval = reader.Time("akka-raft.heartbeat-interval"),
-        ForwardToLeader = reader.Switch("akka-raft.forward-to-leader"),
         MaxBatchBytes = SettingsChecks.BatchBytes(reader),
         MaxCommandBytes = SettingsChecks.CommandBytes(reader),
         MaxUncommittedBytes = BacklogBytes(reader),

@@ -52,7 +52,7 @@ public sealed partial class RegionSettingsTests
         string[] settings =
         [
             "cluster-id = other", "server-id = a", "members { a = \"127.0.0.1:1\" }", "join = on", "use-configured-addresses = on",
-            "discovery = cluster", "discovery-role = other", "forward-to-leader = off",
+            "discovery = cluster", "discovery-role = other",
             "lease-reads = on", "max-clock-drift = 0.2", "priority = 1", "journal-plugin-id = other", "snapshot-directory = other",
             "disk-directory = other", "dispatcher = akka.actor.default-dispatcher", "client.cluster-id = other",
             "state-machine-dispatcher = akka.actor.default-dispatcher", "client.dispatcher = akka.actor.internal-dispatcher",

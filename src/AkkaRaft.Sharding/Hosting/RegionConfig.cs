@@ -42,7 +42,6 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
         ("akka-raft.discovery", OwnPlacement),
         ("akka-raft.discovery-role", "Set RaftRegionOptions.Role instead"),
         ("akka-raft.join", "Set RaftRegionOptions.Join instead"),
-        ("akka-raft.forward-to-leader", "Each node sends its calls to the leader itself"),
         ("akka-raft.lease-reads", NoLease),
         ("akka-raft.max-clock-drift", NoLease),
         ("akka-raft.priority", "The placement chooses the leaders"),

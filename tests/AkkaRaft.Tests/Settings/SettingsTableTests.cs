@@ -54,7 +54,6 @@ public sealed class SettingsTableTests
         new("election-timeout-max", "2ms", "1d", Times) { With = "heartbeat-interval = 1ms, election-timeout-min = 2ms" },
         new("heartbeat-interval", "1ms", "12h", Times) { WithLargest = "election-timeout-min = 1d, " + LongTimes },
         new("max-apply-delay", "1ms", "1d", Times),
-        new("forward-to-leader", "off", "on", Switches),
         new("max-command-size", "1KiB", "123904B", [.. Sizes, "123905B"]),
         new("max-waiting-queries", "1", "2147483647", Numbers),
         new("max-backups", "1", "2147483647", Numbers),

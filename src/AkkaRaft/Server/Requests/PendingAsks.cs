@@ -276,7 +276,7 @@ internal sealed class PendingAsks(
         {
             ConnectionFailures = DialResults.Of(context.System).Explain(silentNodes.Select(member => member.Node)),
         };
-        var refusal = failure is Rejection rejected ? RefusalOf(rejected, server.Value) : null;
+        var refusal = failure is Rejection rejected ? Refusal.Of(rejected, server.Value) : null;
         var why = $"{refusal?.Text ?? failure.Detail ?? $"{server} lost its leadership before the entry was committed"} ({facts}).";
         var unknown = "It is not known whether the proposal is committed";
         var what = ask.Request is ServerRequest ? "request" : "proposal";
@@ -291,15 +291,6 @@ internal sealed class PendingAsks(
             },
         });
     }
-
-    /// <summary>
-    /// Explains a rejection, with advice on forwarding if that is off. Only these requests depend on forwarding: a client finds the leader
-    /// itself.
-    /// </summary>
-    private Refusal RefusalOf(Rejection rejected, ServerId server) =>
-        rejected.Reason == RejectionReason.NotLeader && !settings.Protocol.ForwardToLeader
-            ? Refusal.InWords(rejected, $"{server} is not the leader. Ask the leader, or set akka-raft.forward-to-leader = on")
-            : Refusal.Of(rejected, server);
 
     private void Reply(PendingAsk ask, Raft.Reply reply)
     {
