@@ -27,7 +27,7 @@ internal static class HostSettings
             akka.AddHocon(journal.Settings, HoconAddMode.Prepend).AddHocon(journal.Defaults, HoconAddMode.Append);
             var section = NamedSettings.SectionOf(name);
             ReplaceDefault(akka, $"{section}.disk-directory", directory);
-            var snapshots = options.KeepWholeLog ? null : options.SnapshotDirectory ?? Path.Combine(directory, "snapshots");
+            var snapshots = options.SnapshotDirectory ?? Path.Combine(directory, "snapshots");
             ReplaceDefault(akka, $"{section}.snapshot-directory", snapshots);
             if (journal.SetupFor(akka.Setups) is { } setup)
             {

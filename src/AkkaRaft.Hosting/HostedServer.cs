@@ -157,19 +157,18 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
         return new HostFailures(system).CannotStart(options.Name is null ? why : $"{options.Name}: {why}", cause);
     }
 
-    private void RequireSnapshots(RaftSettings settings, IStateMachine first)
+    private static void RequireSnapshots(RaftSettings settings, IStateMachine first)
     {
-        const string keep = $"{nameof(RaftServerOptions)}.{nameof(RaftServerOptions.KeepWholeLog)}";
-        if (!options.KeepWholeLog && settings.SnapshotDirectory.Length == 0)
+        const string why = "log compaction needs snapshots";
+        if (settings.SnapshotDirectory.Length == 0)
         {
-            throw new RaftConfigurationException(
-                "akka-raft.snapshot-directory", "empty", $"log compaction needs snapshots. Choose a folder, or set {keep} = true");
+            throw new RaftConfigurationException("akka-raft.snapshot-directory", "empty", $"{why}. Choose a folder");
         }
 
-        if (!options.KeepWholeLog && first is not ISnapshotStateMachine)
+        if (first is not ISnapshotStateMachine)
         {
-            throw new RaftConfigurationException(
-                keep, "false", $"{first.GetType().Name} has no snapshots: implement {nameof(ISnapshotStateMachine)}, or set {keep} = true");
+            var advice = $"Derive from StateMachine<,,>, or implement {nameof(ISnapshotStateMachine)}";
+            throw new RaftConfigurationException("The state machine", first.GetType().Name, $"{why}. {advice}");
         }
     }
 

@@ -49,9 +49,6 @@ public sealed record RaftServerOptions : IJournalOptions
     /// </summary>
     public string? SnapshotDirectory { get; set; }
 
-    /// <summary>Turns snapshots off. The journal then grows without limit, and each start replays all of it.</summary>
-    public bool KeepWholeLog { get; set; }
-
     /// <summary>
     /// The path of a backup to start from. It is used only if this server has never run. Set it on one host; the others start empty and
     /// receive the data from it.
@@ -185,7 +182,7 @@ public sealed record RaftServerOptions : IJournalOptions
         .Add("akka-raft.discovery", Discovery)
         .Add("akka-raft.discovery-role", DiscoveryRole)
         .Add("akka-raft.allow-plaintext", AllowPlaintext)
-        .Add("akka-raft.snapshot-directory", KeepWholeLog ? "" : SnapshotDirectory, nameof(SnapshotDirectory))
+        .Add("akka-raft.snapshot-directory", SnapshotDirectory)
         .Add("akka-raft.backup-directory", BackupDirectory)
         .Add("akka-raft.backup-interval", BackupInterval)
         .Add("akka-raft.backups-to-keep", BackupsToKeep)

@@ -120,15 +120,12 @@ public sealed class HostedPostgresTests
         raft.ServerId = "only";
         raft.Members["only"] = "akka://app";
         raft.UsePostgreSql(database.JournalOf("only"), folder.Path);
-        raft.KeepWholeLog = true;
     }));
 
-    private sealed class Sum : IStateMachine
+    private sealed class Sum() : StateMachine<long, long, string>(0)
     {
-        private long _sum;
+        public override (long, object?) Apply(long sum, long amount) => (sum + amount, sum + amount);
 
-        public object? Apply(LogIndex index, object command) => _sum += (long)command;
-
-        public object? Query(object query) => _sum;
+        public override object? Query(long sum, string query) => sum;
     }
 }

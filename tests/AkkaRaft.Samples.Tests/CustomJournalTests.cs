@@ -46,8 +46,6 @@ public sealed class CustomJournalTests : IDisposable
             .WithRaft<Sum>(raft =>
             {
                 raft.ServerId = "a";
-                // Without snapshots, the sum can come back only from the journal.
-                raft.KeepWholeLog = true;
                 raft.AddMembers($"a=127.0.0.1:{_port}").UseJournal(journal, _folder.Path);
             }));
         await host.StartAsync();
@@ -74,16 +72,10 @@ public sealed class CustomJournalTests : IDisposable
         }
     }
 
-    private sealed class Sum : IStateMachine
+    private sealed class Sum() : StateMachine<long, long, string>(0)
     {
-        private long _sum;
+        public override (long, object?) Apply(long sum, long amount) => (sum + amount, sum + amount);
 
-        public object? Apply(LogIndex index, object command)
-        {
-            _sum += (long)command;
-            return _sum;
-        }
-
-        public object? Query(object query) => _sum;
+        public override object? Query(long sum, string query) => sum;
     }
 }

@@ -101,7 +101,6 @@ public sealed partial class GuestTests : IDisposable
         await using var node = new TestHost(akka => akka.WithRaft<Filler>(raft =>
         {
             raft.ServerId = "a";
-            raft.KeepWholeLog = true;
             raft.AddMembers("a=akka://app").UseRaftLog(_folder.Path);
         }));
         await node.StartAsync();
@@ -135,10 +134,10 @@ public sealed partial class GuestTests : IDisposable
     private static partial Regex LoggedKey();
 
     /// <summary>Answers with a text of the requested length.</summary>
-    private sealed class Filler : IStateMachine
+    private sealed class Filler() : StateMachine<int, int, int>(0)
     {
-        public object? Apply(Core.LogIndex index, object command) => Query(command);
+        public override (int, object?) Apply(int state, int length) => (state, Query(state, length));
 
-        public object? Query(object query) => new string('x', (int)query);
+        public override object? Query(int state, int length) => new string('x', length);
     }
 }

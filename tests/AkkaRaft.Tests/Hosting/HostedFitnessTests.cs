@@ -55,22 +55,19 @@ public sealed class HostedFitnessTests(ITestOutputHelper output) : IAsyncLifetim
             raft =>
             {
                 raft.ServerId = $"node{node + 1}";
-                raft.KeepWholeLog = true;
                 raft.AddMembers(_ports.Select((port, member) => $"node{member + 1}=127.0.0.1:{port}"));
                 raft.UseRaftLog(Path.Combine(_folder, raft.ServerId));
             }),
         services => services.AddHealthChecks());
 
-    private sealed class Counter(Action beforeApply) : IStateMachine
+    private sealed class Counter(Action beforeApply) : StateMachine<long, long, string>(0)
     {
-        private long _sum;
-
-        public object? Apply(LogIndex index, object command)
+        public override (long, object?) Apply(long sum, long amount)
         {
             beforeApply();
-            return _sum += (long)command;
+            return (sum + amount, sum + amount);
         }
 
-        public object? Query(object query) => _sum;
+        public override object? Query(long sum, string query) => sum;
     }
 }

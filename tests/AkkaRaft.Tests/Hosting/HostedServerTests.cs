@@ -104,18 +104,18 @@ public sealed class HostedServerTests : IDisposable
     }
 
     [Fact]
-    public Task An_unbounded_journal_is_refused_unless_the_application_allows_it() => AssertRefusedAsync(
+    public Task An_unbounded_journal_is_refused() => AssertRefusedAsync(
         akka => akka.WithRaft(_ => new Tally(new Step(1)), raft =>
         {
             Configure(raft);
             raft.SnapshotDirectory = "";
         }),
         "RaftServerOptions.SnapshotDirectory is empty",
-        "KeepWholeLog = true");
+        "Choose a folder");
 
     [Fact]
     public Task A_state_machine_without_snapshots_is_refused_likewise() => AssertRefusedAsync(
-        akka => akka.WithRaft<Counter>(Configure), "Counter has no snapshots", nameof(ISnapshotStateMachine), "KeepWholeLog = true");
+        akka => akka.WithRaft<Counter>(Configure), "The state machine is Counter", nameof(ISnapshotStateMachine));
 
     [Fact]
     public Task A_state_machine_that_is_given_out_twice_is_refused()

@@ -98,11 +98,7 @@ public sealed class SeveralStateMachinesTests : IDisposable
         Assert.Equal(3, await ClientOf(restarted, "quick").QueryAsync<long>("sum"));
 
         TestHost Alone() => new(akka => akka.AddHocon(Patient, HoconAddMode.Append)
-            .WithRaft("slow", _ => new Gated(gate), raft =>
-            {
-                Local(raft, "slow");
-                raft.KeepWholeLog = true;
-            })
+            .WithRaft("slow", _ => new Gated(gate), raft => Local(raft, "slow"))
             .WithRaft("quick", _ => new Tally(new Step(1)), raft => raft.UseRaftLog(Path.Combine(_folder, "quick"))));
     }
 
@@ -212,17 +208,14 @@ public sealed class SeveralStateMachinesTests : IDisposable
             services => services.AddHealthChecks().AddRaft());
     }
 
-    private sealed class Gated(ManualResetEventSlim gate) : IStateMachine
+    private sealed class Gated(ManualResetEventSlim gate) : StateMachine<long, long, string>(0)
     {
-        private long _sum;
-
-        public object? Apply(LogIndex index, object command)
+        public override (long, object?) Apply(long sum, long amount)
         {
             gate.Wait();
-            _sum += (long)command;
-            return _sum;
+            return (sum + amount, sum + amount);
         }
 
-        public object? Query(object query) => _sum;
+        public override object? Query(long sum, string query) => sum;
     }
 }
