@@ -1,24 +1,16 @@
 #!/usr/bin/env pwsh
 # Runs a three-node cluster on this machine. Builds the program first if it is missing or out of date.
-# --precompile builds it for faster starts. All other arguments, such as --tls, are passed to `akkaraft cluster`; see --help.
+# All arguments, such as --tls, are passed to `akkaraft cluster`; see --help.
 $ErrorActionPreference = 'Stop'
 $name = if ($IsWindows -or $env:OS -eq 'Windows_NT') { 'akkaraft.exe' } else { 'akkaraft' }
 $output = Join-Path $PSScriptRoot 'src/AkkaRaft.Node/bin/Release/net10.0'
 $program = Join-Path $output $name
-$precompile = $args -contains '--precompile'
-$arguments = @($args | Where-Object { "$_" -ne '--precompile' })
-
-if ($args -contains '--help' -or $args -contains '-h') {
-    "The script's own option:"
-    '  --precompile  Build a minute longer, so that nodes start about twice as fast. It has an effect only on Linux x64.'
-    ''
-}
 
 # A script shares its location with the shell that calls it, so the location is restored at the end.
 Push-Location -LiteralPath $PSScriptRoot
 try {
     $stale = $true
-    if ((Test-Path $program) -and $precompile -eq (Test-Path (Join-Path $output 'precompiled'))) {
+    if (Test-Path $program) {
         $built = (Get-Item $program).LastWriteTimeUtc
         $stale = $null -ne (Get-ChildItem -Path src, Directory.* -Recurse -File `
             -Include *.cs, *.csproj, *.props, *.targets, *.proto, *.conf, *.js, *.css, *.html |
@@ -27,12 +19,11 @@ try {
 
     if ($stale) {
         [Console]::Error.WriteLine('Building akkaraft. The first build takes a minute or two ...')
-        $compileAhead = if ($precompile) { 'true' } else { 'false' }
         # The compiler runs too briefly to gain from profiling itself, which costs a fifth of the build. The nodes keep their setting.
         $tieredPgo = $env:DOTNET_TieredPGO
         try {
             $env:DOTNET_TieredPGO = '0'
-            dotnet build src/AkkaRaft.Node -c Release -nologo -v minimal "-p:CompileAhead=$compileAhead"
+            dotnet build src/AkkaRaft.Node -c Release -nologo -v minimal
         }
         finally {
             $env:DOTNET_TieredPGO = $tieredPgo
@@ -41,7 +32,7 @@ try {
         (Get-Item $program).LastWriteTimeUtc = [DateTime]::UtcNow
     }
 
-    & $program cluster @arguments
+    & $program cluster @args
 }
 catch {
     # Without this block, the exit below would hide an error such as a missing `dotnet`.

@@ -20,9 +20,6 @@ internal sealed class Build(string label, string source, string output, bool reu
     /// <summary>The program <c>akkaraft</c>.</summary>
     public string Node => field ??= Publish("src/AkkaRaft.Node", "node", "AkkaRaft.Node");
 
-    /// <summary>The same program as <c>run-cluster.sh --precompile</c> of this version builds it.</summary>
-    public string BuiltNode => field ??= BuildLikeTheScript();
-
     /// <summary>The typed host, with default settings.</summary>
     public string Host => field ??= Publish(HostProject, "host", "AkkaRaft.Benchmarks.TypedHost");
 
@@ -66,22 +63,6 @@ internal sealed class Build(string label, string source, string output, bool reu
             ? run.Output
             : throw new BenchmarkException(
                 $"{program} {string.Join(' ', arguments)} failed with exit code {run.ExitCode}. {run.Output}{run.Error}");
-    }
-
-    private string BuildLikeTheScript()
-    {
-        var mark = Path.Combine(Directory.CreateDirectory(output).FullName, $"built{PublishedMark}");
-        if (!reusesPrograms || !File.Exists(mark))
-        {
-            Console.WriteLine($"Building src/AkkaRaft.Node of {label} ...");
-            var command = File.ReadLines(Path.Combine(source, "run-cluster.sh")).Single(line => line.Contains("dotnet build"));
-            var properties = command.Replace("$precompile", "true").Split(' ')
-                .Where(word => word.StartsWith("-p:", StringComparison.Ordinal));
-            Run("dotnet", source, ["build", "src/AkkaRaft.Node", "-c", "Release", .. properties]);
-            File.WriteAllText(mark, "");
-        }
-
-        return Path.Combine(source, "src", "AkkaRaft.Node", "bin", "Release", "net10.0", "akkaraft");
     }
 
     private string Publish(string project, string name, string program) =>

@@ -12,8 +12,8 @@ internal sealed class RestartTable
         akka.persistence.journal.raft-log.directory = ${akkaraft.data-directory}"/raft-log"
         """;
 
-    private static readonly RowGroup Published = new("Published, file journal", target: 0.5);
-    private static readonly RowGroup Built = new("Built by run-cluster.sh --precompile, default journal", target: 1);
+    private static readonly RowGroup OnFiles = new("File journal", target: 0.5);
+    private static readonly RowGroup OnSqlite = new("Default journal", target: 1);
 
     private readonly List<Contender> _contenders = [];
     private readonly Figures _figures;
@@ -24,11 +24,11 @@ internal sealed class RestartTable
         _figures = figures;
         foreach (var build in builds)
         {
-            Add(new SystemUnderTest(build.Label, SystemKind.AkkaRaft, build.Node, FileJournal), $"{build.Label}-files", [Published]);
-            Add(new SystemUnderTest(build.Label, SystemKind.AkkaRaft, build.BuiltNode), $"{build.Label}-sqlite", [Built]);
+            Add(new SystemUnderTest(build.Label, SystemKind.AkkaRaft, build.Node, FileJournal), $"{build.Label}-files", [OnFiles]);
+            Add(new SystemUnderTest(build.Label, SystemKind.AkkaRaft, build.Node), $"{build.Label}-sqlite", [OnSqlite]);
         }
 
-        Add(new SystemUnderTest(SystemUnderTest.EtcdLabel, SystemKind.Etcd, etcd), SystemUnderTest.EtcdLabel, [Published, Built]);
+        Add(new SystemUnderTest(SystemUnderTest.EtcdLabel, SystemKind.Etcd, etcd), SystemUnderTest.EtcdLabel, [OnFiles, OnSqlite]);
 
         void Add(SystemUnderTest system, string name, RowGroup[] groups) =>
             _contenders.Add(new Contender(new FilledState(system, Path.Combine(folder, name)), groups));
@@ -72,7 +72,7 @@ internal sealed class RestartTable
 
     public void Print(int repeats) => _figures.Print(
         $"Three nodes with a million keys of 256 bytes, from the start after kill -9 to the next write: medians of {repeats}",
-        [Published.Time, Published.Cpu, Published.Fill, Built.Time, Built.Cpu, Built.Fill],
+        [OnFiles.Time, OnFiles.Cpu, OnFiles.Fill, OnSqlite.Time, OnSqlite.Cpu, OnSqlite.Fill],
         [.. _contenders.Select(contender => contender.State.System.Label).Distinct()]);
 
     private async Task RestartAsync(Contender contender, CancellationToken cancellation)
@@ -90,7 +90,7 @@ internal sealed class RestartTable
     /// <summary>A state, and the rows in which its figures appear. Those of etcd appear in all.</summary>
     private sealed record Contender(FilledState State, RowGroup[] Groups);
 
-    /// <summary>The rows of one way to build and run the program.</summary>
+    /// <summary>The rows of one journal.</summary>
     private sealed class RowGroup(string name, double target)
     {
         public Row Time { get; } = new($"{name}: restart, s", target, Reference: SystemUnderTest.EtcdLabel);

@@ -7,7 +7,7 @@ namespace AkkaRaft.EndToEnd.Commands;
 [Trait("Lane", "nightly-packages")]
 public sealed class ScriptBuildTests : IDisposable
 {
-    /// <summary>Leaves what a build leaves: a program, which prints its arguments here, and the mark of a precompiled one.</summary>
+    /// <summary>Leaves what a build leaves: a program, which prints its arguments here.</summary>
     private const string Dotnet = """
         #!/bin/sh
         # PowerShell itself needs the real one.
@@ -16,10 +16,7 @@ public sealed class ScriptBuildTests : IDisposable
         mkdir -p $out
         printf '#!/bin/sh\necho "akkaraft $*"\n' >$out/akkaraft
         chmod +x $out/akkaraft
-        case "$*" in
-            *-p:CompileAhead=true*) touch $out/precompiled; echo "precompiling build" ;;
-            *) rm -f $out/precompiled; echo "plain build" ;;
-        esac
+        echo "build"
         """;
 
     private readonly CheckoutCopy _checkout = new();
@@ -28,16 +25,13 @@ public sealed class ScriptBuildTests : IDisposable
     [TheoryWith(SystemPackage.PowerShell)]
     [InlineData("sh", "run-cluster.sh")]
     [InlineData("pwsh", "run-cluster.ps1")]
-    public async Task A_script_precompiles_only_on_request_and_builds_again_when_that_changes(string shell, string script)
+    public async Task A_script_builds_only_once_and_passes_its_arguments_on(string shell, string script)
     {
         (await CommandLineRun.RunOtherAsync("chmod", "+x", _tools.File("dotnet", Dotnet))).AssertSucceeded();
 
-        Assert.Equal(["akkaraft cluster", "plain build"], await RunAsync());
+        Assert.Equal(["akkaraft cluster", "build"], await RunAsync());
         Assert.Equal(["akkaraft cluster --data a b"], await RunAsync("--data", "a b"));
-        Assert.Equal(["akkaraft cluster -n 1 --output", "precompiling build"], await RunAsync("-n", "1", "--precompile", "--output"));
-        Assert.Equal(["akkaraft cluster"], await RunAsync("--precompile"));
-        Assert.Equal(["akkaraft cluster", "plain build"], await RunAsync());
-        Assert.Contains(await RunAsync("--help"), line => line.Contains("--precompile"));
+        Assert.Equal(["akkaraft cluster -n 1 --output"], await RunAsync("-n", "1", "--output"));
 
         async Task<string[]> RunAsync(params string[] arguments)
         {
