@@ -25,8 +25,8 @@ public sealed record RaftClientSettings
     /// <summary>The total time allowed for a request, including retries.</summary>
     public required TimeSpan Timeout { get; init; }
 
-    /// <summary>How long requests may stay unanswered before the client probes for the leader.</summary>
-    public required TimeSpan ProbeInterval { get; init; }
+    /// <summary>How long requests may stay unanswered before the client probes for the leader. It adds to the time of a failover.</summary>
+    internal TimeSpan ProbeInterval { get; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>How long a server may be unresponsive before the client reconnects: a second, or an election timeout if longer.</summary>
     public TimeSpan ReconnectAfter { get; init; } = TimeSpan.FromSeconds(1);
@@ -100,7 +100,6 @@ public sealed record RaftClientSettings
         {
             ClusterId = reader.Text("akka-raft.client.cluster-id"),
             Timeout = reader.Time("akka-raft.client.timeout"),
-            ProbeInterval = reader.Time("akka-raft.client.probe-interval"),
             ReconnectAfter = SettingsChecks.AtLeastElectionTimeout(reader, TimeSpan.FromSeconds(1)),
             LiftQuarantine = reader.Switch("akka-raft.lift-quarantine"),
             Session = reader.Switch("akka-raft.client.session"),

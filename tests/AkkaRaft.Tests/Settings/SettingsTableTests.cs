@@ -80,7 +80,6 @@ public sealed class SettingsTableTests
         Dispatcher("state-machine-dispatcher"),
         new("client.cluster-id", "\"\"", "\"some-cluster\"", []),
         new("client.timeout", "1ms", "1d", Times),
-        new("client.probe-interval", "1ms", "1d", Times),
         new("client.session", "off", "on", Switches),
         new("client.session-timeout", "1ms", "365d", ["0ms", "366d", "3000000d", "10675199d", "soon"]),
         new("client.max-pending-requests", "1", "2147483647", Numbers),
