@@ -93,9 +93,6 @@ public sealed record RaftSettings
     /// <summary>How many blocking queries, such as watches, may wait on this server.</summary>
     public int MaxWaitingQueries { get; init; } = 100_000;
 
-    /// <summary>How many backups this server serves at once.</summary>
-    public int MaxBackups { get; init; } = 4;
-
     /// <summary>The folder for scheduled backups; empty for none.</summary>
     public string BackupDirectory { get; init; } = "";
 
@@ -207,7 +204,6 @@ public sealed record RaftSettings
             RequestTimeout = reader.Time("akka-raft.client.timeout"),
             MaxPendingRequests = reader.Number("akka-raft.client.max-pending-requests"),
             MaxWaitingQueries = reader.Number("akka-raft.max-waiting-queries"),
-            MaxBackups = reader.Number("akka-raft.max-backups"),
             BackupDirectory = reader.Text("akka-raft.backup-directory"),
             BackupInterval = reader.Time("akka-raft.backup-interval", maxDays: 365),
             BackupsToKeep = reader.Number("akka-raft.backups-to-keep"),

@@ -56,7 +56,6 @@ public sealed class SettingsTableTests
         new("max-apply-delay", "1ms", "1d", Times),
         new("max-command-size", "1KiB", "123904B", [.. Sizes, "123905B"]),
         new("max-waiting-queries", "1", "2147483647", Numbers),
-        new("max-backups", "1", "2147483647", Numbers),
         new("backup-directory", "\"\"", "\"some/folder\"", []),
         new("backup-interval", "1ms", "365d", ["0ms", "366d", "soon"]),
         new("backups-to-keep", "1", "2147483647", Numbers),

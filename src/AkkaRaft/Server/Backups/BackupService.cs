@@ -9,6 +9,9 @@ namespace AkkaRaft.Server.Backups;
 /// <summary>Serves backups. Backup requests are sent as queries, so a backup is as consistent as any other read.</summary>
 internal sealed class BackupService(RaftSettings settings, UserStateMachine user, ActorSystem system, ITimerScheduler timers, Action wake)
 {
+    /// <summary>How many backups a server serves at once. Each keeps a captured state and a buffer of up to 16 MiB in memory.</summary>
+    public const int MaxBackups = 4;
+
     /// <summary>Room for the checksum and the answer's envelope around a part.</summary>
     public const int PartOverheadBytes = 256;
 
@@ -73,10 +76,9 @@ internal sealed class BackupService(RaftSettings settings, UserStateMachine user
         }
 
         Drop(each => each.Stream.HasFailed);
-        if (_backups.Count >= settings.MaxBackups || _stopping.Count > settings.MaxBackups)
+        if (_backups.Count >= MaxBackups || _stopping.Count > MaxBackups)
         {
-            throw new InvalidOperationException(
-                $"this server is already serving {settings.MaxBackups} backups; try again in a minute, or raise akka-raft.max-backups");
+            throw new InvalidOperationException($"this server is already serving {MaxBackups} backups; try again in a minute");
         }
 
         if (!timers.IsTimerActive(nameof(CheckBackups)))

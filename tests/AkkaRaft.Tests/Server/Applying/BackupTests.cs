@@ -1,4 +1,5 @@
 using AkkaRaft.Messages;
+using AkkaRaft.Server.Backups;
 
 namespace AkkaRaft.Tests.Server.Applying;
 
@@ -22,7 +23,7 @@ public sealed class BackupTests : LedgerKit
     public async Task A_backup_over_the_limit_is_refused_until_another_ends()
     {
         await Deposit(1);
-        for (var token = 1; token <= Raft.DefaultConfig.GetInt("akka-raft.max-backups"); token++)
+        for (var token = 1; token <= BackupService.MaxBackups; token++)
         {
             await Take(token);
         }
