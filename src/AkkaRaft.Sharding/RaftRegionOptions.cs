@@ -61,9 +61,6 @@ public sealed class RaftRegionOptions : IJournalOptions
     /// <summary>How many groups may move a replica at the same time. Repairs do not wait for moves that only even out the load.</summary>
     public int MaxMoves { get; set; } = 4;
 
-    /// <summary>How many snapshots a node sends at the same time.</summary>
-    public int MaxSnapshotTransfers { get; set; } = 2;
-
     /// <summary>
     /// About how many bytes of memory the logs of a node's groups may take together; at least 1 MiB. Each group gets an equal share, and
     /// takes snapshots often enough to stay within it. A large state waits until its log has an eighth of its size. A limit that you set
@@ -140,7 +137,6 @@ public sealed class RaftRegionOptions : IJournalOptions
         Require(BalanceLeadersAfter >= TimeSpan.Zero, nameof(BalanceLeadersAfter), BalanceLeadersAfter, "it cannot be negative");
         Require(MaxCommandDelay.TotalSeconds is >= 0 and <= 1, nameof(MaxCommandDelay), MaxCommandDelay, "0 to 1 second is expected");
         Require(MaxMoves > 0, nameof(MaxMoves), MaxMoves, positive);
-        Require(MaxSnapshotTransfers > 0, nameof(MaxSnapshotTransfers), MaxSnapshotTransfers, positive);
         Require(StateMachineThreads > 0, nameof(StateMachineThreads), StateMachineThreads, positive);
         Require(MaxEntityCopyBytes >= 0, nameof(MaxEntityCopyBytes), MaxEntityCopyBytes, "it cannot be negative");
         Require(LogMemoryBytes >= 1 << 20, nameof(LogMemoryBytes), LogMemoryBytes, "at least 1 MiB is expected");

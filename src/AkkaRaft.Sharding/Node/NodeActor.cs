@@ -34,6 +34,9 @@ namespace AkkaRaft.Sharding.Node;
 internal sealed class NodeActor : LinkActor
 #pragma warning restore CA1001
 {
+    /// <summary>How many snapshots a node sends at the same time. They share its links with the entries of all groups.</summary>
+    private const int MaxSnapshotTransfers = 2;
+
     private readonly NodeCore _core;                // Decides about the placement and the replicas.
     private readonly ProxyReplies _proxies;         // Answers the beats of proxies.
     private readonly ReplicaActors _replicas;       // Runs the replicas' servers.
@@ -62,7 +65,7 @@ internal sealed class NodeActor : LinkActor
         _handlers = handlers;
         _proxies = new ProxyReplies(Peers);
 
-        var permits = new SnapshotPermits(setup.Options.MaxSnapshotTransfers, protocol.ElectionTimeoutMax);
+        var permits = new SnapshotPermits(MaxSnapshotTransfers, protocol.ElectionTimeoutMax);
         var series = new MetricSeries(setup.Name, setup.Self.Name);
         _marks = new MarkFile(setup.Directory, MarkFile.CurrentBoot());
         _services = new ReplicaServices(setup, self, Outbox, permits, series, system.Scheduler, _marks, Paths, ClientOf);
