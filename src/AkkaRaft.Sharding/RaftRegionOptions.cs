@@ -51,7 +51,7 @@ public sealed class RaftRegionOptions : IJournalOptions
     /// <summary>
     /// How long a node must have been reachable before leaderships move to it. The default lets it catch up and compile its code first.
     /// </summary>
-    public TimeSpan BalanceLeadersAfter { get; set; } = TimeSpan.FromSeconds(10);
+    internal TimeSpan BalanceLeadersAfter { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// How long a new replica may make no progress before its move is given up. It must be longer than loading one group's snapshot takes.
@@ -134,7 +134,6 @@ public sealed class RaftRegionOptions : IJournalOptions
         Require(InitialNodes >= PlacementMap.ReplicasPerGroup, nameof(InitialNodes), InitialNodes, threeNodes);
         Require(ReplaceAfter > TimeSpan.Zero, nameof(ReplaceAfter), ReplaceAfter, "a positive time is expected");
         Require(MoveTimeout > TimeSpan.Zero, nameof(MoveTimeout), MoveTimeout, "a positive time is expected");
-        Require(BalanceLeadersAfter >= TimeSpan.Zero, nameof(BalanceLeadersAfter), BalanceLeadersAfter, "it cannot be negative");
         Require(MaxCommandDelay.TotalSeconds is >= 0 and <= 1, nameof(MaxCommandDelay), MaxCommandDelay, "0 to 1 second is expected");
         Require(MaxMoves > 0, nameof(MaxMoves), MaxMoves, positive);
         Require(StateMachineThreads > 0, nameof(StateMachineThreads), StateMachineThreads, positive);

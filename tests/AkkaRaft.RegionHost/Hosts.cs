@@ -65,7 +65,9 @@ public static class Hosts
             region.UseSqlite(directory);
         }
 
-        new ConfigurationBuilder().AddInMemoryCollection(settings.RegionOptions).Build().Bind(region);
+        var options = new ConfigurationBuilder().AddInMemoryCollection(settings.RegionOptions).Build();
+        options.Bind(region);
+        region.BalanceLeadersAfter = options.GetValue(nameof(region.BalanceLeadersAfter), region.BalanceLeadersAfter);
     }
 
     /// <summary>The file is in WAL mode and syncs each commit, like the region's journal.</summary>
