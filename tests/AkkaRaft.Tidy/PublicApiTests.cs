@@ -14,7 +14,7 @@ public class PublicApiTests
     public static TheoryData<string> Packages =>
     [
         "AkkaRaft.Core", "AkkaRaft", "AkkaRaft.Coordination", "AkkaRaft.Dashboard", "AkkaRaft.Etcd", "AkkaRaft.Hosting",
-        "AkkaRaft.Journal.Files", "AkkaRaft.Journal.PostgreSql", "AkkaRaft.Journal.Sqlite", "AkkaRaft.KeyValue", "AkkaRaft.Persistence",
+        "AkkaRaft.Journal.PostgreSql", "AkkaRaft.Journal.Sqlite", "AkkaRaft.KeyValue", "AkkaRaft.Persistence",
         "AkkaRaft.Persistence.Import", "AkkaRaft.Sharding", "AkkaRaft.Storage.RocksDb", "AkkaRaft.TestKit",
         "AkkaRaft.TestKit.Xunit2",
     ];

@@ -12,8 +12,6 @@ namespace AkkaRaft.Data;
 /// </summary>
 internal sealed class DataDirectory : IDisposable
 {
-    private const string SetAsideMark = ".damaged-";
-
     private readonly FileStream _lock;
     private readonly FileInUse _lockInUse;
     private readonly Action<string> _warn;
@@ -47,7 +45,7 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>
     /// Whether a repair has left files here. The directory's owner then belongs to a cluster that exists, and must not begin another.
     /// </summary>
-    public bool WasRepaired => Directory.GetFiles(Path, $"{DirectoryIdentity.FileName}{SetAsideMark}*").Length > 0;
+    public bool WasRepaired => Directory.GetFiles(Path, $"{DirectoryIdentity.FileName}{IJournalFiles.SetAsideMark}*").Length > 0;
 
     /// <summary>Whether the journal has had a record since the last repair.</summary>
     public bool HasIdentity => DirectoryIdentity.ExistsIn(Path);
@@ -98,8 +96,6 @@ internal sealed class DataDirectory : IDisposable
             throw;
         }
     }
-
-    public static bool IsSetAside(string path) => GetFileName(path).Contains(SetAsideMark, StringComparison.Ordinal);
 
     /// <summary>The places of AkkaRaft's journals in this directory, each with the advice that selects it.</summary>
     public IReadOnlyList<OtherJournal> KnownJournals(string forSqlite, string forRaftLog) =>
@@ -216,7 +212,7 @@ internal sealed class DataDirectory : IDisposable
         RequireLocked();
         Journal.Files?.ClosePool();
         string[] candidates = [Combine(Path, DirectoryIdentity.FileName), .. otherFiles, .. OwnJournal()];
-        var suffix = $"{SetAsideMark}{now.UtcDateTime:yyyyMMdd-HHmmss}";
+        var suffix = $"{IJournalFiles.SetAsideMark}{now.UtcDateTime:yyyyMMdd-HHmmss}";
         foreach (var path in candidates.Where(Exists).Select(Normalized))
         {
             try

@@ -1,5 +1,6 @@
 using System.Reflection;
 using Akka.Configuration;
+using AkkaRaft.Journal.Files;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.Data;
@@ -99,9 +100,9 @@ internal static class NodeJournal
     private static RaftJournal? Guarded(Config config, string key, string plugin, string directory)
     {
         var className = Text("class").Split(',')[0].Trim();
-        if (plugin == LogPlugin || className == "AkkaRaft.Journal.Files.RaftLogJournal")
+        if (plugin == LogPlugin || className == typeof(RaftLogJournal).FullName)
         {
-            return Load("Files", Text("directory") is { Length: > 0 } folder ? folder : Path.Combine(directory, "raft-log"));
+            return new FilesRaftJournal(Text("directory") is { Length: > 0 } folder ? folder : Path.Combine(directory, "raft-log"));
         }
 
         if (plugin is not (SqlPlugin or RaftJournal.SqlPlugin) && className != "Akka.Persistence.Sql.Journal.SqlWriteJournal")
@@ -120,7 +121,7 @@ internal static class NodeJournal
 
         string Text(string setting) => config.GetString($"{plugin}.{setting}") ?? "";
 
-        // The journals' packages depend on this one, so they are loaded by name, as Akka loads their plugins.
+        // The SQL journals' packages depend on this one, so they are loaded by name, as Akka loads their plugins.
         RaftJournal Load(string kind, string location)
         {
             var package = $"AkkaRaft.Journal.{kind}";

@@ -6,6 +6,9 @@ namespace AkkaRaft.Storage;
 /// <summary>The local files of a journal, for inspection and repair. A journal in a database server has none.</summary>
 internal interface IJournalFiles
 {
+    /// <summary>A repair adds this, and the time, to the names of the files that it sets aside.</summary>
+    const string SetAsideMark = ".damaged-";
+
     /// <summary>The file or folder, for messages.</summary>
     string Location { get; }
 

@@ -235,7 +235,7 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
 
         RaftLogData.StartOn(
             data.CopyTo(folder), "akka-raft.journal-plugin-id=my-log", "my-log.replay-filter.mode=fail",
-            "my-log.class=AkkaRaft.Journal.Files.RaftLogJournal, AkkaRaft.Journal.Files");
+            "my-log.class=AkkaRaft.Journal.Files.RaftLogJournal, AkkaRaft");
     }
 
     [Fact]

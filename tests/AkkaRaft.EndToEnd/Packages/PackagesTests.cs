@@ -170,7 +170,7 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
         var files = Directory.GetFiles(Path.GetDirectoryName(UserHost)!).Select(Path.GetFileName).ToList();
 
         Assert.Contains("Microsoft.Data.Sqlite.dll", files);
-        Assert.Empty(files.Intersect(["Npgsql.dll", "AkkaRaft.Journal.PostgreSql.dll", "AkkaRaft.Journal.Files.dll", "RocksDbSharp.dll"]));
+        Assert.Empty(files.Intersect(["Npgsql.dll", "AkkaRaft.Journal.PostgreSql.dll", "RocksDbSharp.dll"]));
     }
 
     [Fact]

@@ -20,7 +20,7 @@ internal sealed class DiscoveryCluster : IAsyncDisposable
         akka.cluster { downing-provider-class = "", run-coordinated-shutdown-when-down = off }
         akka.coordinated-shutdown.run-by-actor-system-terminate = off
         akka.persistence.journal.plugin = "akka.persistence.journal.raft-log"
-        akka.persistence.journal.raft-log { class = "AkkaRaft.Journal.Files.RaftLogJournal, AkkaRaft.Journal.Files", replay-filter.mode = fail }
+        akka.persistence.journal.raft-log { class = "AkkaRaft.Journal.Files.RaftLogJournal, AkkaRaft", replay-filter.mode = fail }
         akka-raft { cluster-id = found, discovery = cluster, lift-quarantine = on, client.timeout = 60s }
         """;
 

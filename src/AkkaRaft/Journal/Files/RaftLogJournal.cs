@@ -32,7 +32,7 @@ public sealed class RaftLogJournal(Config config) : WriteJournalBase
 
     /// <summary>The plugin's defaults. Add them as a fallback to the system's configuration.</summary>
     public static Config DefaultConfig { get; } =
-        ConfigurationFactory.FromResource("AkkaRaft.Journal.Files.reference.conf", typeof(RaftLogJournal).Assembly);
+        ConfigurationFactory.FromResource("AkkaRaft.raft-log.conf", typeof(RaftLogJournal).Assembly);
 
     // Do not cache this. Akka replaces it when an extension adds configuration, and the old instance lacks new bindings.
     private static Serialization Serializers => Context.System.Serialization;

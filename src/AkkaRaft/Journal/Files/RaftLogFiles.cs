@@ -1,5 +1,4 @@
 using Akka.Actor;
-using AkkaRaft.Data;
 using AkkaRaft.Storage;
 
 namespace AkkaRaft.Journal.Files;
@@ -16,7 +15,8 @@ internal sealed class RaftLogFiles(string directory) : IJournalFiles
     public bool Exists(string serverId) => LogFolder.Files(LogFolder.Of(directory, serverId)).Length > 0;
 
     public string? OtherOwner(string serverId) => (Directory.Exists(directory) ? Directory.GetDirectories(directory) : [])
-        .Where(log => !DataDirectory.IsSetAside(log) && LogFolder.Files(log).Length > 0)
+        .Where(log => !Path.GetFileName(log).Contains(IJournalFiles.SetAsideMark, StringComparison.Ordinal))
+        .Where(log => LogFolder.Files(log).Length > 0)
         .Select(Path.GetFileName)
         .FirstOrDefault(owner => owner != serverId);
 
