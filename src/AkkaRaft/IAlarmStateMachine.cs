@@ -4,7 +4,7 @@ namespace AkkaRaft;
 /// A state machine whose state can need an operator, such as one that refuses commands because it is full.
 /// <see cref="StateMachine{TState, TCommand, TQuery}"/> implements this interface.
 /// </summary>
-public interface IAlarmStateMachine : IStateMachine
+internal interface IAlarmStateMachine : IStateMachine
 {
     /// <summary>
     /// What is wrong and what to do, or null. The server reports it as the problem <see cref="ProblemKind.Alarm"/>, and keeps serving. This

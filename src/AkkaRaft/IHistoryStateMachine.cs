@@ -6,7 +6,7 @@ namespace AkkaRaft;
 /// A state machine that issues unique numbers, such as revisions or fencing tokens. A restored or recovered cluster begins a new history:
 /// it reuses log indexes, and has no record of the numbers that were issued after the backup.
 /// </summary>
-public interface IHistoryStateMachine : IStateMachine
+internal interface IHistoryStateMachine : IStateMachine
 {
     /// <summary>
     /// Tells the state machine that the cluster was restored or recovered. It is called at the log index where a new history begins, before

@@ -11,7 +11,7 @@ namespace AkkaRaft;
 /// anything else, use the timers of <see cref="IWithContext"/>. So must a <see cref="StateMachine{TState, TCommand, TQuery}"/>, because
 /// <see cref="AdvanceTime"/> cannot reach its state.
 /// </remarks>
-public interface ITimedStateMachine : IStateMachine
+internal interface ITimedStateMachine : IStateMachine
 {
     /// <summary>Whether the state has a pending deadline. Time entries are appended only while they are needed.</summary>
     bool NeedsTime { get; }

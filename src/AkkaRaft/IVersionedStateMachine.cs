@@ -4,7 +4,7 @@ namespace AkkaRaft;
 /// A state machine with versioned rules, which are the logic that applies commands. Once every member's code supports a new version, all
 /// servers switch to it at the same log entry. A replay applies each entry with the version that was active when the entry was committed.
 /// </summary>
-public interface IVersionedStateMachine : IStateMachine
+internal interface IVersionedStateMachine : IStateMachine
 {
     /// <summary>
     /// The latest version of the rules that this code supports; the first version is 1. Support all earlier versions too: they are needed

@@ -99,7 +99,7 @@ public static class RaftAdministration
 
     /// <summary>Activates a version of the state machine's rules. Throws like <see cref="ChangeMembersAsync"/>.</summary>
     /// <param name="client">A client of the cluster.</param>
-    /// <param name="version">The version. Every member must support it (<see cref="IVersionedStateMachine.LatestRulesVersion"/>).</param>
+    /// <param name="version">The version. Every member must support it.</param>
     /// <param name="cancellationToken">Cancels the wait; the version may still be activated.</param>
     public static Task ActivateRulesAsync(this RaftClient client, int version, CancellationToken cancellationToken = default)
     {

@@ -148,7 +148,7 @@ public sealed record RaftStatus : ISurrogated
     /// <summary>Why the server cannot connect to members that it needs: an unknown name, a refusal, a timeout or a certificate.</summary>
     public IReadOnlyList<string> ConnectionFailures { get; init; } = [];
 
-    /// <summary>The version of the state machine's rules that is active (<see cref="IVersionedStateMachine"/>).</summary>
+    /// <summary>The version of the state machine's rules that is active.</summary>
     public int RulesVersion { get; init; } = 1;
 
     /// <summary>The latest version of the rules that this server's code supports.</summary>

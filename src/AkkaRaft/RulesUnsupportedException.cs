@@ -14,6 +14,6 @@ public sealed class RulesUnsupportedException : RaftException
     {
     }
 
-    /// <summary>The lowest <see cref="IVersionedStateMachine.LatestRulesVersion"/> that the server needs in order to run.</summary>
+    /// <summary>The lowest version of the state machine that the server needs in order to run.</summary>
     public int RequiredRules { get; }
 }

@@ -122,7 +122,7 @@ public enum ProblemKind
     /// </summary>
     EventHandlerLags,
 
-    /// <summary>The state needs an operator (<see cref="IAlarmStateMachine"/>). The key-value store raises this over its quota.</summary>
+    /// <summary>The state needs an operator (<c>AlarmOf</c>). The key-value store raises this over its quota.</summary>
     Alarm,
 
     /// <summary>Akka.Cluster has downed the node. Its servers keep working, but only a restart makes it a member again.</summary>

@@ -154,7 +154,8 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     public virtual TState Migrate(TState state, int version) => state;
 
     /// <summary>
-    /// Says what is wrong with a state and what to do, or returns null. See <see cref="IAlarmStateMachine.Alarm"/>. A region does not call
+    /// Says what is wrong with a state and what to do, or returns null. The server reports it as <see cref="ProblemKind.Alarm"/>, and
+    /// keeps serving. It asks after each batch of entries, so this must be quick. A region does not call
     /// it for its entities.
     /// </summary>
     /// <param name="state">The current state.</param>

@@ -81,20 +81,12 @@ public class AnalyzerTests
 
     [Fact]
     public async Task Migrations_are_checked() => Assert.Equal(
-        ["RAFT001", "RAFT002", "RAFT003"],
+        ["RAFT001", "RAFT002"],
         await WarningsAsync("", """
             abstract class Next() : MigratedStateMachine<State, long, string, string>(new Machine())
             {
                 public override long Migrate(State state) => DateTime.UtcNow.Ticks;
                 public override long Migrate(long state, int version) => Random.Shared.Next();
-            }
-            class Versioned : IVersionedStateMachine
-            {
-                public int LatestRulesVersion => 2;
-                public object? Apply(AkkaRaft.Core.LogIndex index, object command) => null;
-                public object? Query(object query) => null;
-                public void UseRules(int version) { }
-                void IVersionedStateMachine.Migrate(int version) => Guid.NewGuid();
             }
             """));
 
