@@ -35,7 +35,6 @@ internal sealed class Callers(Func<Reserve, Task> propose)
 
     private async Task<HostResult> RunAsync(int callers, Func<int?> nextSeat)
     {
-        var allocated = GC.GetTotalAllocatedBytes();
         var watch = Stopwatch.StartNew();
         var results = await Task.WhenAll(Enumerable.Range(0, callers).Select(_ => CallAsync(nextSeat)));
         return new HostResult
@@ -44,7 +43,6 @@ internal sealed class Callers(Func<Reserve, Task> propose)
             Failures = results.Sum(result => result.Failures),
             Seconds = watch.Elapsed.TotalSeconds,
             LongestMilliseconds = results.Max(result => result.LongestMilliseconds),
-            AllocatedBytes = GC.GetTotalAllocatedBytes() - allocated,
         };
     }
 

@@ -47,8 +47,5 @@ internal sealed record HostResult
 
     public double LongestMilliseconds { get; init; }
 
-    /// <summary>What the host's whole process allocated during the load.</summary>
-    public long AllocatedBytes { get; init; }
-
     public double CommandsPerSecond => Seconds > 0 ? Commands / Seconds : 0;
 }

@@ -25,7 +25,6 @@ internal static class BenchmarkCommands
             ShardingCommand.Create(),
             RegionsCommand.Create(),
             WarmUpCommand.Create(),
-            LargeStateCommand.Create(),
             StateOnDiskCommand.Create(),
             PersistenceCommand.Create(),
             RestartCommand.Create(),
