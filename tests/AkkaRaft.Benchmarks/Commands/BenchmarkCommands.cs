@@ -21,7 +21,6 @@ internal static class BenchmarkCommands
             CompareCommand.Create(),
             EtcdApiCommand.Create(),
             FailoverCommand.Create(),
-            KubernetesCommand.Create(),
             ShardingCommand.Create(),
             RegionsCommand.Create(),
             WarmUpCommand.Create(),
