@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Core;
@@ -21,8 +20,7 @@ public enum Fitness
 
 /// <summary>The reasons why a server is not fit to lead, and not ready to serve.</summary>
 [Flags]
-[Experimental("RAFT100")]
-public enum Unfitness
+internal enum Unfitness
 {
     /// <summary>The server is fit.</summary>
     None = 0,

@@ -1,5 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace AkkaRaft.Core;
 
 /// <summary>A server's permanent name, unique within its cluster and compared ordinally. It also names the journal.</summary>
@@ -13,8 +11,7 @@ public readonly record struct ServerId(string Value) : IComparable<ServerId>
 }
 
 /// <summary>Identifies a client session. Ids are positive and random, so they are not reused after a restore or recovery.</summary>
-[Experimental("RAFT100")]
-public readonly record struct SessionId(long Value) : IComparable<SessionId>
+internal readonly record struct SessionId(long Value) : IComparable<SessionId>
 {
     /// <inheritdoc />
     public int CompareTo(SessionId other) => Value.CompareTo(other.Value);

@@ -1,11 +1,10 @@
-using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Core;
 
 /// <summary>Protocol settings. All servers in a cluster should use the same values.</summary>
-public sealed record RaftOptions
+internal sealed record RaftOptions
 {
     /// <summary>The minimum time without a leader before a follower campaigns. Each timeout is random (Raft paper, section 5.2).</summary>
     public TimeSpan ElectionTimeoutMin { get; init; } = TimeSpan.FromMilliseconds(150);
@@ -23,14 +22,12 @@ public sealed record RaftOptions
     public TimeSpan CommitNoticeDelay { get; init; } = TimeSpan.FromMilliseconds(10);
 
     /// <summary>Whether a server checks that it could win before it starts an election (dissertation, section 9.6).</summary>
-    [Experimental("RAFT100")]
     public bool PreVote { get; init; } = true;
 
     /// <summary>
     /// If true, a leader steps down when it cannot reach a quorum for an election timeout, and followers refuse to vote while they have a
     /// live leader (dissertation, sections 6.2 and 4.2.3).
     /// </summary>
-    [Experimental("RAFT100")]
     public bool CheckQuorum { get; init; } = true;
 
     /// <summary>Whether a follower forwards requests to the leader. Otherwise it rejects them and names the leader.</summary>
@@ -136,14 +133,12 @@ public sealed record RaftOptions
     /// Whether an idle group stops its heartbeats and timers. The shell must then watch the other nodes for it, and report
     /// <see cref="LinksChanged"/>, <see cref="LeaderGone"/> and <see cref="LeaderMissed"/>. <see cref="Links.NodeLinks"/> decides when.
     /// </summary>
-    [Experimental("RAFT100")]
     public bool Sleeps { get; init; }
 
     /// <summary>
     /// Shuffles the order in which followers succeed a lost leader. With 0, they go by name. Give each group of a node another seed, or one
     /// survivor would inherit all leaderships.
     /// </summary>
-    [Experimental("RAFT100")]
     public long SuccessionSeed { get; init; }
 
     /// <summary>After this long, a state machine that has not finished an entry counts as hung.</summary>

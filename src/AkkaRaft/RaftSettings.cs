@@ -55,7 +55,7 @@ public sealed record RaftSettings
     public bool KeepBackgroundGcAlive { get; init; }
 
     /// <summary>The protocol's settings.</summary>
-    public required RaftOptions Protocol { get; init; }
+    internal RaftOptions Protocol { get; init; } = new();
 
     /// <summary>The journal plugin's configuration path; empty for Akka's default one.</summary>
     public required string JournalPluginId { get; init; }

@@ -49,7 +49,7 @@ public class SecondClusterTests
     [Theory]
     [InlineData(Older, Unfitness.SecondCluster)]
     [InlineData(New + 1, Unfitness.None)]
-    public void A_cluster_stops_when_an_older_history_addresses_its_member(long history, Unfitness expected)
+    internal void A_cluster_stops_when_an_older_history_addresses_its_member(long history, Unfitness expected)
     {
         PassTimeouts(6);
         Assert.Equal(RaftRole.Leader, _scene.Server.Role);

@@ -1,5 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace AkkaRaft.Core.Admission;
 
 /// <summary>
@@ -11,8 +9,7 @@ namespace AkkaRaft.Core.Admission;
 /// <param name="typeOf">Returns a hash of a request's type. Requests of one type are expected to cost about the same.</param>
 /// <param name="drop">Rejects a request that has waited for too long.</param>
 /// <param name="budget">What the server shares with the other groups of its node, or null if it has its own thread.</param>
-[Experimental("RAFT100")]
-public sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeOf, Action<Ticket<T>> drop, WorkBudget? budget = null)
+internal sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeOf, Action<Ticket<T>> drop, WorkBudget? budget = null)
 {
     /// <summary>
     /// How long a request may wait for the state machine before admission pauses. This covers what the pacer does not see: wrong

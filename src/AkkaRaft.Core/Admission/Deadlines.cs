@@ -1,10 +1,7 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace AkkaRaft.Core.Admission;
 
 /// <summary>Divides a request's timeout between its client's queue and its server's. All times are monotonic.</summary>
-[Experimental("RAFT100")]
-public static class Deadlines
+internal static class Deadlines
 {
     /// <summary>The longest wait in a client under overload. With the wait at the server, a request then takes about a second.</summary>
     public static readonly TimeSpan MaxClientDelay = TimeSpan.FromMilliseconds(500);

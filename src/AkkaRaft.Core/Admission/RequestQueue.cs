@@ -11,9 +11,8 @@ namespace AkkaRaft.Core.Admission;
 /// <param name="maxDelay">The longest wait under overload. In a burst, a request may wait until its deadline.</param>
 /// <param name="drop">Rejects a request. It must not use this queue.</param>
 /// <param name="isCanceled">Whether a request's caller has given up, or null if callers cannot.</param>
-[Experimental("RAFT100")]
 [SuppressMessage("Naming", "CA1711", Justification = "It is a queue, although not a collection.")]
-public sealed class RequestQueue<T>(long capacityBytes, TimeSpan maxDelay, Action<Ticket<T>> drop, Func<T, bool>? isCanceled = null)
+internal sealed class RequestQueue<T>(long capacityBytes, TimeSpan maxDelay, Action<Ticket<T>> drop, Func<T, bool>? isCanceled = null)
 {
     /// <summary>For the flows' shares, one tick of 100 ns counts as this many bytes. That is a link of 100 MB/s.</summary>
     private const int BytesPerTick = 10;

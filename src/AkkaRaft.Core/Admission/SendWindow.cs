@@ -1,5 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace AkkaRaft.Core.Admission;
 
 /// <summary>
@@ -9,8 +7,7 @@ namespace AkkaRaft.Core.Admission;
 /// <param name="minBytes">The first and smallest size.</param>
 /// <param name="maxBytes">The largest size.</param>
 /// <param name="queueDelay">How much the transfer may add to the link's round trip.</param>
-[Experimental("RAFT100")]
-public sealed class SendWindow(long minBytes, long maxBytes, TimeSpan queueDelay)
+internal sealed class SendWindow(long minBytes, long maxBytes, TimeSpan queueDelay)
 {
     /// <summary>The most growth in one round trip. TCP's slow start grows no faster.</summary>
     private const int MaxGrowth = 2;

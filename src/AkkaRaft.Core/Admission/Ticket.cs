@@ -1,11 +1,8 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace AkkaRaft.Core.Admission;
 
 /// <summary>A request's place in a <see cref="RequestQueue{T}"/>, from its arrival until it ends. All times are monotonic.</summary>
 /// <typeparam name="T">The shell's type for a request.</typeparam>
-[Experimental("RAFT100")]
-public sealed class Ticket<T>(T request)
+internal sealed class Ticket<T>(T request)
 {
     /// <summary>The request.</summary>
     public T Request => request;

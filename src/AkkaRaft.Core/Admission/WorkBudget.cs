@@ -1,5 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace AkkaRaft.Core.Admission;
 
 /// <summary>
@@ -7,8 +5,7 @@ namespace AkkaRaft.Core.Admission;
 /// the budget is spent, the groups take turns. Not thread-safe.
 /// </summary>
 /// <param name="threads">The number of threads that run the state machines.</param>
-[Experimental("RAFT100")]
-public sealed class WorkBudget(int threads)
+internal sealed class WorkBudget(int threads)
 {
     /// <summary>The threads also apply what other nodes have admitted. With three replicas, their backlog is three times this.</summary>
     private static readonly TimeSpan PerThread = TimeSpan.FromMilliseconds(150);

@@ -1,10 +1,7 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace AkkaRaft.Core.Engine;
 
 /// <summary>How far a server has come since it got <see cref="Stopping"/>.</summary>
-[Experimental("RAFT100")]
-public enum StopPhase
+internal enum StopPhase
 {
     /// <summary>The server has not been told to stop.</summary>
     None,

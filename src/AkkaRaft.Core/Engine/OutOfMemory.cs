@@ -1,10 +1,7 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace AkkaRaft.Core.Engine;
 
 /// <summary>Recognizes a lack of memory, which is the server's fault and never a command's.</summary>
-[Experimental("RAFT100")]
-public static class OutOfMemory
+internal static class OutOfMemory
 {
     /// <summary>Whether an exception is or wraps an <see cref="OutOfMemoryException"/>, as those of serializers do.</summary>
     public static bool IsCauseOf(Exception? failure) =>

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
@@ -8,8 +7,7 @@ using AkkaRaft.Core.Replicated;
 namespace AkkaRaft.Core.Engine;
 
 /// <summary>An action for the shell, the code that hosts a server. The shell runs effects in order; the core never calls it.</summary>
-[Experimental("RAFT100")]
-public abstract record RaftEffect;
+internal abstract record RaftEffect;
 
 /// <summary>
 /// Write events to the journal, and report <see cref="Persisted"/> when they are durable. The shell need not wait, because the core holds
@@ -17,26 +15,22 @@ public abstract record RaftEffect;
 /// </summary>
 /// <param name="Sequence">The write's number. It is 1 for the first write after startup, and increases by one.</param>
 /// <param name="Events">The events to write; at least one.</param>
-[Experimental("RAFT100")]
-public sealed record Persist(long Sequence, IReadOnlyList<RaftEvent> Events) : RaftEffect;
+internal sealed record Persist(long Sequence, IReadOnlyList<RaftEvent> Events) : RaftEffect;
 
 /// <summary>Send a message to a peer. Delivery is not guaranteed.</summary>
-[Experimental("RAFT100")]
-public sealed record Send(RaftMessage Message) : RaftEffect;
+internal sealed record Send(RaftMessage Message) : RaftEffect;
 
 /// <summary>Apply the next committed entries to the state machine in order, then report <see cref="Applied"/>.</summary>
 /// <param name="Entries">
 /// One or more entries. A skipped entry (<see cref="SkipEntry"/>) is replaced by a no-op or a <see cref="SkippedPayload"/>.
 /// </param>
 /// <param name="Requests">For each entry, the request that waits for its result on this server, or null.</param>
-[Experimental("RAFT100")]
-public sealed record Apply(IReadOnlyList<LogEntry> Entries, IReadOnlyList<RequestId?> Requests) : RaftEffect;
+internal sealed record Apply(IReadOnlyList<LogEntry> Entries, IReadOnlyList<RequestId?> Requests) : RaftEffect;
 
 /// <summary>Skip an entry of an earlier <see cref="Apply"/>. Pass this to <see cref="Applier{TAnswer}.Skip"/>.</summary>
 /// <param name="Index">The entry.</param>
 /// <param name="Error">The error for its client, or null if an operator has skipped it.</param>
-[Experimental("RAFT100")]
-public sealed record ApplySkip(LogIndex Index, string? Error) : RaftEffect
+internal sealed record ApplySkip(LogIndex Index, string? Error) : RaftEffect
 {
     /// <summary>Whether a former leader could not be asked about the entry. See <see cref="SkipEntry.IsPresumed"/>.</summary>
     public bool IsPresumed { get; init; }
@@ -46,16 +40,13 @@ public sealed record ApplySkip(LogIndex Index, string? Error) : RaftEffect
 /// <param name="Number">The request's number.</param>
 /// <param name="Snapshot">A complete local snapshot. Index 0 has no file and means the initial state.</param>
 /// <param name="Entries">The entries to apply after it.</param>
-[Experimental("RAFT100")]
-public sealed record RebuildState(long Number, SnapshotMetadata Snapshot, IReadOnlyList<LogEntry> Entries) : RaftEffect;
+internal sealed record RebuildState(long Number, SnapshotMetadata Snapshot, IReadOnlyList<LogEntry> Entries) : RaftEffect;
 
 /// <summary>Send a report to a member. Delivery is not guaranteed.</summary>
-[Experimental("RAFT100")]
-public sealed record SendReport(StateReport Report) : RaftEffect;
+internal sealed record SendReport(StateReport Report) : RaftEffect;
 
 /// <summary>Report that a command has thrown on this server, and that a leader has skipped it.</summary>
-[Experimental("RAFT100")]
-public sealed record CommandSkipped(EntryFailure Failure) : RaftEffect;
+internal sealed record CommandSkipped(EntryFailure Failure) : RaftEffect;
 
 /// <summary>Report that the state machine has halted, and call <see cref="Applier{TAnswer}.Halt"/>. Repeated if the facts change.</summary>
 /// <param name="Failure">The exception.</param>
@@ -63,13 +54,11 @@ public sealed record CommandSkipped(EntryFailure Failure) : RaftEffect;
 /// <param name="Members">The number of members.</param>
 /// <param name="Reason">Why the entry is not skipped.</param>
 /// <param name="AppliedBy">The members whose state has the entry. If there are any, it cannot be skipped.</param>
-[Experimental("RAFT100")]
-public sealed record StateMachineHalted(
+internal sealed record StateMachineHalted(
     EntryFailure Failure, IReadOnlyList<ServerId> Servers, int Members, HaltReason Reason, IReadOnlyList<ServerId> AppliedBy) : RaftEffect;
 
 /// <summary>Why the servers do not skip an entry by themselves.</summary>
-[Experimental("RAFT100")]
-public enum HaltReason
+internal enum HaltReason
 {
     /// <summary>The kind of failure or the server's settings rule that out.</summary>
     CannotSkip,
@@ -82,44 +71,36 @@ public enum HaltReason
 }
 
 /// <summary>Try an entry again that has thrown here and succeeded before. Pass this to <see cref="Applier{TAnswer}.Retry"/>.</summary>
-[Experimental("RAFT100")]
-public sealed record RetryEntry(LogIndex Index) : RaftEffect;
+internal sealed record RetryEntry(LogIndex Index) : RaftEffect;
 
 /// <summary>Answer a read. Emitted after the <see cref="Apply"/> effects for all entries up to the read index.</summary>
-[Experimental("RAFT100")]
-public sealed record Serve(RequestId Request, LogIndex ReadIndex) : RaftEffect;
+internal sealed record Serve(RequestId Request, LogIndex ReadIndex) : RaftEffect;
 
 /// <summary>Tell a client that its request failed.</summary>
-[Experimental("RAFT100")]
-public sealed record Reply(RequestId Request, RequestFailure Failure) : RaftEffect;
+internal sealed record Reply(RequestId Request, RequestFailure Failure) : RaftEffect;
 
 /// <summary>Forward a request to the leader, which answers the client directly. This server stops tracking the request.</summary>
-[Experimental("RAFT100")]
-public sealed record Forward(RequestId Request, ServerId Leader) : RaftEffect;
+internal sealed record Forward(RequestId Request, ServerId Leader) : RaftEffect;
 
 /// <summary>Tell a client that its leadership transfer succeeded.</summary>
-[Experimental("RAFT100")]
-public sealed record Done(RequestId Request) : RaftEffect;
+internal sealed record Done(RequestId Request) : RaftEffect;
 
 /// <summary>
 /// Capture the state between two entries and make it durable in the background. Then report <see cref="SnapshotTaken"/> or
 /// <see cref="SnapshotFailed"/>.
 /// </summary>
 /// <param name="AtLeast">An applied index that the snapshot must include.</param>
-[Experimental("RAFT100")]
-public sealed record TakeSnapshot(LogIndex AtLeast) : RaftEffect;
+internal sealed record TakeSnapshot(LogIndex AtLeast) : RaftEffect;
 
 /// <summary>Read a byte range of a snapshot and send it as an <see cref="InstallSnapshot"/>. Delivery is not guaranteed.</summary>
-[Experimental("RAFT100")]
-public sealed record SendSnapshotChunk(
+internal sealed record SendSnapshotChunk(
     ServerId To, SnapshotMetadata Snapshot, long Offset, int Length, Term Term, long HeartbeatSequence) : RaftEffect;
 
 /// <summary>
 /// Store a chunk at a byte offset and report <see cref="SnapshotChunkStored"/>. After the last chunk, verify the snapshot, make it durable
 /// and report <see cref="SnapshotReceived"/>. Chunks arrive in order; offset 0 starts over.
 /// </summary>
-[Experimental("RAFT100")]
-public sealed record StoreSnapshotChunk(SnapshotMetadata Snapshot, long Offset, ReadOnlyMemory<byte> Data) : RaftEffect
+internal sealed record StoreSnapshotChunk(SnapshotMetadata Snapshot, long Offset, ReadOnlyMemory<byte> Data) : RaftEffect
 {
     /// <summary>Whether this is the last chunk.</summary>
     public bool IsLast => Offset + Data.Length == Snapshot.SizeBytes;
@@ -127,8 +108,7 @@ public sealed record StoreSnapshotChunk(SnapshotMetadata Snapshot, long Offset, 
 
 /// <summary>Restore a snapshot after all earlier <see cref="Apply"/> effects. Then report <see cref="Applied"/> for its index.</summary>
 /// <param name="Snapshot">A complete local snapshot. Index 0 has no file and means the initial state.</param>
-[Experimental("RAFT100")]
-public sealed record RestoreSnapshot(SnapshotMetadata Snapshot) : RaftEffect;
+internal sealed record RestoreSnapshot(SnapshotMetadata Snapshot) : RaftEffect;
 
 /// <summary>Delete entries and snapshots that are no longer needed, even after a restart.</summary>
 /// <param name="UpTo">The last entry that may be deleted from the journal; never beyond the second-newest snapshot.</param>
@@ -136,29 +116,23 @@ public sealed record RestoreSnapshot(SnapshotMetadata Snapshot) : RaftEffect;
 /// The snapshots that the server can restart from, oldest first, followed by those being restored or sent. Delete all others, except newer
 /// ones that have not been reported to the server yet.
 /// </param>
-[Experimental("RAFT100")]
-public sealed record Compact(LogIndex UpTo, IReadOnlyList<SnapshotMetadata> Keep) : RaftEffect
+internal sealed record Compact(LogIndex UpTo, IReadOnlyList<SnapshotMetadata> Keep) : RaftEffect
 {
     /// <summary>The oldest snapshot that the server can restart from. Keep the journal from this snapshot's record onward.</summary>
     public SnapshotMetadata? OldestBase => Keep.Count == 0 ? null : Keep[0];
 }
 
 /// <summary>The server has joined a cluster. Start the state machine from its initial state, with this configuration.</summary>
-[Experimental("RAFT100")]
-public sealed record Joined(ClusterConfiguration Configuration, long History) : RaftEffect;
+internal sealed record Joined(ClusterConfiguration Configuration, long History) : RaftEffect;
 
 /// <summary>Report that the status of cluster formation has changed.</summary>
-[Experimental("RAFT100")]
-public sealed record FormationChanged(FormationStatus Status) : RaftEffect;
+internal sealed record FormationChanged(FormationStatus Status) : RaftEffect;
 
 /// <summary>Report a server with the same cluster id but another history. The two servers reject each other's messages.</summary>
-[Experimental("RAFT100")]
-public sealed record OtherHistoryFound(HistoryFound Other) : RaftEffect;
+internal sealed record OtherHistoryFound(HistoryFound Other) : RaftEffect;
 
 /// <summary>Set or replace a timer. The delay is relative to the time of the input.</summary>
-[Experimental("RAFT100")]
-public sealed record SetTimer(RaftTimer Timer, TimeSpan After) : RaftEffect;
+internal sealed record SetTimer(RaftTimer Timer, TimeSpan After) : RaftEffect;
 
 /// <summary>The server's role, term or known leader has changed.</summary>
-[Experimental("RAFT100")]
-public sealed record RoleChanged(RaftRole Role, Term Term, ServerId? Leader) : RaftEffect;
+internal sealed record RoleChanged(RaftRole Role, Term Term, ServerId? Leader) : RaftEffect;

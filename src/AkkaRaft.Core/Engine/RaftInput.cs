@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
@@ -8,16 +7,13 @@ namespace AkkaRaft.Core.Engine;
 
 /// <summary>An event that drives a server. The server has no clock, thread or network of its own.</summary>
 /// <param name="Now">The time of the event on a monotonic clock with any origin.</param>
-[Experimental("RAFT100")]
-public abstract record RaftInput(TimeSpan Now);
+internal abstract record RaftInput(TimeSpan Now);
 
 /// <summary>The first input: the journal has been replayed and the server is ready.</summary>
-[Experimental("RAFT100")]
-public sealed record Started(TimeSpan Now) : RaftInput(Now);
+internal sealed record Started(TimeSpan Now) : RaftInput(Now);
 
 /// <summary>A message from a peer has arrived.</summary>
-[Experimental("RAFT100")]
-public sealed record MessageReceived(TimeSpan Now, RaftMessage Message) : RaftInput(Now)
+internal sealed record MessageReceived(TimeSpan Now, RaftMessage Message) : RaftInput(Now)
 {
     /// <summary>The id of the sender's data directory.</summary>
     public long Incarnation { get; init; }
@@ -27,59 +23,48 @@ public sealed record MessageReceived(TimeSpan Now, RaftMessage Message) : RaftIn
 }
 
 /// <summary>A timer set by <see cref="SetTimer"/> has fired. Replaced or canceled timers may still fire harmlessly.</summary>
-[Experimental("RAFT100")]
-public sealed record TimerElapsed(TimeSpan Now, RaftTimer Timer) : RaftInput(Now);
+internal sealed record TimerElapsed(TimeSpan Now, RaftTimer Timer) : RaftInput(Now);
 
 /// <summary>All writes up to and including a <see cref="Persist.Sequence"/> are durable.</summary>
-[Experimental("RAFT100")]
-public sealed record Persisted(TimeSpan Now, long UpTo) : RaftInput(Now);
+internal sealed record Persisted(TimeSpan Now, long UpTo) : RaftInput(Now);
 
 /// <summary>The state machine has applied all entries up to and including an index.</summary>
-[Experimental("RAFT100")]
-public sealed record Applied(TimeSpan Now, LogIndex UpTo) : RaftInput(Now)
+internal sealed record Applied(TimeSpan Now, LogIndex UpTo) : RaftInput(Now)
 {
     /// <summary>The replicated state at that index.</summary>
     public StateSummary State { get; init; } = StateSummary.Initial;
 }
 
 /// <summary>Clients propose commands, which enter the log in the given order.</summary>
-[Experimental("RAFT100")]
-public sealed record Propose(TimeSpan Now, IReadOnlyList<Proposal> Proposals) : RaftInput(Now);
+internal sealed record Propose(TimeSpan Now, IReadOnlyList<Proposal> Proposals) : RaftInput(Now);
 
 /// <summary>One payload of a <see cref="Propose"/>. A proposal is forwarded at most once.</summary>
-[Experimental("RAFT100")]
-public readonly record struct Proposal(RequestId Request, EntryPayload Payload, bool Forwarded);
+internal readonly record struct Proposal(RequestId Request, EntryPayload Payload, bool Forwarded);
 
 /// <summary>
 /// An operator requests a <see cref="SkipEntry"/> or <see cref="ActivateRules"/>. The leader appends it once every member has agreed. It is
 /// never forwarded.
 /// </summary>
-[Experimental("RAFT100")]
-public sealed record Decide(TimeSpan Now, RequestId Request, EntryPayload Decision) : RaftInput(Now);
+internal sealed record Decide(TimeSpan Now, RequestId Request, EntryPayload Decision) : RaftInput(Now);
 
 /// <summary>The state machine has thrown at the entry after the last applied one, and waits for a skip or a retry.</summary>
-[Experimental("RAFT100")]
-public sealed record ApplyThrew(TimeSpan Now, EntryFailure Failure) : RaftInput(Now);
+internal sealed record ApplyThrew(TimeSpan Now, EntryFailure Failure) : RaftInput(Now);
 
 /// <summary>The state can no longer be trusted, and the state machine waits for a <see cref="RebuildState"/>.</summary>
 /// <param name="Now">Monotonic time.</param>
 /// <param name="Number">Identifies the request.</param>
 /// <param name="UpTo">The last entry to apply again.</param>
 /// <param name="Undone">An entry that has changed the state although it is skipped, or null.</param>
-[Experimental("RAFT100")]
-public sealed record RebuildWanted(TimeSpan Now, long Number, LogIndex UpTo, LogIndex? Undone) : RaftInput(Now);
+internal sealed record RebuildWanted(TimeSpan Now, long Number, LogIndex UpTo, LogIndex? Undone) : RaftInput(Now);
 
 /// <summary>A member's report on its state machine has arrived.</summary>
-[Experimental("RAFT100")]
-public sealed record ReportReceived(TimeSpan Now, StateReport Report) : RaftInput(Now);
+internal sealed record ReportReceived(TimeSpan Now, StateReport Report) : RaftInput(Now);
 
 /// <summary>Begins an orderly stop. Watch <see cref="RaftServer.StopPhase"/>, and pass on no further requests.</summary>
-[Experimental("RAFT100")]
-public sealed record Stopping(TimeSpan Now) : RaftInput(Now);
+internal sealed record Stopping(TimeSpan Now) : RaftInput(Now);
 
 /// <summary>A client requests a read (dissertation, section 6.4). Each attempt has its own id and is forwarded at most once.</summary>
-[Experimental("RAFT100")]
-public sealed record Read(TimeSpan Now, RequestId Request, bool Forwarded) : RaftInput(Now)
+internal sealed record Read(TimeSpan Now, RequestId Request, bool Forwarded) : RaftInput(Now)
 {
     /// <summary>How recent the result must be.</summary>
     public ReadConsistency Consistency { get; init; }
@@ -92,40 +77,32 @@ public sealed record Read(TimeSpan Now, RequestId Request, bool Forwarded) : Raf
 }
 
 /// <summary>Requests a snapshot even if none is due. Ignored while another is in progress.</summary>
-[Experimental("RAFT100")]
-public sealed record SnapshotWanted(TimeSpan Now) : RaftInput(Now);
+internal sealed record SnapshotWanted(TimeSpan Now) : RaftInput(Now);
 
 /// <summary>The shell has taken a snapshot of the applied state and stored it durably.</summary>
-[Experimental("RAFT100")]
-public sealed record SnapshotTaken(TimeSpan Now, SnapshotMetadata Snapshot) : RaftInput(Now);
+internal sealed record SnapshotTaken(TimeSpan Now, SnapshotMetadata Snapshot) : RaftInput(Now);
 
 /// <summary>A <see cref="TakeSnapshot"/> failed. The server retries later.</summary>
-[Experimental("RAFT100")]
-public sealed record SnapshotFailed(TimeSpan Now) : RaftInput(Now);
+internal sealed record SnapshotFailed(TimeSpan Now) : RaftInput(Now);
 
 /// <summary>A snapshot could not be sent because it is unreadable or corrupt. The server takes a replacement.</summary>
-[Experimental("RAFT100")]
-public sealed record SnapshotUnreadable(TimeSpan Now, SnapshotMetadata Snapshot) : RaftInput(Now);
+internal sealed record SnapshotUnreadable(TimeSpan Now, SnapshotMetadata Snapshot) : RaftInput(Now);
 
 /// <summary>The shell has stored the first <paramref name="UpTo"/> bytes of an incoming snapshot.</summary>
-[Experimental("RAFT100")]
-public sealed record SnapshotChunkStored(TimeSpan Now, SnapshotMetadata Snapshot, long UpTo) : RaftInput(Now);
+internal sealed record SnapshotChunkStored(TimeSpan Now, SnapshotMetadata Snapshot, long UpTo) : RaftInput(Now);
 
 /// <summary>A snapshot from the leader is complete, verified and durable.</summary>
-[Experimental("RAFT100")]
-public sealed record SnapshotReceived(TimeSpan Now, SnapshotMetadata Snapshot) : RaftInput(Now);
+internal sealed record SnapshotReceived(TimeSpan Now, SnapshotMetadata Snapshot) : RaftInput(Now);
 
 /// <summary>An incoming snapshot could not be stored or has the wrong checksum. The transfer starts over.</summary>
-[Experimental("RAFT100")]
-public sealed record SnapshotReceptionFailed(TimeSpan Now, SnapshotMetadata Snapshot) : RaftInput(Now);
+internal sealed record SnapshotReceptionFailed(TimeSpan Now, SnapshotMetadata Snapshot) : RaftInput(Now);
 
 /// <summary>Requests a leadership transfer (dissertation, section 3.10).</summary>
 /// <param name="Now">Monotonic time.</param>
 /// <param name="Request">The request to answer, or null if no reply is needed.</param>
 /// <param name="Target">The new leader, or null to choose the most suitable voter.</param>
 /// <param name="Forwarded">Whether another server forwarded the request. If so, it is not forwarded again.</param>
-[Experimental("RAFT100")]
-public sealed record TransferLeadership(TimeSpan Now, RequestId? Request, ServerId? Target, bool Forwarded) : RaftInput(Now)
+internal sealed record TransferLeadership(TimeSpan Now, RequestId? Request, ServerId? Target, bool Forwarded) : RaftInput(Now)
 {
     /// <summary>
     /// Whether the transfer only spreads the load. It is then refused while the target runs other code, or while all commands fail.
@@ -134,57 +111,46 @@ public sealed record TransferLeadership(TimeSpan Now, RequestId? Request, Server
 }
 
 /// <summary>Requests membership changes that take effect together (dissertation, chapter 4). Forwarded at most once.</summary>
-[Experimental("RAFT100")]
-public sealed record ChangeMembers(TimeSpan Now, RequestId Request, IReadOnlyList<MemberChange> Changes, bool Forwarded) : RaftInput(Now);
+internal sealed record ChangeMembers(TimeSpan Now, RequestId Request, IReadOnlyList<MemberChange> Changes, bool Forwarded) : RaftInput(Now);
 
 /// <summary>
 /// An operator forms a new cluster without some members, which join later. Ignored if <see cref="RaftServer.WhyNotFormWithout"/> returns a
 /// reason.
 /// </summary>
-[Experimental("RAFT100")]
-public sealed record FormCluster(TimeSpan Now, IReadOnlyList<ServerId> Absent) : RaftInput(Now);
+internal sealed record FormCluster(TimeSpan Now, IReadOnlyList<ServerId> Absent) : RaftInput(Now);
 
 /// <summary>The disk is full, or has space again. A server with a full disk accepts no new commands but keeps running.</summary>
-[Experimental("RAFT100")]
-public sealed record DiskSpaceChanged(TimeSpan Now, bool IsFull) : RaftInput(Now);
+internal sealed record DiskSpaceChanged(TimeSpan Now, bool IsFull) : RaftInput(Now);
 
 /// <summary>The state differs from that of a majority, or agrees with it again. See <see cref="Unfitness.Diverged"/>.</summary>
-[Experimental("RAFT100")]
-public sealed record DivergenceChanged(TimeSpan Now, bool HasDiverged) : RaftInput(Now);
+internal sealed record DivergenceChanged(TimeSpan Now, bool HasDiverged) : RaftInput(Now);
 
 /// <summary>The host will stop once its open requests have ended. From now on, a leader does not prefer this server.</summary>
-[Experimental("RAFT100")]
-public sealed record Draining(TimeSpan Now) : RaftInput(Now);
+internal sealed record Draining(TimeSpan Now) : RaftInput(Now);
 
 /// <summary>The connection to a peer has closed, so the peer may have crashed. A follower may start an election early.</summary>
-[Experimental("RAFT100")]
-public sealed record PeerDisconnected(TimeSpan Now, ServerId Peer) : RaftInput(Now);
+internal sealed record PeerDisconnected(TimeSpan Now, ServerId Peer) : RaftInput(Now);
 
 /// <summary>
 /// Gives a server without data its first configuration, including the history and all incarnations. It replaces the formation of a
 /// cluster, for members that were chosen elsewhere. A server with data ignores it.
 /// </summary>
-[Experimental("RAFT100")]
-public sealed record Bootstrap(TimeSpan Now, ClusterConfiguration Initial) : RaftInput(Now);
+internal sealed record Bootstrap(TimeSpan Now, ClusterConfiguration Initial) : RaftInput(Now);
 
 /// <summary>
 /// For <see cref="RaftOptions.Sleeps"/>: the peers whose nodes have a working link to this one. The server relies on those links instead
 /// of heartbeats. With any other peer, it uses its timeouts as usual.
 /// </summary>
-[Experimental("RAFT100")]
-public sealed record LinksChanged(TimeSpan Now, IReadOnlySet<ServerId> Linked) : RaftInput(Now);
+internal sealed record LinksChanged(TimeSpan Now, IReadOnlySet<ServerId> Linked) : RaftInput(Now);
 
 /// <summary>For <see cref="RaftOptions.Sleeps"/>: the leader's node says that it does not lead this group in the given term.</summary>
-[Experimental("RAFT100")]
-public sealed record LeaderGone(TimeSpan Now, Term Term) : RaftInput(Now);
+internal sealed record LeaderGone(TimeSpan Now, Term Term) : RaftInput(Now);
 
 /// <summary>For <see cref="RaftOptions.Sleeps"/>: a member does not follow this server, and asks for a heartbeat.</summary>
-[Experimental("RAFT100")]
-public sealed record LeaderMissed(TimeSpan Now) : RaftInput(Now);
+internal sealed record LeaderMissed(TimeSpan Now) : RaftInput(Now);
 
 /// <summary>A server's timers. At most one of each kind is pending.</summary>
-[Experimental("RAFT100")]
-public enum RaftTimer
+internal enum RaftTimer
 {
     /// <summary>Follower or candidate: start an election. Leader: check that a quorum still answers.</summary>
     Election,

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Leader;
 using AkkaRaft.Core.Log;
@@ -18,8 +17,7 @@ namespace AkkaRaft.Core.Engine;
 /// The paper's rules are in <see cref="RoleState"/> (vote check), <see cref="FollowerState"/> (log matching), <see cref="LeaderState"/>
 /// (commit rule), <see cref="MembershipChanges"/> (joint consensus) and <see cref="LeaderReads"/> (ReadIndex). Not thread-safe.
 /// </remarks>
-[Experimental("RAFT100")]
-public sealed class RaftServer
+internal sealed class RaftServer
 {
     private readonly ServerState _state;
     private readonly SnapshotKeeper _snapshots;

@@ -1,11 +1,9 @@
-using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Replicated;
 
 namespace AkkaRaft.Core.Engine;
 
 /// <summary>What the protocol needs to know about the state machine that a server runs. It does not change while the server runs.</summary>
-[Experimental("RAFT100")]
-public sealed record StateMachineProfile
+internal sealed record StateMachineProfile
 {
     /// <summary>A fingerprint of the state machine's code, or 0 if it is unknown.</summary>
     public long Code { get; init; }

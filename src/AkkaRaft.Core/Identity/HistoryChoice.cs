@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Membership;
 
@@ -9,8 +8,7 @@ namespace AkkaRaft.Core.Identity;
 /// <param name="History">Its history, or 0 if it has none.</param>
 /// <param name="Voters">The voters according to its log.</param>
 /// <param name="CommitIndex">Its commit index, which shows how recent that list is.</param>
-[Experimental("RAFT100")]
-public sealed record HistoryReport(ServerId Server, long History, IReadOnlyList<ServerId> Voters, LogIndex CommitIndex)
+internal sealed record HistoryReport(ServerId Server, long History, IReadOnlyList<ServerId> Voters, LogIndex CommitIndex)
 {
     /// <summary>Whether the server has a leader.</summary>
     public bool HasLeader { get; init; }
@@ -28,8 +26,7 @@ public sealed record HistoryReport(ServerId Server, long History, IReadOnlyList<
 /// </summary>
 /// <param name="patience">How long the client looks for a leader of its history before it leaves; at least an election timeout.</param>
 /// <param name="home">The server in the client's own process, if there is one. The client always uses that server's history.</param>
-[Experimental("RAFT100")]
-public sealed class HistoryChoice(TimeSpan patience, ServerId? home = null)
+internal sealed class HistoryChoice(TimeSpan patience, ServerId? home = null)
 {
     /// <summary>The voters of the current history that now report another.</summary>
     private readonly HashSet<ServerId> _departed = [];

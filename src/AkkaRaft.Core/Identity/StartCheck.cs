@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Messages;
 
@@ -8,8 +7,7 @@ namespace AkkaRaft.Core.Identity;
 /// <param name="IsInput">Whether to pass the message to the <see cref="RaftServer"/>.</param>
 /// <param name="Reply">A message to send, or null.</param>
 /// <param name="Proof">If not null, evidence that this server's disk was rolled back. The server must stop.</param>
-[Experimental("RAFT100")]
-public readonly record struct Reception(bool IsInput, RaftMessage? Reply = null, string? Proof = null);
+internal readonly record struct Reception(bool IsInput, RaftMessage? Reply = null, string? Proof = null);
 
 /// <summary>
 /// Detects at startup whether the disk was rolled back, for example to an old copy of the data directory. Each server remembers its peers'
@@ -24,8 +22,7 @@ public readonly record struct Reception(bool IsInput, RaftMessage? Reply = null,
 /// <param name="start">An id that increases with each restart, such as a timestamp. It is raised if a peer saw a larger one.</param>
 /// <param name="onDisk">The term and the last index on the disk.</param>
 /// <param name="isNew">Whether the disk is empty. If so, the server asks its peers but does not wait for their replies.</param>
-[Experimental("RAFT100")]
-public sealed class StartCheck(ServerId id, long start, Promise onDisk, bool isNew)
+internal sealed class StartCheck(ServerId id, long start, Promise onDisk, bool isNew)
 {
     /// <summary>How many peers are remembered. Limited because any process can claim to be a member.</summary>
     private const int MaxRemembered = 256;

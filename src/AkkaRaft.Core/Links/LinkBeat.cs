@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Engine;
 
 namespace AkkaRaft.Core.Links;
@@ -6,8 +5,7 @@ namespace AkkaRaft.Core.Links;
 /// <summary>What a node tells another once per heartbeat interval. Its usual size does not depend on the number of groups.</summary>
 /// <param name="HearsReceiver">Whether the receiver's beats arrive. A link that works in one direction only counts as down.</param>
 /// <param name="Digest">A hash of the sender's claims: the groups that it leads and in which the receiver has a member.</param>
-[Experimental("RAFT100")]
-public sealed record LinkBeat(bool HearsReceiver, ulong Digest)
+internal sealed record LinkBeat(bool HearsReceiver, ulong Digest)
 {
     /// <summary>Whether the sender asks for the receiver's claims, because their digest differs from what it expects.</summary>
     public bool WantsClaims { get; init; }
@@ -20,16 +18,13 @@ public sealed record LinkBeat(bool HearsReceiver, ulong Digest)
 }
 
 /// <summary>A node leads a group in a term.</summary>
-[Experimental("RAFT100")]
-public readonly record struct Claim(int Group, Term Term);
+internal readonly record struct Claim(int Group, Term Term);
 
 /// <summary>What a node's member of a group relies on, or what others may rely on.</summary>
 /// <param name="Term">The member's term.</param>
 /// <param name="Follows">The leader's node if <see cref="RaftServer.ReliesOnLink"/>; otherwise null.</param>
 /// <param name="Leads">The nodes of the other members if it is the leader; otherwise empty.</param>
-[Experimental("RAFT100")]
-public sealed record Standing(Term Term, ServerId? Follows, IReadOnlyList<ServerId> Leads);
+internal sealed record Standing(Term Term, ServerId? Follows, IReadOnlyList<ServerId> Leads);
 
 /// <summary>An input for the node's member of a group.</summary>
-[Experimental("RAFT100")]
-public readonly record struct GroupInput(int Group, RaftInput Input);
+internal readonly record struct GroupInput(int Group, RaftInput Input);

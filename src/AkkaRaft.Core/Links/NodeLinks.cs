@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Engine;
 
 namespace AkkaRaft.Core.Links;
@@ -10,8 +9,7 @@ namespace AkkaRaft.Core.Links;
 /// </summary>
 /// <remarks>A node is named by a <see cref="ServerId"/> of its own. Not thread-safe.</remarks>
 /// <param name="options">A link is down after the minimum election timeout without a beat.</param>
-[Experimental("RAFT100")]
-public sealed class NodeLinks(RaftOptions options)
+internal sealed class NodeLinks(RaftOptions options)
 {
     private readonly Dictionary<ServerId, Link> _links = [];
     private readonly Dictionary<int, Standing> _standings = [];

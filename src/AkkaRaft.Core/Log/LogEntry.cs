@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Membership;
 
@@ -77,8 +76,7 @@ public sealed record Command(int SerializerId, string Manifest, ReadOnlyMemory<b
 }
 
 /// <summary>A membership change. It takes effect on a server as soon as it is appended (dissertation, section 4.1).</summary>
-[Experimental("RAFT100")]
-public sealed record ConfigurationChange(ClusterConfiguration Configuration) : EntryPayload
+internal sealed record ConfigurationChange(ClusterConfiguration Configuration) : EntryPayload
 {
     /// <inheritdoc />
     public override int SizeBytes => Configuration.SizeBytes;
@@ -87,16 +85,14 @@ public sealed record ConfigurationChange(ClusterConfiguration Configuration) : E
 /// <summary>Opens a client's session (dissertation, section 6.3).</summary>
 /// <param name="Timeout">The session expires after this much replicated time without a command.</param>
 /// <param name="Id">The session id, which the leader chooses. A client's request has 0.</param>
-[Experimental("RAFT100")]
-public sealed record OpenSession(TimeSpan Timeout, SessionId Id = default) : EntryPayload
+internal sealed record OpenSession(TimeSpan Timeout, SessionId Id = default) : EntryPayload
 {
     /// <inheritdoc />
     public override int SizeBytes => 2 * sizeof(long);
 }
 
 /// <summary>Closes a client's session and discards its cached answers.</summary>
-[Experimental("RAFT100")]
-public sealed record CloseSession(SessionId SessionId) : EntryPayload
+internal sealed record CloseSession(SessionId SessionId) : EntryPayload
 {
     /// <inheritdoc />
     public override int SizeBytes => sizeof(long);
@@ -107,8 +103,7 @@ public sealed record CloseSession(SessionId SessionId) : EntryPayload
 /// <param name="Sequence">The command's number within the session, starting at 1. Retries use the same number.</param>
 /// <param name="Acknowledged">The client has received all answers up to this sequence number.</param>
 /// <param name="Command">The command.</param>
-[Experimental("RAFT100")]
-public sealed record SessionCommand(SessionId SessionId, long Sequence, long Acknowledged, Command Command) : EntryPayload
+internal sealed record SessionCommand(SessionId SessionId, long Sequence, long Acknowledged, Command Command) : EntryPayload
 {
     /// <inheritdoc />
     public override int SizeBytes => Command.SizeBytes + (3 * sizeof(long));
@@ -120,8 +115,7 @@ public sealed record SessionCommand(SessionId SessionId, long Sequence, long Ack
 /// </summary>
 /// <param name="Part">Whose time advances.</param>
 /// <param name="Elapsed">The time since the leader's previous <c>TimeEntry</c> for the same clock, or since its election.</param>
-[Experimental("RAFT100")]
-public sealed record TimeEntry(TimedPart Part, TimeSpan Elapsed) : EntryPayload
+internal sealed record TimeEntry(TimedPart Part, TimeSpan Elapsed) : EntryPayload
 {
     /// <summary>For how long no session has been used; at most <see cref="Elapsed"/>.</summary>
     public TimeSpan Idle { get; init; }
@@ -134,8 +128,7 @@ public sealed record TimeEntry(TimedPart Part, TimeSpan Elapsed) : EntryPayload
 /// The parts of the replicated state that count time. Sessions advance rarely and in large steps, which would end a new lease at once, so
 /// each part has its own clock.
 /// </summary>
-[Experimental("RAFT100")]
-public enum TimedPart
+internal enum TimedPart
 {
     /// <summary>The clock that expires client sessions.</summary>
     Sessions = 1,
@@ -148,8 +141,7 @@ public enum TimedPart
 /// Applies the command of the earliest timer, if that timer is due at the time of this entry. The entry names no timer, so a duplicate from
 /// another leader cannot fire one twice. It does nothing between a timer that has failed and the <see cref="SkipEntry"/> for that.
 /// </summary>
-[Experimental("RAFT100")]
-public sealed record FireTimer : EntryPayload
+internal sealed record FireTimer : EntryPayload
 {
     /// <summary>The shared instance.</summary>
     public static readonly FireTimer Instance = new();
@@ -162,16 +154,14 @@ public sealed record FireTimer : EntryPayload
 /// <param name="Handler">The handler's name.</param>
 /// <param name="Action">What to do.</param>
 /// <param name="Position">The event that <see cref="HandlerAction.Advance"/> or <see cref="HandlerAction.Skip"/> refers to.</param>
-[Experimental("RAFT100")]
-public sealed record HandlerChange(string Handler, HandlerAction Action, long Position = 0) : EntryPayload
+internal sealed record HandlerChange(string Handler, HandlerAction Action, long Position = 0) : EntryPayload
 {
     /// <inheritdoc />
     public override int SizeBytes => (3 * Handler.Length) + (2 * sizeof(long));
 }
 
 /// <summary>The kinds of <see cref="HandlerChange"/>.</summary>
-[Experimental("RAFT100")]
-public enum HandlerAction
+internal enum HandlerAction
 {
     /// <summary>Keeps all later events until the handler has them. It changes nothing if the handler is known.</summary>
     Register,
@@ -192,8 +182,7 @@ public enum HandlerAction
 /// </summary>
 /// <param name="Original">The entry's own payload.</param>
 /// <param name="Error">The type and message of the exception.</param>
-[Experimental("RAFT100")]
-public sealed record SkippedPayload(EntryPayload Original, string Error) : EntryPayload
+internal sealed record SkippedPayload(EntryPayload Original, string Error) : EntryPayload
 {
     private const string ByOperator = "an operator skipped the entry";
 
@@ -215,8 +204,7 @@ public sealed record SkippedPayload(EntryPayload Original, string Error) : Entry
 /// counts, and a later one changes nothing.
 /// </summary>
 /// <param name="Skipped">The entry to skip. It is committed, and no server has applied it.</param>
-[Experimental("RAFT100")]
-public sealed record SkipEntry(LogIndex Skipped) : EntryPayload
+internal sealed record SkipEntry(LogIndex Skipped) : EntryPayload
 {
     /// <summary>
     /// The error for the command's client, if a leader decided to fail the command. Null if an operator skips the entry.
@@ -239,8 +227,7 @@ public sealed record SkipEntry(LogIndex Skipped) : EntryPayload
 /// <summary>Records that a server has applied all commands in a range that the others have presumed to fail, and have skipped.</summary>
 /// <param name="First">The first entry of the range.</param>
 /// <param name="Last">The last one.</param>
-[Experimental("RAFT100")]
-public sealed record CommandsLost(LogIndex First, LogIndex Last) : EntryPayload
+internal sealed record CommandsLost(LogIndex First, LogIndex Last) : EntryPayload
 {
     /// <summary>Whether an operator has dealt with the losses in the range instead. The servers then forget them.</summary>
     public bool IsAccepted { get; init; }
@@ -253,16 +240,14 @@ public sealed record CommandsLost(LogIndex First, LogIndex Last) : EntryPayload
 
 /// <summary>Activates a version of the state machine's rules, which applies to all later entries.</summary>
 /// <param name="Version">The version. Every member's code supports it.</param>
-[Experimental("RAFT100")]
-public sealed record ActivateRules(int Version) : EntryPayload
+internal sealed record ActivateRules(int Version) : EntryPayload
 {
     /// <inheritdoc />
     public override int SizeBytes => sizeof(int);
 }
 
 /// <summary>Makes every server compute the digest of its state at this entry, so that the digests can be compared.</summary>
-[Experimental("RAFT100")]
-public sealed record CompareStates : EntryPayload
+internal sealed record CompareStates : EntryPayload
 {
     /// <summary>The shared instance.</summary>
     public static readonly CompareStates Instance = new();

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Membership;
 
@@ -6,8 +5,7 @@ namespace AkkaRaft.Core.Log;
 
 /// <summary>A server's durable state (Raft paper, figure 2), rebuilt by replaying its journal.</summary>
 /// <remarks>A trimmed journal starts in the middle of the log. A later snapshot record covers the missing entries.</remarks>
-[Experimental("RAFT100")]
-public sealed class PersistentState
+internal sealed class PersistentState
 {
     private readonly List<Slot> _entries = [];
     private readonly List<SnapshotMetadata> _snapshots = [];

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 
 namespace AkkaRaft.Core.Log;
@@ -9,8 +8,7 @@ namespace AkkaRaft.Core.Log;
 /// </summary>
 /// <param name="first">The number of the first record.</param>
 /// <param name="maxSpareChunks">How many emptied chunks of 32 KiB it keeps for reuse.</param>
-[Experimental("RAFT100")]
-public sealed class RecordQueue(long first, int maxSpareChunks = 2048)
+internal sealed class RecordQueue(long first, int maxSpareChunks = 2048)
 {
     private const int ChunkBytes = 32 * 1024;
 

@@ -1,5 +1,4 @@
 using System.Collections;
-using System.Diagnostics.CodeAnalysis;
 
 namespace AkkaRaft.Core.Log;
 
@@ -11,8 +10,7 @@ namespace AkkaRaft.Core.Log;
 /// <param name="count">The number of entries.</param>
 /// <param name="sizeBytes">The size of the record.</param>
 /// <param name="decode">Returns the entries. Its exceptions reach the code that first reads an entry.</param>
-[Experimental("RAFT100")]
-public sealed class StoredEntries(LogIndex firstIndex, int count, int sizeBytes, Func<IReadOnlyList<LogEntry>> decode)
+internal sealed class StoredEntries(LogIndex firstIndex, int count, int sizeBytes, Func<IReadOnlyList<LogEntry>> decode)
     : IReadOnlyList<LogEntry>
 {
     /// <inheritdoc />

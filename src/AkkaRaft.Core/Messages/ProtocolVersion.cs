@@ -1,10 +1,7 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace AkkaRaft.Core.Messages;
 
 /// <summary>The version of the protocol between servers. Every message carries it.</summary>
-[Experimental("RAFT100")]
-public static class ProtocolVersion
+internal static class ProtocolVersion
 {
     /// <summary>The version that this server sends, and the latest that it reads.</summary>
     public const int Current = 2;

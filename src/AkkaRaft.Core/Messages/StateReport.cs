@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
@@ -15,8 +14,7 @@ namespace AkkaRaft.Core.Messages;
 /// <param name="FailedAt">The entry that it has failed to apply, or 0.</param>
 /// <param name="LatestRulesVersion">The latest version of the rules that its code supports.</param>
 /// <param name="WantsReply">Whether it asks for the recipient's report.</param>
-[Experimental("RAFT100")]
-public sealed record StateReport(
+internal sealed record StateReport(
     ServerId From, ServerId To, long History, LogIndex LastApplied, LogIndex FailedAt, int LatestRulesVersion, bool WantsReply)
 {
     /// <summary>The sender's commit index.</summary>

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
 
@@ -14,8 +13,7 @@ namespace AkkaRaft.Core.Replicated;
 /// </param>
 /// <param name="Applied">The last entry that it has applied or skipped.</param>
 /// <param name="Skipped">The last entry that it has skipped. It has applied all entries after this one, up to the other index.</param>
-[Experimental("RAFT100")]
-public readonly record struct AppliedMark(long Id, LogIndex Applied, LogIndex Skipped)
+internal readonly record struct AppliedMark(long Id, LogIndex Applied, LogIndex Skipped)
 {
     /// <summary>The commands that the server has applied and the others have skipped, until the log records their loss; or null.</summary>
     public CommandsLost? UnrecordedLoss { get; init; }

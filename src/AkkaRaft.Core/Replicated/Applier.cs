@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
@@ -17,8 +16,7 @@ namespace AkkaRaft.Core.Replicated;
 /// <param name="state">The state.</param>
 /// <param name="shell">Answers requests, and passes reports to the server.</param>
 /// <param name="mark">The mark that the server has found at its start.</param>
-[Experimental("RAFT100")]
-public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShell<TAnswer> shell, AppliedMark mark)
+internal sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShell<TAnswer> shell, AppliedMark mark)
     where TAnswer : class
 {
     private readonly MarkKeeper _keeper = new(mark);

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 
@@ -7,8 +6,7 @@ namespace AkkaRaft.Core.Replicated;
 /// <summary>
 /// A state machine's time, timers and events. It collects what a command asks for, and carries that out only if the command succeeds.
 /// </summary>
-[Experimental("RAFT100")]
-public sealed class CommandContext
+internal sealed class CommandContext
 {
     private readonly List<TimerChange> _timerChanges = [];
     private readonly List<Command> _published = [];
@@ -167,8 +165,7 @@ public sealed class CommandContext
 /// <param name="Now">The latest time in the applied entries, in UTC.</param>
 /// <param name="Timers">The pending timers, in the order in which they are due.</param>
 /// <param name="Events">The events and their handlers.</param>
-[Experimental("RAFT100")]
-public sealed record ContextCapture(DateTime Now, IReadOnlyCollection<ReplicatedTimer> Timers, EventsCapture Events)
+internal sealed record ContextCapture(DateTime Now, IReadOnlyCollection<ReplicatedTimer> Timers, EventsCapture Events)
 {
     /// <summary>The context before the first entry.</summary>
     public static readonly ContextCapture Empty = new(default, [], EventsCapture.Empty);

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 
@@ -8,8 +7,7 @@ namespace AkkaRaft.Core.Replicated;
 /// The events that the state machine has published, and how far each handler has come. All servers have the same positions and handlers at
 /// the same index. They may differ in how many old events they keep for subscribers.
 /// </summary>
-[Experimental("RAFT100")]
-public sealed class EventLog
+internal sealed class EventLog
 {
     /// <summary>An estimate for the memory of an event without its payload.</summary>
     private const int OverheadBytes = 128;
@@ -219,16 +217,14 @@ public sealed class EventLog
 /// <param name="Time">The replicated time at that entry, in UTC.</param>
 /// <param name="History">The history in which it was published.</param>
 /// <param name="Payload">The serialized event.</param>
-[Experimental("RAFT100")]
-public sealed record StoredEvent(long Position, LogIndex Index, DateTime Time, long History, Command Payload);
+internal sealed record StoredEvent(long Position, LogIndex Index, DateTime Time, long History, Command Payload);
 
 /// <summary>How far an event handler has come.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="Position">The last event whose handling is committed.</param>
 /// <param name="Backlog">The number of events after that.</param>
 /// <param name="BacklogBytes">An estimate of their size in memory.</param>
-[Experimental("RAFT100")]
-public sealed record HandlerProgress(string Name, long Position, long Backlog, long BacklogBytes);
+internal sealed record HandlerProgress(string Name, long Position, long Backlog, long BacklogBytes);
 
 /// <summary>An <see cref="EventLog"/> at one log index.</summary>
 /// <param name="Next">The position of the next event.</param>
@@ -236,8 +232,7 @@ public sealed record HandlerProgress(string Name, long Position, long Backlog, l
 /// <param name="Hash">A hash of all events ever published.</param>
 /// <param name="Events">The events that are kept, oldest first.</param>
 /// <param name="Handlers">Each handler's name and position.</param>
-[Experimental("RAFT100")]
-public sealed record EventsCapture(
+internal sealed record EventsCapture(
     long Next, long DiscardedUpTo, ulong Hash, IReadOnlyList<StoredEvent> Events, IReadOnlyList<KeyValuePair<string, long>> Handlers)
 {
     /// <summary>A log without events and handlers.</summary>

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 
@@ -6,8 +5,7 @@ namespace AkkaRaft.Core.Replicated;
 
 /// <summary>The code that hosts an <see cref="Applier{TAnswer}"/>. These methods must not pass new work to it.</summary>
 /// <typeparam name="TAnswer">The type of a command's answer.</typeparam>
-[Experimental("RAFT100")]
-public interface IApplierShell<TAnswer>
+internal interface IApplierShell<TAnswer>
     where TAnswer : class
 {
     /// <summary>Whether a batch has run for so long that its answers and its progress should not wait for the rest.</summary>
@@ -47,14 +45,12 @@ internal interface IApplierWork;
 /// <summary>Work that reads the state between two entries, such as a query or a snapshot.</summary>
 /// <param name="Read">Reads the state. All entries that were passed to the applier before this work are applied.</param>
 /// <param name="Refuse">Called instead if the state machine has halted, with the reason.</param>
-[Experimental("RAFT100")]
-public sealed record StateReader(Action Read, Action<string> Refuse) : IApplierWork;
+internal sealed record StateReader(Action Read, Action<string> Refuse) : IApplierWork;
 
 /// <summary>The entries of an <see cref="Apply"/> effect.</summary>
 /// <param name="Entries">Consecutive entries.</param>
 /// <param name="Requests">For each entry, the shell's object for the request that waits for it, or null.</param>
 /// <param name="Term">The server's term when it committed the entries.</param>
 /// <param name="CommittedAt">When it committed them, in monotonic time. Null for entries that are applied again in a rebuild.</param>
-[Experimental("RAFT100")]
-public sealed record EntryBatch(IReadOnlyList<LogEntry> Entries, IReadOnlyList<object?> Requests, Term Term, TimeSpan? CommittedAt)
+internal sealed record EntryBatch(IReadOnlyList<LogEntry> Entries, IReadOnlyList<object?> Requests, Term Term, TimeSpan? CommittedAt)
     : IApplierWork;

@@ -1,12 +1,10 @@
-using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Core.Replicated;
 
 /// <summary>The user's state machine, as <see cref="ReplicatedState{TAnswer}"/> calls it. Any of these calls may throw.</summary>
 /// <typeparam name="TAnswer">What a command's client gets, and its session keeps.</typeparam>
-[Experimental("RAFT100")]
-public interface IStateMachineCode<TAnswer>
+internal interface IStateMachineCode<TAnswer>
 {
     /// <summary>Whether <see cref="Apply"/> leaves the state unchanged if it throws.</summary>
     bool ApplyIsAtomic { get; }
@@ -55,8 +53,7 @@ public interface IStateMachineCode<TAnswer>
 /// <param name="Cause">The exception.</param>
 /// <param name="Error">The text for the command's client. It enters the log, so its length must be limited.</param>
 /// <param name="Description">The text for operators.</param>
-[Experimental("RAFT100")]
-public sealed record EntryFailure(LogIndex Index, Exception Cause, string Error, string Description)
+internal sealed record EntryFailure(LogIndex Index, Exception Cause, string Error, string Description)
 {
     /// <summary>Whether it came from a command's <c>Apply</c>. Only then can a leader skip the entry by itself.</summary>
     public bool IsOfCommand { get; init; }

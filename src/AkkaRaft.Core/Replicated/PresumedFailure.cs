@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Core.Replicated;
@@ -11,8 +10,7 @@ namespace AkkaRaft.Core.Replicated;
 /// <param name="Index">Its entry's index.</param>
 /// <param name="Term">Its entry's term.</param>
 /// <param name="Command">The command.</param>
-[Experimental("RAFT100")]
-public sealed record PresumedFailure(LogIndex Index, Term Term, Command Command)
+internal sealed record PresumedFailure(LogIndex Index, Term Term, Command Command)
 {
     // Enough for all small commands that a leader can have under way when it dies.
     private const int MaxBytes = 4 << 20;

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 
@@ -10,8 +9,7 @@ namespace AkkaRaft.Core.Replicated;
 /// <param name="LastIncludedTerm">The term of that entry.</param>
 /// <param name="Configuration">The configuration at that entry.</param>
 /// <param name="Sessions">The client sessions.</param>
-[Experimental("RAFT100")]
-public sealed record ReplicatedCapture<TAnswer>(
+internal sealed record ReplicatedCapture<TAnswer>(
     LogIndex LastIncludedIndex, Term LastIncludedTerm, ClusterConfiguration Configuration, SessionsCapture<TAnswer> Sessions)
 {
     /// <summary>The active version of the rules.</summary>

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
@@ -11,8 +10,7 @@ namespace AkkaRaft.Core.Replicated;
 /// log. Only entries change it, so it is the same on all servers at the same index. <see cref="Applier{TAnswer}"/> feeds it.
 /// </summary>
 /// <typeparam name="TAnswer">What a command's client gets, and its session keeps.</typeparam>
-[Experimental("RAFT100")]
-public sealed class ReplicatedState<TAnswer>
+internal sealed class ReplicatedState<TAnswer>
     where TAnswer : class
 {
     private readonly IStateMachineCode<TAnswer> _code;
@@ -356,8 +354,7 @@ public sealed class ReplicatedState<TAnswer>
 /// <summary>What came of an entry that was applied or skipped.</summary>
 /// <typeparam name="TAnswer">The type of a command's answer.</typeparam>
 /// <param name="Answer">A command's answer. Null for other entries, and if the session has refused the command.</param>
-[Experimental("RAFT100")]
-public readonly record struct Outcome<TAnswer>(TAnswer? Answer)
+internal readonly record struct Outcome<TAnswer>(TAnswer? Answer)
     where TAnswer : class
 {
     /// <summary>For a command in a session: what the session made of it.</summary>

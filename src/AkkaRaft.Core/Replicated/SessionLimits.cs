@@ -1,10 +1,7 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace AkkaRaft.Core.Replicated;
 
 /// <summary>Session limits. They are part of the protocol, because all servers must make the same decisions.</summary>
-[Experimental("RAFT100")]
-public static class SessionLimits
+internal static class SessionLimits
 {
     /// <summary>The maximum distance between a command's sequence number and the last acknowledged one.</summary>
     public const int MaxUnacknowledged = 8192;

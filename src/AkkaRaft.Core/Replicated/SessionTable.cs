@@ -7,8 +7,7 @@ namespace AkkaRaft.Core.Replicated;
 /// The replicated client sessions (dissertation, section 6.3). Each command is applied once, and its answer is cached until the client
 /// acknowledges it. Only log entries change the table, so all servers have the same table at the same index.
 /// </summary>
-[Experimental("RAFT100")]
-public sealed class SessionTable<TAnswer>
+internal sealed class SessionTable<TAnswer>
 {
     private readonly Dictionary<SessionId, Session> _sessions = [];
     private SessionDeadlines _deadlines;
@@ -184,8 +183,7 @@ public sealed class SessionTable<TAnswer>
 }
 
 /// <summary>How to handle a session command.</summary>
-[Experimental("RAFT100")]
-public enum SessionVerdict
+internal enum SessionVerdict
 {
     /// <summary>The command has not been applied yet. Apply it now.</summary>
     New,
@@ -204,8 +202,7 @@ public enum SessionVerdict
 }
 
 /// <summary>All sessions at one log index, sorted by id.</summary>
-[Experimental("RAFT100")]
-public sealed record SessionsCapture<TAnswer>(TimeSpan ReplicatedTime, IReadOnlyList<SessionCapture<TAnswer>> Sessions);
+internal sealed record SessionsCapture<TAnswer>(TimeSpan ReplicatedTime, IReadOnlyList<SessionCapture<TAnswer>> Sessions);
 
 /// <summary>A session at one log index.</summary>
 /// <typeparam name="TAnswer">The type of a command's answer.</typeparam>
@@ -214,6 +211,5 @@ public sealed record SessionsCapture<TAnswer>(TimeSpan ReplicatedTime, IReadOnly
 /// <param name="IdleSince">The replicated time of the first TimeEntry after the last command, or null if there is none yet.</param>
 /// <param name="Acknowledged">The client has received all answers up to this sequence number.</param>
 /// <param name="Answers">The unacknowledged answers, by sequence number.</param>
-[Experimental("RAFT100")]
-public sealed record SessionCapture<TAnswer>(
+internal sealed record SessionCapture<TAnswer>(
     SessionId Id, TimeSpan Timeout, TimeSpan? IdleSince, long Acknowledged, IReadOnlyDictionary<long, TAnswer> Answers);

@@ -1,11 +1,9 @@
-using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Core.Replicated;
 
 /// <summary>What a server needs to know about its replicated state, as of the last applied entry.</summary>
-[Experimental("RAFT100")]
-public sealed record StateSummary
+internal sealed record StateSummary
 {
     /// <summary>
     /// How many timers the leader fires at once. It is below the limit on uncommitted entries, to leave room for commands.
@@ -73,8 +71,7 @@ public sealed record StateSummary
 /// <summary>When sessions can expire. Both values are null if there are none.</summary>
 /// <param name="IdleExpiresIn">The replicated time that is left to the first idle session.</param>
 /// <param name="ShortestActiveTimeout">The shortest timeout of the sessions that were used since time last advanced.</param>
-[Experimental("RAFT100")]
-public readonly record struct SessionDeadlines(TimeSpan? IdleExpiresIn, TimeSpan? ShortestActiveTimeout)
+internal readonly record struct SessionDeadlines(TimeSpan? IdleExpiresIn, TimeSpan? ShortestActiveTimeout)
 {
     internal SessionDeadlines WithIdle(TimeSpan left) => IdleExpiresIn < left ? this : this with { IdleExpiresIn = left };
 

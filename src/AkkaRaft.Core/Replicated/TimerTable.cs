@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Core.Replicated;
@@ -137,8 +136,7 @@ internal sealed class TimerTable
 /// <param name="Due">When it fires next, in UTC.</param>
 /// <param name="Period">The time between firings; zero for a single timer.</param>
 /// <param name="Number">Orders timers that are due at the same time. Only the order is the same on all servers.</param>
-[Experimental("RAFT100")]
-public sealed record ReplicatedTimer(string Name, Command Command, DateTime Due, TimeSpan Period, long Number)
+internal sealed record ReplicatedTimer(string Name, Command Command, DateTime Due, TimeSpan Period, long Number)
 {
     /// <summary>How long the timer waits instead of its period, because its command has failed; zero if the last command has not.</summary>
     public TimeSpan Backoff { get; init; }

@@ -29,10 +29,8 @@ internal sealed class Mutant(RaftFault fault) : AssemblyLoadContext($"{fault}")
             .Select(path => MetadataReference.CreateFromFile(path)),
     ];
 
-    private static readonly CSharpCompilationOptions Options = new(
-        OutputKind.DynamicallyLinkedLibrary,
-        optimizationLevel: OptimizationLevel.Release,
-        specificDiagnosticOptions: [KeyValuePair.Create("RAFT100", ReportDiagnostic.Suppress)]);
+    private static readonly CSharpCompilationOptions Options =
+        new(OutputKind.DynamicallyLinkedLibrary, optimizationLevel: OptimizationLevel.Release);
 
     /// <summary>Returns the same static method in the mutant. Its signature may use only types of .NET, which both copies share.</summary>
     public TMethod Find<TMethod>(TMethod method) where TMethod : Delegate
