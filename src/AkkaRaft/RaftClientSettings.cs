@@ -11,6 +11,10 @@ namespace AkkaRaft;
 /// </summary>
 public sealed record RaftClientSettings
 {
+    private RaftClientSettings()
+    {
+    }
+
     private const int MaxSessionDays = 365;
 
     /// <summary>The client's cluster; empty to use the cluster of the first server that answers.</summary>
@@ -29,10 +33,10 @@ public sealed record RaftClientSettings
     internal TimeSpan ProbeInterval { get; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>How long a server may be unresponsive before the client reconnects: a second, or an election timeout if longer.</summary>
-    public TimeSpan ReconnectAfter { get; init; } = TimeSpan.FromSeconds(1);
+    internal TimeSpan ReconnectAfter { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Whether to lift Akka.Remote's quarantine of a server's node even if the actor system uses Akka.Cluster.</summary>
-    public bool LiftQuarantine { get; init; }
+    internal bool LiftQuarantine { get; init; }
 
     /// <summary>Whether commands use a session, which ensures that each is applied exactly once.</summary>
     public bool Session { get; init; } = true;
@@ -61,19 +65,19 @@ public sealed record RaftClientSettings
     public required int MaxPendingRequests { get; init; }
 
     /// <summary>The dispatcher of the client's actor.</summary>
-    public string Dispatcher { get; init; } = Akka.Dispatch.Dispatchers.DefaultDispatcherId;
+    internal string Dispatcher { get; init; } = Akka.Dispatch.Dispatchers.DefaultDispatcherId;
 
     /// <summary>The maximum size of a serialized command in bytes.</summary>
     public required int MaxCommandBytes { get; init; }
 
     /// <summary>The maximum size of an answer in bytes, limited by the frame size.</summary>
-    public int MaxAnswerBytes { get; init; } = SettingsChecks.DefaultFrameBytes - SettingsChecks.EnvelopeBytes;
+    internal int MaxAnswerBytes { get; init; } = SettingsChecks.DefaultFrameBytes - SettingsChecks.EnvelopeBytes;
 
     /// <summary>The maximum size in bytes of the commands or queries in one message.</summary>
-    public required int MaxBatchBytes { get; init; }
+    internal int MaxBatchBytes { get; init; }
 
     /// <summary>Whether commands, queries and results may use Akka's JSON serializer.</summary>
-    public required bool AllowJsonPayloads { get; init; }
+    internal bool AllowJsonPayloads { get; init; }
 
     /// <summary>How often an active client refreshes the member list, so that it keeps working if its contact points are removed.</summary>
     internal TimeSpan MembersInterval { get; init; } = TimeSpan.FromSeconds(5);

@@ -9,6 +9,10 @@ namespace AkkaRaft;
 /// <summary>The settings of a server, from <c>akka-raft</c>; each is described in <c>reference.conf</c>.</summary>
 public sealed record RaftSettings
 {
+    private RaftSettings()
+    {
+    }
+
     /// <summary>
     /// The default of <c>snapshot-entries</c> with state on disk. The replay after a start is then most of its cost. That many small rows
     /// about fill the engine's buffer, which it would write anyway.
@@ -25,82 +29,82 @@ public sealed record RaftSettings
     public required IReadOnlyList<RaftMember> Members { get; init; }
 
     /// <summary>Whether a server with an empty journal waits to be added to a cluster instead of forming one.</summary>
-    public required bool Join { get; init; }
+    internal bool Join { get; init; }
 
     /// <summary>Whether the addresses in <see cref="Members"/> take precedence over those in the log.</summary>
-    public bool UseConfiguredAddresses { get; init; }
+    internal bool UseConfiguredAddresses { get; init; }
 
     /// <summary>Where the addresses of members come from.</summary>
     public required MemberDiscovery Discovery { get; init; }
 
     /// <summary>The Akka.Cluster role of the nodes that run servers.</summary>
-    public required string DiscoveryRole { get; init; }
+    internal string DiscoveryRole { get; init; } = "";
 
     /// <summary>Whether to lift Akka.Remote's quarantine of a member's node even if the actor system uses Akka.Cluster.</summary>
-    public bool LiftQuarantine { get; init; }
+    internal bool LiftQuarantine { get; init; }
 
     /// <summary>Whether the leader activates a new version of the state machine's rules as soon as every member supports it.</summary>
-    public bool ActivateRules { get; init; }
+    internal bool ActivateRules { get; init; }
 
     /// <summary>A directory on the disk whose free space is monitored; empty for none.</summary>
-    public required string DiskDirectory { get; init; }
+    internal string DiskDirectory { get; init; } = "";
 
     /// <summary>The free disk space in bytes below which the server refuses entries; 0 disables the check.</summary>
-    public required long MinFreeDiskBytes { get; init; }
+    internal long MinFreeDiskBytes { get; init; }
 
     /// <summary>
     /// Whether a busy process with a large heap starts a background garbage collection every 15 seconds, so that .NET 10 does not fall back
     /// to a blocking one (<c>keep-background-gc-alive</c>).
     /// </summary>
-    public bool KeepBackgroundGcAlive { get; init; }
+    internal bool KeepBackgroundGcAlive { get; init; }
 
     /// <summary>The protocol's settings.</summary>
     internal RaftOptions Protocol { get; init; } = new();
 
     /// <summary>The journal plugin's configuration path; empty for Akka's default one.</summary>
-    public required string JournalPluginId { get; init; }
+    internal string JournalPluginId { get; init; } = "";
 
     /// <summary>The folder of this server's snapshots; empty for none.</summary>
-    public required string SnapshotDirectory { get; init; }
+    internal string SnapshotDirectory { get; init; } = "";
 
     /// <summary>Whether commands, queries and results may use Akka's JSON serializer.</summary>
-    public required bool AllowJsonPayloads { get; init; }
+    internal bool AllowJsonPayloads { get; init; }
 
     /// <summary>The dispatcher of the server's actor.</summary>
-    public required string Dispatcher { get; init; }
+    internal string Dispatcher { get; init; } = "";
 
     /// <summary>The dispatcher of the state machine's actor.</summary>
-    public required string StateMachineDispatcher { get; init; }
+    internal string StateMachineDispatcher { get; init; } = "";
 
     /// <summary>The maximum size of an answer in bytes, limited by the frame size.</summary>
-    public required int MaxAnswerBytes { get; init; }
+    internal int MaxAnswerBytes { get; init; }
 
     /// <summary>What happens when <c>Apply</c> throws.</summary>
-    public OnException OnException { get; init; }
+    internal OnException OnException { get; init; }
 
     /// <summary>How many bytes of events this server keeps for subscribers that lag or reconnect.</summary>
-    public long EventRetentionBytes { get; init; } = 16L << 20;
+    internal long EventRetentionBytes { get; init; } = 16L << 20;
 
     /// <summary>The size of an event handler's backlog, in bytes, at which the leader rejects commands.</summary>
-    public long MaxEventBacklogBytes { get; init; } = 64L << 20;
+    internal long MaxEventBacklogBytes { get; init; } = 64L << 20;
 
     /// <summary>How long an event may wait for a handler before the leader reports <see cref="ProblemKind.EventHandlerLags"/>.</summary>
-    public TimeSpan MaxEventDelay { get; init; } = TimeSpan.FromMinutes(1);
+    internal TimeSpan MaxEventDelay { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>The event handlers that this server runs while it is the leader. All servers should have the same ones.</summary>
     public IReadOnlyList<RaftEventHandler> EventHandlers { get; init; } = [];
 
     /// <summary>How many blocking queries, such as watches, may wait on this server.</summary>
-    public int MaxWaitingQueries { get; init; } = 100_000;
+    internal int MaxWaitingQueries { get; init; } = 100_000;
 
     /// <summary>The folder for scheduled backups; empty for none.</summary>
-    public string BackupDirectory { get; init; } = "";
+    internal string BackupDirectory { get; init; } = "";
 
     /// <summary>The time between scheduled backups.</summary>
-    public TimeSpan BackupInterval { get; init; } = TimeSpan.FromHours(1);
+    internal TimeSpan BackupInterval { get; init; } = TimeSpan.FromHours(1);
 
     /// <summary>How many scheduled backups of the current history this server keeps.</summary>
-    public int BackupsToKeep { get; init; } = 24;
+    internal int BackupsToKeep { get; init; } = 24;
 
     /// <summary>How long a peer may be silent before the server reconnects. Akka.Remote can keep a dead association for minutes.</summary>
     internal TimeSpan ReconnectAfter { get; init; } = TimeSpan.FromSeconds(1);
