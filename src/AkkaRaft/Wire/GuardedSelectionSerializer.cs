@@ -11,7 +11,7 @@ namespace AkkaRaft.Wire;
 /// <c>untrusted-mode</c> must trust that path, or remote watchers take it for dead. Akka would then pass on other messages too, including
 /// some that stop the actor. <see cref="RemoteGuards"/> sets this class as <c>akka.actor.serializers.akka-containers</c>.
 /// </summary>
-public sealed class GuardedSelectionSerializer : MessageContainerSerializer
+internal sealed class GuardedSelectionSerializer : MessageContainerSerializer
 {
     internal const string WatcherPath = "/system/remote-watcher";
 

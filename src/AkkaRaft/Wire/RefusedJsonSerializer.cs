@@ -9,7 +9,7 @@ namespace AkkaRaft.Wire;
 /// A serializer that refuses to read or write. It replaces Akka's fallback JSON serializer, which lets a remote sender instantiate any
 /// type. <see cref="RemoteGuards"/> sets this class as <c>akka.actor.serializers.json</c>.
 /// </summary>
-public sealed class RefusedJsonSerializer : SerializerWithStringManifest
+internal sealed class RefusedJsonSerializer : SerializerWithStringManifest
 {
     /// <summary>Creates the serializer. Akka calls this constructor.</summary>
     public RefusedJsonSerializer(ExtendedActorSystem system)
