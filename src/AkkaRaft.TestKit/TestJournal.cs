@@ -10,7 +10,7 @@ namespace AkkaRaft.TestKit;
 /// A journal plugin backed by a <see cref="JournalStore"/>, which survives server crashes. It handles the journal protocol directly,
 /// because the signatures of Akka's base class differ between 1.5 releases.
 /// </summary>
-public sealed class TestJournal : ReceiveActor
+internal sealed class TestJournal : ReceiveActor
 {
     private static readonly ConditionalWeakTable<ActorSystem, ConcurrentDictionary<string, JournalStore>> Stores = new();
 

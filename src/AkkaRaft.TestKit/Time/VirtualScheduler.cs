@@ -10,7 +10,7 @@ namespace AkkaRaft.TestKit.Time;
 /// A scheduler that fires one event at a time, in order, as the test advances time. Akka's TestScheduler fires all events of a step at
 /// once, so timers a millisecond apart would race.
 /// </summary>
-public sealed class VirtualScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log), ITaskRunner
+internal sealed class VirtualScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log), ITaskRunner
 {
     private static readonly DateTimeOffset Origin = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
 

@@ -16,7 +16,7 @@ namespace AkkaRaft.Journal.Files;
 /// There is no circuit breaker, so callers must detect a hung disk. Duplicate sequence numbers are rejected, to detect a second writer.
 /// </remarks>
 /// <param name="config">The plugin's section. A missing or invalid setting causes a <see cref="ConfigurationException"/>.</param>
-public sealed class RaftLogJournal(Config config) : WriteJournalBase
+internal sealed class RaftLogJournal(Config config) : WriteJournalBase
 {
     private readonly RaftLogJournalSettings _settings =
         RaftLogJournalSettings.Of(config.WithFallback(DefaultConfig.GetConfig(RaftLogJournalSettings.Plugin)));
