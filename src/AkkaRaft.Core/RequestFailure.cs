@@ -10,7 +10,14 @@ public abstract record RequestFailure(Term Term, ServerId? Leader)
 }
 
 /// <summary>The request was not appended to any log and never will be. It is safe to retry.</summary>
-public sealed record Rejection(Term Term, ServerId? Leader, RejectionReason Reason) : RequestFailure(Term, Leader);
+public sealed record Rejection(Term Term, ServerId? Leader, RejectionReason Reason) : RequestFailure(Term, Leader)
+{
+    /// <summary>The cause and the remedy: the text after "The proposal was rejected: ". The receiver adds it.</summary>
+    internal string Explanation { get; init; } = "";
+
+    /// <summary>A rejection without a term or a leader.</summary>
+    internal static Rejection Of(RejectionReason reason, string? detail = null) => new(Term.Zero, null, reason) { Detail = detail };
+}
 
 /// <summary>The command was appended to a log and may or may not be committed.</summary>
 public sealed record UnknownOutcome(Term Term, ServerId? Leader, IndeterminateReason Reason) : RequestFailure(Term, Leader);

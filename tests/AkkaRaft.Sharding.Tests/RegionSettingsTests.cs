@@ -73,7 +73,7 @@ public sealed partial class RegionSettingsTests
         RejectionReason[] reasons =
             [RejectionReason.NotLeader, RejectionReason.NotAMember, RejectionReason.Unfit, RejectionReason.NotCaughtUp];
 
-        var texts = reasons.Select(reason => client.RefusalOf(new Rejection(Term.Zero, null, reason), new ServerId("a")).Text);
+        var texts = reasons.Select(reason => client.Explain(new Rejection(Term.Zero, null, reason), new ServerId("a")).Explanation);
 
         Assert.All(texts, text => Assert.DoesNotMatch("akka-raft|[Aa]sk ", text));
     }

@@ -183,14 +183,14 @@ internal sealed class GroupCalls : IServerView
 
     /// <summary>Puts a rejection into words that suit a region.</summary>
     /// <remarks>The callers of a region do not choose the server, so they cannot ask another one.</remarks>
-    public Refusal RefusalOf(Rejection rejected, ServerId server) => rejected.Reason switch
+    public Rejection Explain(Rejection rejected, ServerId server) => rejected.Reason switch
     {
         RejectionReason.NotAMember =>
-            Refusal.InWords(rejected, $"{server} has no running replica of group {_group}. One may be starting or moving, so try again"),
+            rejected.Explain($"{server} has no running replica of group {_group}. One may be starting or moving, so try again"),
         RejectionReason.Unfit =>
-            Refusal.InWords(rejected, $"{server} is not fit to serve group {_group}. Try again, and check the region's status"),
-        RejectionReason.NotCaughtUp => Refusal.InWords(rejected, $"{server} has not applied the requested index yet. Try again"),
-        _ => Refusal.Of(rejected, server),
+            rejected.Explain($"{server} is not fit to serve group {_group}. Try again, and check the region's status"),
+        RejectionReason.NotCaughtUp => rejected.Explain($"{server} has not applied the requested index yet. Try again"),
+        _ => rejected.Explain(server),
     };
 
     public RequestFacts Facts(TimeSpan askedAt, TimeSpan now)

@@ -309,7 +309,7 @@ internal sealed class NodeActor : LinkActor
         }
         else if (message is ClientMessage requests)
         {
-            var absent = FailureAnswer.Refusal(Term.Zero, RejectionReason.NotAMember);
+            var absent = FailureAnswer.Rejected(Term.Zero, RejectionReason.NotAMember);
             var answers = requests.Requests.Select(request => absent with { Id = request.Id });
             var reply = new Answers(_setup.Self.Name, Term.Zero, [.. answers, .. requests.Overdue.Select(id => new LostAnswer(id))]);
             Outbox.Add(client, group, reply with { MaxRequestBytes = _setup.Settings.MaxAnswerBytes });

@@ -76,7 +76,7 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
 
     public SessionSlot? InSession { get; set; }
 
-    public Refusal? Refusal { get; set; }
+    public Rejection? Rejection { get; set; }
 
     public bool WaitsAtServer { get; set; }
 

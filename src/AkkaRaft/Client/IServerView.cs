@@ -18,7 +18,7 @@ internal interface IServerView
     void OnFailure(Answers answers, FailureAnswer answer);
 
     /// <summary>Explains a rejection, with advice that this client's callers can follow.</summary>
-    Refusal RefusalOf(Rejection rejected, ServerId server) => Refusal.Of(rejected, server);
+    Rejection Explain(Rejection rejected, ServerId server) => rejected.Explain(server);
 
     RequestFacts Facts(TimeSpan askedAt, TimeSpan now);
 }

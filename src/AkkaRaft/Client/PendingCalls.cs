@@ -34,7 +34,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
 
     private ClientSession? _session;
     private Call? _opening;
-    private Refusal? _openingRefusal;
+    private Rejection? _openingRejection;
     private Call? _frameProbe;
     private int _shed;
 
@@ -67,7 +67,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         // A remote server could not read such a request, and would drop the other requests of its message too.
         if (RequestRanges.WhyNotStorable(call.Request) is { } why)
         {
-            Fail(call, new Refusal(RejectionReason.InvalidChange, why, Detail: why));
+            Fail(call, Rejection.Of(RejectionReason.InvalidChange, why) with { Explanation = why });
             return;
         }
 
@@ -102,7 +102,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     {
         _shed++;
         call.AskedAt = clock();
-        Fail(call, new Refusal(RejectionReason.Overloaded, why));
+        Fail(call, Rejection.Of(RejectionReason.Overloaded).Explain(why));
     }
 
     /// <summary>Moves the calls that now fit into their windows to <see cref="Waiting"/>.</summary>
@@ -149,7 +149,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         var frames = FramesFor(call);
         if (frames.IsExceededBy(call))
         {
-            Fail(call, new Refusal(RejectionReason.TooLarge, $"it has {call.Payload!.Data.Length} bytes, but the servers take only "
+            Fail(call, Rejection.Of(RejectionReason.TooLarge).Explain($"it has {call.Payload!.Data.Length} bytes, but the servers take only "
                 + $"{frames.MaxPayloadBytes}. Split it, or raise akka.remote.dot-netty.tcp.maximum-frame-size on all servers"));
             return false;
         }
@@ -210,8 +210,8 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
 
         switch (answer)
         {
-            case ResultAnswer { Index.Value: 0, Result: { } refusal } when call.Request is ProposeRequest:
-                OnCallerRefused(call, new CallResult(LogIndex.Zero, refusal, FactsOf(call)));
+            case ResultAnswer { Index.Value: 0, Result: { } rejection } when call.Request is ProposeRequest:
+                OnCallerRefused(call, new CallResult(LogIndex.Zero, rejection, FactsOf(call)));
                 break;
             case ResultAnswer result:
                 var facts = new RequestFacts(answers.Server, answers.Term, answers.Server, [], now - call.AskedAt);
@@ -227,7 +227,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
                     _session = new ClientSession(opened);
                     LastToken = call.Request.Token;
                     _opening = null;
-                    _openingRefusal = null;
+                    _openingRejection = null;
                 }
 
                 break;
@@ -282,14 +282,14 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         {
             if (Sent.Remove(answer.Id, out var call))
             {
-                call.Refusal = Refusal.Of(new Rejection(Term.Zero, null, RejectionReason.WrongCluster), server);
+                call.Rejection = Rejection.Of(RejectionReason.WrongCluster).Explain(server);
                 RetryLater(call);
             }
         }
 
         foreach (var call in Waiting.Where(call => contacts.AreAllForeign && call.Request is not ServerRequest))
         {
-            Fail(call, new Refusal(RejectionReason.WrongCluster, "all contact points belong to another cluster"));
+            Fail(call, Rejection.Of(RejectionReason.WrongCluster).Explain("all contact points belong to another cluster"));
         }
     }
 
@@ -346,7 +346,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
 
             var asked = call.Attempt.SentTo ?? contacts.Leader.Id?.Value ?? "the leader";
             var silence = call.Request is ServerRequest ? "does not answer" : "did not answer in time";
-            var before = call.Refusal is { } refusal ? $". An earlier attempt was rejected: {refusal.Text}" : "";
+            var before = call.Rejection is { } rejection ? $". An earlier attempt was rejected: {rejection.Explanation}" : "";
             Fail(call, $"{asked} {silence}{before}", IndeterminateReason.TimedOut);
         }
 
@@ -411,7 +411,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         var isMoving = clock() - call.Queue!.AnsweredAt < settings.Timeout / 2;
         if (!isMoving && Waiting.Find(other => other.Queue == call.Queue) is { } stuck)
         {
-            call.Refusal = stuck.Refusal;
+            call.Rejection = stuck.Rejection;
             FailUnsent(call);
             return;
         }
@@ -423,17 +423,17 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         }
 
         var cause = isMoving ? "the cluster is overloaded. Reduce the load, or try again later" : "the earlier requests have no answer yet";
-        Fail(call, new Refusal(RejectionReason.Overloaded, $"it was not sent, because {cause}"));
+        Fail(call, Rejection.Of(RejectionReason.Overloaded).Explain($"it was not sent, because {cause}"));
     }
 
     private void FailUnsent(Call call)
     {
         if (NeedsSession(call))
         {
-            call.Refusal ??= _openingRefusal;
+            call.Rejection ??= _openingRejection;
         }
 
-        Fail(call, call.Refusal?.Text ?? contacts.WhyNobody ?? WhyNotSent(call));
+        Fail(call, call.Rejection?.Explanation ?? contacts.WhyNobody ?? WhyNotSent(call));
     }
 
     private bool NeedsSession(Call call) => settings.Session && call is { InSession: null, IsCommand: true, IsLogin: false };
@@ -446,13 +446,13 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     private bool AwaitsSession(Call call) => NeedsSession(call) && !call.IsDone;
 
     /// <summary>Ends a call because the leader has kept a command out of the log, or has refused to open a session for its token.</summary>
-    private void OnCallerRefused(Call call, CallResult refusal)
+    private void OnCallerRefused(Call call, CallResult rejection)
     {
         if (call.IsOpening)
         {
             // Other users may share this client. The next opening tries one of their tokens.
             call.Fail(cause: null);
-            Waiting.FindAll(each => AwaitsSession(each) && each.Token == call.Request.Token).ForEach(each => each.Succeed(refusal));
+            Waiting.FindAll(each => AwaitsSession(each) && each.Token == call.Request.Token).ForEach(each => each.Succeed(rejection));
         }
         else if (call.MayBeInLog && !call.IsLogin)
         {
@@ -461,7 +461,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         }
         else
         {
-            call.Succeed(refusal);
+            call.Succeed(rejection);
         }
     }
 
@@ -485,39 +485,39 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
                 RetryLater(call);
                 break;
             case Rejection shed when answer.IsShed && !call.MayBeInLog && !call.Request.IsUrgent:
-                Fail(call, contacts.RefusalOf(shed, answers.Server));
+                Fail(call, contacts.Explain(shed, answers.Server));
                 break;
             case Rejection rejected:
-                OnRejected(call, contacts.RefusalOf(rejected, answers.Server), isSameLeader: contacts.Leader.Path == formerLeader);
+                OnRejected(call, contacts.Explain(rejected, answers.Server), isSameLeader: contacts.Leader.Path == formerLeader);
                 break;
         }
     }
 
-    private void OnRejected(Call call, Refusal refusal, bool isSameLeader)
+    private void OnRejected(Call call, Rejection rejection, bool isSameLeader)
     {
-        call.Refusal = refusal;
+        call.Rejection = rejection;
         if (call.IsOpening)
         {
-            _openingRefusal = refusal;
-            foreach (var command in Waiting.Where(waiting => refusal.IsFinal && waiting.IsCommand))
+            _openingRejection = rejection;
+            foreach (var command in Waiting.Where(waiting => rejection.IsFinal() && waiting.IsCommand))
             {
-                Fail(command, refusal);
+                Fail(command, rejection);
             }
         }
 
         // Do not retry a change close to its deadline: a timeout would turn a definite rejection into an unknown outcome.
         var isChange = call.Request is ChangeMembersRequest or ProposeRequest { Entry: SkipEntry or ActivateRules or HandlerChange };
-        if (refusal.IsFinal || (isChange && call.Deadline - clock() <= settings.Timeout / 8))
+        if (rejection.IsFinal() || (isChange && call.Deadline - clock() <= settings.Timeout / 8))
         {
-            Fail(call, refusal);
+            Fail(call, rejection);
         }
-        else if (refusal.Reason == RejectionReason.SessionExpired)
+        else if (rejection.Reason == RejectionReason.SessionExpired)
         {
-            OnSessionExpired(call, refusal);
+            OnSessionExpired(call, rejection);
         }
         else
         {
-            if (refusal.MeansNotLeader && call.Attempt.SentTo is null && isSameLeader)
+            if (rejection.MeansNotLeader() && call.Attempt.SentTo is null && isSameLeader)
             {
                 contacts.Leader.Forget();
             }
@@ -527,7 +527,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     }
 
     /// <summary>Retries the command in a new session, or fails it if an earlier attempt may have been applied.</summary>
-    private void OnSessionExpired(Call call, Refusal refusal)
+    private void OnSessionExpired(Call call, Rejection rejection)
     {
         if (call.InSession?.Session == _session)
         {
@@ -536,7 +536,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
 
         if (call.MayBeInLog)
         {
-            Fail(call, $"{refusal.Text}. An earlier attempt may have been applied", IndeterminateReason.SessionExpired);
+            Fail(call, $"{rejection.Explanation}. An earlier attempt may have been applied", IndeterminateReason.SessionExpired);
             return;
         }
 
@@ -552,13 +552,13 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         Waiting.Add(call);
     }
 
-    private void Fail(Call call, Refusal refusal)
+    private void Fail(Call call, Rejection rejection)
     {
-        call.Refusal = refusal;
+        call.Rejection = rejection;
 
         // Even a final rejection speaks only for this attempt. An earlier leader may have run other code, and accepted the command.
         var earlier = call.MayBeInLog ? "an earlier attempt may have been applied, and the retry was rejected: " : "";
-        Fail(call, earlier + refusal.Text);
+        Fail(call, earlier + rejection.Explanation);
     }
 
     private void Fail(Call call, string why, IndeterminateReason? unknown = null)
@@ -569,18 +569,18 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         }
 
         var facts = FactsOf(call);
-        var rejection = call.Refusal?.Reason ?? RejectionReason.NoLeaderKnown;
+        var rejection = call.Rejection?.Reason ?? RejectionReason.NoLeaderKnown;
         call.Fail((call, unknown) switch
         {
             // No caller awaits the request that opens a session. The commands that need the session have their own deadlines.
             ({ IsOpening: true }, _) => null,
             _ when call == _frameProbe => null,
             ({ Request: ServerRequest }, _) => new ContactUnreachableException(why, facts),
-            ({ Request: QueryRequest }, _) => new QueryFailedException(why, facts, call.Refusal?.Reason),
+            ({ Request: QueryRequest }, _) => new QueryFailedException(why, facts, call.Rejection?.Reason),
             ({ IsCommand: true }, { } reason) => new ProposalIndeterminateException(reason, why, facts),
-            ({ IsCommand: true }, null) => new ProposalRejectedException(rejection, why, facts) { Detail = call.Refusal?.Detail },
+            ({ IsCommand: true }, null) => new ProposalRejectedException(rejection, why, facts) { Detail = call.Rejection?.Detail },
             (_, { } reason) => new AdministrationIndeterminateException(reason, why, facts),
-            (_, null) => new AdministrationRejectedException(rejection, why, facts) { Detail = call.Refusal?.Detail },
+            (_, null) => new AdministrationRejectedException(rejection, why, facts) { Detail = call.Rejection?.Detail },
         });
     }
 

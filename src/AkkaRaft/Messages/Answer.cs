@@ -48,5 +48,5 @@ internal sealed record FailureAnswer(
     /// <summary>Whether the request was rejected to reduce the load. The client does not retry it, because that would add load.</summary>
     public bool IsShed { get; init; }
 
-    public static FailureAnswer Refusal(Term term, RejectionReason reason) => new(0, new Rejection(term, null, reason), null, []);
+    public static FailureAnswer Rejected(Term term, RejectionReason reason) => new(0, new Rejection(term, null, reason), null, []);
 }

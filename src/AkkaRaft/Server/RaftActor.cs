@@ -386,26 +386,26 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     private void OnTakeSnapshot(TakeSnapshotRequest request)
     {
-        var denial = _requests.Access.WhyDenied(request with { Client = Sender });
-        if (denial is null && _snapshots.Lacks(request.Covering))
+        var rejection = _requests.Access.WhyDenied(request with { Client = Sender });
+        if (rejection is null && _snapshots.Lacks(request.Covering))
         {
             Step(new SnapshotWanted(_server.Now));
         }
 
-        // A denial without a detail is temporary, and the client asks again.
-        _status.Answer(request, Sender, denial?.Detail);
+        // A rejection without a detail is temporary, and the client asks again.
+        _status.Answer(request, Sender, rejection?.Detail);
     }
 
     private void OnReadLog(ReadLogRequest request)
     {
-        var denial = _requests.Access.WhyDenied(request with { Client = Sender });
-        _status.Answer(request, Sender, denial?.Detail, denial is null ? _logReader.Read(request) : null);
+        var rejection = _requests.Access.WhyDenied(request with { Client = Sender });
+        _status.Answer(request, Sender, rejection?.Detail, rejection is null ? _logReader.Read(request) : null);
     }
 
     private void OnFormCluster(FormClusterRequest request)
     {
-        var denial = _requests.Access.WhyDenied(request with { Client = Sender });
-        var refusal = denial?.Detail ?? _start.WhyNotForm(request.Absent);
+        var rejection = _requests.Access.WhyDenied(request with { Client = Sender });
+        var refusal = rejection?.Detail ?? _start.WhyNotForm(request.Absent);
         if (refusal is null && _server.Protocol.Formation is not null)
         {
             Step(new FormCluster(_server.Now, request.Absent));

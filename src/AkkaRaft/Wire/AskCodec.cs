@@ -12,8 +12,6 @@ namespace AkkaRaft.Wire;
 /// </summary>
 internal sealed class AskCodec(PayloadCodec payloads, int maxCommandBytes, int maxAnswerBytes)
 {
-    public static Rejection Refuse(RejectionReason reason, string detail) => new(Term.Zero, null, reason) { Detail = detail };
-
     public AskMessage Encode(Raft.Request request)
     {
         if (request is Raft.Status status)
@@ -34,7 +32,7 @@ internal sealed class AskCodec(PayloadCodec payloads, int maxCommandBytes, int m
         }
         catch (SerializationException cause)
         {
-            return MessageOf(request, null, Refuse(RejectionReason.Unreadable, cause.Message));
+            return MessageOf(request, null, Rejection.Of(RejectionReason.Unreadable, cause.Message));
         }
     }
 
@@ -42,12 +40,12 @@ internal sealed class AskCodec(PayloadCodec payloads, int maxCommandBytes, int m
     {
         if (message.ClusterId.Length > 0 && message.ClusterId != clusterId)
         {
-            return Refuse(RejectionReason.WrongCluster, $"its cluster is '{clusterId}', but the request is for '{message.ClusterId}'");
+            return Rejection.Of(RejectionReason.WrongCluster, $"its cluster is '{clusterId}', but the request is for '{message.ClusterId}'");
         }
 
         if (message.ResultKind.Length > IResultSelector.MaxLength)
         {
-            return Refuse(RejectionReason.Unreadable, $"its result kind is longer than {IResultSelector.MaxLength} characters");
+            return Rejection.Of(RejectionReason.Unreadable, $"its result kind is longer than {IResultSelector.MaxLength} characters");
         }
 
         return WhyTooLarge((message.Request as QueryRequest)?.Query ?? (message.Request as ProposeRequest)?.Entry as Command);
@@ -129,6 +127,6 @@ internal sealed class AskCodec(PayloadCodec payloads, int maxCommandBytes, int m
     }
 
     private Rejection? WhyTooLarge(Command? command) => command?.Data.Length > maxCommandBytes
-        ? Refuse(RejectionReason.TooLarge, $"it has {command.Data.Length} bytes, but akka-raft.max-command-size is {maxCommandBytes}")
+        ? Rejection.Of(RejectionReason.TooLarge, $"it has {command.Data.Length} bytes, but akka-raft.max-command-size is {maxCommandBytes}")
         : null;
 }

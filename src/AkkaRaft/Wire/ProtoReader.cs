@@ -239,6 +239,7 @@ internal static partial class ProtoReader
 
     [MapperIgnoreTarget(nameof(Answer.QueueDelay))]
     private static partial FailureAnswer Read(Proto.FailureAnswer answer, long id);
+    [MapperIgnoreTarget(nameof(Rejection.Explanation))]
     private static partial Rejection ReadRejection(Proto.Failure failure);
     private static partial UnknownOutcome ReadUnknownOutcome(Proto.Failure failure);
     private static partial SessionCommand Read(Proto.SessionCommand command);

@@ -143,7 +143,7 @@ public sealed class WireSamples : IDisposable
             Term,
             [
                 new LostAnswer(1),
-                FailureAnswer.Refusal(Term, RejectionReason.Overloaded) with { IsShed = true, QueueDelay = TimeSpan.FromSeconds(1) },
+                FailureAnswer.Rejected(Term, RejectionReason.Overloaded) with { IsShed = true, QueueDelay = TimeSpan.FromSeconds(1) },
             ]),
         ["get-status"] = new GetStatus(WithDigest: true) { Id = 7 },
         ["take-snapshot"] = new TakeSnapshotRequest(Index) { Id = 8 },

@@ -34,7 +34,7 @@ public sealed class KnownFrameSizeTests : IServerView
         var command = Add(new ProposeRequest(Payload));
         Answer(Add(new QueryRequest(Query: null, Consistency.Local)), Result, Large);
         var probe = Probe();
-        Answer(probe, FailureAnswer.Refusal(Term.Zero, RejectionReason.NotLeader), Large);
+        Answer(probe, FailureAnswer.Rejected(Term.Zero, RejectionReason.NotLeader), Large);
 
         Assert.True(probe.NeedsLeader);
         Assert.False(_calls.TryPrepare(command) || command.IsDone);

@@ -249,8 +249,8 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         { Answer: { } answer } => answer,
         { Verdict: SessionVerdict.Forgotten } =>
             new NoResultAnswer(0, entry.Index, "the result was discarded after the client acknowledged it"),
-        { Verdict: SessionVerdict.TooFarAhead } => FailureAnswer.Refusal(_replies.Term, RejectionReason.Overloaded),
-        { Verdict: SessionVerdict.Expired } => FailureAnswer.Refusal(_replies.Term, RejectionReason.SessionExpired),
+        { Verdict: SessionVerdict.TooFarAhead } => FailureAnswer.Rejected(_replies.Term, RejectionReason.Overloaded),
+        { Verdict: SessionVerdict.Expired } => FailureAnswer.Rejected(_replies.Term, RejectionReason.SessionExpired),
         { Refusal: { } why } => Rejected(RejectionReason.InvalidChange, why),
         _ => new ResultAnswer(0, entry.Index, null) { OpenedSession = (entry.Payload as OpenSession)?.Id },
     };

@@ -46,7 +46,7 @@ internal sealed class ServerHealth : HostHealth
             return answer switch
             {
                 ResultAnswer => null,
-                FailureAnswer { Failure: Rejection rejected } => $"a read was rejected: {Refusal.Of(rejected, status.Server).Text}",
+                FailureAnswer { Failure: Rejection rejected } => $"a read was rejected: {rejected.Explain(status.Server).Explanation}",
                 _ => $"a read returned an unexpected {answer.GetType().Name}",
             };
         }

@@ -32,12 +32,12 @@ internal sealed class AccessControl(
     private bool KnowsUsers => !CanHaveUsers || server.Protocol.IsStateCurrent || HasHalted;
 
     /// <summary>Returns why a request is denied, or null. Each kind of request must be listed here.</summary>
-    public Denial? WhyDenied(ClientRequest request)
+    public Rejection? WhyDenied(ClientRequest request)
     {
         if (clientRights.WhyDenied(request, request.Client) is { } why)
         {
             var isForStateMachine = request.Payload is { SerializerId: not RaftMessageSerializer.Id };
-            return new Denial(isForStateMachine ? RejectionReason.InvalidCommand : RejectionReason.InvalidChange, why);
+            return Rejection.Of(isForStateMachine ? RejectionReason.InvalidCommand : RejectionReason.InvalidChange, why);
         }
 
         switch (request)
@@ -58,7 +58,7 @@ internal sealed class AccessControl(
                     return null;
                 }
 
-                return KnowsUsers ? Check(request) : new Denial(RejectionReason.LeaderNotReady);
+                return KnowsUsers ? Check(request) : Rejection.Of(RejectionReason.LeaderNotReady);
             case ProposeRequest { Entry: CompareStates }:
                 // Followers request comparisons too, and forward them without a token.
                 return request.IsForwarded && !RelayedCaller.IsOnlyReachedHere(request.Client) ? null : Check(request);
@@ -66,30 +66,37 @@ internal sealed class AccessControl(
                 return Check(request);
             case ReadLogRequest:
                 // A state that is not current may lack the entry that turned authentication on. A failed one gets no further.
-                return !CanHaveUsers || _hasCaughtUp || HasHalted ? Check(request) : new Denial(RejectionReason.NotCaughtUp);
+                return !CanHaveUsers || _hasCaughtUp || HasHalted ? Check(request) : Rejection.Of(RejectionReason.NotCaughtUp);
             default:
-                return new Denial(RejectionReason.InvalidCommand, "a client cannot propose this kind of entry");
+                return Rejection.Of(RejectionReason.InvalidCommand, "a client cannot propose this kind of entry");
         }
     }
 
-    /// <summary>Keeps the writes of strangers out of a leader's log. The state machine checks again when it applies one.</summary>
-    public Denial? WhyNoWrite(ProposeRequest request)
+    /// <summary>Keeps unauthorized writes out of a leader's log. The state machine checks again when it applies one.</summary>
+    /// <returns>Whether the request has been answered.</returns>
+    public bool TryDenyWrite(ProposeRequest request)
     {
         if (!CanHaveUsers || (request.Decoded is null && request.Entry is not (OpenSession or CloseSession)))
         {
-            return null;
+            return false;
         }
 
         var verdict = gate.Judge(request, request.Decoded);
         if (verdict.Refusal is not null && !KnowsUsers)
         {
-            return new Denial(RejectionReason.LeaderNotReady);
+            pending.Reject(request, RejectionReason.LeaderNotReady);
+            return true;
         }
 
         gate.Record(request, request.Decoded, verdict);
-        return verdict.Refusal is { } refusal
-            ? new Denial(RejectionReason.InvalidCommand) { Result = stateMachines.Codec.EncodeResult(refusal, request.Decoded) }
-            : null;
+        if (verdict.Refusal is not { } refusal)
+        {
+            return false;
+        }
+
+        // The caller gets the same result as if the state machine had refused the command in the log.
+        pending.Reply(request, new ResultAnswer(0, LogIndex.Zero, stateMachines.Codec.EncodeResult(refusal, request.Decoded)));
+        return true;
     }
 
     public string SaltOf(string user) => stateMachines.Attached?.SaltOf(user) ?? "";
@@ -151,6 +158,6 @@ internal sealed class AccessControl(
         return request.Entry is SessionCommand inSession ? inSession with { Command = encoded } : encoded;
     }
 
-    private Denial? Check(ClientRequest request) =>
-        gate.MayAdminister(request) ? null : new Denial(RejectionReason.InvalidChange, IAttachedStateMachine.Denied);
+    private Rejection? Check(ClientRequest request) =>
+        gate.MayAdminister(request) ? null : Rejection.Of(RejectionReason.InvalidChange, IAttachedStateMachine.Denied);
 }

@@ -123,9 +123,8 @@ internal sealed class ClientRequestHandler(
         foreach (var request in AdmitProposals(now))
         {
             var index = server.LastLogIndex + (proposals.Count + 1);
-            if (isLeader && WhyNotInLog(request, index) is { } denial)
+            if (isLeader && TryReject(request, index))
             {
-                Pending.Refuse(request, denial);
                 continue;
             }
 
@@ -227,7 +226,7 @@ internal sealed class ClientRequestHandler(
         }
         else
         {
-            Pending.Refuse(request, server.Leader is null ? RejectionReason.NoLeaderKnown : RejectionReason.NotLeader);
+            Pending.Reject(request, server.Leader is null ? RejectionReason.NoLeaderKnown : RejectionReason.NotLeader);
         }
 
         Pending.Flush();
@@ -240,7 +239,7 @@ internal sealed class ClientRequestHandler(
         IsClosed = true;
         foreach (var request in Admission.TakeCommands().Concat<ClientRequest>(Admission.TakeQueries()))
         {
-            Pending.Refuse(request, RejectionReason.ShuttingDown);
+            Pending.Reject(request, RejectionReason.ShuttingDown);
         }
     }
 
@@ -288,9 +287,9 @@ internal sealed class ClientRequestHandler(
 
     private IReadOnlyList<RaftInput> Add(ClientRequest request, ClientMessage message)
     {
-        if ((WhyNotHere(message) ?? Access.WhyDenied(request) ?? WhyNotStorable(request)) is { } denial)
+        if ((WhyNotHere(message) ?? Access.WhyDenied(request) ?? WhyNotStorable(request)) is { } rejection)
         {
-            Pending.Refuse(request, denial);
+            Pending.Reject(request, rejection);
             return [];
         }
 
@@ -310,7 +309,7 @@ internal sealed class ClientRequestHandler(
                 _proposals.Add(proposal with { Entry = open with { Id = new SessionId(host.Hooks.NewId()) } });
                 return [];
             case QueryRequest when _queries.Count + Pending.Queries >= _settings.Protocol.MaxPendingReads:
-                Pending.Refuse(request, RejectionReason.Overloaded);
+                Pending.Reject(request, RejectionReason.Overloaded);
                 return [];
             case QueryRequest query:
                 _queries.Add(Access.Guard(query));
@@ -323,43 +322,65 @@ internal sealed class ClientRequestHandler(
             case ChangeMembersRequest change:
                 return Members.Submit(change);
             default:
-                Pending.Refuse(request, RejectionReason.InvalidCommand, "a client cannot propose this kind of entry");
+                Pending.Reject(request, RejectionReason.InvalidCommand, "a client cannot propose this kind of entry");
                 return [];
         }
     }
 
     /// <summary>Returns why this server handles none of a message's requests, or null.</summary>
-    private Denial? WhyNotHere(ClientMessage message)
+    private Rejection? WhyNotHere(ClientMessage message)
     {
         if (message.ClusterId.Length > 0 && message.ClusterId != _settings.ClusterId)
         {
-            return new(RejectionReason.WrongCluster, $"its cluster is '{_settings.ClusterId}', but the client's is '{message.ClusterId}'");
+            return Rejection.Of(
+                RejectionReason.WrongCluster, $"its cluster is '{_settings.ClusterId}', but the client's is '{message.ClusterId}'");
         }
 
         if (message.History != 0 && server.History != 0 && message.History != server.History)
         {
-            return new(RejectionReason.OtherHistory, $"its history is {server.History:x}, but the client's is {message.History:x}");
+            return Rejection.Of(
+                RejectionReason.OtherHistory, $"its history is {server.History:x}, but the client's is {message.History:x}");
         }
 
-        return IsClosed ? new(RejectionReason.ShuttingDown) : null;
+        return IsClosed ? Rejection.Of(RejectionReason.ShuttingDown) : null;
     }
 
-    private static Denial? WhyNotStorable(ClientRequest request) =>
-        RequestRanges.WhyNotStorable(request) is { } why ? new Denial(RejectionReason.InvalidChange, why) : null;
+    private static Rejection? WhyNotStorable(ClientRequest request) =>
+        RequestRanges.WhyNotStorable(request) is { } why ? Rejection.Of(RejectionReason.InvalidChange, why) : null;
 
     private Activity? StartReplicationSpan(ProposeRequest request) => RaftTracing.Read(request.TraceParent) is { } parent
         ? RaftTracing.Start("raft.replicate", ActivityKind.Server, parent, server.Diagnostics)
         : null;
 
-    private Denial? WhyNotInLog(ProposeRequest request, LogIndex index) =>
-        WhyRejected(request) ?? Access.WhyNoWrite(request) ?? FailingCallers.WhyHeldBack(request, index);
+    /// <summary>Answers a proposal that must stay out of the log, and returns whether it did.</summary>
+    private bool TryReject(ProposeRequest request, LogIndex index)
+    {
+        if (WhyRejected(request) is { } rejection)
+        {
+            Pending.Reject(request, rejection);
+            return true;
+        }
+
+        if (Access.TryDenyWrite(request))
+        {
+            return true;
+        }
+
+        if (FailingCallers.WhyHeldBack(request, index) is { } why)
+        {
+            Pending.Shed(request, why);
+            return true;
+        }
+
+        return false;
+    }
 
     /// <summary>Keeps commands that cannot be applied out of the log. The protocol rejects those that are too large.</summary>
-    private Denial? WhyRejected(ProposeRequest request)
+    private Rejection? WhyRejected(ProposeRequest request)
     {
         if (server.Failure is { } failure)
         {
-            return new Denial(RejectionReason.StateMachineHalted, failure.ToString());
+            return Rejection.Of(RejectionReason.StateMachineHalted, failure.ToString());
         }
 
         var command = request.Payload;
@@ -370,40 +391,40 @@ internal sealed class ClientRequestHandler(
 
         if (host.WhyTooFewVoters(server, peers.Directory) is { } tooFew)
         {
-            return new Denial(RejectionReason.LeaderNotReady, tooFew);
+            return Rejection.Of(RejectionReason.LeaderNotReady, tooFew);
         }
 
         // A retry may only be asking for the result of a command that is already in the log.
         if (server.Protocol.OverloadedHandler is { } handler && !request.IsFromHandler && request.RetriedIn == Term.Zero)
         {
-            return new Denial(RejectionReason.EventBacklog, EventHandlerTable.Describe(handler));
+            return Rejection.Of(RejectionReason.EventBacklog, EventHandlerTable.Describe(handler));
         }
 
         try
         {
             request.Decoded = stateMachines.Decode(command, isCommand: true);
             return stateMachines.Accepts(request.Decoded).Reason is { } reason
-                ? new Denial(RejectionReason.InvalidCommand, FailureText.Shortened(reason))
+                ? Rejection.Of(RejectionReason.InvalidCommand, FailureText.Shortened(reason))
                 : WhyRulesForbid(request.Decoded);
         }
         catch (Exception cause) when (OutOfMemory.IsCauseOf(cause))
         {
-            return new Denial(RejectionReason.Overloaded, "the leader ran out of memory while reading the command");
+            return Rejection.Of(RejectionReason.Overloaded, "the leader ran out of memory while reading the command");
         }
         catch (SerializationException cause)
         {
             var reason = cause is UnknownTypeException ? RejectionReason.InvalidCommand : RejectionReason.Unreadable;
-            return new Denial(reason, FailureText.Of(cause));
+            return Rejection.Of(reason, FailureText.Of(cause));
         }
         catch (Exception cause)
         {
             // This runs in the leader's actor, which must not stop because of a user's mistake.
             var why = $"checking {request.Decoded?.GetType()} failed: {cause.GetType()}: {FailureText.Of(cause)}";
-            return new Denial(RejectionReason.InvalidCommand, why);
+            return Rejection.Of(RejectionReason.InvalidCommand, why);
         }
     }
 
-    private Denial? WhyRulesForbid(object command)
+    private Rejection? WhyRulesForbid(object command)
     {
         // Clients must retry while a leader activates the latest rules, or while a new leader finds out which rules are active.
         var required = stateMachines.RulesFor(command);
@@ -413,7 +434,7 @@ internal sealed class ClientRequestHandler(
         var awaitsActivation = isNew && _settings.ActivateRules && stateMachines.LatestRulesVersion > active;
         if (awaitsActivation || (required > active && (isActivating || !server.Protocol.IsStateCurrent)))
         {
-            return new Denial(RejectionReason.LeaderNotReady);
+            return Rejection.Of(RejectionReason.LeaderNotReady);
         }
 
         if (required <= active)
@@ -422,7 +443,7 @@ internal sealed class ClientRequestHandler(
         }
 
         var why = $"{command.GetType().Name} requires version {required} of the state machine's rules, but version {active} is active";
-        return new Denial(RejectionReason.InvalidCommand, why);
+        return Rejection.Of(RejectionReason.InvalidCommand, why);
     }
 }
 
@@ -431,15 +452,3 @@ internal readonly record struct ProposalBatch(Propose Input, IReadOnlyList<Activ
 
 /// <summary>Queries for the state machine. It has been given the entries up to <c>ReadIndex</c> before.</summary>
 internal sealed record ServeQueries(Term Term, LogIndex ReadIndex, IReadOnlyList<QueryRequest> Queries);
-
-/// <summary>Why a request is refused before it reaches the protocol.</summary>
-internal sealed record Denial(RejectionReason Reason, string? Detail = null)
-{
-    /// <summary>The state machine's own answer to a caller that it has refused.</summary>
-    public Payload? Result { get; init; }
-
-    /// <inheritdoc cref="FailureAnswer.IsShed" />
-    public bool IsShed { get; private init; }
-
-    public static Denial Shed(string why) => new(RejectionReason.Overloaded, why) { IsShed = true };
-}

@@ -52,7 +52,7 @@ internal sealed class FailingCallers(ServerContext server)
     /// <summary>Returns why a decoded command must wait, or null if it may enter the log.</summary>
     /// <param name="request">The command.</param>
     /// <param name="index">The index that it would get.</param>
-    public Denial? WhyHeldBack(ProposeRequest request, LogIndex index)
+    public string? WhyHeldBack(ProposeRequest request, LogIndex index)
     {
         if (_debts.Count == 0 || !_debts.TryGetValue(CallerOf(request), out var debt) || server.Now >= debt.ProbationEnds)
         {
@@ -65,9 +65,8 @@ internal sealed class FailingCallers(ServerContext server)
             return null;
         }
 
-        return Denial.Shed(
-            $"this client's {CallerOf(request).Command.Name} commands keep throwing, and each makes the servers rebuild their state."
-            + " Fix the exception, or make the state immutable");
+        return $"this client's {CallerOf(request).Command.Name} commands keep throwing, and each makes the servers rebuild their state."
+            + " Fix the exception, or make the state immutable";
     }
 
     private static TimeSpan Max(TimeSpan one, TimeSpan other) => one > other ? one : other;

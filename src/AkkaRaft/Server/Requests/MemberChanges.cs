@@ -143,7 +143,7 @@ internal sealed class MemberChanges(
     private void Refuse(ChangeMembersRequest request, RejectionReason reason, string detail)
     {
         server.Logger.RefusedMemberChange(server.CurrentTerm, detail);
-        pending.Refuse(request, reason, detail);
+        pending.Reject(request, reason, detail);
         pending.Flush();
     }
 }

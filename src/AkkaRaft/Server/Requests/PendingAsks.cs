@@ -153,7 +153,7 @@ internal sealed class PendingAsks(
     {
         foreach (var ask in Queued.TakeAll())
         {
-            Fail(ask, AskCodec.Refuse(RejectionReason.ShuttingDown, "it has stopped"));
+            Fail(ask, Rejection.Of(RejectionReason.ShuttingDown, "it has stopped"));
         }
 
         foreach (var ask in _pending.Values)
@@ -164,7 +164,7 @@ internal sealed class PendingAsks(
 
     /// <summary>Checks the sender's rights. The server cannot do that, because it sees this actor as the sender.</summary>
     private Rejection? WhyDenied(AskMessage message) =>
-        _clientRights.WhyDenied(message, context.Sender) is { } why ? AskCodec.Refuse(RejectionReason.InvalidCommand, why) : null;
+        _clientRights.WhyDenied(message, context.Sender) is { } why ? Rejection.Of(RejectionReason.InvalidCommand, why) : null;
 
     private void Enqueue(PendingAsk ask)
     {
@@ -189,7 +189,7 @@ internal sealed class PendingAsks(
     private void Shed(PendingAsk ask, string why)
     {
         _shed++;
-        Fail(ask, AskCodec.Refuse(RejectionReason.Overloaded, why));
+        Fail(ask, Rejection.Of(RejectionReason.Overloaded, why));
     }
 
     private void SendQueued()
@@ -276,15 +276,15 @@ internal sealed class PendingAsks(
         {
             ConnectionFailures = DialResults.Of(context.System).Explain(silentNodes.Select(member => member.Node)),
         };
-        var refusal = failure is Rejection rejected ? Refusal.Of(rejected, server.Value) : null;
-        var why = $"{refusal?.Text ?? failure.Detail ?? $"{server} lost its leadership before the entry was committed"} ({facts}).";
+        var rejection = failure is Rejection rejected ? rejected.Explain(server.Value) : null;
+        var why = $"{rejection?.Explanation ?? failure.Detail ?? $"{server} lost its leadership before the entry was committed"} ({facts}).";
         var unknown = "It is not known whether the proposal is committed";
         var what = ask.Request is ServerRequest ? "request" : "proposal";
         Reply(ask, (ask.Request, failure) switch
         {
-            (QueryRequest, _) => new Raft.QueryFailed(refusal?.Reason, $"The query failed: {why}", facts) { LeaderAddress = leaderAddress },
+            (QueryRequest, _) => new Raft.QueryFailed(rejection?.Reason, $"The query failed: {why}", facts) { LeaderAddress = leaderAddress },
             (_, UnknownOutcome doubt) => new Raft.Indeterminate(doubt.Reason, $"{unknown}: {why}", facts) { LeaderAddress = leaderAddress },
-            _ => new Raft.Rejected(refusal!.Reason, $"The {what} was rejected: {why}", facts)
+            _ => new Raft.Rejected(rejection!.Reason, $"The {what} was rejected: {why}", facts)
             {
                 LeaderAddress = leaderAddress,
                 Detail = failure.Detail,
@@ -314,7 +314,7 @@ internal sealed class PendingAsks(
     }
 
     private static RequestFailure Unanswered(PendingAsk ask, string why) => ask.Request is ServerRequest
-        ? AskCodec.Refuse(RejectionReason.ShuttingDown, why)
+        ? Rejection.Of(RejectionReason.ShuttingDown, why)
         : new UnknownOutcome(Term.Zero, null, IndeterminateReason.TimedOut) { Detail = why };
 
     private sealed record PendingAsk(ClientRequest Request, IActorRef Asker, TimeSpan AskedAt)

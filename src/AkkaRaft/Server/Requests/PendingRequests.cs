@@ -72,20 +72,14 @@ internal sealed class PendingRequests(IServerHost host, ServerContext server, IP
     public void Fail(RequestId id, RequestFailure failure) => Remove(id).ForEach(request => Fail(request, failure));
 
     /// <summary>Rejects a request that never reached the protocol.</summary>
-    public void Refuse(ClientRequest request, RejectionReason reason, string? detail = null) =>
+    public void Reject(ClientRequest request, RejectionReason reason, string? detail = null) =>
         Fail(request, new Rejection(server.CurrentTerm, server.Leader, reason) { Detail = detail });
 
-    public void Refuse(ClientRequest request, Denial denial)
-    {
-        if (denial.Result is null)
-        {
-            Fail(request, new Rejection(server.CurrentTerm, server.Leader, denial.Reason) { Detail = denial.Detail }, denial.IsShed);
-            return;
-        }
+    public void Reject(ClientRequest request, Rejection rejection) => Reject(request, rejection.Reason, rejection.Detail);
 
-        // The caller gets the same result as if the state machine had refused the command in the log.
-        Reply(request, new ResultAnswer(0, LogIndex.Zero, denial.Result));
-    }
+    /// <summary>Rejects a request to reduce the load, so the client does not retry it.</summary>
+    public void Shed(ClientRequest request, string why) =>
+        Fail(request, new Rejection(server.CurrentTerm, server.Leader, RejectionReason.Overloaded) { Detail = why }, isShed: true);
 
     /// <summary>Tells a client which of its overdue requests it must send again.</summary>
     public void AnswerOverdue(IActorRef client, IReadOnlyList<long> ids) =>
@@ -187,7 +181,7 @@ internal sealed class PendingRequests(IServerHost host, ServerContext server, IP
         return queries;
     }
 
-    private void Reply(ClientRequest request, Answer answer)
+    public void Reply(ClientRequest request, Answer answer)
     {
         Admission.OnEnded(request, server.Now);
         _replies.Add(request, answer);

@@ -65,7 +65,7 @@ internal sealed class RequestAdmission
         if (!(isQuery ? _control.Queries : _control.Commands).TryAdd(ticket))
         {
             OnRejected(1);
-            _pending.Refuse(request, RejectionReason.Overloaded, "its queue is full");
+            _pending.Reject(request, RejectionReason.Overloaded, "its queue is full");
         }
     }
 
@@ -173,7 +173,7 @@ internal sealed class RequestAdmission
         ticket.Request.QueueDelay = ticket.Waited;
         _server.Diagnostics.Queued(ticket.Waited);
         OnRejected(1);
-        _pending.Refuse(ticket.Request, Denial.Shed($"the request has waited in its queue for {ticket.Waited.TotalMilliseconds:0} ms"));
+        _pending.Shed(ticket.Request, $"the request has waited in its queue for {ticket.Waited.TotalMilliseconds:0} ms");
     }
 
     private readonly record struct RequestKey(IActorRef Client, long Id)

@@ -2,19 +2,19 @@ using AkkaRaft.Core;
 
 namespace AkkaRaft.Client;
 
-/// <summary>A rejection with its cause and its remedy: the text after "The proposal was rejected: ".</summary>
-internal sealed record Refusal(RejectionReason Reason, string Text, string? Detail = null)
+/// <summary>What a client makes of a rejection: whether to retry, and how to explain it.</summary>
+internal static class Rejections
 {
-    public bool IsFinal => Reason
+    public static bool IsFinal(this Rejection rejection) => rejection.Reason
         is RejectionReason.TooLarge or RejectionReason.Unreadable or RejectionReason.InvalidChange or RejectionReason.InvalidCommand
             or RejectionReason.StateMachineHalted or RejectionReason.TransferFailed or RejectionReason.CommandFailed
             or RejectionReason.EventBacklog;
 
-    public bool MeansNotLeader => Reason
+    public static bool MeansNotLeader(this Rejection rejection) => rejection.Reason
         is RejectionReason.NoLeaderKnown or RejectionReason.NotLeader or RejectionReason.NotAMember or RejectionReason.ShuttingDown
         or RejectionReason.Unfit or RejectionReason.OtherHistory;
 
-    public static Refusal Of(Rejection rejected, ServerId server)
+    public static Rejection Explain(this Rejection rejected, ServerId server)
     {
         var words = rejected.Reason switch
         {
@@ -53,9 +53,9 @@ internal sealed record Refusal(RejectionReason Reason, string Text, string? Deta
                 "an event handler is too far behind. Fix it, skip its event or remove it, or raise akka-raft.max-event-backlog",
             _ => $"{server} gave a reason that this version does not know ({(int)rejected.Reason})",
         };
-        return InWords(rejected, words);
+        return rejected.Explain(words);
     }
 
-    public static Refusal InWords(Rejection rejected, string words) =>
-        new(rejected.Reason, rejected.Detail is { } detail ? $"{words} ({detail})" : words, rejected.Detail);
+    public static Rejection Explain(this Rejection rejected, string words) =>
+        rejected with { Explanation = rejected.Detail is { } detail ? $"{words} ({detail})" : words };
 }
