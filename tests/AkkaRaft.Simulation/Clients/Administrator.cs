@@ -27,7 +27,9 @@ internal sealed class Administrator(World world)
     public void Receive(Answer answer, long attempt)
     {
         LastAnswer = answer;
-        world.Trace?.Note($"the administrator is told: {answer.Failure?.ToString() ?? $"done at {answer.Index}"}");
+        // The wording of a detail must not change the trace's hash.
+        var failure = answer.Failure is null ? null : answer.Failure with { Detail = null };
+        world.Trace?.Note($"the administrator is told: {failure?.ToString() ?? $"done at {answer.Index}"}");
         if (_waitingFor?.Number == attempt)
         {
             _waitingFor = null;

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.RegularExpressions;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 
@@ -7,12 +8,13 @@ namespace AkkaRaft.Simulation;
 
 /// <summary>
 /// What happens, a line each. The last lines are kept for a person, and all of them go into a hash, by which two runs of a seed are
-/// compared byte for byte.
+/// compared. The hash numbers the names by their first use, so renaming a type or a reason does not change it.
 /// </summary>
-internal sealed class Trace(int keptLines) : IDisposable
+internal sealed partial class Trace(int keptLines) : IDisposable
 {
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private readonly Queue<string> _lines = new();
+    private readonly Dictionary<string, string> _names = [];
     private World? _world;
 
     public long LineCount { get; private set; }
@@ -51,7 +53,7 @@ internal sealed class Trace(int keptLines) : IDisposable
     {
         var line = $"{Duration.Text(_world!.Now),12} {text}";
         LineCount++;
-        _hash.AppendData(Encoding.UTF8.GetBytes(line));
+        _hash.AppendData(Encoding.UTF8.GetBytes(Name().Replace(line, NumberOf)));
         if (_world.Now > KeepUntil)
         {
             return;
@@ -64,4 +66,18 @@ internal sealed class Trace(int keptLines) : IDisposable
 
         _lines.Enqueue(line);
     }
+
+    private string NumberOf(Match name)
+    {
+        if (!_names.TryGetValue(name.Value, out var number))
+        {
+            number = $"<{_names.Count}>";
+            _names.Add(name.Value, number);
+        }
+
+        return number;
+    }
+
+    [GeneratedRegex(@"\b[A-Z][a-z][A-Za-z]+\b")]
+    private static partial Regex Name();
 }
