@@ -15,10 +15,10 @@ internal sealed class StateMachineRecord(ServerId server, ClusterTrace trace, Ev
     private Command? _command;
     private FiredTimer? _lastTimer;
 
-    public Func<IStateMachine>? Code { get; set; }
+    public Func<IStateMachine>? Factory { get; set; }
 
     /// <summary>
-    /// Stands for the fingerprint of <see cref="Code"/>. A test's versions are all in one assembly, and would have the same.
+    /// Stands for the fingerprint of <see cref="Factory"/>. A test's versions are all in one assembly, and would have the same.
     /// </summary>
     public long Build { get; set; } = 1;
 

@@ -72,7 +72,7 @@ internal sealed class TestServer
             Status = _sources,
             Observer = Record,
         };
-        var code = Record.Code ?? stateMachine;
+        var code = Record.Factory ?? stateMachine;
         Raft = AkkaRaft.Raft.Start(_system, Create, new SingleServerHost(settings) { Hooks = hooks, Mark = _mark }, Name);
 
         IStateMachine Create()

@@ -44,7 +44,7 @@ internal sealed class StateReports(ServerState state)
         {
             CommitIndex = state.Commits.CommitIndex,
             Term = state.CurrentTerm,
-            Code = machine.Profile.Code,
+            BuildId = machine.Profile.BuildId,
             MarkId = machine.Profile.Mark.Id,
             EverApplied = machine.EverApplied,
             LastSkipped = machine.LastSkipped,

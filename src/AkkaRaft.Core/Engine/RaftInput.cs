@@ -105,7 +105,7 @@ internal sealed record SnapshotReceptionFailed(TimeSpan Now, SnapshotMetadata Sn
 internal sealed record TransferLeadership(TimeSpan Now, RequestId? Request, ServerId? Target, bool Forwarded) : RaftInput(Now)
 {
     /// <summary>
-    /// Whether the transfer only spreads the load. It is then refused while the target runs other code, or while all commands fail.
+    /// Whether the transfer only spreads the load. It is then refused while the target runs another build, or while all commands fail.
     /// </summary>
     public bool IsOptional { get; init; }
 }

@@ -5,8 +5,8 @@ namespace AkkaRaft.Core.Engine;
 /// <summary>What the protocol needs to know about the state machine that a server runs. It does not change while the server runs.</summary>
 internal sealed record StateMachineProfile
 {
-    /// <summary>A fingerprint of the state machine's code, or 0 if it is unknown.</summary>
-    public long Code { get; init; }
+    /// <summary>The id of the state machine's build, or 0 if it is unknown.</summary>
+    public long BuildId { get; init; }
 
     /// <summary>The mark that the server has found at its start.</summary>
     public AppliedMark Mark { get; init; }

@@ -41,14 +41,14 @@ internal sealed class StateMachineView(ServerState state, StateMachineProfile pr
     /// <summary>The last entry that this server has skipped, in this run or an earlier one.</summary>
     public LogIndex LastSkipped { get; private set; } = profile.Mark.Skipped;
 
-    public bool IsOtherCode(long code) => code != profile.Code && code != 0;
+    public bool IsOtherBuild(long buildId) => buildId != profile.BuildId && buildId != 0;
 
     /// <summary>Adds what a leader records with a batch of new entries: the last known outcome, and the time if it is needed.</summary>
     public void Stamp(List<LogEntry> batch)
     {
         // A new leader repeats the index, because the entry that had it may have been truncated.
         var applied = state.Commits.LastOutcome;
-        if (profile.Code != 0 && (applied > state.LeaderApplied || batch[0].Payload is NoOp))
+        if (profile.BuildId != 0 && (applied > state.LeaderApplied || batch[0].Payload is NoOp))
         {
             batch[0] = batch[0] with { LeaderApplied = applied };
         }

@@ -13,7 +13,7 @@ internal sealed class FollowerContact(TimeSpan now)
 
     public Fitness Fitness { get; set; }
 
-    public bool HasOtherCode { get; set; }
+    public bool HasOtherBuild { get; set; }
 
     public void Record(long sequence, TimeSpan time)
     {

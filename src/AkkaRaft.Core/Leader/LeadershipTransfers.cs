@@ -50,7 +50,7 @@ internal sealed class LeadershipTransfers(
         {
             Refuse($"{id} is not fit to lead; its status says why");
         }
-        else if (transfer.IsOptional && progress.Of(id) is { Contact.HasOtherCode: true })
+        else if (transfer.IsOptional && progress.Of(id) is { Contact.HasOtherBuild: true })
         {
             Refuse($"{id} runs another build");
         }
@@ -113,10 +113,10 @@ internal sealed class LeadershipTransfers(
     /// reply, and a region asks it to pass the leadership on before that.
     /// </summary>
     private bool IsUnwanted(LeadershipTransfer transfer) =>
-        transfer is { IsOptional: true, IsAsked: false } && progress.Of(transfer.Target) is { Contact.HasOtherCode: true };
+        transfer is { IsOptional: true, IsAsked: false } && progress.Of(transfer.Target) is { Contact.HasOtherBuild: true };
 
     private Progress? PreferredTarget() => PossibleLeaders()
-        .OrderBy(peer => peer.Contact.HasOtherCode)
+        .OrderBy(peer => peer.Contact.HasOtherBuild)
         .ThenBy(peer => peer.Contact.Fitness)
         .ThenByDescending(peer => peer.Contact.Priority)
         .ThenByDescending(peer => peer.MatchIndex)
@@ -127,7 +127,7 @@ internal sealed class LeadershipTransfers(
     public ServerId? Successor() => PossibleLeaders()
         .Where(peer => peer.MatchIndex >= state.Commits.CommitIndex)
         .OrderByDescending(peer => peer.MatchIndex)
-        .ThenBy(peer => peer.Contact.HasOtherCode)
+        .ThenBy(peer => peer.Contact.HasOtherBuild)
         .ThenBy(peer => peer.Contact.Fitness)
         .ThenByDescending(peer => peer.Contact.Priority)
         .FirstOrDefault()?.Id;
@@ -135,7 +135,7 @@ internal sealed class LeadershipTransfers(
     /// <summary>Hands over to a voter that has caught up, if it has a higher priority or all commands fail here.</summary>
     public void BeginIfAnotherIsPreferred()
     {
-        if (MayBeginUnasked && PreferredTarget() is { Contact: { Fitness: Fitness.Fit, HasOtherCode: false } } best
+        if (MayBeginUnasked && PreferredTarget() is { Contact: { Fitness: Fitness.Fit, HasOtherBuild: false } } best
             && best.MatchIndex >= state.Commits.CommitIndex && IsPreferred(best))
         {
             Begin(best.Id, null);

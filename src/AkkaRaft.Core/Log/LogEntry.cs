@@ -41,8 +41,8 @@ public sealed record NoOp : EntryPayload
     /// <summary>The shared instance, which says nothing about a leader.</summary>
     public static readonly NoOp Instance = new();
 
-    /// <summary>The <see cref="StateMachineProfile.Code"/> of the leader that appended this entry, or 0 if it is unknown.</summary>
-    public long LeaderCode { get; init; }
+    /// <summary>The <see cref="StateMachineProfile.BuildId"/> of the leader that appended this entry, or 0 if it is unknown.</summary>
+    public long LeaderBuildId { get; init; }
 
     /// <summary>The id of the <see cref="Replicated.AppliedMark"/> of the leader that appended this entry, or 0 if it is unknown.</summary>
     public long LeaderMark { get; init; }

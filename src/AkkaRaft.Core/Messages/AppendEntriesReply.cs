@@ -33,6 +33,6 @@ public sealed record AppendEntriesReply(
     /// <summary>How well the follower would do as the leader.</summary>
     public Fitness Fitness { get; init; }
 
-    /// <summary>The fingerprint of the follower's code, or 0 if it is unknown.</summary>
-    public long Code { get; init; }
+    /// <summary>The id of the follower's build, or 0 if it is unknown.</summary>
+    public long BuildId { get; init; }
 }

@@ -23,8 +23,8 @@ internal sealed record StateReport(
     /// <summary>The sender's term.</summary>
     public Term Term { get; init; }
 
-    /// <summary>The sender's <see cref="StateMachineProfile.Code"/>.</summary>
-    public long Code { get; init; }
+    /// <summary>The sender's <see cref="StateMachineProfile.BuildId"/>.</summary>
+    public long BuildId { get; init; }
 
     /// <summary>The id of the sender's <see cref="AppliedMark"/>.</summary>
     public long MarkId { get; init; }

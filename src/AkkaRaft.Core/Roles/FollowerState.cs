@@ -232,7 +232,7 @@ internal sealed class FollowerState(
             State.Id, request.From, State.CurrentTerm, request.HeartbeatSequence, true, match, LogIndex.Zero, LogIndex.Zero, Term.Zero)
         {
             Priority = State.Options.Priority,
-            Code = State.Machine.Profile.Code,
+            BuildId = State.Machine.Profile.BuildId,
         };
         State.Post(reply, acknowledged: match);
     }

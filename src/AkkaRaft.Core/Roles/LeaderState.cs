@@ -80,7 +80,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
     {
         State.Timer.SetDeadline(State.Now + State.Options.ElectionTimeoutMax);
         State.Emit(new SetTimer(RaftTimer.Heartbeat, State.Options.HeartbeatInterval));
-        var noOp = new NoOp { LeaderCode = State.Machine.Profile.Code, LeaderMark = State.Machine.Profile.Mark.Id };
+        var noOp = new NoOp { LeaderBuildId = State.Machine.Profile.BuildId, LeaderMark = State.Machine.Profile.Mark.Id };
         Append([new LogEntry(State.Log.LastIndex.Next, State.CurrentTerm, noOp)]);
         AppendConfiguration(_membership.WithCurrentHistory(), null);
     }
@@ -303,7 +303,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         if (reply.Success)
         {
             peer.Contact.Priority = reply.Priority;
-            peer.Contact.HasOtherCode = State.Machine.IsOtherCode(reply.Code);
+            peer.Contact.HasOtherBuild = State.Machine.IsOtherBuild(reply.BuildId);
             State.Require(reply.MatchIndex <= State.Log.LastIndex, $"{peer.Id} acknowledged entry {reply.MatchIndex}, beyond the log");
             OnMatch(peer, reply.HeartbeatSequence, reply.MatchIndex);
             return;

@@ -31,7 +31,7 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long
 
     public int LatestRulesVersion => sample.LatestRulesVersion;
 
-    public long Code => CodeFingerprint.Of(sample.GetType());
+    public long BuildId => BuildIds.Of(sample.GetType());
 
     public bool HasEntities => onlyEntity is null;
 

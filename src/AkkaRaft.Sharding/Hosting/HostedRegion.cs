@@ -232,7 +232,7 @@ internal sealed class HostedRegion(
             EntityType = sample.GetType(),
             CreateEntities = CreateEntities,
             RulesVersion = sample.LatestRulesVersion,
-            Build = CodeFingerprint.ToText(CodeFingerprint.Of(sample.GetType())),
+            Build = BuildIds.ToText(BuildIds.Of(sample.GetType())),
             Journal = Akka.Persistence.Persistence.Instance.Apply(system).JournalFor(Config.SharedJournalId),
             PlacementJournalId = Config.PlacementJournalId,
         };

@@ -40,7 +40,7 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
             Skipped = { header.Skipped.Select(index => index.Value) },
             LastDecided = header.LastDecided.Value,
             LastFailedTimer = header.LastFailedTimer.Value,
-            LeaderCode = header.Leader.LeaderCode,
+            LeaderBuildId = header.Leader.LeaderBuildId,
             LeaderMark = header.Leader.LeaderMark,
             Presumed = { header.Presumed.Select(ProtoWriter.Write) },
             Rows = header.Rows.Count,

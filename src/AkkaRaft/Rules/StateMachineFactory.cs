@@ -29,7 +29,7 @@ internal sealed class StateMachineFactory : ISpareSource
         Name = StoredText.IsValid(_first.StateMachineName)
             ? _first.StateMachineName
             : throw new SerializationException($"The StateMachineName of {_first.GetType().Name} is null or not valid Unicode.");
-        Code = (_first as IStateMachineWrapper)?.Code ?? CodeFingerprint.Of(_first.GetType());
+        BuildId = (_first as IStateMachineWrapper)?.BuildId ?? BuildIds.Of(_first.GetType());
         UsesContext = _first is IWithContext;
         HasCheapDigest = _first is IStateDigest;
         HasDigest = _first is IStateDigest or ISnapshotStateMachine;
@@ -56,8 +56,8 @@ internal sealed class StateMachineFactory : ISpareSource
 
     public int LatestRulesVersion { get; }
 
-    /// <summary>The fingerprint of the state machine's code (see <see cref="CodeFingerprint"/>).</summary>
-    public long Code { get; }
+    /// <summary>The fingerprint of the state machine's code (see <see cref="BuildIds"/>).</summary>
+    public long BuildId { get; }
 
     public bool UsesContext { get; }
 

@@ -308,7 +308,7 @@ internal sealed class ServerStart(
 
     private StateMachineProfile ProfileWith(AppliedMark mark) => new()
     {
-        Code = stateMachines.Code,
+        BuildId = stateMachines.BuildId,
         Mark = mark,
         ForgetsMark = host.Mark.IsVolatile,
         FailsCommands = settings.OnException == OnException.FailCommand,

@@ -273,7 +273,7 @@ internal static partial class ProtoReader
     {
         { SessionCommand: { } command } => Read(command),
         { Command: { } command } => Read(command),
-        { HasNoOp: true } => new NoOp { LeaderCode = Number(entry.LeaderCode), LeaderMark = Number(entry.LeaderMark) },
+        { HasNoOp: true } => new NoOp { LeaderBuildId = Number(entry.LeaderBuildId), LeaderMark = Number(entry.LeaderMark) },
         { Configuration: { } configuration } => new ConfigurationChange(Read(configuration)),
         { OpenSession: { } open } => new OpenSession(Time(open.Timeout), Session(open.Id)),
         { HasCloseSession: true } => new CloseSession(Session(entry.CloseSession)),

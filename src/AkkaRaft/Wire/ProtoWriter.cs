@@ -233,7 +233,7 @@ internal static partial class ProtoWriter
     {
         SessionCommand command => new() { SessionCommand = ContentOf(command) },
         Command command => new() { Command = ContentOf(command) },
-        NoOp noOp => new() { NoOp = true, LeaderCode = noOp.LeaderCode, LeaderMark = noOp.LeaderMark },
+        NoOp noOp => new() { NoOp = true, LeaderBuildId = noOp.LeaderBuildId, LeaderMark = noOp.LeaderMark },
         ConfigurationChange change => new() { Configuration = Write(change.Configuration) },
         OpenSession open => new() { OpenSession = new() { Timeout = open.Timeout.Ticks, Id = open.Id.Value } },
         CloseSession close => new() { CloseSession = close.SessionId.Value },

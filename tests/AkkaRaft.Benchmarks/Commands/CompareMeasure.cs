@@ -43,7 +43,7 @@ internal sealed class CompareMeasure(ClusterSettings settings, ComparePlan plan)
         await RunAsync(cluster, new LoadOrder(Workload.Fill, FillClients, 0, 0), repeat: 0, cancellation);
     }
 
-    /// <summary>Warms up all clusters with each load that will be measured. One client runs other code than many do.</summary>
+    /// <summary>Warms up all clusters with each load that will be measured. One client runs another build than many do.</summary>
     public async Task SettleAsync(CancellationToken cancellation)
     {
         var orders = Orders(warmUpSeconds: 0, SettleTurnSeconds);

@@ -16,7 +16,7 @@ public class FailedCommandTests
     private const long Ours = 7;
     private const long Other = 8;
 
-    private static readonly StateMachineProfile Profile = new() { Code = Ours, FailsCommands = true, Mark = new(MarkOf(S1), I(0), I(0)) };
+    private static readonly StateMachineProfile Profile = new() { BuildId = Ours, FailsCommands = true, Mark = new(MarkOf(S1), I(0), I(0)) };
     private static readonly SessionCommand Bad = new(new SessionId(5), Sequence: 1, Acknowledged: 0, Put("bad"));
     private static readonly SkipEntry Decision = new(I(2)) { Error = "it threw" };
 
@@ -24,9 +24,9 @@ public class FailedCommandTests
     [InlineData(Ours)]
     [InlineData(Other)]
     [InlineData(0)]
-    public void It_is_skipped_once_each_leader_since_the_entry_has_said_that_it_has_not_applied_it(long formerCode)
+    public void It_is_skipped_once_each_leader_since_the_entry_has_said_that_it_has_not_applied_it(long formerBuild)
     {
-        var scene = FailedLeader(formerCode, formerCode);
+        var scene = FailedLeader(formerBuild, formerBuild);
 
         Assert.Empty(Decisions(Report(scene, S4, Ours)));
         Assert.Empty(Decisions(Report(scene, S2, Ours)));
@@ -106,9 +106,9 @@ public class FailedCommandTests
     [Theory]
     [InlineData(Other)]
     [InlineData(0)]
-    public void A_silent_leader_with_other_or_unknown_code_halts_the_state_machine_until_it_reports(long code)
+    public void A_silent_leader_with_other_or_unknown_code_halts_the_state_machine_until_it_reports(long buildId)
     {
-        var scene = FailedLeader(first: code);
+        var scene = FailedLeader(first: buildId);
 
         Assert.Empty(Decisions([.. Report(scene, S3, Ours), .. Wait(scene, seconds: 11, silent: S2)]));
         Assert.Equal(HaltReason.LeaderUnheard, scene.Server.Halt!.Reason);
@@ -134,7 +134,7 @@ public class FailedCommandTests
         var scene = new Scene(Disk(Members(3), term: 2, log: [1, 1]), Settings with { PreVote = false }, stateMachine: profile);
         Elect(scene, last: 3);
         scene.Step(new Applied(scene.Now, I(1)));
-        scene.Step(new ApplyThrew(scene.Now, Failure(2) with { IsOfCommand = true, Leader = new NoOp { LeaderCode = Ours } }));
+        scene.Step(new ApplyThrew(scene.Now, Failure(2) with { IsOfCommand = true, Leader = new NoOp { LeaderBuildId = Ours } }));
 
         List<RaftEffect> effects = [.. Report(scene, S2, Ours), .. Report(scene, S3, Ours), .. Wait(scene, seconds: 11, last: 3)];
 
@@ -191,7 +191,7 @@ public class FailedCommandTests
     public void The_leader_waits_for_a_former_leader_that_responds_until_its_state_machine_counts_as_hung()
     {
         var scene = FailedLeader();
-        Send(scene, Held(S3) with { Code = Ours, LastIssued = I(3) });
+        Send(scene, Held(S3) with { BuildId = Ours, LastIssued = I(3) });
 
         Assert.Empty(Decisions([.. Report(scene, S2, Ours), .. Wait(scene, seconds: 29)]));
         Assert.Equal([Decision with { IsPresumed = true }], Decisions(Wait(scene, seconds: 2)));
@@ -317,7 +317,7 @@ public class FailedCommandTests
     [Theory]
     [InlineData(Ours, true)]
     [InlineData(Other, false)]
-    public void A_new_leader_that_spreads_the_load_first_learns_the_code_of_its_target(long code, bool handsOver)
+    public void A_new_leader_that_spreads_the_load_first_learns_the_code_of_its_target(long buildId, bool handsOver)
     {
         var scene = new Scene(Disk(Members(3), term: 2), Settings with { PreVote = false }, stateMachine: Profile);
         scene.ElectionTimeout();
@@ -328,7 +328,7 @@ public class FailedCommandTests
         scene.Step(new TransferLeadership(scene.Now, R(1), S2, Forwarded: false) { IsOptional = true });
         scene.Propose(2);
 
-        List<RaftEffect> effects = [.. Accept(scene, S2, code), .. scene.HeartbeatTimeout()];
+        List<RaftEffect> effects = [.. Accept(scene, S2, buildId), .. scene.HeartbeatTimeout()];
 
         Assert.Equal(handsOver, effects.Any(effect => effect is Send { Message: TimeoutNow }));
 
@@ -433,7 +433,7 @@ public class FailedCommandTests
 
         var entries = scene.Propose(1, 2).Concat(scene.Propose(3)).Written<EntriesAppended>().SelectMany(written => written.Entries);
 
-        Assert.Equal(new NoOp { LeaderCode = Ours, LeaderMark = MarkOf(S1) }, scene.Server.EntryAt(I(4))!.Payload);
+        Assert.Equal(new NoOp { LeaderBuildId = Ours, LeaderMark = MarkOf(S1) }, scene.Server.EntryAt(I(4))!.Payload);
         Assert.Equal([I(4), I(0), I(0)], entries.Select(entry => entry.LeaderApplied));
     }
 
@@ -446,7 +446,7 @@ public class FailedCommandTests
         return scene;
     }
 
-    /// <summary>Here s2 has other code, and all entries are applied.</summary>
+    /// <summary>Here s2 has another build, and all entries are applied.</summary>
     private static Scene LeaderOfMixedBuilds(int priorityOfOther = 0)
     {
         var scene = Leader(Ours, Ours, leaderApplied: 0, Settings with { CommitNoticeDelay = TimeSpan.FromMilliseconds(10) });
@@ -461,9 +461,9 @@ public class FailedCommandTests
         var scene = new Scene(Disk(Members(3), term: 2), (options ?? Settings) with { PreVote = false }, stateMachine: Profile);
         LogEntry[] log =
         [
-            new(I(1), T(1), new NoOp { LeaderCode = first, LeaderMark = MarkOf(S2) }),
+            new(I(1), T(1), new NoOp { LeaderBuildId = first, LeaderMark = MarkOf(S2) }),
             new(I(2), T(1), Bad),
-            new(I(3), T(2), new NoOp { LeaderCode = second, LeaderMark = MarkOf(S3) }) { LeaderApplied = I(leaderApplied) },
+            new(I(3), T(2), new NoOp { LeaderBuildId = second, LeaderMark = MarkOf(S3) }) { LeaderApplied = I(leaderApplied) },
         ];
         scene.Receive(scene.Append(S2, 0, 0, log));
         Elect(scene, last: 4);
@@ -496,21 +496,21 @@ public class FailedCommandTests
     private static long MarkOf(ServerId server) => server.Value[^1];
 
     private static StateReport Held(ServerId member) =>
-        new(member, S1, 0, I(1), I(0), 1, WantsReply: false) { Term = T(3), Code = Other, MarkId = MarkOf(member), CommitIndex = I(1) };
+        new(member, S1, 0, I(1), I(0), 1, WantsReply: false) { Term = T(3), BuildId = Other, MarkId = MarkOf(member), CommitIndex = I(1) };
 
-    private static StateReport PastTheEntry(ServerId member) => Held(member) with { Code = Ours, LastApplied = I(4), EverApplied = I(4) };
+    private static StateReport PastTheEntry(ServerId member) => Held(member) with { BuildId = Ours, LastApplied = I(4), EverApplied = I(4) };
 
-    private static StateReport Failed(ServerId member, long code) =>
-        Held(member) with { FailedAt = I(2), MaySkip = true, IsBlocked = true, Code = code, CommitIndex = I(4), LastIssued = I(4) };
+    private static StateReport Failed(ServerId member, long buildId) =>
+        Held(member) with { FailedAt = I(2), MaySkip = true, IsBlocked = true, BuildId = buildId, CommitIndex = I(4), LastIssued = I(4) };
 
     private static IReadOnlyList<RaftEffect> Send(Scene scene, StateReport report) => scene.Step(new ReportReceived(scene.Now, report));
 
-    private static IReadOnlyList<RaftEffect> Report(Scene scene, ServerId member, long code) => Send(scene, Failed(member, code));
+    private static IReadOnlyList<RaftEffect> Report(Scene scene, ServerId member, long buildId) => Send(scene, Failed(member, buildId));
 
-    private static IReadOnlyList<RaftEffect> Accept(Scene scene, ServerId follower, long code, int priority = 0) => scene.Receive(
+    private static IReadOnlyList<RaftEffect> Accept(Scene scene, ServerId follower, long buildId, int priority = 0) => scene.Receive(
         new AppendEntriesReply(follower, S1, T(3), 1, Success: true, scene.Server.LastLogIndex, I(0), I(0), T(0))
         {
-            Code = code,
+            BuildId = buildId,
             Priority = priority,
         });
 

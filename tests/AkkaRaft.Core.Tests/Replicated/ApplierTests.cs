@@ -145,14 +145,14 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
     [Fact]
     public void A_failure_names_the_code_of_its_leader_although_a_snapshot_has_replaced_that_no_op()
     {
-        Commit(new NoOp { LeaderCode = 7 }, Put("a"));
+        Commit(new NoOp { LeaderBuildId = 7 }, Put("a"));
         var snapshot = _state.Capture();
         _applier.Restore(_initial);
         _applier.Restore(snapshot);
 
         Commit(Put("bad"));
 
-        Assert.Equal(7, _reports.OfType<ApplyThrew>().Single().Failure.Leader.LeaderCode);
+        Assert.Equal(7, _reports.OfType<ApplyThrew>().Single().Failure.Leader.LeaderBuildId);
     }
 
     [Fact]

@@ -59,14 +59,14 @@ public sealed class WireSamples : IDisposable
         new(new LogIndex(11), Term, new SkipEntry(Index) { Error = "System.Exception: no" }),
     ];
 
-    private static readonly LogEntry[] LeaderEntries = [new(new LogIndex(8), Term, new NoOp { LeaderCode = 21 }) { LeaderApplied = Index }];
+    private static readonly LogEntry[] LeaderEntries = [new(new LogIndex(8), Term, new NoOp { LeaderBuildId = 21 }) { LeaderApplied = Index }];
     private static readonly StateReport Report = new(A, B, 13, Index, new LogIndex(8), 2, WantsReply: false);
 
     private static readonly StateReport FailureReport = Report with
     {
         CommitIndex = new LogIndex(9),
         Term = Term,
-        Code = 21,
+        BuildId = 21,
         MarkId = 22,
         EverApplied = Index,
         LastSkipped = new LogIndex(3),
@@ -77,7 +77,7 @@ public sealed class WireSamples : IDisposable
 
     private static readonly LogEntry[] Decisions =
     [
-        new(new LogIndex(8), Term, new NoOp { LeaderCode = 21, LeaderMark = 22 }),
+        new(new LogIndex(8), Term, new NoOp { LeaderBuildId = 21, LeaderMark = 22 }),
         new(new LogIndex(9), Term, new SkipEntry(Index) { Error = "System.Exception: no", IsPresumed = true }),
         new(new LogIndex(10), Term, new SkipEntry(Index) { Covers = "System.Exception" }),
         new(new LogIndex(11), Term, new CommandsLost(new LogIndex(3), Index) { IsAccepted = true }),

@@ -48,7 +48,7 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
     private readonly List<Act> _buggy = [];
     private readonly Rollout _rollout = new(world, random);
 
-    public CodeChanges Code => code;
+    public CodeChanges Changes => code;
 
     /// <summary>Whether the servers run with <c>on-exception = halt</c>.</summary>
     public bool Halts { get; set; }

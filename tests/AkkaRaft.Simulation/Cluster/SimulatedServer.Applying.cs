@@ -47,7 +47,7 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
 
     private StateMachineProfile Profile => new()
     {
-        Code = Build.Number,
+        BuildId = Build.Number,
         Mark = _mark,
         LatestRulesVersion = Build.LatestRules,
         ActivatesRules = Index % 4 != 3,

@@ -18,7 +18,7 @@ internal static class SnapshotFormat
         WriteAll(writer, capture.Skipped, index => writer.Write(index.Value));
         writer.Write7BitEncodedInt64(capture.LastDecided.Value);
         writer.Write7BitEncodedInt64(capture.LastFailedTimer.Value);
-        writer.Write7BitEncodedInt64(capture.Leader.LeaderCode);
+        writer.Write7BitEncodedInt64(capture.Leader.LeaderBuildId);
         writer.Write7BitEncodedInt64(capture.Leader.LeaderMark);
         WriteAll(writer, capture.Presumed, presumed =>
         {
@@ -38,7 +38,7 @@ internal static class SnapshotFormat
             Skipped = ReadAll(reader, () => new LogIndex(reader.ReadInt64())),
             LastDecided = new LogIndex(reader.Read7BitEncodedInt64()),
             LastFailedTimer = new LogIndex(reader.Read7BitEncodedInt64()),
-            Leader = new NoOp { LeaderCode = reader.Read7BitEncodedInt64(), LeaderMark = reader.Read7BitEncodedInt64() },
+            Leader = new NoOp { LeaderBuildId = reader.Read7BitEncodedInt64(), LeaderMark = reader.Read7BitEncodedInt64() },
             Presumed = ReadAll(reader, ReadPresumed),
             Context = ReadContext(reader),
         };

@@ -27,7 +27,7 @@ internal sealed class NothingHalts : Invariant
         _ => false,
     };
 
-    private bool MayFailAtApplied(SimulatedServer server, LogIndex index) => World.Acting!.Code switch
+    private bool MayFailAtApplied(SimulatedServer server, LogIndex index) => World.Acting!.Changes switch
     {
         CodeChanges.Never => false,
         CodeChanges.InOrder when server.Build == World.LatestBuild => false,
@@ -36,7 +36,7 @@ internal sealed class NothingHalts : Invariant
 
     /// <summary>Whether a former leader ran another build, and has forgotten what it did, was removed, or is away.</summary>
     private bool CannotTell(SimulatedServer server, NoOp leader) =>
-        leader.LeaderCode != server.Build.Number && !History.Invariants.Outcomes.PresentFor(server).Contains(leader.LeaderMark);
+        leader.LeaderBuildId != server.Build.Number && !History.Invariants.Outcomes.PresentFor(server).Contains(leader.LeaderMark);
 
     /// <summary>The no-ops of the entry's term and of all later ones. The first may no longer be in the server's log.</summary>
     private IEnumerable<NoOp> LeadersSince(SimulatedServer server, LogIndex index)

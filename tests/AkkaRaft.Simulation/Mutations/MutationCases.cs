@@ -21,7 +21,7 @@ internal static class MutationCases
         InstallOverNewerCommit or AnswerFormerLeadersRound or SnapshotWithoutSessions or SnapshotWithoutRules => "snapshot",
         FormWithMajority => "forming",
         IgnoreIncarnations or ReadmitAsVoter => "lost-disk",
-        FailedCommandActs or SnapshotWithoutLeaderCode or ApplyBeforeTheLeader => "throws",
+        FailedCommandActs or SnapshotWithoutLeaderBuildId or ApplyBeforeTheLeader => "throws",
         ApplyBeforeSkip or KeepChangedState or ForgetPresumedFailures => "throws-by-setting",
         IgnoreLeadersProgress => "throws-after-restarts",
         IgnoreKnownSuccess or IgnoreFormerLeaders or ForgetMarkAtRestart => "throws-in-new-build",

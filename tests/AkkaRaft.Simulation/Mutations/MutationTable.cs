@@ -68,7 +68,7 @@ internal static class MutationTable
         RaftFault.SnapshotWithoutSessions =>
             [new("Replicated/ReplicatedState.cs", "_sessions.Capture()", "new SessionTable<TAnswer>().Capture()")],
         RaftFault.SnapshotWithoutRules => [new("Replicated/ReplicatedState.cs", "UseRules(capture.RulesVersion);", "UseRules(1);")],
-        RaftFault.SnapshotWithoutLeaderCode => [new("Replicated/ReplicatedState.cs", "Leader = _leader,", "Leader = NoOp.Instance,")],
+        RaftFault.SnapshotWithoutLeaderBuildId => [new("Replicated/ReplicatedState.cs", "Leader = _leader,", "Leader = NoOp.Instance,")],
         RaftFault.SnapshotWithoutTimers => [new("Replicated/CommandContext.cs", "Timers.Capture()", "[]")],
 
         // Rules, time and timers

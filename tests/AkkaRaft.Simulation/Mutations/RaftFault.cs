@@ -139,7 +139,7 @@ internal enum RaftFault
     IgnoreFormerLeaders,
 
     /// <summary>A snapshot leaves out the code of the leader, so that nobody can vouch for the rest of its term.</summary>
-    SnapshotWithoutLeaderCode,
+    SnapshotWithoutLeaderBuildId,
 
     /// <summary>A server takes a second decision about an entry as proof that it has not skipped the entry.</summary>
     StopAtRepeatedDecision,

@@ -93,7 +93,7 @@ internal static class StoredValues
     public static Gen<EntryPayload> Payloads { get; } = Gen.OneOf(
         Requested.Where(entry => RequestRanges.WhyNotStorable(new ProposeRequest(entry)) is null),
         Gen.Elements<EntryPayload>(NoOp.Instance, FireTimer.Instance, CompareStates.Instance),
-        Counts.Select(EntryPayload (code) => new NoOp { LeaderCode = code, LeaderMark = code / 2 }),
+        Counts.Select(EntryPayload (buildId) => new NoOp { LeaderBuildId = buildId, LeaderMark = buildId / 2 }),
         Configurations.Select(EntryPayload (members) => new ConfigurationChange(members)),
         from times in Times.ArrayOf(2)
         from part in Gen.Elements(TimedPart.Sessions, TimedPart.StateMachine)
@@ -183,7 +183,7 @@ internal static class StoredValues
         from isRestored in Flag
         from time in Times
         from decided in Indexes
-        from code in Counts
+        from buildId in Counts
         from skipped in Gen.Frequency((20, Indexes.UpTo(3)), (1, Indexes.Select(one => Enumerable.Repeat(one, 20_000).ToArray())))
         from context in Contexts
         from presumed in Commands.UpTo(2)
@@ -196,7 +196,7 @@ internal static class StoredValues
             Skipped = skipped,
             LastDecided = decided,
             LastFailedTimer = index,
-            Leader = new NoOp { LeaderCode = code, LeaderMark = code / 2 },
+            Leader = new NoOp { LeaderBuildId = buildId, LeaderMark = buildId / 2 },
             Presumed = [.. presumed.Select(command => new PresumedFailure(decided, term, command) { IsLost = isRestored })],
             Context = context,
         };

@@ -93,7 +93,7 @@ internal sealed class StateMachineDriver
     {
         StateMachineFailure = _server.Failure,
         Divergence = _comparison.Divergence,
-        Build = CodeFingerprint.ToText(_stateMachines.Code),
+        Build = BuildIds.ToText(_stateMachines.BuildId),
         RulesVersion = _server.State.RulesVersion,
         LatestRulesVersion = _stateMachines.LatestRulesVersion,
         PendingTimers = _server.State.Timers,

@@ -5,7 +5,7 @@ using AkkaRaft.Wire;
 
 namespace AkkaRaft.Tests.Server.Applying;
 
-public sealed class CodeFingerprintTests
+public sealed class BuildIdsTests
 {
     [Fact]
     public void Two_builds_of_a_class_differ_also_as_the_argument_of_a_generic_state_machine()
@@ -13,8 +13,8 @@ public sealed class CodeFingerprintTests
         var one = Build();
         var other = Build();
 
-        Assert.NotEqual(CodeFingerprint.Of(one), CodeFingerprint.Of(other));
-        Assert.NotEqual(CodeFingerprint.Of(typeof(List<>).MakeGenericType(one)), CodeFingerprint.Of(typeof(List<>).MakeGenericType(other)));
+        Assert.NotEqual(BuildIds.Of(one), BuildIds.Of(other));
+        Assert.NotEqual(BuildIds.Of(typeof(List<>).MakeGenericType(one)), BuildIds.Of(typeof(List<>).MakeGenericType(other)));
     }
 
     [Fact]
@@ -22,13 +22,13 @@ public sealed class CodeFingerprintTests
     {
         var host = Build().Assembly;
 
-        Assert.Equal(CodeFingerprint.Of(typeof(Ledger), host), CodeFingerprint.Of(typeof(Ledger), host));
-        Assert.NotEqual(CodeFingerprint.Of(typeof(Ledger), host), CodeFingerprint.Of(typeof(Ledger), Build().Assembly));
+        Assert.Equal(BuildIds.Of(typeof(Ledger), host), BuildIds.Of(typeof(Ledger), host));
+        Assert.NotEqual(BuildIds.Of(typeof(Ledger), host), BuildIds.Of(typeof(Ledger), Build().Assembly));
     }
 
     [Fact]
     public void A_fingerprint_is_a_number_that_messages_can_carry() =>
-        Assert.InRange(CodeFingerprint.Of(typeof(Ledger)), 1, ProtoReader.MaxNumber);
+        Assert.InRange(BuildIds.Of(typeof(Ledger)), 1, ProtoReader.MaxNumber);
 
     /// <summary>Each call creates an assembly with the same name and version, but another module version id.</summary>
     private static Type Build() => AssemblyBuilder.DefineDynamicAssembly(new AssemblyName("Shop"), AssemblyBuilderAccess.Run)

@@ -13,7 +13,7 @@ namespace AkkaRaft.Rules;
 /// Identifies the build of a state machine: its assembly, the program's, and all that these reference outside of .NET itself. The compiler
 /// gives each assembly a module version id that changes with its content.
 /// </summary>
-internal static class CodeFingerprint
+internal static class BuildIds
 {
     /// <summary>The fingerprints that have been computed. A region creates its state machine for each of its groups.</summary>
     private static readonly ConcurrentDictionary<Type, long> Known = new();
@@ -129,7 +129,7 @@ internal static class CodeFingerprint
 /// <summary>A state machine that only wraps the user's, and so must say which code it runs.</summary>
 internal interface IStateMachineWrapper
 {
-    long Code { get; }
+    long BuildId { get; }
 
     /// <summary>Whether it holds many entities, so that its commands and queries are <see cref="Messages.EntityMessage"/>s.</summary>
     bool HasEntities { get; }
