@@ -40,7 +40,7 @@ internal static class Storage
             raft =>
             {
                 raft.ServerId = $"node{node}";
-                raft.AddMembers(ports.Select((port, member) => $"node{member}=127.0.0.1:{port}")).UseRaftLog($"data/carts/node{node}");
+                raft.AddMembers(ports.Select((port, member) => $"node{member}=127.0.0.1:{port}")).UseFileJournal($"data/carts/node{node}");
             },
             journal => journal.AddWriteEventAdapter<SalesTagger>("sales", [typeof(ItemAdded)]));
         return RaftReadJournal.Identifier;

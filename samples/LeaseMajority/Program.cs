@@ -22,7 +22,7 @@ var config = ConfigurationFactory.ParseString($$"""
       split-brain-resolver.active-strategy = lease-majority
       split-brain-resolver.lease-majority.lease-implementation = akka.coordination.lease.raft
     }
-    akka.persistence.journal.plugin = "akka.persistence.journal.raft-log"
+    akka.persistence.journal.plugin = "akka.persistence.journal.file-journal"
     akkaraft.data-directory = "data/node{{args[0]}}"
     akka-raft {
       cluster-id = app

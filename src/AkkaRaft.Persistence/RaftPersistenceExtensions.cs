@@ -15,7 +15,9 @@ public static class RaftPersistenceExtensions
     /// three or five nodes. The server is a state machine named <c>persistence</c>, with its rows on disk.
     /// </summary>
     /// <param name="akka">The system's builder.</param>
-    /// <param name="configure">Sets the server's options. It must choose where the log is kept, preferably with <c>UseRaftLog</c>.</param>
+    /// <param name="configure">
+    /// Sets the server's options. It must choose where the log is kept, preferably with <c>UseFileJournal</c>.
+    /// </param>
     /// <param name="journalBuilder">Adds event adapters, or Akka's health check of the journal.</param>
     /// <param name="isDefaultPlugin">Whether actors that name no plugins use these.</param>
     /// <remarks>If a setting is invalid, starting the host throws <see cref="RaftStartException"/>.</remarks>

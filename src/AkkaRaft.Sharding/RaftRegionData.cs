@@ -20,7 +20,7 @@ public static class RaftRegionData
         ArgumentNullException.ThrowIfNull(node);
         return node is { Journal: { } journal, DataDirectory: { } path }
             ? InspectAsync(journal, path)
-            : throw new ArgumentException("The options select no journal. Call UseSqlite, UseRaftLog or UseJournal.", nameof(node));
+            : throw new ArgumentException("The options select no journal. Call UseSqlite, UseFileJournal or UseJournal.", nameof(node));
     }
 
     /// <summary>Verifies the checksums of a backup from <see cref="RaftRegion"/>, and returns what it holds of each region.</summary>

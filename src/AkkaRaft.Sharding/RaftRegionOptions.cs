@@ -3,7 +3,7 @@ using AkkaRaft.Sharding.Placement;
 namespace AkkaRaft.Sharding;
 
 /// <summary>
-/// The options of a region, for <c>WithRaftRegion</c>. Select a journal with <c>UseSqlite</c> or <c>UseRaftLog</c>.
+/// The options of a region, for <c>WithRaftRegion</c>. Select a journal with <c>UseSqlite</c> or <c>UseFileJournal</c>.
 /// Timeouts and the other settings of its groups come from <c>akka-raft</c> in HOCON.
 /// </summary>
 public sealed class RaftRegionOptions : IJournalOptions

@@ -1,6 +1,6 @@
 namespace AkkaRaft;
 
-/// <summary>Options that take a journal. The journal packages add <c>UseSqlite</c> and <c>UseRaftLog</c>.</summary>
+/// <summary>Options that take a journal. The journal packages add <c>UseSqlite</c> and <c>UseFileJournal</c>.</summary>
 public interface IJournalOptions
 {
     /// <inheritdoc cref="RaftServerOptions.UseJournal" />

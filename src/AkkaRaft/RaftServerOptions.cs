@@ -7,7 +7,7 @@ namespace AkkaRaft;
 
 /// <summary>
 /// The options of a server, for <c>WithRaft</c> in AkkaRaft.Hosting. A property that is set takes precedence over HOCON; one that is null
-/// is read from HOCON. The journal packages add <c>UseSqlite</c>, <c>UsePostgreSql</c> and <c>UseRaftLog</c>, and
+/// is read from HOCON. The journal packages add <c>UseSqlite</c>, <c>UsePostgreSql</c> and <c>UseFileJournal</c>, and
 /// AkkaRaft.Storage.RocksDb adds <c>UseStateOnDisk</c>.
 /// </summary>
 public sealed record RaftServerOptions : IJournalOptions
@@ -45,7 +45,7 @@ public sealed record RaftServerOptions : IJournalOptions
 
     /// <summary>
     /// <c>akka-raft.snapshot-directory</c>: the folder for snapshots. The default is <c>snapshots</c> in the directory given to
-    /// <c>UseSqlite</c>, <c>UsePostgreSql</c> or <c>UseRaftLog</c>.
+    /// <c>UseSqlite</c>, <c>UsePostgreSql</c> or <c>UseFileJournal</c>.
     /// </summary>
     public string? SnapshotDirectory { get; set; }
 
@@ -58,12 +58,12 @@ public sealed record RaftServerOptions : IJournalOptions
     /// <summary>
     /// The former data directory of one survivor, to rebuild a cluster whose majority has lost its data. Writes that the survivor lacks are
     /// lost. Set it on one host with an empty data directory; the others start empty. It acts only once for that directory, which must have
-    /// the same kind of journal: SQLite or raft-log. See <see cref="Raft.RecoverAsync"/>.
+    /// the same kind of journal: SQLite or the file journal. See <see cref="Raft.RecoverAsync"/>.
     /// </summary>
     public string? RecoverFrom { get; set; }
 
     /// <summary>
-    /// Whether a server with a damaged SQLite journal, raft-log or snapshots renames these files and copies the data from the other
+    /// Whether a server with a damaged SQLite journal, file journal or snapshots renames these files and copies the data from the other
     /// members; true by default. It waits until a majority is running with intact data. If false, or with
     /// <c>akkaraft.repair = off</c>, damage stops the host.
     /// </summary>

@@ -14,7 +14,7 @@ public sealed class CrashPointTests
 
     [Theory]
     [InlineData("sqlite", 10)]
-    [InlineData("raft-log", 10)]
+    [InlineData("file-journal", 10)]
     public async Task A_node_killed_at_each_of_its_first_points_starts_again_and_has_lost_nothing(string journal, int points)
     {
         await using var cluster = TestCluster.Prepare(new TestClusterOptions { Nodes = 1, Journal = JournalKinds.Parse(journal) });

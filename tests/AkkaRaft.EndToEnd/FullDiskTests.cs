@@ -69,7 +69,7 @@ public sealed class FullDiskTests
     [TheoryWith(SystemPackage.Mount)]
     [Trait("Lane", "nightly-power-loss")]
     [InlineData("sqlite")]
-    [InlineData("raft-log")]
+    [InlineData("file-journal")]
     public async Task A_journal_that_meets_the_end_of_the_disk_itself_recovers_when_there_is_room(string journal)
     {
         using var disk = new SmallDisk();
@@ -92,11 +92,11 @@ public sealed class FullDiskTests
 
     [FactWith(SystemPackage.Mount)]
     [Trait("Lane", "nightly-power-loss")]
-    public async Task A_raft_log_with_large_segments_starts_on_a_nearly_full_disk()
+    public async Task A_file_journal_with_large_segments_starts_on_a_nearly_full_disk()
     {
         using var disk = new SmallDisk();
         await using var cluster = StartOn(
-            disk, nodes: 1, minFreeBytes: 0, JournalKind.RaftLog, "akka.persistence.journal.raft-log.segment-size = 32MiB");
+            disk, nodes: 1, minFreeBytes: 0, JournalKind.Files, "akka.persistence.journal.file-journal.segment-size = 32MiB");
         await cluster.SetAsync("colour", "blue");
         await cluster.KillAsync(0);
         disk.Fill(leaveBytes: 8 * 1024 * 1024);

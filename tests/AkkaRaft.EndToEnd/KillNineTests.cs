@@ -29,7 +29,7 @@ public sealed class KillNineTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData("sqlite", 6)]
-    [InlineData("raft-log", 4)]
+    [InlineData("file-journal", 4)]
     public async Task Leaders_killed_one_after_another_under_load_lose_no_acknowledged_write(string journal, int rounds)
     {
         await using var cluster = TestCluster.Start(new TestClusterOptions { Journal = JournalKinds.Parse(journal) });
@@ -61,7 +61,7 @@ public sealed class KillNineTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData("sqlite", 3)]
-    [InlineData("raft-log", 2)]
+    [InlineData("file-journal", 2)]
     public async Task All_nodes_killed_at_once_under_load_lose_no_acknowledged_write(string journal, int rounds)
     {
         await using var cluster = TestCluster.Start(new TestClusterOptions { Journal = JournalKinds.Parse(journal) });

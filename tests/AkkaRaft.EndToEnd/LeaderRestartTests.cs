@@ -9,7 +9,7 @@ public sealed class LeaderRestartTests
 {
     [Theory]
     [InlineData("sqlite")]
-    [InlineData("raft-log")]
+    [InlineData("file-journal")]
     public async Task Three_nodes_keep_a_write_when_their_leader_is_killed(string journal)
     {
         var options = new TestClusterOptions { Journal = JournalKinds.Parse(journal) };

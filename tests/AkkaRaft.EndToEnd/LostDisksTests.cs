@@ -14,7 +14,7 @@ public sealed class LostDisksTests
 {
     [Theory]
     [InlineData("sqlite")]
-    [InlineData("raft-log")]
+    [InlineData("file-journal")]
     public async Task A_rolling_restart_without_volumes_that_waits_for_readiness_loses_nothing(string journal)
     {
         await using var cluster = TestCluster.Prepare(new TestClusterOptions { Journal = JournalKinds.Parse(journal) });
@@ -38,7 +38,7 @@ public sealed class LostDisksTests
 
     [Theory]
     [InlineData("sqlite")]
-    [InlineData("raft-log")]
+    [InlineData("file-journal")]
     public async Task Two_disks_lost_at_once_stop_the_cluster_and_recover_continues_from_the_third(string journal)
     {
         await using var cluster = TestCluster.Start(new TestClusterOptions { Journal = JournalKinds.Parse(journal) });
@@ -67,7 +67,7 @@ public sealed class LostDisksTests
 
     [Theory]
     [InlineData("sqlite")]
-    [InlineData("raft-log")]
+    [InlineData("file-journal")]
     public async Task A_node_that_was_formed_alone_keeps_its_writes_when_the_others_start(string journal)
     {
         await using var cluster = TestCluster.Prepare(new TestClusterOptions { Journal = JournalKinds.Parse(journal) });
@@ -88,7 +88,7 @@ public sealed class LostDisksTests
 
     [Theory]
     [InlineData("sqlite")]
-    [InlineData("raft-log")]
+    [InlineData("file-journal")]
     public async Task Members_with_data_of_two_clusters_refuse_each_other_and_name_who_has_which(string journal)
     {
         await using var cluster = TestCluster.Start(new TestClusterOptions { Journal = JournalKinds.Parse(journal) });
@@ -125,7 +125,7 @@ public sealed class LostDisksTests
 
     [Theory]
     [InlineData("sqlite")]
-    [InlineData("raft-log")]
+    [InlineData("file-journal")]
     public async Task A_member_with_a_damaged_journal_repairs_itself_and_deletes_nothing(string journal)
     {
         await using var cluster = TestCluster.Start(new TestClusterOptions { Journal = JournalKinds.Parse(journal) });
@@ -167,7 +167,7 @@ public sealed class LostDisksTests
 
     [Theory]
     [InlineData("sqlite")]
-    [InlineData("raft-log")]
+    [InlineData("file-journal")]
     public async Task A_backup_restored_on_the_last_member_wins_over_empty_members_and_survives_a_failover(string journal)
     {
         await using var cluster = TestCluster.Start(new TestClusterOptions { Journal = JournalKinds.Parse(journal) });

@@ -14,7 +14,7 @@ public sealed class SyncTests
     [TheoryWith(SystemPackage.Strace)]
     [Trait("Lane", "ci")]
     [InlineData("sqlite")]
-    [InlineData("raft-log")]
+    [InlineData("file-journal")]
     public async Task No_acknowledgement_leaves_before_the_sync_that_covers_it(string journal)
     {
         await using var cluster = TestCluster.Start(new TestClusterOptions { Nodes = 1, Journal = JournalKinds.Parse(journal) });
@@ -53,7 +53,7 @@ public sealed class SyncTests
     [TheoryWith(SystemPackage.Strace)]
     [Trait("Lane", "nightly-power-loss")]
     [InlineData("sqlite")]
-    [InlineData("raft-log")]
+    [InlineData("file-journal")]
     public async Task A_sync_that_fails_acknowledges_nothing_and_stops_the_server_until_syncs_work_again(string journal)
     {
         var log = new ConcurrentQueue<string>();
@@ -66,7 +66,7 @@ public sealed class SyncTests
         await cluster.SetAsync("colour", "blue");
 
         // Each start of the file journal writes its segment again, under the name of a spare.
-        var spare = Path.Combine(cluster.DataFolder(0), "raft-log", "node1", "1.spare");
+        var spare = Path.Combine(cluster.DataFolder(0), "file-journal", "node1", "1.spare");
         string[] files = journal == "sqlite" ? [$"{cluster.JournalFile(0)}-wal"] : [cluster.Segments(0)[0], spare];
         await using (await SyscallTrace.StartAsync(cluster.ProcessId(0), "error=EIO", files))
         {

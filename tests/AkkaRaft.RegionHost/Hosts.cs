@@ -56,9 +56,9 @@ public static class Hosts
     private static void Configure(RaftRegionOptions region, HostSettings settings)
     {
         var directory = Path.Combine(settings.Folder, $"{settings.Port}");
-        if (settings.UsesRaftLog)
+        if (settings.UsesFileJournal)
         {
-            region.UseRaftLog(directory);
+            region.UseFileJournal(directory);
         }
         else
         {

@@ -12,7 +12,7 @@ public sealed record HostSettings(int Port, IReadOnlyList<int> Seeds, string Fol
     /// <summary>Runs a proxy without Akka.Cluster, with the seeds as its contact points.</summary>
     public bool IsProxy { get; init; }
 
-    public bool UsesRaftLog { get; init; }
+    public bool UsesFileJournal { get; init; }
 
     /// <summary>Whether the entities are <see cref="Account"/>s instead of <see cref="Counter"/>s.</summary>
     public bool UsesAccounts { get; init; }

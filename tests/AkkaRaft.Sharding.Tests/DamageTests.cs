@@ -16,8 +16,8 @@ public sealed class DamageTests
     [Trait("Lane", "nightly-repairs")]
     [InlineData("sqlite", "raft.db")]
     [InlineData("sqlite", "placement")]
-    [InlineData("raft-log", "*.segment")]
-    [InlineData("raft-log", "placement")]
+    [InlineData("file-journal", "*.segment")]
+    [InlineData("file-journal", "placement")]
     public async Task A_damaged_node_gets_all_its_replicas_again(string journal, string file)
     {
         await using var cluster = new RegionCluster(groups: 2);
@@ -187,7 +187,7 @@ public sealed class DamageTests
     [Theory]
     [Trait("Lane", "ci")]
     [InlineData("sqlite", "raft.db", "file is not a database")]
-    [InlineData("raft-log", "*.segment", "the checksum of its header is wrong")]
+    [InlineData("file-journal", "*.segment", "the checksum of its header is wrong")]
     public async Task An_inspection_reads_each_replica_and_finds_damage_in_each_kind_of_file(
         string journal, string journalFile, string journalFault)
     {
@@ -239,7 +239,7 @@ public sealed class DamageTests
         Eventually.IsTrueAsync($"the log to say: {words}", () => cluster.Log.Any(line => line.Contains(words)));
 
     private static RaftRegionOptions Select(RaftRegionOptions options, string journal, string directory) =>
-        journal == "sqlite" ? options.UseSqlite(directory) : options.UseRaftLog(directory);
+        journal == "sqlite" ? options.UseSqlite(directory) : options.UseFileJournal(directory);
 
     /// <summary>Flips a byte in the header of each matching file.</summary>
     private static void Damage(string directory, string pattern)

@@ -226,7 +226,7 @@ public sealed class StartTests
         await cluster.KillAsync(1, 2, 3);
         cluster.Configure = (region, node) =>
         {
-            region.UseRaftLog(cluster.DirectoryOf(node));
+            region.UseFileJournal(cluster.DirectoryOf(node));
             region.InitialNodes = 4;
             region.RestoreFrom = node == 5 ? cluster.PathOf("backup.zip") : null;
         };

@@ -38,7 +38,7 @@ internal sealed record SoakOptions(SubjectKind Subject, int Seed)
 
     public string SubjectName => $"{Subject}".ToLowerInvariant();
 
-    public bool UsesRaftLog => HasBit(0);
+    public bool UsesFileJournal => HasBit(0);
 
     public bool HasMutableState => HasBit(1);
 
@@ -59,7 +59,7 @@ internal sealed record SoakOptions(SubjectKind Subject, int Seed)
     /// <summary>Says what the seed has chosen.</summary>
     public string DescribeSetup()
     {
-        List<string> parts = [$"{Nodes} nodes", "TLS", UsesRaftLog ? "the file journal" : "SQLite"];
+        List<string> parts = [$"{Nodes} nodes", "TLS", UsesFileJournal ? "the file journal" : "SQLite"];
         parts.Add(UsesEventLoop ? "the event loop" : "asynchronous sockets");
         if (Subject is SubjectKind.Group or SubjectKind.Region)
         {

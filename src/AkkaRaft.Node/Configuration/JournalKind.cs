@@ -5,5 +5,5 @@ internal enum JournalKind
 {
     Sqlite,
 
-    RaftLog,
+    Files,
 }

@@ -33,7 +33,7 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server, RaftJour
         try
         {
             AkkaChecks.CheckForms(file.Config);
-            var config = NodeRemoting.AddTo(file.Config).WithRaftGuards().WithKeyValue().WithFallback(RaftLogJournal.DefaultConfig);
+            var config = NodeRemoting.AddTo(file.Config).WithRaftGuards().WithKeyValue().WithFallback(FileJournal.DefaultConfig);
             CheckOwnSections(config);
             RequireDataDirectory(config);
             var journal = NodeJournal.Of(config);
@@ -70,7 +70,7 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server, RaftJour
             [DataKey, NodeRemoting.Key, HttpSettings.Key, OtlpSettings.Key, DashboardKey, RepairKey, EtcdSettings.Key,
                 ConfiguredLimits.Key]);
         SettingsChecks.RefuseMisspelt(
-            config, RaftLogJournalSettings.Plugin, SettingsChecks.KeysOf(RaftLogJournal.DefaultConfig, RaftLogJournalSettings.Plugin));
+            config, FileJournalSettings.Plugin, SettingsChecks.KeysOf(FileJournal.DefaultConfig, FileJournalSettings.Plugin));
 
         // Reading a section checks it. Do that now, so that a mistake is reported before anything starts.
         CheckTls(config);
@@ -94,7 +94,7 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server, RaftJour
     {
         if (journal is FilesRaftJournal)
         {
-            RaftLogJournalSettings.Of(config.GetConfig(journal.Plugin));
+            FileJournalSettings.Of(config.GetConfig(journal.Plugin));
         }
 
         // The program has no drivers for other databases.

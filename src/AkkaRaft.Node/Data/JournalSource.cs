@@ -11,7 +11,7 @@ internal static class JournalSource
     public static string Locate(string dataDirectory, string serverId)
     {
         var file = SqliteFile.PathIn(dataDirectory);
-        var log = RaftLogFiles.Of(dataDirectory);
+        var log = FileJournalFiles.Of(dataDirectory);
         var folder = log.Location;
         return (File.Exists(file), log.Exists(serverId)) switch
         {
@@ -21,8 +21,8 @@ internal static class JournalSource
                 $"{dataDirectory} has two journals, {file} and {folder}. Pass --journal with the one in the node's configuration.",
                 ExitCodes.WrongUse),
             _ => throw new NodeException(
-                $"There is no journal at {file} or in a raft-log folder next to it. If it is elsewhere, pass --journal with its"
-                    + " raft-log folder or PostgreSQL connection string.",
+                $"There is no journal at {file} or in a file-journal folder next to it. If it is elsewhere, pass --journal with its"
+                    + " file-journal folder or PostgreSQL connection string.",
                 ExitCodes.Failure),
         };
     }
@@ -30,7 +30,7 @@ internal static class JournalSource
     /// <summary>Returns the files of a journal at a path, or null for a connection string.</summary>
     public static IJournalFiles? FilesAt(string journal) => journal switch
     {
-        _ when Directory.Exists(journal) => new RaftLogFiles(Path.GetFullPath(journal)),
+        _ when Directory.Exists(journal) => new FileJournalFiles(Path.GetFullPath(journal)),
         _ when File.Exists(journal) => SqliteJournalFiles.At(journal),
         _ when journal.Contains('=') => null,
         _ => throw new NodeException($"--journal {journal} is not a folder, a file or a connection string.", ExitCodes.WrongUse),

@@ -26,7 +26,7 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
     private const string EventLoop = "akka.remote.default-remote-dispatcher";
 
     private const string OwnPlacement = "Its nodes find each other through Akka.Cluster, and the placement chooses the members";
-    private const string OwnStorage = "It keeps all its data where UseSqlite or UseRaftLog says";
+    private const string OwnStorage = "It keeps all its data where UseSqlite or UseFileJournal says";
     private const string OwnThreads = "It has threads of its own. See RaftRegionOptions.StateMachineThreads";
     private const string OwnName = "Its groups are named after the region";
     private const string NoLease = "A sleeping leader sends no heartbeats, so it has no lease";

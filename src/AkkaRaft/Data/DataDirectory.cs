@@ -98,10 +98,10 @@ internal sealed class DataDirectory : IDisposable
     }
 
     /// <summary>The places of AkkaRaft's journals in this directory, each with the advice that selects it.</summary>
-    public IReadOnlyList<OtherJournal> KnownJournals(string forSqlite, string forRaftLog) =>
+    public IReadOnlyList<OtherJournal> KnownJournals(string forSqlite, string forFileJournal) =>
     [
         new(Combine(Path, "raft.db"), forSqlite),
-        new(Combine(Path, "raft-log", Owner.Server), forRaftLog),
+        new(Combine(Path, "file-journal", Owner.Server), forFileJournal),
     ];
 
     /// <summary>Checks the journal, or creates it. A failure leaves the directory locked, for a repair or a retry.</summary>
@@ -318,7 +318,7 @@ internal sealed class DataDirectory : IDisposable
     /// Where the owner could have a journal from before a change of the settings. A journal of the user's may use any name for its files.
     /// </summary>
     private IReadOnlyList<OtherJournal> OtherJournals() =>
-        Journal.FindOthers?.Invoke(this) ?? (Journal.Files is null ? [] : KnownJournals("Call UseSqlite", "Call UseRaftLog"));
+        Journal.FindOthers?.Invoke(this) ?? (Journal.Files is null ? [] : KnownJournals("Call UseSqlite", "Call UseFileJournal"));
 
     private IEnumerable<string> OwnJournal() => Journal.Files?.PathsOf(Owner.Server) ?? [];
 
@@ -364,6 +364,6 @@ internal sealed class DataDirectory : IDisposable
 /// <summary>A file or folder that may hold a journal, and what the user does to select that journal.</summary>
 internal sealed record OtherJournal(string Path, string HowToSelect)
 {
-    /// <summary>Whether the folder has a segment of a raft-log, or the file is not empty.</summary>
+    /// <summary>Whether the folder has a segment of a file journal, or the file is not empty.</summary>
     public bool HasData => Directory.Exists(Path) ? Directory.EnumerateFiles(Path, "*.segment").Any() : JournalCopy.SizeOf(Path) > 0;
 }

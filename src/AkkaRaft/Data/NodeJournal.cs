@@ -7,7 +7,7 @@ namespace AkkaRaft.Data;
 
 /// <summary>
 /// Reads the data directory and the journal from a node's HOCON, for the program, a host and a plain actor system. The result is the
-/// <see cref="RaftJournal"/> that <c>UseSqlite</c>, <c>UsePostgreSql</c> or <c>UseRaftLog</c> would select.
+/// <see cref="RaftJournal"/> that <c>UseSqlite</c>, <c>UsePostgreSql</c> or <c>UseFileJournal</c> would select.
 /// </summary>
 internal static class NodeJournal
 {
@@ -15,7 +15,7 @@ internal static class NodeJournal
     public const string RepairKey = "akkaraft.repair";
     public const string NamedSections = "akkaraft.state-machines";
 
-    private const string LogPlugin = "akka.persistence.journal.raft-log";
+    private const string FilePlugin = "akka.persistence.journal.file-journal";
     private const string AkkasKey = "akka.persistence.journal.plugin";
 
     /// <summary>The key of a named state machine's directory, or of the default one's.</summary>
@@ -44,7 +44,7 @@ internal static class NodeJournal
         }
 
         journal.FindOthers = directory => OthersOf(config, name, directory);
-        return name is not null && plugin is RaftJournal.SqlPlugin or LogPlugin ? journal.CopyFor(name) : journal;
+        return name is not null && plugin is RaftJournal.SqlPlugin or FilePlugin ? journal.CopyFor(name) : journal;
     }
 
     /// <summary>Adds the journal's settings, and puts the snapshots into the data directory unless they have another place.</summary>
@@ -100,9 +100,9 @@ internal static class NodeJournal
     private static RaftJournal? Guarded(Config config, string key, string plugin, string directory)
     {
         var className = Text("class").Split(',')[0].Trim();
-        if (plugin == LogPlugin || className == typeof(RaftLogJournal).FullName)
+        if (plugin == FilePlugin || className == typeof(FileJournal).FullName)
         {
-            return new FilesRaftJournal(Text("directory") is { Length: > 0 } folder ? folder : Path.Combine(directory, "raft-log"));
+            return new FilesRaftJournal(Text("directory") is { Length: > 0 } folder ? folder : Path.Combine(directory, "file-journal"));
         }
 
         if (plugin is not (SqlPlugin or RaftJournal.SqlPlugin) && className != "Akka.Persistence.Sql.Journal.SqlWriteJournal")
@@ -136,8 +136,8 @@ internal static class NodeJournal
     {
         var key = PluginKey(config, name);
         var forSqlite = $"Set {key} to {SqlPlugin}, with SQLite.MS as its provider-name and that file in its connection-string";
-        var forRaftLog = $"Set {key} to {LogPlugin}, and its directory to the parent of that folder";
-        List<OtherJournal> others = [.. directory.KnownJournals(forSqlite, forRaftLog)];
+        var forFileJournal = $"Set {key} to {FilePlugin}, and its directory to the parent of that folder";
+        List<OtherJournal> others = [.. directory.KnownJournals(forSqlite, forFileJournal)];
 
         // A server with a plugin id of its own leaves the other sections to the application, or to another state machine.
         if (key != AkkasKey)
@@ -150,9 +150,9 @@ internal static class NodeJournal
             others.Add(new OtherJournal(file, forSqlite));
         }
 
-        if (config.GetString($"{LogPlugin}.directory") is { Length: > 0 } folder)
+        if (config.GetString($"{FilePlugin}.directory") is { Length: > 0 } folder)
         {
-            others.Add(new OtherJournal(Path.Combine(folder, directory.Owner.Server), forRaftLog));
+            others.Add(new OtherJournal(Path.Combine(folder, directory.Owner.Server), forFileJournal));
         }
 
         return others;

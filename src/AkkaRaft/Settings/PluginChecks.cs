@@ -183,7 +183,7 @@ internal static class PluginChecks
             "AkkaRaft sets up this journal's tables and connections itself. Remove this setting");
     }
 
-    /// <summary>Checks that a segment fits in min-free-disk, because the raft-log journal rewrites a segment at startup.</summary>
+    /// <summary>Checks that a segment fits in min-free-disk, because the file journal rewrites a segment at startup.</summary>
     private static void CheckSegmentSize(Config config, string key, RaftSettings settings)
     {
         try

@@ -91,7 +91,7 @@ internal static class PersistenceHostCommand
             {
                 raft.ServerId = $"{server}";
                 raft.AddMembers(options.Ports.Select((port, member) => $"{member}=127.0.0.1:{port}"));
-                raft.UseRaftLog(Path.Combine(options.Folder, raft.ServerId));
+                raft.UseFileJournal(Path.Combine(options.Folder, raft.ServerId));
             });
         }
         else

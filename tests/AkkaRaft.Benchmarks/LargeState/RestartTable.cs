@@ -8,8 +8,8 @@ namespace AkkaRaft.Benchmarks.LargeState;
 internal sealed class RestartTable
 {
     private const string FileJournal = """
-        akka.persistence.journal.plugin = "akka.persistence.journal.raft-log"
-        akka.persistence.journal.raft-log.directory = ${akkaraft.data-directory}"/raft-log"
+        akka.persistence.journal.plugin = "akka.persistence.journal.file-journal"
+        akka.persistence.journal.file-journal.directory = ${akkaraft.data-directory}"/file-journal"
         """;
 
     private static readonly RowGroup OnFiles = new("File journal", target: 0.5);

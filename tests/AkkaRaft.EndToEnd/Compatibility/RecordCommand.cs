@@ -10,7 +10,7 @@ internal static class RecordCommand
 {
     /// <summary>Segments are allocated in full, so small ones keep the files small.</summary>
     private const string SmallSegments =
-        "akka.persistence.journal { raft-log.segment-size = 64KiB, raft-log-region-guests.segment-size = 64KiB }";
+        "akka.persistence.journal { file-journal.segment-size = 64KiB, file-journal-region-guests.segment-size = 64KiB }";
 
     /// <summary>Nodes that open the recording first look for each other at its addresses, so no test may use these ports.</summary>
     private const int FirstRegionPort = 14_991;
@@ -40,11 +40,11 @@ internal static class RecordCommand
         foreach (var machine in (string[])[HostCluster.Typed, HostCluster.Store])
         {
             await RecordDataAsync(release, machine, HostCluster.Sqlite);
-            await RecordDataAsync(release, machine, HostCluster.RaftLog);
+            await RecordDataAsync(release, machine, HostCluster.Files);
         }
 
         await RecordRegionAsync(release, HostCluster.Sqlite);
-        await RecordRegionAsync(release, HostCluster.RaftLog);
+        await RecordRegionAsync(release, HostCluster.Files);
         await RecordRowsAsync(release);
         Console.WriteLine($"Recorded {release.Folder}.");
     }

@@ -18,7 +18,7 @@ public sealed class RecordedDataTests
 
     public static IEnumerable<object[]> Journals =>
         from version in Release.Versions
-        from journal in new[] { HostCluster.Sqlite, HostCluster.RaftLog }
+        from journal in new[] { HostCluster.Sqlite, HostCluster.Files }
         select (object[])[version, journal];
 
     [Theory]

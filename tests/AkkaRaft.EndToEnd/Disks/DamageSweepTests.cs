@@ -17,7 +17,7 @@ public sealed class DamageSweepTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData("sqlite")]
-    [InlineData("raft-log")]
+    [InlineData("file-journal")]
     public async Task A_flipped_bit_a_zeroed_sector_or_a_lost_file_never_shortens_the_log(string journal)
     {
         await using var node = await KilledNode.CreateAsync(JournalKinds.Parse(journal));

@@ -133,7 +133,7 @@ public sealed class FailedSyncTests
     [TheoryWith(SystemPackage.Strace)]
     [InlineData("sqlite", "node1/identity.json.tmp")]
     [InlineData("sqlite", "node1")]
-    [InlineData("raft-log", "node1/raft-log")]
+    [InlineData("file-journal", "node1/file-journal")]
     public async Task A_new_node_does_not_start_on_files_that_are_not_durable(string journal, string failing)
     {
         await using var cluster = TestCluster.Prepare(new TestClusterOptions { Nodes = 1, Journal = JournalKinds.Parse(journal) });
@@ -178,7 +178,7 @@ public sealed class FailedSyncTests
     [FactWith(SystemPackage.Strace)]
     public async Task A_spare_segment_that_is_not_durable_is_given_up()
     {
-        await using var cluster = await StartAsync(journal: JournalKind.RaftLog);
+        await using var cluster = await StartAsync(journal: JournalKind.Files);
         var folder = Path.GetDirectoryName(cluster.Segments(0)[0])!;
         var spares = Enumerable.Range(1, 5).Select(number => Path.Combine(folder, $"{number}.spare"));
         var value = new string('x', 100_000);

@@ -28,14 +28,14 @@ internal sealed class KilledNode(TestCluster cluster, LogIndex acknowledged) : I
 
     private string Original => Path.Combine(cluster.Folder, "original");
 
-    /// <summary>Writes until the journal has been trimmed, SQLite has reused its log, and the raft-log has a second segment.</summary>
+    /// <summary>Writes until the journal has been trimmed, SQLite has reused its log, and the file journal has a second segment.</summary>
     public static async Task<KilledNode> CreateAsync(JournalKind journal)
     {
         var cluster = TestCluster.Start(new TestClusterOptions
         {
             Nodes = 2,
             Journal = journal,
-            Overrides = "akka-raft.snapshot-entries = 100\nakka.persistence.journal.raft-log.segment-size = 64KiB",
+            Overrides = "akka-raft.snapshot-entries = 100\nakka.persistence.journal.file-journal.segment-size = 64KiB",
         });
         try
         {

@@ -13,7 +13,7 @@ public sealed class PrivateFilesTests
 
     [Theory]
     [InlineData("sqlite")]
-    [InlineData("raft-log")]
+    [InlineData("file-journal")]
     public async Task A_node_creates_private_files_and_backups_and_tightens_old_ones(string journal)
     {
         await using var cluster = TestCluster.Start(new TestClusterOptions { Nodes = 1, Journal = JournalKinds.Parse(journal) });

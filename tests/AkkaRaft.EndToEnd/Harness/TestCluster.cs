@@ -42,7 +42,7 @@ internal sealed record TestClusterOptions
 internal sealed class TestCluster : IAsyncDisposable
 {
     /// <summary>Small enough that tests fill many of them.</summary>
-    private const string SmallSegments = "akka.persistence.journal.raft-log.segment-size = 256KiB\n";
+    private const string SmallSegments = "akka.persistence.journal.file-journal.segment-size = 256KiB\n";
 
     private static readonly TimeSpan ExitPatience = TimeSpan.FromSeconds(30);
     private readonly TestClusterOptions _options;
@@ -77,7 +77,7 @@ internal sealed class TestCluster : IAsyncDisposable
     }
 
     /// <summary>The nodes keep the shipped election timeouts. Shorter ones would cause elections whenever the machine is busy.</summary>
-    private string Overrides => (_options.Journal == JournalKind.RaftLog ? SmallSegments : "") + _options.Overrides;
+    private string Overrides => (_options.Journal == JournalKind.Files ? SmallSegments : "") + _options.Overrides;
 
     /// <summary>All nodes, running or not.</summary>
     public IReadOnlyList<LocalNode> Nodes => _nodes;
@@ -285,7 +285,7 @@ internal sealed class TestCluster : IAsyncDisposable
 
     /// <summary>The segments of a node's journal, in order.</summary>
     public IReadOnlyList<string> Segments(int node) =>
-        AkkaRaft.Journal.Files.LogFolder.Segments(Path.Combine(DataFolder(node), "raft-log", Nodes[node].Name));
+        AkkaRaft.Journal.Files.LogFolder.Segments(Path.Combine(DataFolder(node), "file-journal", Nodes[node].Name));
 
     /// <summary>The file of a node's journal.</summary>
     public string JournalFile(int node) => Path.Combine(Folder, Nodes[node].Name, "raft.db");

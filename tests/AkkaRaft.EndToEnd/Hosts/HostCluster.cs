@@ -9,20 +9,20 @@ namespace AkkaRaft.EndToEnd.Hosts;
 
 /// <summary>Users' hosts in this process, named a, b and c. They keep a list of names, in a typed state machine or in the store.</summary>
 /// <param name="machine"><see cref="Typed"/> or <see cref="Store"/>.</param>
-/// <param name="journal"><see cref="Sqlite"/> or <see cref="RaftLog"/>.</param>
+/// <param name="journal"><see cref="Sqlite"/> or <see cref="Files"/>.</param>
 /// <param name="size">The number of members.</param>
 internal sealed class HostCluster(string machine, string journal, int size) : IAsyncDisposable
 {
     public const string Typed = "typed";
     public const string Store = "store";
     public const string Sqlite = "sqlite";
-    public const string RaftLog = "raft-log";
+    public const string Files = "file-journal";
 
     private readonly TestHosts _hosts = new();
 
     /// <summary>Each state machine on each journal.</summary>
     public static TheoryData<string, string> Kinds =>
-        new() { { Typed, Sqlite }, { Typed, RaftLog }, { Store, Sqlite }, { Store, RaftLog } };
+        new() { { Typed, Sqlite }, { Typed, Files }, { Store, Sqlite }, { Store, Files } };
 
     /// <summary>Settings over the usual ones, for hosts that start later.</summary>
     public Func<int, string> Hocon { get; set; } = _ => "akka.loglevel = WARNING";
@@ -45,7 +45,7 @@ internal sealed class HostCluster(string machine, string journal, int size) : IA
     public ISnapshotStateMachine NewStateMachine() => machine == Store ? new KeyValueStore() : new GuestList();
 
     public RaftServerOptions UseJournal(RaftServerOptions raft, string directory) =>
-        journal == Sqlite ? raft.UseSqlite(directory) : raft.UseRaftLog(directory);
+        journal == Sqlite ? raft.UseSqlite(directory) : raft.UseFileJournal(directory);
 
     public Task<DataReport> InspectAsync(int host) => RaftData.InspectAsync(UseJournal(new RaftServerOptions(), DirectoryOf(host)));
 

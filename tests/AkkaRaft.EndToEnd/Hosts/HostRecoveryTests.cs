@@ -13,7 +13,7 @@ public sealed class HostRecoveryTests
 {
     [Theory]
     [InlineData(Typed, Sqlite)]
-    [InlineData(Store, RaftLog)]
+    [InlineData(Store, Files)]
     public async Task A_cluster_is_rebuilt_from_one_survivor_and_a_forgotten_option_does_not_roll_it_back(string machine, string journal)
     {
         await using var cluster = new HostCluster(machine, journal, size: 3);
@@ -113,7 +113,7 @@ public sealed class HostRecoveryTests
 
     [Theory]
     [InlineData(Sqlite, "cluster.conf")]
-    [InlineData(RaftLog, "raft-log.conf")]
+    [InlineData(Files, "file-journal.conf")]
     public async Task The_program_recovers_a_host(string journal, string included)
     {
         await using var cluster = new HostCluster(Typed, journal, size: 1);
@@ -137,8 +137,8 @@ public sealed class HostRecoveryTests
     [InlineData(Store, Typed)]
     public async Task A_backup_is_inspected_from_code(string machine, string otherMachine)
     {
-        await using var cluster = new HostCluster(machine, RaftLog, size: 1);
-        await using var other = new HostCluster(otherMachine, RaftLog, size: 1);
+        await using var cluster = new HostCluster(machine, Files, size: 1);
+        await using var other = new HostCluster(otherMachine, Files, size: 1);
         var backup = cluster.PathOf("guests.backup");
         await FillAsync(cluster);
         await cluster.BackUpAsync(0, backup);
@@ -166,7 +166,7 @@ public sealed class HostRecoveryTests
         await cluster.BackUpAsync(0, backup);
         await cluster.StopAllAsync();
         var config = ConfigurationFactory.ParseString($$"""
-            akka { loglevel = OFF, stdout-loglevel = OFF, persistence.journal.plugin = akka.persistence.journal.raft-log }
+            akka { loglevel = OFF, stdout-loglevel = OFF, persistence.journal.plugin = akka.persistence.journal.file-journal }
             akkaraft.data-directory = "{{cluster.PathOf("new")}}"
             akka-raft { cluster-id = plain, server-id = z, client.timeout = 60s, members { z = "akka://plain" } }
             """).WithKeyValue();

@@ -15,8 +15,8 @@ public sealed class HostRepairTests
     [Theory]
     [InlineData(Typed, Sqlite, "raft.db")]
     [InlineData(Store, Sqlite, "*.snapshot")]
-    [InlineData(Typed, RaftLog, "*.snapshot")]
-    [InlineData(Store, RaftLog, "*.segment")]
+    [InlineData(Typed, Files, "*.snapshot")]
+    [InlineData(Store, Files, "*.segment")]
     public async Task A_host_repairs_itself_only_once_a_majority_has_the_data(string machine, string journal, string damaged)
     {
         await using var cluster = await StoppedClusterAsync(machine, journal, size: 3);
@@ -44,7 +44,7 @@ public sealed class HostRepairTests
 
     [Theory]
     [InlineData(Sqlite, "", "-second")]
-    [InlineData(RaftLog, "-second", "")]
+    [InlineData(Files, "-second", "")]
     public async Task Repairing_one_state_machine_leaves_the_files_of_the_other_alone(string journal, string damaged, string intact)
     {
         await using var cluster = new HostCluster(Store, journal, size: 3) { HasSecond = true };
@@ -69,7 +69,7 @@ public sealed class HostRepairTests
     [Fact]
     public async Task A_host_that_finds_its_peers_through_the_Akka_cluster_repairs_a_deleted_journal()
     {
-        await using var cluster = new HostCluster(Typed, RaftLog, size: 3);
+        await using var cluster = new HostCluster(Typed, Files, size: 3);
         cluster.Hocon = host => $$"""
             akka.actor.provider = cluster
             akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{cluster.MemberPorts[host]}} }
@@ -79,7 +79,7 @@ public sealed class HostRepairTests
         await cluster.StartAllAsync(Discover);
         await cluster.AddAsync(0, "ann");
         await cluster.StopAsync(2);
-        Directory.Delete(Path.Combine(cluster.DirectoryOf(2), "raft-log"), recursive: true);
+        Directory.Delete(Path.Combine(cluster.DirectoryOf(2), "file-journal"), recursive: true);
 
         await cluster.StartAsync(2, Discover);
 

@@ -63,8 +63,8 @@ public sealed class LeaseDeploymentTests
         var patience = TimeSpan.FromMinutes(1);
         await using var server = new TestHost(akka => akka
             .WithRaftLease(new RaftLeaseOptions { OperationTimeout = patience })
-            .WithRaft<GuestList>(raft => raft.AddMembers($"a=127.0.0.1:{port}").UseRaftLog($"{folder.Path}/guests").ServerId = "a")
-            .WithRaft<KeyValueStore>("leases", raft => raft.UseRaftLog($"{folder.Path}/leases")));
+            .WithRaft<GuestList>(raft => raft.AddMembers($"a=127.0.0.1:{port}").UseFileJournal($"{folder.Path}/guests").ServerId = "a")
+            .WithRaft<KeyValueStore>("leases", raft => raft.UseFileJournal($"{folder.Path}/leases")));
         var elsewhere = new RaftLeaseOptions { StateMachine = "leases", OperationTimeout = patience };
         elsewhere.ContactPoints.Add($"akka.tcp://app@127.0.0.1:{port}");
         await using var other = new TestHost(akka => akka.WithRaftLease(elsewhere).AddHocon(Raft.ClientConfig, HoconAddMode.Append));

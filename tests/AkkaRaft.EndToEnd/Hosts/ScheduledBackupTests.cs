@@ -16,7 +16,7 @@ public sealed class ScheduledBackupTests
     public async Task A_host_backs_up_a_store_with_authentication()
     {
         using var backups = new TemporaryFolder();
-        await using var cluster = new HostCluster(HostCluster.Store, HostCluster.RaftLog, size: 1) { Hocon = _ => Schedule(backups) };
+        await using var cluster = new HostCluster(HostCluster.Store, HostCluster.Files, size: 1) { Hocon = _ => Schedule(backups) };
         await cluster.StartAllAsync();
         using var store = cluster.StoreOf(0);
 
@@ -49,7 +49,7 @@ public sealed class ScheduledBackupTests
         await Eventually.IsTrueAsync("two backups", () => Task.FromResult(Directory.GetFiles(backups.Path, "*.backup").Length >= wanted));
 
         var latest = Directory.GetFiles(backups.Path, "*.backup").Max(StringComparer.Ordinal);
-        await using var restored = new HostCluster(HostCluster.Store, HostCluster.RaftLog, size: 1);
+        await using var restored = new HostCluster(HostCluster.Store, HostCluster.Files, size: 1);
         await restored.StartAllAsync(raft => raft.RestoreFrom = latest);
         using var again = restored.StoreOf(0);
         Assert.Equal("blue", (await again.WithUser("root", Password).GetAsync("colour"))?.Value);

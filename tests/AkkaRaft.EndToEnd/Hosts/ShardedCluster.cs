@@ -120,7 +120,7 @@ internal sealed class ShardedCluster : IAsyncDisposable
                 {
                     raft.ServerId = $"node{node}";
                     raft.AddMembers(Enumerable.Range(0, Size).Select(member => $"node{member}={AddressOf(member)}"));
-                    raft.UseRaftLog(_hosts.PathOf(raft.ServerId));
+                    raft.UseFileJournal(_hosts.PathOf(raft.ServerId));
                 });
             }
 

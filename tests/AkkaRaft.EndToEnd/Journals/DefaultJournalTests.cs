@@ -32,7 +32,7 @@ public sealed class DefaultJournalTests
     [Trait("Lane", "nightly-commands")]
     public async Task One_option_selects_the_file_journal()
     {
-        await using var cluster = new ClusterProcess(nodes: 1, "--journal", "raft-log") { EtcdPort = 0 };
+        await using var cluster = new ClusterProcess(nodes: 1, "--journal", "file-journal") { EtcdPort = 0 };
         await cluster.StartAsync();
 
         await cluster.OutputAsync("set", "colour", "blue");

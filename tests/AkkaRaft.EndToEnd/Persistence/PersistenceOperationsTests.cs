@@ -76,7 +76,7 @@ public sealed class PersistenceOperationsTests
             .WithRaftPersistence(raft =>
             {
                 raft.ServerId = "a";
-                raft.AddMembers($"a=127.0.0.1:{hosts.PortOf(0)}").UseRaftLog(hosts.PathOf("data"));
+                raft.AddMembers($"a=127.0.0.1:{hosts.PortOf(0)}").UseFileJournal(hosts.PathOf("data"));
             }));
         return host.System;
     }

@@ -12,8 +12,8 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.PowerLoss;
 
 /// <summary>
-/// Opens a node's raft-log on what a loss of power may have left, as a start does, and looks for the entries that were acknowledged before
-/// it. No process is started, so that many states can be tried.
+/// Opens a node's file journal on what a loss of power may have left, as a start does, and looks for the entries that were acknowledged
+/// before it. No process is started, so that many states can be tried.
 /// </summary>
 /// <param name="recording">What the node did before.</param>
 /// <param name="seed">The source of all draws.</param>
@@ -24,7 +24,7 @@ internal sealed class LogTrial(PowerLossRecording recording, int seed, SyncFault
     private readonly CrashStates _states = new(recording.Operations, fault);
 
     private readonly NodeSettings _node = NodeSettings.Load(NodeConfiguration.Load(
-        Path.Combine(ClusterFiles.HoconFolder, JournalKind.RaftLog.ConfigFile()),
+        Path.Combine(ClusterFiles.HoconFolder, JournalKind.Files.ConfigFile()),
         $"akka-raft.server-id={Server}", $"akka-raft.cluster-id={new TestClusterOptions().ClusterId}", "akka.remote.dot-netty.tcp.port=4051"));
 
     /// <summary>Tries one state.</summary>
@@ -45,7 +45,7 @@ internal sealed class LogTrial(PowerLossRecording recording, int seed, SyncFault
             return $"at {moment:O} the log does not open: {failure.Message}";
         }
 
-        var journal = await JournalInspection.OfAsync(RaftLogData.PathIn(directory), DirectoryIdentity.Of(_node.Server, 0));
+        var journal = await JournalInspection.OfAsync(FileJournalData.PathIn(directory), DirectoryIdentity.Of(_node.Server, 0));
         var acknowledged = recording.Writes.Where(write => write.Told <= moment).Select(write => write.Index).DefaultIfEmpty(0).Max();
         if (journal.State.LastIndex.Value < acknowledged)
         {
@@ -62,9 +62,9 @@ internal sealed class LogTrial(PowerLossRecording recording, int seed, SyncFault
         var config = ConfigurationFactory.ParseString(
             $$"""
             akkaraft.data-directory = "{{directory}}"
-            akka.persistence.journal.raft-log { directory = "{{RaftLogData.PathIn(directory)}}", segment-size = 64KiB }
+            akka.persistence.journal.file-journal { directory = "{{FileJournalData.PathIn(directory)}}", segment-size = 64KiB }
             """).WithFallback(_node.Config);
         NodeData.Open(new NodeSettings(config, _node.Server, NodeJournal.Of(config)));
-        SegmentedLog.Open(RaftLogJournalSettings.Of(config.GetConfig(RaftLogJournalSettings.Plugin)), Server).Dispose();
+        SegmentedLog.Open(FileJournalSettings.Of(config.GetConfig(FileJournalSettings.Plugin)), Server).Dispose();
     }
 }

@@ -28,7 +28,7 @@ internal sealed class PowerLossRecording
     private const string Overrides =
         """
         akka-raft { snapshot-entries = 40, min-free-disk = 0 }
-        akka.persistence.journal.raft-log.segment-size = 64KiB
+        akka.persistence.journal.file-journal.segment-size = 64KiB
         """;
 
     /// <summary>So long that segments of a log are filled, and deleted.</summary>

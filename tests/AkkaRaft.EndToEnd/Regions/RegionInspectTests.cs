@@ -13,7 +13,7 @@ public sealed class RegionInspectTests
     [Theory]
     [Trait("Lane", "nightly-damaged-files")]
     [InlineData(HostCluster.Sqlite, "raft.db", "file is not a database")]
-    [InlineData(HostCluster.RaftLog, "*.segment", "the checksum of its header is wrong")]
+    [InlineData(HostCluster.Files, "*.segment", "the checksum of its header is wrong")]
     public async Task It_describes_each_group_and_finds_damage_in_each_kind_of_file(string journal, string journalFile, string fault)
     {
         await using var nodes = new RegionNodes { Journal = journal };

@@ -67,7 +67,7 @@ internal class HostNodes : ThreeNodes
 
     public TOptions WithJournal<TOptions>(TOptions options, int node)
         where TOptions : class, IJournalOptions =>
-        Journal == HostCluster.Sqlite ? options.UseSqlite(DirectoryOf(node)) : options.UseRaftLog(DirectoryOf(node));
+        Journal == HostCluster.Sqlite ? options.UseSqlite(DirectoryOf(node)) : options.UseFileJournal(DirectoryOf(node));
 
     public override ValueTask DisposeAsync() => Hosts.DisposeAsync();
 

@@ -15,7 +15,7 @@ public sealed class NodeFileTests
     {
         using var authority = new TestAuthority("members");
         using var tls = new TestTls(authority).WithClientRole();
-        await using var nodes = new PlainNodes { Hocon = tls.Overrides, Journal = HostCluster.RaftLog };
+        await using var nodes = new PlainNodes { Hocon = tls.Overrides, Journal = HostCluster.Files };
         await nodes.StartAsync(ThreeNodes.All);
         await nodes.AddAsync(0, "ann");
         await nodes.KillAsync(0, 2);
@@ -49,7 +49,7 @@ public sealed class NodeFileTests
     [Fact]
     public async Task A_system_that_was_created_without_the_setup_is_refused()
     {
-        await using var nodes = new PlainNodes { Journal = HostCluster.RaftLog };
+        await using var nodes = new PlainNodes { Journal = HostCluster.Files };
         using var system = ActorSystem.Create("app", Raft.LoadConfig(nodes.WriteFile(0)));
 
         var refusal = Assert.Throws<RaftConfigurationException>(() => Raft.Start(system, () => new GuestList()));

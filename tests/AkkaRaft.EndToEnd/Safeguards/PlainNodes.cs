@@ -26,7 +26,7 @@ internal sealed class PlainNodes : ThreeNodes
     /// <summary>Writes a node's file and the one that it includes, and returns the path of the first.</summary>
     public string WriteFile(int node)
     {
-        var plugin = Journal == HostCluster.RaftLog ? "akka.persistence.journal.plugin = akka.persistence.journal.raft-log" : "";
+        var plugin = Journal == HostCluster.Files ? "akka.persistence.journal.plugin = akka.persistence.journal.file-journal" : "";
         _folder.File("shared.conf", $$"""
             akkaraft.data-directory = {{HoconText.Quote($"{_folder.Path}/")}}${akka-raft.server-id}
             akkaraft.repair = {{(Repairs ? "on" : "off")}}

@@ -19,10 +19,10 @@ public sealed class SafeguardTests
 
     public static TheoryData<NodeKind, string> KindsAndJournals => new()
     {
-        { NodeKind.Program, HostCluster.Sqlite }, { NodeKind.Program, HostCluster.RaftLog },
-        { NodeKind.Host, HostCluster.Sqlite }, { NodeKind.Host, HostCluster.RaftLog },
-        { NodeKind.Region, HostCluster.Sqlite }, { NodeKind.Region, HostCluster.RaftLog },
-        { NodeKind.Plain, HostCluster.Sqlite }, { NodeKind.Plain, HostCluster.RaftLog },
+        { NodeKind.Program, HostCluster.Sqlite }, { NodeKind.Program, HostCluster.Files },
+        { NodeKind.Host, HostCluster.Sqlite }, { NodeKind.Host, HostCluster.Files },
+        { NodeKind.Region, HostCluster.Sqlite }, { NodeKind.Region, HostCluster.Files },
+        { NodeKind.Plain, HostCluster.Sqlite }, { NodeKind.Plain, HostCluster.Files },
     };
 
     // The data directory.
@@ -79,7 +79,7 @@ public sealed class SafeguardTests
         await using var nodes = Of(kind);
         await CreateDirectoryAsync(nodes);
 
-        nodes.Journal = HostCluster.RaftLog;
+        nodes.Journal = HostCluster.Files;
 
         var refusal = await nodes.RefusalAsync(0);
         Assert.Contains($"its journal is {JournalOf(nodes)}, and the settings select another one", refusal);
@@ -92,12 +92,12 @@ public sealed class SafeguardTests
     public async Task A_directory_with_two_journals_is_refused_with_both_names(NodeKind kind)
     {
         await using var nodes = Of(kind);
-        nodes.Journal = HostCluster.RaftLog;
+        nodes.Journal = HostCluster.Files;
         await CreateDirectoryAsync(nodes);
 
         File.WriteAllText(Path.Combine(nodes.DirectoryOf(0), "raft.db"), "SQLite format 3");
 
-        Assert.Matches(@"its journal is \S+[/\\]raft\.db\b.*raft-log has data too", await nodes.RefusalAsync(0));
+        Assert.Matches(@"its journal is \S+[/\\]raft\.db\b.*file-journal has data too", await nodes.RefusalAsync(0));
     }
 
     [Theory]
@@ -116,8 +116,8 @@ public sealed class SafeguardTests
 
         await CreateDirectoryAsync(nodes);
 
-        Assert.NotEmpty(journal == HostCluster.RaftLog
-            ? Directory.GetFiles(Path.Combine(directory, "raft-log"), "*.segment", SearchOption.AllDirectories)
+        Assert.NotEmpty(journal == HostCluster.Files
+            ? Directory.GetFiles(Path.Combine(directory, "file-journal"), "*.segment", SearchOption.AllDirectories)
             : Directory.GetFiles(directory, "raft.db"));
         Assert.Equal(shared, File.GetUnixFileMode(other));
         File.Delete(other);

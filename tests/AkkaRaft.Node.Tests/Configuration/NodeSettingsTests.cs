@@ -73,15 +73,15 @@ public sealed class NodeSettingsTests
     }
 
     [Theory]
-    [InlineData("segment-size=1KiB", "raft-log.segment-size is 1KiB", "a size from 64 KiB to 1 GiB is expected")]
-    [InlineData("segment-size=256MiB", "raft-log.segment-size is 256MiB", "at most akka-raft.min-free-disk (65536 KiB) is expected")]
-    [InlineData("segment-size=many", "raft-log.segment-size is many", "a size from 64 KiB to 1 GiB is expected")]
-    [InlineData("segmentsize=1MiB", "raft-log.segmentsize is not a setting", "akka.persistence.journal.raft-log.segment-size")]
-    [InlineData("directry=elsewhere", "raft-log.directry is not a setting", "akka.persistence.journal.raft-log.directory")]
-    public void A_setting_of_the_raft_log_that_cannot_work_is_refused_in_the_same_way(string setting, string found, string expected)
+    [InlineData("segment-size=1KiB", "file-journal.segment-size is 1KiB", "a size from 64 KiB to 1 GiB is expected")]
+    [InlineData("segment-size=256MiB", "file-journal.segment-size is 256MiB", "at most akka-raft.min-free-disk (65536 KiB) is expected")]
+    [InlineData("segment-size=many", "file-journal.segment-size is many", "a size from 64 KiB to 1 GiB is expected")]
+    [InlineData("segmentsize=1MiB", "file-journal.segmentsize is not a setting", "akka.persistence.journal.file-journal.segment-size")]
+    [InlineData("directry=elsewhere", "file-journal.directry is not a setting", "akka.persistence.journal.file-journal.directory")]
+    public void A_setting_of_the_file_journal_that_cannot_work_is_refused_in_the_same_way(string setting, string found, string expected)
     {
-        string[] settings = ["akka-raft.server-id=node1", $"akka.persistence.journal.raft-log.{setting}"];
-        var file = NodeConfiguration.Load(Path.Combine(ClusterFiles.HoconFolder, "raft-log.conf"), settings);
+        string[] settings = ["akka-raft.server-id=node1", $"akka.persistence.journal.file-journal.{setting}"];
+        var file = NodeConfiguration.Load(Path.Combine(ClusterFiles.HoconFolder, "file-journal.conf"), settings);
 
         var message = Assert.Throws<RaftConfigurationException>(() => NodeSettings.Load(file)).Message;
 

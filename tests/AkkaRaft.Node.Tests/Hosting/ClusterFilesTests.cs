@@ -30,12 +30,12 @@ public sealed class ClusterFilesTests
     {
         using var folder = new TemporaryFolder();
         var data = Path.Combine(folder.Path, "node1");
-        ClusterFiles.For(3, 5101, folder.Path, JournalKind.RaftLog);
+        ClusterFiles.For(3, 5101, folder.Path, JournalKind.Files);
         var owner = new DirectoryIdentity(DirectoryIdentity.LatestFormat, "local-5101", "node1");
         owner.Write(Directory.CreateDirectory(data).FullName);
 
-        ClusterFiles.For(3, 5101, folder.Path, JournalKind.RaftLog);
-        var ofCluster = Assert.Throws<NodeException>(() => ClusterFiles.For(3, ClusterFiles.FirstPort, folder.Path, JournalKind.RaftLog));
+        ClusterFiles.For(3, 5101, folder.Path, JournalKind.Files);
+        var ofCluster = Assert.Throws<NodeException>(() => ClusterFiles.For(3, ClusterFiles.FirstPort, folder.Path, JournalKind.Files));
         var ofNode = Assert.Throws<RaftConfigurationException>(
             () => DataDirectory.Lock(data, SqliteRaftJournal.In(data), owner with { Cluster = "local" }, Assert.Fail));
 

@@ -99,7 +99,7 @@ public sealed class OwnServerTests : IAsyncLifetime
         {
             raft.ServerId = $"node{node}";
             raft.AddMembers((members ?? [0, 1, 2, node]).Distinct().Select(member => $"node{member}=127.0.0.1:{_hosts.PortOf(member)}"));
-            raft.UseRaftLog(_hosts.PathOf(raft.ServerId));
+            raft.UseFileJournal(_hosts.PathOf(raft.ServerId));
             raft.Join = node > 2;
         }));
 }

@@ -189,7 +189,7 @@ public sealed class ShardingTests : IAsyncLifetime
             {
                 raft.ServerId = $"node{node}";
                 raft.AddMembers(Enumerable.Range(0, 3).Select(member => $"node{member}=127.0.0.1:{_hosts.PortOf(member)}"));
-                raft.UseRaftLog(_hosts.PathOf(raft.ServerId));
+                raft.UseFileJournal(_hosts.PathOf(raft.ServerId));
             });
             after?.Invoke(akka);
         });

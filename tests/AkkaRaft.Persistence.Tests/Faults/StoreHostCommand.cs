@@ -42,7 +42,7 @@ internal static class StoreHostCommand
             .WithRaftPersistence(raft =>
             {
                 raft.ServerId = options.Id;
-                raft.AddMembers(options.Members).UseRaftLog(options.Directory);
+                raft.AddMembers(options.Members).UseFileJournal(options.Directory);
                 raft.RestoreFrom = options.RestoreFrom;
             }));
         await builder.Build().RunAsync();

@@ -30,7 +30,7 @@ public static class Stores
     public static void OneServer(RaftServerOptions raft, TestHosts hosts, int node = 0)
     {
         raft.ServerId = "a";
-        raft.AddMembers($"a=127.0.0.1:{hosts.PortOf(node)}").UseRaftLog(hosts.PathOf($"store-{node}"));
+        raft.AddMembers($"a=127.0.0.1:{hosts.PortOf(node)}").UseFileJournal(hosts.PathOf($"store-{node}"));
     }
 
     public static AkkaConfigurationBuilder WithTestSettings(this AkkaConfigurationBuilder akka, string journal, string hocon = "") => akka

@@ -228,7 +228,7 @@ public sealed class SetupTests : IAsyncLifetime
     [Fact]
     public async Task Plain_HOCON_runs_a_server_and_a_client()
     {
-        var system = _hosts.StartSystem(Raft.CreateSetup(PlainConfig(journal: "akka.persistence.journal.raft-log")));
+        var system = _hosts.StartSystem(Raft.CreateSetup(PlainConfig(journal: "akka.persistence.journal.file-journal")));
         var settings = RaftSettings.Of(system, RaftPersistence.Name).WithStateOnDisk();
         var server = Raft.Start(system, RaftPersistence.CreateStateMachine, settings);
         var client = StartClient($"akka.persistence.raft.contact-points = [\"{Contact}\"]");

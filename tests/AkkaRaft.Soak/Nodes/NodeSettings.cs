@@ -41,7 +41,7 @@ internal sealed record NodeSettings(SoakOptions Options, string Name, NodePorts 
         akka-raft.snapshot-entries = {{(Options.Subject == SubjectKind.Region ? 100 : 500)}}
         akka-raft.event-retention = 4MiB
         akka-raft.min-free-disk = {{(CountsDiskAsFull ? "1000000GiB" : "64MiB")}}
-        akka.persistence.journal.raft-log.segment-size = 512KiB
+        akka.persistence.journal.file-journal.segment-size = 512KiB
         akka.remote.dot-netty.tcp { port = {{Ports.Listening}}, public-hostname = "127.0.0.1", public-port = {{Ports.Public}} }
         """;
 }

@@ -124,9 +124,9 @@ internal static class NodeHostCommand
 
     private static void UseJournal(IJournalOptions options, NodeSettings node)
     {
-        if (node.Options.UsesRaftLog)
+        if (node.Options.UsesFileJournal)
         {
-            options.UseRaftLog(node.Directory);
+            options.UseFileJournal(node.Directory);
         }
         else
         {

@@ -37,7 +37,7 @@ internal sealed class StoreSubject(Cluster cluster) : SingleGroupSubject(cluster
     public static string WriteConfig(Cluster cluster, NodeSettings node)
     {
         var options = node.Options;
-        var shipped = Path.Combine(AppContext.BaseDirectory, "hocon", options.UsesRaftLog ? "raft-log.conf" : "cluster.conf");
+        var shipped = Path.Combine(AppContext.BaseDirectory, "hocon", options.UsesFileJournal ? "file-journal.conf" : "cluster.conf");
         var members = node.Members.Select(member => $"{{ id = {member.Key}, address = \"{NodeSettings.AddressOf(member.Value)}\" }}");
         const string shortTimeouts = "akka-raft { election-timeout-min = 150ms, election-timeout-max = 300ms, heartbeat-interval = 50ms }";
         var file = cluster.FileOf($"{node.Name}.conf");

@@ -63,5 +63,5 @@ public sealed class BoundOptionsTests : IDisposable
 
     private TestHost ServerWith(string members) => new(akka => akka.WithRaft(
         _ => new Tally(new Step(1)),
-        raft => Bind($$"""{ "ServerId": "a", "Members": {{members.Replace("PORT", $"{_port}")}} }""", raft.UseRaftLog(_folder.Path))));
+        raft => Bind($$"""{ "ServerId": "a", "Members": {{members.Replace("PORT", $"{_port}")}} }""", raft.UseFileJournal(_folder.Path))));
 }

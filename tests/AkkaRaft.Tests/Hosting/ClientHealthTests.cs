@@ -96,7 +96,7 @@ public sealed class ClientHealthTests : IAsyncLifetime
     private void Configure(RaftServerOptions raft, int node)
     {
         raft.ServerId = "a";
-        raft.AddMembers($"a=127.0.0.1:{_hosts.PortOf(node)}").UseRaftLog(_hosts.PathOf($"node{node}"));
+        raft.AddMembers($"a=127.0.0.1:{_hosts.PortOf(node)}").UseFileJournal(_hosts.PathOf($"node{node}"));
     }
 
     private Task<TestHost> StartServerAsync(string? name) => _hosts.StartAsync(Server, akka =>

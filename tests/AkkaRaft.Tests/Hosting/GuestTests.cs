@@ -101,7 +101,7 @@ public sealed partial class GuestTests : IDisposable
         await using var node = new TestHost(akka => akka.WithRaft<Filler>(raft =>
         {
             raft.ServerId = "a";
-            raft.AddMembers("a=akka://app").UseRaftLog(_folder.Path);
+            raft.AddMembers("a=akka://app").UseFileJournal(_folder.Path);
         }));
         await node.StartAsync();
         await node.Client.WhenReadyAsync().WaitAsync(TimeSpan.FromSeconds(90));

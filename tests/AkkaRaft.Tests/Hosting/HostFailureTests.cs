@@ -133,6 +133,6 @@ public sealed class HostFailureTests : IDisposable
         akka => akka.AddHocon(hocon, HoconAddMode.Prepend).WithRaft(_ => new Tally(new Step(1)), raft =>
         {
             raft.ServerId = "a";
-            change(raft.AddMembers("a=akka://app").UseRaftLog(_folder));
+            change(raft.AddMembers("a=akka://app").UseFileJournal(_folder));
         }));
 }

@@ -132,6 +132,6 @@ public sealed class HostLogTests : IAsyncLifetime
             raft.ServerId = $"node{node}";
             raft.StartTimeout = TimeSpan.Zero;
             raft.AddMembers(Enumerable.Range(0, 3).Select(member => $"node{member}=127.0.0.1:{_hosts.PortOf(member)}"));
-            raft.UseRaftLog(_hosts.PathOf(raft.ServerId));
+            raft.UseFileJournal(_hosts.PathOf(raft.ServerId));
         }));
 }

@@ -247,7 +247,7 @@ public sealed class HostedBackupTests : IDisposable
         .WithRaft(_ => create(), raft =>
         {
             raft.ServerId = "a";
-            raft.AddMembers($"a=127.0.0.1:{_port}").UseRaftLog(Path.Combine(_folder, directory));
+            raft.AddMembers($"a=127.0.0.1:{_port}").UseFileJournal(Path.Combine(_folder, directory));
             configure(raft);
         }));
 

@@ -111,7 +111,7 @@ public sealed class HostedClusterTests : IDisposable
             .WithRaft(_ => new Tally(new Step(2)), raft =>
             {
                 (raft.ServerId, raft.Discovery, raft.DiscoveryRole) = ("only", MemberDiscovery.Cluster, "ledger");
-                raft.AddMembers("only").UseRaftLog(_folder);
+                raft.AddMembers("only").UseFileJournal(_folder);
             }));
         await node.StartAsync();
 
@@ -213,7 +213,7 @@ public sealed class HostedClusterTests : IDisposable
             {
                 raft.ServerId = NameOf(node);
                 raft.AddMembers(_ports.Select((port, member) => $"{NameOf(member)}=127.0.0.1:{port}"));
-                raft.UseRaftLog(Path.Combine(_folder, NameOf(node)));
+                raft.UseFileJournal(Path.Combine(_folder, NameOf(node)));
             }),
         services => services.AddHostedService(_ => new DrainingService(() => _drained)).AddHealthChecks());
 }

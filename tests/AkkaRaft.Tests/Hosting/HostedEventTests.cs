@@ -129,7 +129,7 @@ public sealed class HostedEventTests : IDisposable
             {
                 raft.ServerId = "a";
                 raft.RestoreFrom = backup;
-                raft.AddMembers($"a=127.0.0.1:{_port}").UseRaftLog(Path.Combine(_folder, directory));
+                raft.AddMembers($"a=127.0.0.1:{_port}").UseFileJournal(Path.Combine(_folder, directory));
             })),
         services => services.AddSingleton(_outbox).AddHealthChecks().AddRaft());
 

@@ -56,7 +56,7 @@ public sealed class HostedFitnessTests(ITestOutputHelper output) : IAsyncLifetim
             {
                 raft.ServerId = $"node{node + 1}";
                 raft.AddMembers(_ports.Select((port, member) => $"node{member + 1}=127.0.0.1:{port}"));
-                raft.UseRaftLog(Path.Combine(_folder, raft.ServerId));
+                raft.UseFileJournal(Path.Combine(_folder, raft.ServerId));
             }),
         services => services.AddHealthChecks());
 

@@ -99,7 +99,7 @@ public sealed class SeveralStateMachinesTests : IDisposable
 
         TestHost Alone() => new(akka => akka.AddHocon(Patient, HoconAddMode.Append)
             .WithRaft("slow", _ => new Gated(gate), raft => Local(raft, "slow"))
-            .WithRaft("quick", _ => new Tally(new Step(1)), raft => raft.UseRaftLog(Path.Combine(_folder, "quick"))));
+            .WithRaft("quick", _ => new Tally(new Step(1)), raft => raft.UseFileJournal(Path.Combine(_folder, "quick"))));
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class SeveralStateMachinesTests : IDisposable
         const string hocon = "akka-raft { snapshot-entries = 7, priority = 3, state-machines.payments { priority = 4 } }";
         await using var node = new TestHost(akka => akka.AddHocon(hocon, HoconAddMode.Append)
             .WithRaft(NewTally, raft => Local(raft, "a"))
-            .WithRaft("payments", NewTally, raft => raft.UseRaftLog(Path.Combine(_folder, "b"))));
+            .WithRaft("payments", NewTally, raft => raft.UseFileJournal(Path.Combine(_folder, "b"))));
         await node.StartAsync();
 
         var system = node.Services.GetRequiredService<ActorSystem>();
@@ -185,7 +185,7 @@ public sealed class SeveralStateMachinesTests : IDisposable
     {
         raft.ServerId = "only";
         raft.Members["only"] = "akka://app";
-        raft.UseRaftLog(Path.Combine(_folder, folder));
+        raft.UseFileJournal(Path.Combine(_folder, folder));
     }
 
     private TestHost NodeOf(int node)
@@ -204,7 +204,7 @@ public sealed class SeveralStateMachinesTests : IDisposable
                     raft.OnException = OnException.Halt;
                     raft.UseSqlite(Path.Combine(data, "payments"));
                 })
-                .WithRaft<KeyValueStore>(raft => raft.UseRaftLog(Path.Combine(data, "store"))),
+                .WithRaft<KeyValueStore>(raft => raft.UseFileJournal(Path.Combine(data, "store"))),
             services => services.AddHealthChecks().AddRaft());
     }
 

@@ -95,7 +95,7 @@ public sealed class FailedWriteTests : JournalProbe
         var directory = Directory.CreateTempSubdirectory("akkaraft-log-");
         try
         {
-            using var log = SegmentedLog.Open(new RaftLogJournalSettings(directory.FullName, 64 * 1024), Id);
+            using var log = SegmentedLog.Open(new FileJournalSettings(directory.FullName, 64 * 1024), Id);
 
             var refused = Assert.Throws<RecordsRefusedException>(
                 () => log.Append(1, 1, 1, "", new byte[SegmentedLog.MaxRecordsLength + 1]));

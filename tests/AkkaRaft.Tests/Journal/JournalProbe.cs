@@ -23,14 +23,14 @@ public abstract class JournalProbe : Akka.TestKit.Xunit2.TestKit
             $$"""
             akka.loglevel = WARNING
             akka.persistence.journal {
-              plugin = "akka.persistence.journal.raft-log"
-              raft-log { directory = {{HoconText.Quote(folder)}}, segment-size = {{segmentSize}} }
+              plugin = "akka.persistence.journal.file-journal"
+              file-journal { directory = {{HoconText.Quote(folder)}}, segment-size = {{segmentSize}} }
             }
-            """).WithFallback(RaftLogJournal.DefaultConfig))
+            """).WithFallback(FileJournal.DefaultConfig))
     {
         _folder = folder;
         Writer = CreateTestProbe();
-        Journal = Persistence.Instance.Apply(Sys).JournalFor(RaftLogJournalSettings.Plugin);
+        Journal = Persistence.Instance.Apply(Sys).JournalFor(FileJournalSettings.Plugin);
     }
 
     protected IActorRef Journal { get; private set; }
@@ -116,7 +116,7 @@ public abstract class JournalProbe : Akka.TestKit.Xunit2.TestKit
         Sys.Stop(Journal);
         ExpectTerminated(Journal);
         change?.Invoke();
-        Journal = Sys.ActorOf(Props.Create(() => new RaftLogJournal(Sys.Settings.Config.GetConfig(RaftLogJournalSettings.Plugin))));
+        Journal = Sys.ActorOf(Props.Create(() => new FileJournal(Sys.Settings.Config.GetConfig(FileJournalSettings.Plugin))));
     }
 
     protected override void AfterAll()

@@ -171,7 +171,7 @@ public sealed class SegmentTests : JournalProbe
     public void A_log_is_open_in_one_place_at_a_time()
     {
         WriteTexts(Id, 1, 1);
-        var settings = new RaftLogJournalSettings(Path.GetDirectoryName(LogFolder(Id))!, 64 * 1024);
+        var settings = new FileJournalSettings(Path.GetDirectoryName(LogFolder(Id))!, 64 * 1024);
 
         var refused = Assert.Throws<IOException>(() => SegmentedLog.Open(settings, Id));
 
@@ -181,15 +181,15 @@ public sealed class SegmentTests : JournalProbe
     }
 
     [Theory]
-    [InlineData("directory = \"\"", "raft-log.directory is empty")]
-    [InlineData("directory = x, segment-size = 1KiB", "raft-log.segment-size is 1KiB: a size from 64 KiB to 1 GiB is expected")]
-    [InlineData("directory = x, segment-size = 2GiB", "raft-log.segment-size is 2GiB")]
+    [InlineData("directory = \"\"", "file-journal.directory is empty")]
+    [InlineData("directory = x, segment-size = 1KiB", "file-journal.segment-size is 1KiB: a size from 64 KiB to 1 GiB is expected")]
+    [InlineData("directory = x, segment-size = 2GiB", "file-journal.segment-size is 2GiB")]
     public void Settings_that_make_no_sense_are_refused(string section, string why)
     {
         var config = ConfigurationFactory.ParseString(section)
-            .WithFallback(RaftLogJournal.DefaultConfig.GetConfig(RaftLogJournalSettings.Plugin));
+            .WithFallback(FileJournal.DefaultConfig.GetConfig(FileJournalSettings.Plugin));
 
-        Assert.Contains(why, Assert.Throws<ConfigurationException>(() => RaftLogJournalSettings.Of(config)).Message);
+        Assert.Contains(why, Assert.Throws<ConfigurationException>(() => FileJournalSettings.Of(config)).Message);
     }
 
     /// <summary>A segment of which there is only the head.</summary>

@@ -9,7 +9,7 @@ using static AkkaRaft.Testing.Extremes;
 
 namespace AkkaRaft.Tests.Journal;
 
-/// <summary>The raft-log reads whatever it writes.</summary>
+/// <summary>The file journal reads whatever it writes.</summary>
 public sealed class StoredRecordTests : JournalProbe
 {
     [Fact]

@@ -167,7 +167,7 @@ public sealed class ExposureTests : IDisposable
         akka.AddHocon(common, HoconAddMode.Prepend).WithRaft<KeyValueStore>(raft =>
         {
             raft.ServerId = "node1";
-            raft.AddMembers($"node1={advertised}:{_port}").UseRaftLog(_folder.Path);
+            raft.AddMembers($"node1={advertised}:{_port}").UseFileJournal(_folder.Path);
         });
         configure(akka);
     });

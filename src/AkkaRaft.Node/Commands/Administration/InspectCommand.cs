@@ -36,7 +36,7 @@ internal static class InspectCommand
 
     public static Option<string?> JournalOption() => new Option<string?>("--journal")
     {
-        Description = "The journal, if it is outside the data directory: a raft-log folder, a SQLite file, or the connection"
+        Description = "The journal, if it is outside the data directory: a file-journal folder, a SQLite file, or the connection"
             + " string of a PostgreSQL database.",
     }.NotEmpty();
 
@@ -216,7 +216,7 @@ internal static class InspectCommand
         region = inspection.Region,
         node = inspection.Node,
         journalFile = inspection.Facts as SqliteFacts,
-        journalLog = inspection.Facts as RaftLogFacts,
+        journalLog = inspection.Facts as FileJournalFacts,
         groups = inspection.Replicas.Select(replica => new { group = replica.Key, replica = ToJson(replica.Value) }),
         faults = inspection.Problems,
     };
@@ -228,7 +228,7 @@ internal static class InspectCommand
         cluster = inspection.Identity.Cluster,
         incarnation = inspection.Journal.Owner?.Incarnation,
         journalFile = inspection.Journal.Facts as SqliteFacts,
-        journalLog = inspection.Journal.Facts as RaftLogFacts,
+        journalLog = inspection.Journal.Facts as FileJournalFacts,
         records = inspection.Journal.Records,
         firstRecord = inspection.Journal.FirstRecord,
         lastRecord = inspection.Journal.LastRecord,

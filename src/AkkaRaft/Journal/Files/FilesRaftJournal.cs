@@ -4,21 +4,21 @@ using AkkaRaft.Storage;
 
 namespace AkkaRaft.Journal.Files;
 
-/// <summary>AkkaRaft's own log, in a folder of segment files.</summary>
+/// <summary>The file journal: a folder of segment files.</summary>
 internal sealed class FilesRaftJournal : RaftJournal
 {
-    private const string Section = RaftLogJournalSettings.Plugin;
+    private const string Section = FileJournalSettings.Plugin;
 
-    private readonly RaftLogFiles _files;
+    private readonly FileJournalFiles _files;
 
     /// <summary>Creates the journal that HOCON selects.</summary>
     public FilesRaftJournal(string folder)
-        : this(new RaftLogFiles(Path.GetFullPath(folder)))
+        : this(new FileJournalFiles(Path.GetFullPath(folder)))
     {
     }
 
-    public FilesRaftJournal(RaftLogFiles files)
-        : base(Section, new HoconLines().Add($"{Section}.directory", files.Location).ToConfig(), RaftLogJournal.DefaultConfig)
+    public FilesRaftJournal(FileJournalFiles files)
+        : base(Section, new HoconLines().Add($"{Section}.directory", files.Location).ToConfig(), FileJournal.DefaultConfig)
     {
         _files = files;
         Files = files;

@@ -25,7 +25,7 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
 
     public long DeletedUpTo { get; private set; }
 
-    public static SegmentedLog Open(RaftLogJournalSettings settings, string persistenceId)
+    public static SegmentedLog Open(FileJournalSettings settings, string persistenceId)
     {
         var folder = LogFolder.Of(settings.Directory, persistenceId);
         DiskSync.CreateDirectory(folder);

@@ -19,8 +19,8 @@ internal sealed class DiscoveryCluster : IAsyncDisposable
         akka.remote.dot-netty.tcp.applied-adapters = []
         akka.cluster { downing-provider-class = "", run-coordinated-shutdown-when-down = off }
         akka.coordinated-shutdown.run-by-actor-system-terminate = off
-        akka.persistence.journal.plugin = "akka.persistence.journal.raft-log"
-        akka.persistence.journal.raft-log { class = "AkkaRaft.Journal.Files.RaftLogJournal, AkkaRaft", replay-filter.mode = fail }
+        akka.persistence.journal.plugin = "akka.persistence.journal.file-journal"
+        akka.persistence.journal.file-journal { class = "AkkaRaft.Journal.Files.FileJournal, AkkaRaft", replay-filter.mode = fail }
         akka-raft { cluster-id = found, discovery = cluster, lift-quarantine = on, client.timeout = 60s }
         """;
 
@@ -49,7 +49,7 @@ internal sealed class DiscoveryCluster : IAsyncDisposable
             settings,
             $$"""
             akka.cluster.roles = [raft]
-            akka.persistence.journal.raft-log.directory = {{HoconText.Quote(_systems.Hosts.PathOf($"{node}"))}}
+            akka.persistence.journal.file-journal.directory = {{HoconText.Quote(_systems.Hosts.PathOf($"{node}"))}}
             akka-raft { server-id = node{{node}}, members = [node1, node2, node3] }
             """);
         return Raft.Start(_nodes[node], () => new KeyValueStore());

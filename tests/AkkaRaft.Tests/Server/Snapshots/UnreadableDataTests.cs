@@ -56,7 +56,7 @@ public sealed class UnreadableDataTests() : Akka.TestKit.Xunit2.TestKit(Raft.Def
     [Fact]
     public async Task An_inspection_does_not_call_a_journal_damaged_that_it_cannot_decode()
     {
-        var journal = new RaftServerOptions().UseRaftLog(_folder.Path).Journal!;
+        var journal = new RaftServerOptions().UseFileJournal(_folder.Path).Journal!;
         await using (var offline = new OfflineJournal(ConfigOf(journal), []))
         {
             await using var access = new JournalAccess(offline.System, "node1", journal.Plugin);

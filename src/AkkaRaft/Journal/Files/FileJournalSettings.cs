@@ -3,13 +3,13 @@ using Akka.Configuration;
 namespace AkkaRaft.Journal.Files;
 
 /// <summary>The checked settings of the journal plugin.</summary>
-internal sealed record RaftLogJournalSettings(string Directory, int SegmentSize)
+internal sealed record FileJournalSettings(string Directory, int SegmentSize)
 {
-    public const string Plugin = "akka.persistence.journal.raft-log";
+    public const string Plugin = "akka.persistence.journal.file-journal";
     private const long MinSegmentSize = 64 * 1024;
     private const long MaxSegmentSize = 1024 * 1024 * 1024;
 
-    public static RaftLogJournalSettings Of(Config section)
+    public static FileJournalSettings Of(Config section)
     {
         var directory = section.GetString("directory", "") ?? "";
         if (directory.Trim().Length == 0)
@@ -23,7 +23,7 @@ internal sealed record RaftLogJournalSettings(string Directory, int SegmentSize)
                 $"{Plugin}.segment-size is {section.GetString("segment-size", "")}: a size from 64 KiB to 1 GiB is expected.");
         }
 
-        return new RaftLogJournalSettings(Path.GetFullPath(directory), (int)size);
+        return new FileJournalSettings(Path.GetFullPath(directory), (int)size);
     }
 
     private static long? SizeOf(Config section)

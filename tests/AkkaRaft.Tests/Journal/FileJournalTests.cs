@@ -5,7 +5,7 @@ using Akka.Persistence.Journal;
 namespace AkkaRaft.Tests.Journal;
 
 /// <summary>What Akka.Persistence asks of a journal, asked of the plugin.</summary>
-public sealed class RaftLogJournalTests : JournalProbe
+public sealed class FileJournalTests : JournalProbe
 {
     private const string Id = "p-1";
 

@@ -3,9 +3,9 @@ using AkkaRaft.Node.Configuration;
 
 namespace AkkaRaft.EndToEnd.PowerLoss;
 
-/// <summary>The same of a node with a raft-log. Its log is opened on many states, and a whole node started on some.</summary>
+/// <summary>The same of a node with a file journal. Its log is opened on many states, and a whole node started on some.</summary>
 [Trait("Lane", "nightly-power-loss")]
-public sealed class RaftLogPowerLossTests(RaftLogPowerLossTests.Recorded recorded) : IClassFixture<RaftLogPowerLossTests.Recorded>
+public sealed class FileJournalPowerLossTests(FileJournalPowerLossTests.Recorded recorded) : IClassFixture<FileJournalPowerLossTests.Recorded>
 {
     private const int Seed = 20261128;
 
@@ -59,7 +59,7 @@ public sealed class RaftLogPowerLossTests(RaftLogPowerLossTests.Recorded recorde
 
     public sealed class Recorded : RecordedFixture
     {
-        private protected override JournalKind Journal => JournalKind.RaftLog;
+        private protected override JournalKind Journal => JournalKind.Files;
 
         /// <summary>A start from a log that is there writes its last segment anew.</summary>
         private protected override int Starts => 2;

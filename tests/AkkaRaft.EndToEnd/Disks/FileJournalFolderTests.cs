@@ -9,9 +9,9 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Disks;
 
-/// <summary>Data directories with a raft-log that is damaged, missing, held by others, or not what the configuration wants.</summary>
+/// <summary>Data directories with a file journal that is damaged, missing, held by others, or not what the configuration wants.</summary>
 [Trait("Lane", "nightly-damaged-files")]
-public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLogData>
+public sealed class FileJournalFolderTests(FileJournalData data) : IClassFixture<FileJournalData>
 {
     [Fact]
     public async Task A_whole_log_is_taken_has_no_faults_and_is_not_changed_by_who_looks_at_it()
@@ -23,14 +23,14 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
         var inspection = await DataDirectoryInspection.OfAsync(directory);
         Assert.Empty(inspection.Faults);
         Assert.True(inspection.Journal.FirstRecord > 1, "No record is deleted.");
-        var facts = Assert.IsType<RaftLogFacts>(inspection.Journal.Facts);
-        Assert.Equal((RaftLogData.Segments(directory).Count, 1), (facts.Segments, facts.Format));
+        var facts = Assert.IsType<FileJournalFacts>(inspection.Journal.Facts);
+        Assert.Equal((FileJournalData.Segments(directory).Count, 1), (facts.Segments, facts.Format));
         var run = await CommandLineRun.RunAsync("inspect", directory, "--json");
         Assert.True(run.ExitCode == 0, run.Output + run.Error);
         Assert.Contains($"\"journalLog\":{{\"segments\":{facts.Segments},\"sizeBytes\":{facts.SizeBytes}", run.Output);
         Assert.Equal(before, InspectTests.ListingOf(directory));
 
-        RaftLogData.StartOn(directory);
+        FileJournalData.StartOn(directory);
     }
 
     [Fact]
@@ -44,7 +44,7 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
         var found = 0;
         for (var i = 0; i < sample; i++)
         {
-            var segments = RaftLogData.Segments(directory);
+            var segments = FileJournalData.Segments(directory);
             var segment = segments[random.Next(segments.Count)];
             var bytes = File.ReadAllBytes(segment);
             var end = EndOf(segment);
@@ -72,11 +72,11 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
     {
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
-        var segments = RaftLogData.Segments(directory);
+        var segments = FileJournalData.Segments(directory);
         foreach (var segment in segments.Take(2))
         {
             var bytes = File.ReadAllBytes(segment);
-            bytes[new SegmentHeader(0, 1, 0, 0, RaftLogData.ServerId).Length + 40] ^= 1;
+            bytes[new SegmentHeader(0, 1, 0, 0, FileJournalData.ServerId).Length + 40] ^= 1;
             File.WriteAllBytes(segment, bytes);
         }
 
@@ -92,13 +92,13 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
         var whole = (await DataDirectoryInspection.OfAsync(directory)).Journal;
-        using (var log = SegmentedLog.Open(new RaftLogJournalSettings(RaftLogData.PathIn(directory), 1 << 20), RaftLogData.ServerId))
+        using (var log = SegmentedLog.Open(new FileJournalSettings(FileJournalData.PathIn(directory), 1 << 20), FileJournalData.ServerId))
         {
             log.Append(log.LastRecord + 1, log.LastRecord + 1, 1, "", "to be damaged"u8.ToArray());
             log.Append(log.LastRecord + 1, log.LastRecord + 1, 1, "", new byte[8]);
         }
 
-        var segment = RaftLogData.Segments(directory)[^1];
+        var segment = FileJournalData.Segments(directory)[^1];
         var bytes = File.ReadAllBytes(segment);
         bytes[bytes.AsSpan().IndexOf("to be damaged"u8)] ^= 1;
         File.WriteAllBytes(segment, bytes);
@@ -124,7 +124,7 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
         var directory = data.CopyTo(folder);
         Apply(directory, damage);
 
-        var refusal = Assert.Throws<DataDamagedException>(() => RaftLogData.StartOn(directory));
+        var refusal = Assert.Throws<DataDamagedException>(() => FileJournalData.StartOn(directory));
 
         Assert.Contains(word, refusal.Message);
         var faults = await FaultsOfAsync(directory);
@@ -136,9 +136,9 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
     {
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
-        Directory.Move(RaftLogData.Log(directory), Path.Combine(RaftLogData.PathIn(directory), "node2"));
+        Directory.Move(FileJournalData.Log(directory), Path.Combine(FileJournalData.PathIn(directory), "node2"));
 
-        var refusal = Assert.Throws<RaftJournalException>(() => RaftLogData.StartOn(directory));
+        var refusal = Assert.Throws<RaftJournalException>(() => FileJournalData.StartOn(directory));
 
         Assert.Contains("belongs to the server 'node2', not to 'node1'", refusal.Message);
     }
@@ -150,7 +150,7 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
         var directory = data.CopyTo(folder);
         Apply(directory, "the last is of another server");
 
-        var refusal = Assert.Throws<RaftJournalException>(() => RaftLogData.StartOn(directory));
+        var refusal = Assert.Throws<RaftJournalException>(() => FileJournalData.StartOn(directory));
 
         Assert.Contains("belongs to the persistence id 'node9'", refusal.Message);
         Assert.Contains(await FaultsOfAsync(directory), fault => fault.Contains("persistence id 'node9'", StringComparison.Ordinal));
@@ -162,7 +162,7 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
         Apply(directory, "the last is cut short");
-        var node = ClusterFiles.Write(folder.Path, Ports.Free(1), folder.Path, NodeData.ClusterId, journal: JournalKind.RaftLog)[0];
+        var node = ClusterFiles.Write(folder.Path, Ports.Free(1), folder.Path, NodeData.ClusterId, journal: JournalKind.Files)[0];
 
         (await CommandLineRun.RunAsync("node", "--config", node.ConfigFile)).AssertRefused(ExitCodes.Failure, "is damaged", "bytes long");
         (await CommandLineRun.RunAsync("recover", directory, "--config", node.ConfigFile)).AssertRefused(ExitCodes.Failure, "bytes long");
@@ -171,7 +171,7 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
     [Fact]
     public async Task A_flipped_bit_in_an_earlier_segment_stops_the_server_and_its_status_says_where()
     {
-        await using var cluster = TestCluster.Prepare(new TestClusterOptions { Nodes = 1, Journal = JournalKind.RaftLog });
+        await using var cluster = TestCluster.Prepare(new TestClusterOptions { Nodes = 1, Journal = JournalKind.Files });
         Folders.Copy(data.Killed, cluster.DataFolder(0));
         var segment = cluster.Segments(0)[^2];
         var bytes = File.ReadAllBytes(segment);
@@ -194,9 +194,9 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
     {
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
-        using var log = SegmentedLog.Open(new RaftLogJournalSettings(RaftLogData.PathIn(directory), 64 * 1024), RaftLogData.ServerId);
+        using var log = SegmentedLog.Open(new FileJournalSettings(FileJournalData.PathIn(directory), 64 * 1024), FileJournalData.ServerId);
 
-        var refusal = Assert.Throws<RaftJournalException>(() => RaftLogData.StartOn(directory));
+        var refusal = Assert.Throws<RaftJournalException>(() => FileJournalData.StartOn(directory));
 
         Assert.Contains("in use by another process", refusal.Message);
         Assert.Empty((await DataDirectoryInspection.OfAsync(directory, isInUse: true)).Faults);
@@ -208,14 +208,14 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
         var wanted = Assert.Throws<RaftConfigurationException>(() =>
-            RaftLogData.StartOn(directory, "akka.persistence.journal.plugin=akka.persistence.journal.sql"));
-        Assert.Contains("Set akka.persistence.journal.plugin to akka.persistence.journal.raft-log", wanted.Message);
+            FileJournalData.StartOn(directory, "akka.persistence.journal.plugin=akka.persistence.journal.sql"));
+        Assert.Contains("Set akka.persistence.journal.plugin to akka.persistence.journal.file-journal", wanted.Message);
 
-        Directory.Delete(RaftLogData.PathIn(directory), recursive: true);
+        Directory.Delete(FileJournalData.PathIn(directory), recursive: true);
         await File.WriteAllTextAsync(SqliteFile.PathIn(directory), "SQLite format 3");
-        var refused = Assert.Throws<RaftConfigurationException>(() => RaftLogData.StartOn(directory));
+        var refused = Assert.Throws<RaftConfigurationException>(() => FileJournalData.StartOn(directory));
         Assert.Contains("Set akka.persistence.journal.plugin to akka.persistence.journal.sql", refused.Message);
-        Assert.False(Directory.Exists(RaftLogData.PathIn(directory)), "A log was made.");
+        Assert.False(Directory.Exists(FileJournalData.PathIn(directory)), "A log was made.");
     }
 
     [Fact]
@@ -225,7 +225,7 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
         var directory = data.CopyTo(folder);
         var link = Directory.CreateSymbolicLink(Path.Combine(folder.Path, "link"), directory).FullName;
 
-        RaftLogData.StartOn(link, $"akka.persistence.journal.raft-log.directory={RaftLogData.PathIn(directory)}");
+        FileJournalData.StartOn(link, $"akka.persistence.journal.file-journal.directory={FileJournalData.PathIn(directory)}");
     }
 
     [Fact]
@@ -233,9 +233,9 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
     {
         using var folder = new TemporaryFolder();
 
-        RaftLogData.StartOn(
+        FileJournalData.StartOn(
             data.CopyTo(folder), "akka-raft.journal-plugin-id=my-log", "my-log.replay-filter.mode=fail",
-            "my-log.class=AkkaRaft.Journal.Files.RaftLogJournal, AkkaRaft");
+            "my-log.class=AkkaRaft.Journal.Files.FileJournal, AkkaRaft");
     }
 
     [Fact]
@@ -244,13 +244,13 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
         var elsewhere = Path.Combine(folder.Path, "elsewhere");
-        Directory.Move(RaftLogData.PathIn(directory), elsewhere);
+        Directory.Move(FileJournalData.PathIn(directory), elsewhere);
 
         var refusal = await Assert.ThrowsAsync<NodeException>(() => DataDirectoryInspection.OfAsync(directory));
-        Assert.Contains("pass --journal with its raft-log folder", refusal.Message);
+        Assert.Contains("pass --journal with its file-journal folder", refusal.Message);
         Assert.Empty((await DataDirectoryInspection.OfAsync(directory, elsewhere)).Faults);
-        Assert.Empty((await DataDirectoryInspection.OfAsync(directory, Path.Combine(elsewhere, RaftLogData.ServerId))).Faults);
-        RaftLogData.StartOn(directory, $"akka.persistence.journal.raft-log.directory={elsewhere}");
+        Assert.Empty((await DataDirectoryInspection.OfAsync(directory, Path.Combine(elsewhere, FileJournalData.ServerId))).Faults);
+        FileJournalData.StartOn(directory, $"akka.persistence.journal.file-journal.directory={elsewhere}");
     }
 
     private static async Task<IReadOnlyList<string>> FaultsOfAsync(string directory)
@@ -267,11 +267,11 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
 
     private static void Apply(string directory, string damage)
     {
-        var segments = RaftLogData.Segments(directory);
+        var segments = FileJournalData.Segments(directory);
         switch (damage)
         {
             case "no folder":
-                Directory.Delete(RaftLogData.PathIn(directory), recursive: true);
+                Directory.Delete(FileJournalData.PathIn(directory), recursive: true);
                 break;
             case "no segments":
                 Assert.All(segments, File.Delete);

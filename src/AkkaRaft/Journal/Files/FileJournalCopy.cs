@@ -4,9 +4,9 @@ using AkkaRaft.Storage;
 namespace AkkaRaft.Journal.Files;
 
 /// <summary>Copies the readable part of each segment, because the plugin would not open a log whose last segment is damaged.</summary>
-internal static class RaftLogCopy
+internal static class FileJournalCopy
 {
-    private const string Plugin = RaftLogJournalSettings.Plugin;
+    private const string Plugin = FileJournalSettings.Plugin;
 
     public static JournalCopy Make(string path, string serverId, string temporary)
     {
@@ -25,7 +25,7 @@ internal static class RaftLogCopy
         var hocon = new HoconLines()
             .Add($"{Plugin}.directory", temporary)
             .Add($"{Plugin}.segment-size", "64KiB");
-        var settings = hocon.ToConfig().WithFallback(RaftLogJournal.DefaultConfig);
+        var settings = hocon.ToConfig().WithFallback(FileJournal.DefaultConfig);
         var source = new JournalCopy($"{folder.Parent?.Name}/{folder.Name}", Plugin, settings)
         {
             Folders = (copyFolder, folder.FullName),
@@ -57,14 +57,14 @@ internal static class RaftLogCopy
         }
 
         var spares = Directory.GetFiles(folder.FullName, "*.spare");
-        source.Facts = new RaftLogFacts(
+        source.Facts = new FileJournalFacts(
             segments.Length, segments.Sum(JournalCopy.SizeOf), spares.Length, spares.Sum(JournalCopy.SizeOf), SegmentHeader.LatestFormat);
         return source;
     }
 }
 
-/// <summary>What <c>akkaraft inspect</c> shows about the files of a raft-log journal.</summary>
-internal sealed record RaftLogFacts(int Segments, long SizeBytes, int Spares, long SpareSizeBytes, int Format)
+/// <summary>What <c>akkaraft inspect</c> shows about the files of a file journal.</summary>
+internal sealed record FileJournalFacts(int Segments, long SizeBytes, int Spares, long SpareSizeBytes, int Format)
 {
     public override string ToString() =>
         $"Log: {Segments} segments ({SizeBytes} bytes, format {Format}) and {Spares} spare files ({SpareSizeBytes} bytes).";

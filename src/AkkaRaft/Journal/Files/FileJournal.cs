@@ -10,16 +10,16 @@ using AkkaRaft.Storage;
 
 namespace AkkaRaft.Journal.Files;
 
-/// <summary>The journal plugin <c>akka.persistence.journal.raft-log</c>. Each batch takes one append and one sync.</summary>
+/// <summary>The journal plugin <c>akka.persistence.journal.file-journal</c>. Each batch takes one append and one sync.</summary>
 /// <remarks>
 /// Each persistence id has its own folder of segments. Requests run in order on a dedicated thread. Queries and tags are not supported.
 /// There is no circuit breaker, so callers must detect a hung disk. Duplicate sequence numbers are rejected, to detect a second writer.
 /// </remarks>
 /// <param name="config">The plugin's section. A missing or invalid setting causes a <see cref="ConfigurationException"/>.</param>
-internal sealed class RaftLogJournal(Config config) : WriteJournalBase
+internal sealed class FileJournal(Config config) : WriteJournalBase
 {
-    private readonly RaftLogJournalSettings _settings =
-        RaftLogJournalSettings.Of(config.WithFallback(DefaultConfig.GetConfig(RaftLogJournalSettings.Plugin)));
+    private readonly FileJournalSettings _settings =
+        FileJournalSettings.Of(config.WithFallback(DefaultConfig.GetConfig(FileJournalSettings.Plugin)));
 
     private readonly Dictionary<string, SegmentedLog> _logs = [];
 
@@ -32,7 +32,7 @@ internal sealed class RaftLogJournal(Config config) : WriteJournalBase
 
     /// <summary>The plugin's defaults. Add them as a fallback to the system's configuration.</summary>
     public static Config DefaultConfig { get; } =
-        ConfigurationFactory.FromResource("AkkaRaft.raft-log.conf", typeof(RaftLogJournal).Assembly);
+        ConfigurationFactory.FromResource("AkkaRaft.file-journal.conf", typeof(FileJournal).Assembly);
 
     // Do not cache this. Akka replaces it when an extension adds configuration, and the old instance lacks new bindings.
     private static Serialization Serializers => Context.System.Serialization;

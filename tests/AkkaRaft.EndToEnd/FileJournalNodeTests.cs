@@ -4,9 +4,9 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>A node with a raft-log from its first start to the recovery of its data by another cluster.</summary>
+/// <summary>A node with a file journal from its first start to the recovery of its data by another cluster.</summary>
 [Trait("Lane", "nightly-kills")]
-public sealed class RaftLogNodeTests
+public sealed class FileJournalNodeTests
 {
     private const int Keys = 40;
 
@@ -16,11 +16,11 @@ public sealed class RaftLogNodeTests
         await using var cluster = TestCluster.Start(new TestClusterOptions
         {
             Nodes = 1,
-            Journal = JournalKind.RaftLog,
+            Journal = JournalKind.Files,
             Overrides =
                 """
                 akka-raft { snapshot-entries = 100 }
-                akka.persistence.journal.raft-log.segment-size = 64KiB
+                akka.persistence.journal.file-journal.segment-size = 64KiB
                 """,
         });
         var rounds = 0;
@@ -49,7 +49,7 @@ public sealed class RaftLogNodeTests
         {
             Nodes = 1,
             ClusterId = "recovered",
-            Journal = JournalKind.RaftLog,
+            Journal = JournalKind.Files,
         });
         var run = await CommandLineRun.RunAsync(
             "recover", survivor, "--config", recovered.Nodes[0].ConfigFile, "--i-accept-data-loss");

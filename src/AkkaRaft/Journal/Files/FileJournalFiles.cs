@@ -3,12 +3,12 @@ using AkkaRaft.Storage;
 
 namespace AkkaRaft.Journal.Files;
 
-/// <summary>The directory of a raft-log journal, which has one folder of segments for each server.</summary>
-internal sealed class RaftLogFiles(string directory) : IJournalFiles
+/// <summary>The directory of a file journal, which has one folder of segments for each server.</summary>
+internal sealed class FileJournalFiles(string directory) : IJournalFiles
 {
     public string Location => directory;
 
-    public static RaftLogFiles Of(string dataDirectory) => new(Path.Combine(dataDirectory, "raft-log"));
+    public static FileJournalFiles Of(string dataDirectory) => new(Path.Combine(dataDirectory, "file-journal"));
 
     public IJournalFiles In(string dataDirectory) => Of(dataDirectory);
 
@@ -22,7 +22,7 @@ internal sealed class RaftLogFiles(string directory) : IJournalFiles
 
     public IEnumerable<string> PathsOf(string serverId) => [LogFolder.Of(directory, serverId)];
 
-    public JournalCopy Copy(string serverId, string temporary, bool isInUse) => RaftLogCopy.Make(directory, serverId, temporary);
+    public JournalCopy Copy(string serverId, string temporary, bool isInUse) => FileJournalCopy.Make(directory, serverId, temporary);
 
     public Task ClosePluginAsync(ActorSystem system, string plugin, string serverId) => new CloseFiles(serverId).SendAsync(system, plugin);
 

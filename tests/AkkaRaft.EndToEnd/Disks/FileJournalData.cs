@@ -7,10 +7,10 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.Disks;
 
 /// <summary>
-/// What a node with a raft-log that was killed has left in its data directory: a log of several segments, the first of which are deleted,
-/// and two snapshots.
+/// What a node with a file journal that was killed has left in its data directory: a log of several segments, the first of which are
+/// deleted, and two snapshots.
 /// </summary>
-public sealed class RaftLogData : IAsyncLifetime, IDisposable
+public sealed class FileJournalData : IAsyncLifetime, IDisposable
 {
     internal const string ServerId = NodeData.ServerId;
     private readonly TemporaryFolder _folder = new();
@@ -23,11 +23,11 @@ public sealed class RaftLogData : IAsyncLifetime, IDisposable
         await using var cluster = TestCluster.Start(new TestClusterOptions
         {
             Nodes = 1,
-            Journal = JournalKind.RaftLog,
+            Journal = JournalKind.Files,
             Overrides =
                 """
                 akka-raft { snapshot-entries = 100 }
-                akka.persistence.journal.raft-log.segment-size = 64KiB
+                akka.persistence.journal.file-journal.segment-size = 64KiB
                 """,
         });
         var value = new string('v', 1000);
@@ -54,7 +54,7 @@ public sealed class RaftLogData : IAsyncLifetime, IDisposable
 
     internal static IReadOnlyList<string> Segments(string directory) => LogFolder.Segments(Log(directory));
 
-    internal static string PathIn(string directory) => Path.Combine(directory, "raft-log");
+    internal static string PathIn(string directory) => Path.Combine(directory, "file-journal");
 
     /// <summary>The folder of the server's log.</summary>
     internal static string Log(string directory) => LogFolder.Of(PathIn(directory), ServerId);
@@ -63,7 +63,7 @@ public sealed class RaftLogData : IAsyncLifetime, IDisposable
     internal static void StartOn(string directory, params string[] settings)
     {
         var node = NodeSettings.Load(NodeConfiguration.Load(
-            Path.Combine(ClusterFiles.HoconFolder, JournalKind.RaftLog.ConfigFile()),
+            Path.Combine(ClusterFiles.HoconFolder, JournalKind.Files.ConfigFile()),
             [
                 $"akkaraft.data-directory={directory}", $"akka-raft.server-id={ServerId}", $"akka-raft.cluster-id={NodeData.ClusterId}",
                 "akka.remote.dot-netty.tcp.port=4051", .. settings,
