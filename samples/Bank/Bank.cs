@@ -12,17 +12,17 @@ public abstract record BankQuery;
 public sealed record Balance(string Account) : BankQuery, IReturns<decimal>;
 public sealed record Total : BankQuery, IReturns<decimal>;
 
-// Version 2 of the rules charges 1 % for a transfer. With latestRules: 1, this class behaves like the release before that change.
-public sealed class Bank(int latestRules = 2) : StateMachine<Accounts, BankCommand, BankQuery>(Accounts.Empty)
+// Version 2 charges 1 % for a transfer. With latestVersion: 1, this class behaves like the release before that change.
+public sealed class Bank(int latestVersion = 2) : StateMachine<Accounts, BankCommand, BankQuery>(Accounts.Empty)
 {
-    public override int LatestRulesVersion => latestRules;
+    public override int LatestVersion => latestVersion;
 
     public override Acceptance Accepts(BankCommand command) =>
         command.Amount > 0 ? Acceptance.Yes : Acceptance.No("the amount must be positive");
 
     public override (Accounts State, object? Result) Apply(Accounts state, BankCommand command)
     {
-        var fee = RulesVersion >= 2 ? command.Amount / 100 : 0;
+        var fee = StateMachineVersion >= 2 ? command.Amount / 100 : 0;
         return command switch
         {
             Deposit(var account, var amount) => (Add(state, account, amount), state.GetValueOrDefault(account) + amount),

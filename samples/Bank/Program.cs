@@ -1,5 +1,5 @@
-// A bank on three hosts. Start each in its own terminal:    dotnet run -- --node 1 --rules 1    (and --node 2, --node 3)
-// Then restart one host at a time with --rules 2. Fees begin when the last host is upgraded, at the same entry on all three.
+// A bank on three hosts. Start each in its own terminal:    dotnet run -- --node 1 --version 1    (and --node 2, --node 3)
+// Then restart one host at a time with --version 2. Fees begin when the last host is upgraded, at the same entry on all three.
 using Akka.Hosting;
 using AkkaRaft;
 using AkkaRaft.Hosting;
@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 
 var host = Host.CreateApplicationBuilder(args);
 int Option(string name, int fallback) => host.Configuration.GetValue(name, fallback);
-host.Services.AddAkka("bank", akka => akka.WithRaftLogging().WithRaft(_ => new Bank(Option("rules", 2)), raft =>
+host.Services.AddAkka("bank", akka => akka.WithRaftLogging().WithRaft(_ => new Bank(Option("version", 2)), raft =>
 {
     raft.ServerId = $"node{Option("node", 1)}";
     raft.AddMembers(Enumerable.Range(0, 3).Select(i => $"node{i + 1}=127.0.0.1:{Option("port", 6111) + i}"));

@@ -49,7 +49,7 @@ public enum RejectionReason
     /// <summary>The leader has not committed an entry in its term yet, or has the only copy after a restore. Retry shortly.</summary>
     LeaderNotReady,
 
-    /// <summary>A membership change, leadership transfer, entry skip or rules activation is already in progress.</summary>
+    /// <summary>A membership change, leadership transfer, entry skip or version activation is already in progress.</summary>
     ChangeInProgress,
 
     /// <summary>The membership change is invalid, or the new member cannot be admitted. The detail says why.</summary>

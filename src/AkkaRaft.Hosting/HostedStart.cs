@@ -80,7 +80,7 @@ internal sealed class HostedStart
         SystemLifetime.Lock(_system, path, journal, owner, _stop);
 
     private static bool NeedsNoStackTrace(Exception cause) => cause
-        is RaftConfigurationException or RaftJournalException or DataDamagedException or RulesUnsupportedException
+        is RaftConfigurationException or RaftJournalException or DataDamagedException or UnsupportedVersionException
         or SerializationException or IOException or UnauthorizedAccessException or OperationCanceledException;
 
     private async Task WatchLateStartAsync(Task starting)

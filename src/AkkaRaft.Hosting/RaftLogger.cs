@@ -81,7 +81,7 @@ internal sealed class RaftLogger : LoggerFactoryLogger
         || $"{log.Message}".StartsWith("Remoting error: [Startup failed]", StringComparison.Ordinal);
 
     /// <summary>Whether the message says all that an operator needs, so that a stack trace would only bury it.</summary>
-    private static bool IsRefusal(Exception? cause) => cause is DataDamagedException or FileGoneException or RulesUnsupportedException;
+    private static bool IsRefusal(Exception? cause) => cause is DataDamagedException or FileGoneException or UnsupportedVersionException;
 
     private static LogLevel LevelOf(LogEvent log) => log.LogLevel() switch
     {

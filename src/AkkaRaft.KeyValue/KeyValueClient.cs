@@ -77,8 +77,8 @@ public sealed class KeyValueClient : IDisposable
     };
 
     /// <summary>
-    /// Logs in, so that <see cref="RaftClient"/> can take backups and snapshots, change members, transfer leadership and activate rules as
-    /// this user. The login lasts at least five minutes. With authentication, those operations need the role <c>root</c>.
+    /// Logs in, so that <see cref="RaftClient"/> can take backups and snapshots, change members, transfer leadership and activate a version
+    /// as this user. The login lasts at least five minutes. With authentication, those operations need the role <c>root</c>.
     /// </summary>
     /// <returns>The login, for messages such as <see cref="SetKey"/>.</returns>
     /// <exception cref="KeyValueRefusedException">The user or the password is missing or wrong.</exception>

@@ -27,7 +27,7 @@ public static class RaftEntity
         return GroupOf(entity, entityId);
     }
 
-    private static EntityGroup GroupOf(IHasRules entity, string? onlyEntity)
+    private static EntityGroup GroupOf(IHasVersions entity, string? onlyEntity)
     {
         ArgumentNullException.ThrowIfNull(entity);
         return new EntityGroup(entity, () => entity, new RaftRegionOptions().MaxEntityCopyBytes, onlyEntity);

@@ -24,9 +24,9 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
     private readonly ConcurrentQueue<Step> _steps = [];
     private int _checkedSteps;
 
-    /// <summary>Adds a step that is not a command. <paramref name="rules"/> is the rules version that the step activates, if any.</summary>
-    public void Add(Action<IStateMachine> step, int? rules, ContextAnswers? answers) =>
-        Add(new OtherStep(step, rules) { Answers = answers });
+    /// <summary>Adds a step that is not a command. <paramref name="version"/> is the version that the step activates, if any.</summary>
+    public void Add(Action<IStateMachine> step, int? version, ContextAnswers? answers) =>
+        Add(new OtherStep(step, version) { Answers = answers });
 
     /// <summary>Adds a command. <paramref name="read"/> returns a new copy of it in each call.</summary>
     public void Add(LogIndex index, Func<object> read, ContextAnswers? answers) => Add(new CommandStep(index, read) { Answers = answers });
@@ -44,7 +44,7 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
         var replayed = code();
         var copy = code();
         var shared = HashOrder.ObjectsOf(replayed);
-        var rules = 1;
+        var version = 1;
 
         // An instance may keep an opened table in a field, so its tables must be the same object in each step.
         using var tables = new TableState(new MemoryRows());
@@ -58,12 +58,12 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
                     ReplayContext.GiveTo(copy, tablesOfCopy, step.Answers, codec);
                     other.Run(replayed);
                     other.Run(copy);
-                    rules = other.ActivatedRules ?? rules;
+                    version = other.ActivatedVersion ?? version;
                     break;
                 case CommandStep command:
                     if (replayed is ISnapshotStateMachine original)
                     {
-                        copy = CopyOf(original, rules);
+                        copy = CopyOf(original, version);
                     }
 
                     HashOrder.Reverse(copy, shared);
@@ -116,15 +116,15 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
         }
     }
 
-    private IStateMachine CopyOf(ISnapshotStateMachine original, int rules)
+    private IStateMachine CopyOf(ISnapshotStateMachine original, int version)
     {
         using var capture = original.Capture();
         using var snapshot = new MemoryStream();
         capture.WriteTo(snapshot);
         var copy = (ISnapshotStateMachine)code();
-        (copy as IVersionedStateMachine)?.UseRules(rules);
+        (copy as IVersionedStateMachine)?.UseVersion(version);
         copy.Restore(new MemoryStream(snapshot.ToArray()));
-        (copy as IVersionedStateMachine)?.UseRules(rules);
+        (copy as IVersionedStateMachine)?.UseVersion(version);
         return copy;
     }
 
@@ -157,5 +157,5 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
 
     private sealed record CommandStep(LogIndex Index, Func<object> Read) : Step;
 
-    private sealed record OtherStep(Action<IStateMachine> Run, int? ActivatedRules) : Step;
+    private sealed record OtherStep(Action<IStateMachine> Run, int? ActivatedVersion) : Step;
 }

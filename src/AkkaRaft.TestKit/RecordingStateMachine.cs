@@ -48,7 +48,7 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
 
     public bool NeedsTime => inner is ITimedStateMachine { NeedsTime: true };
 
-    public int LatestRulesVersion => (inner as IVersionedStateMachine)?.LatestRulesVersion ?? 1;
+    public int LatestVersion => (inner as IVersionedStateMachine)?.LatestVersion ?? 1;
 
     public string StateMachineName => inner.StateMachineName;
 
@@ -76,11 +76,11 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
     public void BeginHistory(LogIndex index, HistoryStart history) =>
         Run(machine => (machine as IHistoryStateMachine)?.BeginHistory(index, history));
 
-    public void UseRules(int version) => Run(machine => (machine as IVersionedStateMachine)?.UseRules(version), version);
+    public void UseVersion(int version) => Run(machine => (machine as IVersionedStateMachine)?.UseVersion(version), version);
 
     public void Migrate(int version) => Run(machine => (machine as IVersionedStateMachine)?.Migrate(version));
 
-    public int RulesFor(object command) => (inner as IVersionedStateMachine)?.RulesFor(command) ?? 1;
+    public int VersionFor(object command) => (inner as IVersionedStateMachine)?.VersionFor(command) ?? 1;
 
     public object? Apply(LogIndex index, object command)
     {
@@ -116,12 +116,12 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
             : null;
     }
 
-    private void Run(Action<IStateMachine> step, int? rules = null)
+    private void Run(Action<IStateMachine> step, int? activeVersion = null)
     {
         _digest = null;
         _context?.TakeAnswers();
         step(inner);
-        check?.Add(step, rules, _context?.TakeAnswers());
+        check?.Add(step, activeVersion, _context?.TakeAnswers());
     }
 
     private sealed class WithSnapshots(

@@ -143,7 +143,7 @@ public sealed class Raft
     /// <param name="backupFile">The path of a file that <see cref="RaftClient.BackupAsync"/> or a schedule has written.</param>
     /// <returns>False if the server has run before. Nothing is changed then, and the file is not opened.</returns>
     /// <exception cref="RaftConfigurationException">The backup is missing, damaged, or belongs to another state machine.</exception>
-    /// <exception cref="RulesUnsupportedException">The state machine's code is older than the rules in the backup.</exception>
+    /// <exception cref="UnsupportedVersionException">The state machine's code is older than the version in the backup.</exception>
     /// <exception cref="RaftJournalException">The journal cannot be read or written.</exception>
     public static async Task<bool> RestoreAsync(
         ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, string backupFile)
@@ -200,7 +200,7 @@ public sealed class Raft
     /// <summary>Waits until a server has read its journal and is ready.</summary>
     /// <exception cref="RaftConfigurationException">The journal belongs to another server or cluster. The server stays down.</exception>
     /// <exception cref="DataDamagedException">The journal or the snapshots are damaged. The server stays down.</exception>
-    /// <exception cref="RulesUnsupportedException">The state machine's code is older than the active rules.</exception>
+    /// <exception cref="UnsupportedVersionException">The state machine's code is older than the active version.</exception>
     public static async Task WhenStarted(IActorRef raft, CancellationToken cancellationToken = default)
     {
         // A replay may take longer than the application's akka.actor.ask-timeout.

@@ -6,7 +6,7 @@ using AkkaRaft.Settings;
 
 namespace AkkaRaft;
 
-/// <summary>Administrative operations: change members, transfer leadership, skip a failed entry, activate new rules.</summary>
+/// <summary>Administrative operations: change members, transfer leadership, skip a failed entry, activate a new version.</summary>
 public static class RaftAdministration
 {
     /// <summary>Transfers leadership and waits for the new leader (dissertation, section 3.10). Proposals wait meanwhile.</summary>
@@ -97,14 +97,14 @@ public static class RaftAdministration
         return client.CallAsync(new ProposeRequest(new SkipEntry(first) { Covers = "" }), cancellationToken);
     }
 
-    /// <summary>Activates a version of the state machine's rules. Throws like <see cref="ChangeMembersAsync"/>.</summary>
+    /// <summary>Activates a version of the state machine. Throws like <see cref="ChangeMembersAsync"/>.</summary>
     /// <param name="client">A client of the cluster.</param>
     /// <param name="version">The version. Every member must support it.</param>
     /// <param name="cancellationToken">Cancels the wait; the version may still be activated.</param>
-    public static Task ActivateRulesAsync(this RaftClient client, int version, CancellationToken cancellationToken = default)
+    public static Task ActivateVersionAsync(this RaftClient client, int version, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(version);
-        return client.CallAsync(new ProposeRequest(new ActivateRules(version)), cancellationToken);
+        return client.CallAsync(new ProposeRequest(new ActivateVersion(version)), cancellationToken);
     }
 
     /// <summary>Makes all servers compute a digest at one entry, and returns its index. Their status shows the digest soon after.</summary>

@@ -43,8 +43,8 @@ public sealed record RaftSettings
     /// <summary>Whether to lift Akka.Remote's quarantine of a member's node even if the actor system uses Akka.Cluster.</summary>
     internal bool LiftQuarantine { get; init; }
 
-    /// <summary>Whether the leader activates a new version of the state machine's rules as soon as every member supports it.</summary>
-    internal bool ActivateRules { get; init; }
+    /// <summary>Whether the leader activates a new version of the state machine as soon as every member supports it.</summary>
+    internal bool AutoActivateVersion { get; init; }
 
     /// <summary>A directory on the disk whose free space is monitored; empty for none.</summary>
     internal string DiskDirectory { get; init; } = "";
@@ -190,7 +190,7 @@ public sealed record RaftSettings
             DiscoveryRole = reader.Text("akka-raft.discovery-role"),
             ReconnectAfter = SettingsChecks.AtLeastElectionTimeout(reader, TimeSpan.FromSeconds(1)),
             LiftQuarantine = reader.Switch("akka-raft.lift-quarantine"),
-            ActivateRules = reader.Switch("akka-raft.activate-rules"),
+            AutoActivateVersion = reader.Switch("akka-raft.auto-activate-version"),
             OnException = Enum.Parse<OnException>(reader.Choice("akka-raft.on-exception").Replace("-", ""), ignoreCase: true),
             EventRetentionBytes = reader.Size("akka-raft.event-retention"),
             MaxEventBacklogBytes = reader.Size("akka-raft.max-event-backlog"),

@@ -148,11 +148,11 @@ public sealed record RaftStatus : ISurrogated
     /// <summary>Why the server cannot connect to members that it needs: an unknown name, a refusal, a timeout or a certificate.</summary>
     public IReadOnlyList<string> ConnectionFailures { get; init; } = [];
 
-    /// <summary>The version of the state machine's rules that is active.</summary>
-    public int RulesVersion { get; init; } = 1;
+    /// <summary>The version of the state machine that is active.</summary>
+    public int StateMachineVersion { get; init; } = 1;
 
-    /// <summary>The latest version of the rules that this server's code supports.</summary>
-    public int LatestRulesVersion { get; init; } = 1;
+    /// <summary>The latest version of the state machine that this server's code supports.</summary>
+    public int LatestVersion { get; init; } = 1;
 
     /// <summary>The number of the state machine's timers that have yet to fire.</summary>
     public long PendingTimers { get; init; }

@@ -23,7 +23,7 @@ public interface IReturns<TResult>;
 /// <typeparam name="TQuery">The base type of the queries. It must list its subtypes with <c>[JsonDerivedType]</c>.</typeparam>
 public abstract class StateMachine<TState, TCommand, TQuery>
     : IStateMachine<TCommand, TQuery>, ISnapshotStateMachine, IVersionedStateMachine, IHistoryStateMachine, IWithContext,
-        IAlarmStateMachine, ICheckedStateMachine, IHasRules
+        IAlarmStateMachine, ICheckedStateMachine, IHasVersions
 {
     private readonly object? _initial;
     private IStateMachineContext? _context;
@@ -39,7 +39,7 @@ public abstract class StateMachine<TState, TCommand, TQuery>
             throw new SerializationException($"The initial state cannot be stored as JSON: {problem}");
         }
 
-        _initial = RulesChain.Read(RulesChain.Write(initial, typeof(TState)), typeof(TState));
+        _initial = VersionChain.Read(VersionChain.Write(initial, typeof(TState)), typeof(TState));
     }
 
     /// <summary>
@@ -53,7 +53,7 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     }
 
     /// <inheritdoc />
-    public virtual int LatestRulesVersion => 1;
+    public virtual int LatestVersion => 1;
 
     /// <inheritdoc />
     public virtual string StateMachineName => GetType().Name;
@@ -64,8 +64,8 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     /// </summary>
     public virtual bool VerifiesSnapshots => true;
 
-    /// <summary>The version of the rules that is active. In a replay it is the version that was active at the time.</summary>
-    protected int RulesVersion { get; private set; } = 1;
+    /// <summary>The version of the state machine that is active. In a replay it is the version that was active at the time.</summary>
+    protected int StateMachineVersion { get; private set; } = 1;
 
     /// <summary>
     /// The log index of the command that is being applied. It is unique and increases, so it can serve as an id. A restored or recovered
@@ -81,7 +81,7 @@ public abstract class StateMachine<TState, TCommand, TQuery>
 
     /// <summary>
     /// In a region, the id of the entity whose state is passed to <see cref="Apply"/>, <see cref="Query"/>, <see cref="Migrate"/> or
-    /// <see cref="BeginHistory"/>. <see cref="Accepts"/> and <see cref="RulesFor"/> have no entity.
+    /// <see cref="BeginHistory"/>. <see cref="Accepts"/> and <see cref="VersionFor"/> have no entity.
     /// </summary>
     /// <exception cref="InvalidOperationException">The state machine does not run as an entity.</exception>
     protected string EntityId => Entity.Entity;
@@ -89,28 +89,28 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     IStateMachineContext IWithContext.Context
     {
         get => Context;
-        set => Rules.UseContext(value);
+        set => Versions.UseContext(value);
     }
 
-    bool IStateMachine.ApplyIsAtomic => !Rules.IsMutable;
+    bool IStateMachine.ApplyIsAtomic => !Versions.IsMutable;
 
     string? IAlarmStateMachine.Alarm => Held.Alarm;
 
-    RulesChain IHasRules.Rules => Rules;
+    VersionChain IHasVersions.Versions => Versions;
 
-    /// <summary>The rules of this class alone, without those of the classes that it was migrated from.</summary>
-    internal IStateRules OwnRules => field ??= new Adapter(this);
+    /// <summary>The logic of this class alone, without those of the classes that it was migrated from.</summary>
+    internal IStateMachineLogic OwnLogic => field ??= new Adapter(this);
 
-    /// <inheritdoc cref="IStateRules.Previous" />
-    private protected virtual IStateRules? Previous => null;
+    /// <inheritdoc cref="IStateMachineLogic.Previous" />
+    private protected virtual IStateMachineLogic? Previous => null;
 
-    /// <inheritdoc cref="IStateRules.FirstVersion" />
+    /// <inheritdoc cref="IStateMachineLogic.FirstVersion" />
     private protected virtual int FirstVersion => 1;
 
-    private RulesChain Rules => field ??= new RulesChain(OwnRules);
+    private VersionChain Versions => field ??= new VersionChain(OwnLogic);
 
-    /// <summary>The state, if this instance runs as a single group. A region uses only its rules.</summary>
-    private SingleState Held => field ??= new SingleState(Rules);
+    /// <summary>The state, if this instance runs as a single group. A region uses only its logic.</summary>
+    private SingleState Held => field ??= new SingleState(Versions);
 
     private IStateMachineContext Context => _context ?? throw new InvalidOperationException(
         $"{GetType().Name} is not running in a server, so it has no time, timers, events or tables. Test it with RaftTestKit, or set"
@@ -138,8 +138,8 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     /// <inheritdoc />
     public virtual Acceptance Accepts(TCommand command) => Acceptance.Yes;
 
-    /// <inheritdoc cref="IVersionedStateMachine.RulesFor" />
-    public virtual int RulesFor(TCommand command) => 1;
+    /// <inheritdoc cref="IVersionedStateMachine.VersionFor" />
+    public virtual int VersionFor(TCommand command) => 1;
 
     /// <summary>Adjusts the state when a restored or recovered cluster begins. Override it if the state issues unique numbers.</summary>
     /// <param name="state">The restored state.</param>
@@ -147,8 +147,10 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     /// <returns>The next state.</returns>
     public virtual TState BeginHistory(TState state, HistoryStart history) => state;
 
-    /// <summary>Changes the state at the entry that activates a version of the rules. It can start timers and publish events.</summary>
-    /// <param name="state">The state as the earlier rules left it.</param>
+    /// <summary>
+    /// Changes the state at the entry that activates a version of the state machine. It can start timers and publish events.
+    /// </summary>
+    /// <param name="state">The state as the earlier version left it.</param>
     /// <param name="version">The version that begins. This method is called once for each version after the first.</param>
     /// <returns>The next state.</returns>
     public virtual TState Migrate(TState state, int version) => state;
@@ -177,16 +179,16 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     /// <exception cref="InvalidOperationException">The state machine does not run as an entity, or is answering a query.</exception>
     protected void DeleteEntity() => Entity.Delete();
 
-    /// <summary>Returns the state with which a version of the rules begins.</summary>
+    /// <summary>Returns the state with which a version of the state machine begins.</summary>
     private protected virtual TState StateBefore(int version, object? state) => (TState)state!;
 
     object? IStateMachine<TCommand, TQuery>.Apply(LogIndex index, TCommand command) => Held.Apply(index, command!);
 
     object? IStateMachine<TCommand, TQuery>.Query(TQuery query) => Held.Query(query!);
 
-    int IVersionedStateMachine.RulesFor(object command) => RulesFor((TCommand)command);
+    int IVersionedStateMachine.VersionFor(object command) => VersionFor((TCommand)command);
 
-    void IVersionedStateMachine.UseRules(int version) => Rules.Use(version);
+    void IVersionedStateMachine.UseVersion(int version) => Versions.Use(version);
 
     void IVersionedStateMachine.Migrate(int version) => Held.Migrate(version);
 
@@ -215,9 +217,9 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     }
 
     /// <summary>Calls the user's typed methods with untyped states.</summary>
-    private sealed class Adapter(StateMachine<TState, TCommand, TQuery> user) : IStateRules
+    private sealed class Adapter(StateMachine<TState, TCommand, TQuery> user) : IStateMachineLogic
     {
-        public IStateRules? Previous => user.Previous;
+        public IStateMachineLogic? Previous => user.Previous;
 
         public int FirstVersion => user.FirstVersion;
 
@@ -227,7 +229,7 @@ public abstract class StateMachine<TState, TCommand, TQuery>
 
         public void UseContext(IStateMachineContext context) => user._context = context;
 
-        public void UseVersion(int version) => user.RulesVersion = version;
+        public void UseVersion(int version) => user.StateMachineVersion = version;
 
         public (object? State, object? Result) Apply(LogIndex index, object? state, object command)
         {

@@ -17,13 +17,13 @@ public class SkipTests
     {
         var scene = FailedFollower(Snapshots);
         scene.Step(new SnapshotTaken(scene.Now, Snapshot(1, 1, Members(3))));
-        Append(scene, commit: 3, new ActivateRules(2));
+        Append(scene, commit: 3, new ActivateVersion(2));
         Assert.Contains(new ApplySkip(I(2), Error: null), Append(scene, commit: 4, Skip));
 
         var rebuild = Assert.Single(Undo(scene, upTo: 3).OfType<RebuildState>());
 
         Assert.Equal(I(1), rebuild.Snapshot.LastIncludedIndex);
-        Assert.Equal([NoOp.Instance, new ActivateRules(2)], rebuild.Entries.Select(entry => entry.Payload));
+        Assert.Equal([NoOp.Instance, new ActivateVersion(2)], rebuild.Entries.Select(entry => entry.Payload));
     }
 
     [Theory]

@@ -36,7 +36,7 @@ public sealed class BankTests(ITestOutputHelper output) : IAsyncLifetime, IDispo
 
     public async Task InitializeAsync()
     {
-        Array.ForEach([0, 1, 2], node => Start(node, rules: 1));
+        Array.ForEach([0, 1, 2], node => Start(node, version: 1));
         await Client.ProposeAsync(new Deposit("ann", Capital));
     }
 
@@ -65,14 +65,14 @@ public sealed class BankTests(ITestOutputHelper output) : IAsyncLifetime, IDispo
             var node = (seed + step) % 3;
             Assert.Equal(0, await Client.QueryAsync(new Balance("fees")));
             Assert.Equal(0, await _hosts[node].TerminateAsync());
-            Start(node, rules: 2);
+            Start(node, version: 2);
             await ReadOnAsync(node);
             if (step == seed / 3 % 3)
             {
                 var status = await Client.TakeSnapshotAsync(Contacts[node]);
                 var leader = (status.Leader ?? status.Server).Value[^1] - '1';
                 Kill(leader);
-                Start(leader, rules: (leader + 3 - (seed % 3)) % 3 <= step ? 2 : 1);
+                Start(leader, version: (leader + 3 - (seed % 3)) % 3 <= step ? 2 : 1);
                 await ReadOnAsync(leader);
             }
         }
@@ -82,11 +82,11 @@ public sealed class BankTests(ITestOutputHelper output) : IAsyncLifetime, IDispo
         await load;
 
         Assert.Equal(before + _deposited, await Client.QueryAsync(new Total()));
-        await AssertEqualStatesAsync(rules: 2);
+        await AssertEqualStatesAsync(version: 2);
         Assert.DoesNotContain(_log, line => line.Contains("requests or replies do not arrive"));
 
         Kill(0);
-        Start(0, rules: 1);
+        Start(0, version: 1);
         Assert.NotEqual(0, await _hosts[0].ExitCodeAsync());
         Assert.Contains(_log, line => line.Contains("Deploy a program that supports version 2"));
     }
@@ -110,7 +110,7 @@ public sealed class BankTests(ITestOutputHelper output) : IAsyncLifetime, IDispo
         }));
 
         _log.Enqueue($"{counts.Sum()} wrong commands were refused in {clock.Elapsed}.");
-        await AssertEqualStatesAsync(rules: 1);
+        await AssertEqualStatesAsync(version: 1);
         var reply = await Eventually.GetAsync("a typed reply to an Ask", async () => await _system.ActorSelection($"{Contacts[0]}/user/raft")
             .Ask<Raft.Reply>(new Raft.Propose(new Transfer("nobody", "bob", 1)), TimeSpan.FromMinutes(1)) as Raft.Committed);
         Assert.Equal(false, reply.Result);
@@ -129,10 +129,10 @@ public sealed class BankTests(ITestOutputHelper output) : IAsyncLifetime, IDispo
         await ReadOnAsync(0);
         LoseAllDisks(keptAs: "old");
         await RunAsync("recover", "old/node1", "--config", FileOfFirstNode(), "--i-accept-data-loss");
-        Array.ForEach([0, 1, 2], node => Start(node, rules: 1));
+        Array.ForEach([0, 1, 2], node => Start(node, version: 1));
 
         Assert.Equal(7, await Client.QueryAsync(new Balance("cy")));
-        await AssertEqualStatesAsync(rules: 1);
+        await AssertEqualStatesAsync(version: 1);
     }
 
     [Fact]
@@ -149,12 +149,12 @@ public sealed class BankTests(ITestOutputHelper output) : IAsyncLifetime, IDispo
         LoseAllDisks(keptAs: "first");
         Assert.Contains("All checksums are valid.", await RunAsync("inspect", "first/node2"));
         await RunAsync("recover", "first/node2", "--config", FileOfFirstNode(), "--i-accept-data-loss");
-        Array.ForEach([0, 1, 2], node => Start(node, rules: 1));
+        Array.ForEach([0, 1, 2], node => Start(node, version: 1));
         await AssertBankAsync(total, cy: 8);
 
         LoseAllDisks(keptAs: "second");
         await RunAsync("restore", "bank.backup", "--config", FileOfFirstNode());
-        Array.ForEach([0, 1, 2], node => Start(node, rules: 1));
+        Array.ForEach([0, 1, 2], node => Start(node, version: 1));
         await AssertBankAsync(total, cy: 7);
     }
 
@@ -168,7 +168,7 @@ public sealed class BankTests(ITestOutputHelper output) : IAsyncLifetime, IDispo
     {
         Assert.Equal(total, await Client.QueryAsync(new Total()));
         Assert.Equal(cy, await Client.QueryAsync(new Balance("cy")));
-        await AssertEqualStatesAsync(rules: 1);
+        await AssertEqualStatesAsync(version: 1);
     }
 
     private string FileOfFirstNode() => _folder.File("first.conf", $$"""
@@ -191,21 +191,21 @@ public sealed class BankTests(ITestOutputHelper output) : IAsyncLifetime, IDispo
 
     private Task<decimal> ReadOnAsync(int node) => Client.QueryAsync(new Total(), Consistency.LinearizableLocal, Contacts[node]);
 
-    private async Task AssertEqualStatesAsync(int rules)
+    private async Task AssertEqualStatesAsync(int version)
     {
         var statuses = await ClusterChecks.CompareStatesAsync(Client, Contacts);
         Assert.All(statuses, status => Assert.Equal(
-            (statuses[0].Digest, rules, null, null, null),
-            (status.Digest, status.RulesVersion, status.Divergence, status.StateMachineFailure, status.LastFailure)));
+            (statuses[0].Digest, version, null, null, null),
+            (status.Digest, status.StateMachineVersion, status.Divergence, status.StateMachineFailure, status.LastFailure)));
     }
 
     private async Task<string> RunAsync(params string[] arguments) =>
         (await CommandLineRun.RunInAsync(_folder.Path, "dotnet", [CommandLineRun.Program, .. arguments])).AssertSucceeded();
 
-    private void Start(int node, int rules)
+    private void Start(int node, int version)
     {
         _hosts[node]?.Dispose();
-        string[] options = [$"--node={node + 1}", $"--rules={rules}", $"--port={_port}", $"--raft:OnException={OnException.Halt}"];
+        string[] options = [$"--node={node + 1}", $"--version={version}", $"--port={_port}", $"--raft:OnException={OnException.Halt}"];
         _hosts[node] = new RunningProgram(
             _folder.Path, ["dotnet", ReadmeProgram.SampleAssembly("Bank"), .. options], onOutput: Log, onError: Log);
 

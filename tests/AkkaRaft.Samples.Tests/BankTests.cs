@@ -4,7 +4,7 @@ using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Samples.Tests;
 
-public sealed class BankTests() : RaftTestKit(stateMachine: () => new Bank(latestRules: 1))
+public sealed class BankTests() : RaftTestKit(stateMachine: () => new Bank(latestVersion: 1))
 {
     [Fact]
     public async Task Each_deposit_applies_once_on_a_bad_network()
@@ -54,9 +54,9 @@ public sealed class BankTests() : RaftTestKit(stateMachine: () => new Bank(lates
         foreach (var server in Servers)
         {
             await Await(client.ProposeAsync(new Transfer("ann", "bob", 100)));
-            await Upgrade(server, () => new Bank(latestRules: 2));
+            await Upgrade(server, () => new Bank(latestVersion: 2));
         }
-        await Await(() => Servers.All(server => Status(server).RulesVersion == 2), "the activation");
+        await Await(() => Servers.All(server => Status(server).StateMachineVersion == 2), "the activation");
         await Await(client.ProposeAsync(new Transfer("ann", "bob", 100)));
         Assert.Equal(1, await Await(client.QueryAsync(new Balance("fees"))));
     }

@@ -91,7 +91,7 @@ public sealed class EntityExceptionTests
     {
         return new EntityGroup(Create(), Create, MaxCopyBytes);
 
-        IHasRules Create() => throughJson ? new Pile<NoThirteen>(new([]), state => state.List) : new Pile<List<int>>([], state => state);
+        IHasVersions Create() => throughJson ? new Pile<NoThirteen>(new([]), state => state.List) : new Pile<List<int>>([], state => state);
     }
 
     private static object? Apply(EntityGroup group, string id, PileCommand command) =>

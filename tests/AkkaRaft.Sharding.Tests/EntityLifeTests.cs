@@ -55,7 +55,7 @@ public sealed class EntityLifeTests
         Apply(group, "ann", "add");
         Apply(group, "empty", "title");
 
-        group.UseRules(2);
+        group.UseVersion(2);
         group.Migrate(2);
         group.BeginHistory(new LogIndex(2), new HistoryStart(1));
         Apply(group, "bob", "add");
@@ -73,7 +73,7 @@ public sealed class EntityLifeTests
         var group = GroupOf(() => new CountedOrder());
         Apply(group, "old", new Place("tea"));
         Assert.Equal("old", Apply(group, "old", new Close()));
-        group.UseRules(2);
+        group.UseVersion(2);
         group.Migrate(2);
 
         Apply(group, "new", new Look());
@@ -113,7 +113,7 @@ public sealed class EntityLifeTests
 
     private static string[] IdsOf(EntityGroup group) => [.. ((IdPage)group.Query(new IdQuery(new Proto.IdQuery { Limit = 9 }))!).Page.Ids];
 
-    private EntityGroup GroupOf(Func<IHasRules> create) => new(create(), create, maxCopyBytes: 4096) { Context = _requests };
+    private EntityGroup GroupOf(Func<IHasVersions> create) => new(create(), create, maxCopyBytes: 4096) { Context = _requests };
 
     private sealed class NotesState
     {
@@ -125,7 +125,7 @@ public sealed class EntityLifeTests
     /// <summary>A mutable state. Version 2 deletes the notes without lines.</summary>
     private sealed class Notes() : StateMachine<NotesState, string, string>(new NotesState())
     {
-        public override int LatestRulesVersion => 2;
+        public override int LatestVersion => 2;
 
         public override (NotesState State, object? Result) Apply(NotesState state, string command)
         {

@@ -230,7 +230,7 @@ public sealed class NodeTests
             await cluster.StartAsync(node);
         }
 
-        await Eventually.IsTrueAsync("the new rules", async () => (await cluster.BalancesAsync(1)).All(sum => sum == ListedWallet.Bonus));
+        await Eventually.IsTrueAsync("the new version", async () => (await cluster.BalancesAsync(1)).All(sum => sum == ListedWallet.Bonus));
         for (var round = 1; round <= 10; round++)
         {
             Assert.Equal(ListedWallet.Bonus + round, await cluster[2].ProposeAsync("new", new Deposit(1m)));

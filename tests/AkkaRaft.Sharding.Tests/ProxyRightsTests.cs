@@ -59,7 +59,7 @@ public sealed class ProxyRightsTests : IAsyncLifetime, IDisposable
         var node = (await wallets.StatusAsync()).Nodes[0].Id;
 
         var group = wallets.ClientOf(0);
-        await AssertDeniedAsync(() => group.ActivateRulesAsync(2));
+        await AssertDeniedAsync(() => group.ActivateVersionAsync(2));
         await AssertDeniedAsync(() => group.SkipEntryAsync(new LogIndex(1)));
         await AssertDeniedAsync(() => group.BackupAsync(Stream.Null, node));
         await AssertDeniedAsync(() => wallets.CreateClient(RegionGroup.Placement).ProposeAsync(new MapMessage(new Proto.Map())));

@@ -85,7 +85,7 @@ public sealed class SingleNodeTests
         Assert.Contains("belongs to a region on several nodes", await cluster.RefusalAsync(2));
         await cluster.StartAsync(5);
         await Eventually.IsTrueAsync(
-            "the restored balances, under the new rules",
+            "the restored balances, under the new version",
             async () => (await cluster.BalancesAsync(5)).All(balance => balance == 2m + ListedWallet.Bonus));
     }
 

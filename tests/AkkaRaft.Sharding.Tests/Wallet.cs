@@ -67,7 +67,7 @@ public sealed class ListedWallet() : MigratedStateMachine<decimal, ImmutableList
 
     public int RulesOfCommands { get; init; } = 1;
 
-    public override int RulesFor(WalletCommand command) => RulesOfCommands;
+    public override int VersionFor(WalletCommand command) => RulesOfCommands;
 
     public override ImmutableList<decimal> Migrate(decimal state) => [state, Bonus];
 

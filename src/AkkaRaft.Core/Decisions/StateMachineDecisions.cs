@@ -8,16 +8,16 @@ namespace AkkaRaft.Core.Decisions;
 
 /// <summary>
 /// A leader's decisions that need every member. Before an operator's skip, it checks that no member has applied the entry or will.
-/// Before it activates a version of the rules, it checks that every member supports that version.
+/// Before it activates a version of the state machine, it checks that every member supports that version.
 /// </summary>
 internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
 {
     private OpenDecision? _pending;
 
     /// <summary>The round that last asked for versions. Earlier reports do not count: a member may have been downgraded since.</summary>
-    private long? _rulesRound;
+    private long? _versionRound;
 
-    private TimeSpan _nextRulesRound;
+    private TimeSpan _nextVersionRound;
     private LogIndex _lastActivation;
 
     /// <summary>The members that were last asked for their versions.</summary>
@@ -31,11 +31,11 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
     /// only for one round.
     /// </summary>
     public bool IsActivating => state.Machine.UpTo < _lastActivation
-        || (state.Now < _answersDue && Reports.All.All(report => report.LatestRulesVersion > ActiveRules));
+        || (state.Now < _answersDue && Reports.All.All(report => report.LatestVersion > ActiveVersion));
 
     private StateReports Reports => state.Reports;
 
-    private int ActiveRules => state.Machine.Summary.RulesVersion;
+    private int ActiveVersion => state.Machine.Summary.StateMachineVersion;
 
     private bool HasVotersForActivation => state.Configuration.Voters.Length >= state.Machine.Profile.MinVotersForActivation;
 
@@ -108,11 +108,11 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
         }
     }
 
-    /// <summary>Activates the latest rules that all members support. Call this after each input.</summary>
+    /// <summary>Activates the latest version that all members support. Call this after each input.</summary>
     public void ActivateIfSupported()
     {
         var machine = state.Machine;
-        var hasNewerRules = machine.Profile.ActivatesRules && machine.Profile.LatestRulesVersion > ActiveRules;
+        var hasNewerRules = machine.Profile.ActivatesVersions && machine.Profile.LatestVersion > ActiveVersion;
         if (!hasNewerRules || !machine.IsCurrent || machine.UpTo < _lastActivation || state.Failures.Current is not null)
         {
             return;
@@ -128,23 +128,23 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
         {
             _askedMembers = state.Configuration;
             _answersDue = state.Now + StateReports.Interval;
-            _rulesRound = null;
+            _versionRound = null;
         }
 
-        if (_rulesRound is null || state.Alarm.IsDueElseSet(_nextRulesRound))
+        if (_versionRound is null || state.Alarm.IsDueElseSet(_nextVersionRound))
         {
             Reports.Exchange();
-            _rulesRound = Reports.Round;
-            _nextRulesRound = state.Now + StateReports.Interval;
+            _versionRound = Reports.Round;
+            _nextVersionRound = state.Now + StateReports.Interval;
             state.Alarm.RingIn(StateReports.Interval);
         }
 
         // A silent member counts as version 0, which blocks the activation.
-        var supported = state.Configuration.Members.Min(member => Reports.Of(member, _rulesRound.Value)?.LatestRulesVersion ?? 0);
-        if (supported > ActiveRules && log.TryAppend(new ActivateRules(supported)))
+        var supported = state.Configuration.Members.Min(member => Reports.Of(member, _versionRound.Value)?.LatestVersion ?? 0);
+        if (supported > ActiveVersion && log.TryAppend(new ActivateVersion(supported)))
         {
             _lastActivation = state.Log.LastIndex;
-            _rulesRound = null;
+            _versionRound = null;
         }
     }
 
@@ -166,7 +166,7 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
     private string? ObjectionTo(EntryPayload decision, StateReport report) => decision switch
     {
         SkipEntry skip => ObjectionToSkip(skip.Skipped, report),
-        ActivateRules rules => ObjectionToActivation(rules.Version, report),
+        ActivateVersion activation => ObjectionToActivation(activation.Version, report),
         _ => null,
     };
 
@@ -194,21 +194,21 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
 
     private string? ObjectionToActivation(int version, StateReport report)
     {
-        if (version < ActiveRules)
+        if (version < ActiveVersion)
         {
-            return $"version {ActiveRules} of the rules is already active, and an activation cannot be undone";
+            return $"version {ActiveVersion} of the state machine is already active, and an activation cannot be undone";
         }
 
-        if (version > ActiveRules && !HasVotersForActivation)
+        if (version > ActiveVersion && !HasVotersForActivation)
         {
             var needed = state.Machine.Profile.MinVotersForActivation;
             return $"there are only {state.Configuration.Voters.Length} of {needed} voters: try again when the others have joined";
         }
 
-        var supported = report.LatestRulesVersion;
+        var supported = report.LatestVersion;
         if (version > supported)
         {
-            return $"{report.From} supports only version {supported} of the rules: deploy code with version {version} there first";
+            return $"{report.From} supports only version {supported} of the state machine: deploy code with version {version} there first";
         }
 
         return null;

@@ -40,7 +40,7 @@ internal sealed class StateReports(ServerState state)
     {
         var machine = state.Machine;
         return new StateReport(
-            state.Id, member, state.History.Id, machine.UpTo, state.Failures.FailedAt, machine.Profile.LatestRulesVersion, wantsReply)
+            state.Id, member, state.History.Id, machine.UpTo, state.Failures.FailedAt, machine.Profile.LatestVersion, wantsReply)
         {
             CommitIndex = state.Commits.CommitIndex,
             Term = state.CurrentTerm,

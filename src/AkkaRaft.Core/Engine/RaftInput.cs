@@ -42,8 +42,8 @@ internal sealed record Propose(TimeSpan Now, IReadOnlyList<Proposal> Proposals) 
 internal readonly record struct Proposal(RequestId Request, EntryPayload Payload, bool Forwarded);
 
 /// <summary>
-/// An operator requests a <see cref="SkipEntry"/> or <see cref="ActivateRules"/>. The leader appends it once every member has agreed. It is
-/// never forwarded.
+/// An operator requests a <see cref="SkipEntry"/> or <see cref="ActivateVersion"/>. The leader appends it once every member has agreed. It
+/// is never forwarded.
 /// </summary>
 internal sealed record Decide(TimeSpan Now, RequestId Request, EntryPayload Decision) : RaftInput(Now);
 

@@ -156,15 +156,15 @@ internal sealed class RaftServer
     /// <summary>Whether the server answers from its own state. An unfit server does so only if no other could do better.</summary>
     public bool Serves => _state.Fitness.Serves;
 
-    /// <summary>The highest version of the rules that an unapplied entry activates, or 0. It scans those entries.</summary>
-    public int UnappliedRules
+    /// <summary>The highest version of the state machine that an unapplied entry activates, or 0. It scans those entries.</summary>
+    public int UnappliedVersion
     {
         get
         {
             var version = 0;
             for (var index = LogIndex.Max(LastApplied, LastIncludedIndex).Next; index <= LastLogIndex; index = index.Next)
             {
-                version = Math.Max(version, (_state.Log[index].Payload as ActivateRules)?.Version ?? 0);
+                version = Math.Max(version, (_state.Log[index].Payload as ActivateVersion)?.Version ?? 0);
             }
 
             return version;
@@ -195,8 +195,10 @@ internal sealed class RaftServer
     /// <summary>Whether the state machine has applied the entries that were in the log when the role or the leader last changed.</summary>
     public bool IsStateCurrent => _state.Machine.IsCurrent;
 
-    /// <summary>Whether this is a leader that may activate newer rules in a moment, so that commands which need them should wait.</summary>
-    public bool IsActivatingRules => _role is LeaderState { IsActivatingRules: true };
+    /// <summary>
+    /// Whether this is a leader that may activate a newer version in a moment, so that commands which need them should wait.
+    /// </summary>
+    public bool IsActivatingVersion => _role is LeaderState { IsActivatingVersion: true };
 
     /// <summary>The entry at which the state machine has thrown and is waiting, or 0.</summary>
     public LogIndex FailedAt => _state.Failures.FailedAt;

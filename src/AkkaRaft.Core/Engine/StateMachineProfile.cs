@@ -19,14 +19,14 @@ internal sealed record StateMachineProfile
     /// </summary>
     public bool FailsCommands { get; init; }
 
-    /// <summary>The latest version of the rules that the code supports.</summary>
-    public int LatestRulesVersion { get; init; } = 1;
+    /// <summary>The latest version of the state machine that the code supports.</summary>
+    public int LatestVersion { get; init; } = 1;
 
-    /// <summary>Whether a leader activates a new version of the rules as soon as every member supports it.</summary>
-    public bool ActivatesRules { get; init; }
+    /// <summary>Whether a leader activates a new version of the state machine as soon as every member supports it.</summary>
+    public bool ActivatesVersions { get; init; }
 
     /// <summary>
-    /// How many voters there must be before new rules are activated. Raise it if a host adds members by itself: they cannot object to an
+    /// How many voters there must be before a new version is activated. Raise it if a host adds members by itself: they cannot object to an
     /// activation before they have joined.
     /// </summary>
     public int MinVotersForActivation { get; init; } = 1;

@@ -71,5 +71,5 @@ internal sealed class StateMachineView(ServerState state, StateMachineProfile pr
     }
 
     /// <summary>Whether an entry can run code that needs the time. A migration may start timers.</summary>
-    private static bool NeedsTime(LogEntry entry) => entry.Payload is Command or SessionCommand or FireTimer or ActivateRules;
+    private static bool NeedsTime(LogEntry entry) => entry.Payload is Command or SessionCommand or FireTimer or ActivateVersion;
 }

@@ -238,9 +238,9 @@ internal sealed record CommandsLost(LogIndex First, LogIndex Last) : EntryPayloa
     internal bool Covers(LogIndex index) => index >= First && index <= Last;
 }
 
-/// <summary>Activates a version of the state machine's rules, which applies to all later entries.</summary>
+/// <summary>Activates a version of the state machine, which applies to all later entries.</summary>
 /// <param name="Version">The version. Every member's code supports it.</param>
-internal sealed record ActivateRules(int Version) : EntryPayload
+internal sealed record ActivateVersion(int Version) : EntryPayload
 {
     /// <inheritdoc />
     public override int SizeBytes => sizeof(int);

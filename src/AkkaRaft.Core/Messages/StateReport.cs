@@ -12,10 +12,10 @@ namespace AkkaRaft.Core.Messages;
 /// <param name="History">The sender's history. Indexes are comparable only within one history.</param>
 /// <param name="LastApplied">The last entry that it has applied or skipped.</param>
 /// <param name="FailedAt">The entry that it has failed to apply, or 0.</param>
-/// <param name="LatestRulesVersion">The latest version of the rules that its code supports.</param>
+/// <param name="LatestVersion">The latest version of the state machine that its code supports.</param>
 /// <param name="WantsReply">Whether it asks for the recipient's report.</param>
 internal sealed record StateReport(
-    ServerId From, ServerId To, long History, LogIndex LastApplied, LogIndex FailedAt, int LatestRulesVersion, bool WantsReply)
+    ServerId From, ServerId To, long History, LogIndex LastApplied, LogIndex FailedAt, int LatestVersion, bool WantsReply)
 {
     /// <summary>The sender's commit index.</summary>
     public LogIndex CommitIndex { get; init; }

@@ -26,13 +26,15 @@ internal interface IStateMachineCode<TAnswer>
     /// <summary>Begins a history after a restore or a recovery.</summary>
     void BeginHistory(LogIndex index, long history);
 
-    /// <summary>Throws if the code lacks a version of the rules. That exception stops the server instead of failing the entry.</summary>
-    void RequireRules(int version);
+    /// <summary>
+    /// Throws if the code lacks a version of the state machine. That exception stops the server instead of failing the entry.
+    /// </summary>
+    void RequireVersion(int version);
 
-    /// <summary>Switches to a version of the rules.</summary>
-    void UseRules(int version);
+    /// <summary>Switches to a version of the state machine.</summary>
+    void UseVersion(int version);
 
-    /// <summary>Changes the state for a version of the rules that has just become active.</summary>
+    /// <summary>Changes the state for a version of the state machine that has just become active.</summary>
     void Migrate(int version);
 
     /// <summary>Returns the answer to a command that has succeeded.</summary>

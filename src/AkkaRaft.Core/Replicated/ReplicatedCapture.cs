@@ -12,8 +12,8 @@ namespace AkkaRaft.Core.Replicated;
 internal sealed record ReplicatedCapture<TAnswer>(
     LogIndex LastIncludedIndex, Term LastIncludedTerm, ClusterConfiguration Configuration, SessionsCapture<TAnswer> Sessions)
 {
-    /// <summary>The active version of the rules.</summary>
-    public int RulesVersion { get; init; } = 1;
+    /// <summary>The active version of the state machine.</summary>
+    public int StateMachineVersion { get; init; } = 1;
 
     /// <summary>The state machine's own clock.</summary>
     public TimeSpan StateMachineTime { get; init; }

@@ -6,8 +6,9 @@ using AkkaRaft.Core.Membership;
 namespace AkkaRaft.Core.Replicated;
 
 /// <summary>
-/// The bookkeeping around the user's state machine: client sessions, time, timers, events, the version of the rules and the position in the
-/// log. Only entries change it, so it is the same on all servers at the same index. <see cref="Applier{TAnswer}"/> feeds it.
+/// The bookkeeping around the user's state machine: client sessions, time, timers, events, the active version and the
+/// position in the log. Only entries change it, so it is the same on all servers at the same index. <see cref="Applier{TAnswer}"/> feeds
+/// it.
 /// </summary>
 /// <typeparam name="TAnswer">What a command's client gets, and its session keeps.</typeparam>
 internal sealed class ReplicatedState<TAnswer>
@@ -57,8 +58,8 @@ internal sealed class ReplicatedState<TAnswer>
     /// <summary>The history id, or 0.</summary>
     public long History => Math.Max(0, Configuration.History);
 
-    /// <summary>The active version of the rules.</summary>
-    public int RulesVersion { get; private set; } = 1;
+    /// <summary>The active version of the state machine.</summary>
+    public int StateMachineVersion { get; private set; } = 1;
 
     /// <summary>The time, timers and events. <see cref="Restore"/> replaces this object.</summary>
     public CommandContext Context { get; private set; }
@@ -72,7 +73,7 @@ internal sealed class ReplicatedState<TAnswer>
     /// <summary>What the protocol needs to know about this state.</summary>
     public StateSummary Summary => new()
     {
-        RulesVersion = RulesVersion,
+        StateMachineVersion = StateMachineVersion,
         LastCommand = _lastCommand,
         LastCompared = _lastCompared,
         LastSkipped = LogIndex.Max(_lastDecided, _skipped.Max),
@@ -100,7 +101,7 @@ internal sealed class ReplicatedState<TAnswer>
     /// <summary>Returns an immutable copy.</summary>
     public ReplicatedCapture<TAnswer> Capture() => new(LastApplied, _lastTerm, Configuration, _sessions.Capture())
     {
-        RulesVersion = RulesVersion,
+        StateMachineVersion = StateMachineVersion,
         StateMachineTime = _stateMachineTime,
         Skipped = [.. _skipped],
         LastDecided = _lastDecided,
@@ -113,8 +114,8 @@ internal sealed class ReplicatedState<TAnswer>
     /// <summary>Replaces this state. The caller has already replaced the user's state with that of the same snapshot.</summary>
     public void Restore(ReplicatedCapture<TAnswer> capture)
     {
-        _code.RequireRules(capture.RulesVersion);
-        UseRules(capture.RulesVersion);
+        _code.RequireVersion(capture.StateMachineVersion);
+        UseVersion(capture.StateMachineVersion);
         _sessions = new SessionTable<TAnswer>(capture.Sessions);
         _stateMachineTime = capture.StateMachineTime;
         _skipped.Clear();
@@ -140,9 +141,9 @@ internal sealed class ReplicatedState<TAnswer>
             throw new InvariantViolationException($"Entry {entry.Index} cannot be applied after {LastApplied}.");
         }
 
-        if (entry.Payload is ActivateRules activate)
+        if (entry.Payload is ActivateVersion activate)
         {
-            _code.RequireRules(activate.Version);
+            _code.RequireVersion(activate.Version);
         }
 
         if (entry.Term != _lastTerm)
@@ -214,7 +215,7 @@ internal sealed class ReplicatedState<TAnswer>
             case CompareStates:
                 _lastCompared = entry.Index;
                 break;
-            case ActivateRules activate:
+            case ActivateVersion activate:
                 Activate(entry.Index, activate.Version);
                 break;
         }
@@ -329,23 +330,23 @@ internal sealed class ReplicatedState<TAnswer>
         }
     }
 
-    /// <summary>Migrates the state to a version of the rules, one version at a time.</summary>
+    /// <summary>Migrates the state to a version of the state machine, one version at a time.</summary>
     /// <remarks>An upgrade can pass over versions, and each of them may change the state.</remarks>
     private void Activate(LogIndex index, int version)
     {
-        while (RulesVersion < version)
+        while (StateMachineVersion < version)
         {
-            UseRules(RulesVersion + 1);
+            UseVersion(StateMachineVersion + 1);
             Context.Begin();
-            _code.Migrate(RulesVersion);
+            _code.Migrate(StateMachineVersion);
             Commit(index);
         }
     }
 
-    private void UseRules(int version)
+    private void UseVersion(int version)
     {
-        RulesVersion = version;
-        _code.UseRules(version);
+        StateMachineVersion = version;
+        _code.UseVersion(version);
     }
 
     private void Commit(LogIndex index) => Context.Commit(index, History, OnPublished);

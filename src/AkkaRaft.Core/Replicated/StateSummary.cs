@@ -13,8 +13,8 @@ internal sealed record StateSummary
     /// <summary>The state before the first entry.</summary>
     public static readonly StateSummary Initial = new();
 
-    /// <summary>The active version of the rules.</summary>
-    public int RulesVersion { get; init; } = 1;
+    /// <summary>The active version of the state machine.</summary>
+    public int StateMachineVersion { get; init; } = 1;
 
     /// <summary>The index of the last successful command or restored snapshot, or 0.</summary>
     public LogIndex LastCommand { get; init; }

@@ -55,7 +55,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
 
     public bool IsTransferring => _transfers.Current is not null;
 
-    public bool IsActivatingRules => _decisions.IsActivating;
+    public bool IsActivatingVersion => _decisions.IsActivating;
 
     /// <summary>
     /// Whether this leader's removal is committed. It keeps leading until then (dissertation, section 4.2.2). A learner that was elected

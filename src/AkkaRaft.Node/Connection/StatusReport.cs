@@ -162,8 +162,8 @@ internal static class StatusReport
             note = NotesOn(report, all) is { Length: > 0 } note ? note : null,
             problems = report.Status?.Problems.Select(problem => JsonNamingPolicy.SnakeCaseLower.ConvertName(problem.Kind.ToString())),
             build = report.Status is { Build.Length: > 0 } running ? running.Build : null,
-            rules = report.Status?.RulesVersion,
-            latestRules = report.Status?.LatestRulesVersion,
+            rules = report.Status?.StateMachineVersion,
+            latestVersion = report.Status?.LatestVersion,
             pendingTimers = report.Status?.PendingTimers,
             lastEvent = report.Status?.LastEventPosition,
             handlers = report.Status?.EventHandlers.Select(EventReport.ToJson),
@@ -261,14 +261,14 @@ internal static class StatusReport
     {
         var status = report.Status;
         var refused = string.Join(", ", status?.OtherHistories.Select(found => $"{found.Member} ({found.History:x})") ?? []);
-        var newerRules = status?.LatestRulesVersion > status?.RulesVersion ? $" (supports up to {status?.LatestRulesVersion})" : "";
+        var newerRules = status?.LatestVersion > status?.StateMachineVersion ? $" (supports up to {status?.LatestVersion})" : "";
         string?[] notes =
         [
             status is { Formation: { } formation } ? FormationText.Of(status.Server, formation, status.Members) : null,
             status is { OtherHistories.Count: > 0 } ? $"its cluster history ({status.History:x}) differs from that of {refused}" : null,
             status is { Down: null } && status.Problems.Any(problem => problem.MakesUnfit) ? "not fit to serve" : null,
             status is { LastFailure: { } failure } ? $"has failed: {failure}" : null,
-            status is { LatestRulesVersion: > 1 } ? $"uses rules version {status.RulesVersion}{newerRules}" : null,
+            status is { LatestVersion: > 1 } ? $"uses state machine version {status.StateMachineVersion}{newerRules}" : null,
             report.LastOutput,
             report.WhyUnreachable,
             .. status?.ConnectionFailures ?? [],

@@ -71,7 +71,7 @@ internal sealed class ServerViewer(ActorSystem system, RaftSettings settings)
         HandlerChange change => $"handler {change.Handler}",
         SkipEntry { Error: not null } failed => $"fail {failed.Skipped}",
         SkipEntry skip => $"skip {skip.Skipped}",
-        ActivateRules activate => $"rules {activate.Version}",
+        ActivateVersion activate => $"version {activate.Version}",
         SessionCommand command => TextOf(command.Command),
         Command command => TextOf(command),
         _ => payload.GetType().Name,

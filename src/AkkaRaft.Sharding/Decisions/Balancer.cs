@@ -33,8 +33,8 @@ internal sealed class Balancer(RegionFacts facts, int maxMoves, PlannerWaits wai
             return facts.WhyNoReplicas(holder);
         }
 
-        var versions = active.Except(away).Select(node => facts[node].RulesVersion).Distinct();
-        return versions.Count() > 1 ? "the nodes support different versions of the rules" : null;
+        var versions = active.Except(away).Select(node => facts[node].StateMachineVersion).Distinct();
+        return versions.Count() > 1 ? "the nodes support different versions of the state machine" : null;
     }
 
     private PlacementMap EvenOutReplicas(PlacementMap map, List<NodeId> usable)

@@ -6,9 +6,9 @@ namespace AkkaRaft.Sharding.Decisions;
 /// <summary>What the parts of a <see cref="NodeCore"/> share.</summary>
 /// <param name="Options">The region's options.</param>
 /// <param name="Protocol">The settings that all groups have in common.</param>
-/// <param name="RulesVersion">The latest version of the rules that this node's code supports.</param>
+/// <param name="StateMachineVersion">The latest version of the state machine that this node's code supports.</param>
 /// <param name="Peers">The other nodes, and the clock.</param>
-internal sealed record NodeContext(RaftRegionOptions Options, RaftOptions Protocol, int RulesVersion, KnownNodes Peers)
+internal sealed record NodeContext(RaftRegionOptions Options, RaftOptions Protocol, int StateMachineVersion, KnownNodes Peers)
 {
     public NodeId Self => Peers.Self;
 

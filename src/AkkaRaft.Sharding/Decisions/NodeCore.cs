@@ -60,7 +60,7 @@ internal sealed class NodeCore
     {
         beat.MapVersion = Maps.Latest?.Version ?? 0;
         beat.Groups = _node.Options.Groups!.Value;
-        beat.RulesVersion = _node.RulesVersion;
+        beat.StateMachineVersion = _node.StateMachineVersion;
         beat.IsStarting = Replicas.IsStarting;
         beat.IsStopping = IsStopping;
         Fitness.AddTo(beat);

@@ -12,8 +12,8 @@ internal sealed record NodeFacts(string Address, bool IsUp)
 
     public bool IsStopping { get; init; }
 
-    /// <summary>The latest version of the rules that the node's code supports.</summary>
-    public int RulesVersion { get; init; }
+    /// <summary>The latest version of the state machine that the node's code supports.</summary>
+    public int StateMachineVersion { get; init; }
 
     /// <summary>The version of the placement that the sets of groups refer to.</summary>
     public long MapVersion { get; init; }
@@ -46,7 +46,7 @@ internal sealed record NodeFacts(string Address, bool IsUp)
     public static NodeFacts Of(string address, bool isUp, Beat beat) => new(address, isUp)
     {
         IsStopping = beat.IsStopping,
-        RulesVersion = beat.RulesVersion,
+        StateMachineVersion = beat.StateMachineVersion,
         MapVersion = beat.MapVersion,
         Trouble = beat.Trouble,
         Behind = new GroupSet(beat.Behind),

@@ -142,7 +142,7 @@ internal sealed class Repairs(RegionFacts facts, RaftRegionOptions options, Plan
     private NodeId BestOf(List<NodeId> targets, PlacementMap map)
     {
         var loads = map.Loads(group => group.Replicas);
-        return targets.MinBy(node => (facts[node].Trouble != NodeTrouble.None, -facts[node].RulesVersion, loads[node]));
+        return targets.MinBy(node => (facts[node].Trouble != NodeTrouble.None, -facts[node].StateMachineVersion, loads[node]));
     }
 
     private string WhyNoTarget(PlacementMap map, int number, ReplicaId from)
@@ -160,12 +160,12 @@ internal sealed class Repairs(RegionFacts facts, RaftRegionOptions options, Plan
             return $"{node} is not active";
         }
 
-        return facts.WhyNoReplicas(node) ?? (facts[node].RulesVersion < RulesNeeded(map, number) ? $"{node} has older rules" : null);
+        return facts.WhyNoReplicas(node) ?? (facts[node].StateMachineVersion < VersionNeeded(map, number) ? $"{node} has an older version" : null);
     }
 
-    /// <summary>The version of the rules that a node must support to take a replica of a group.</summary>
-    /// <remarks>The group's active rules are not known here. But each working replica supports them, so the lowest will do.</remarks>
-    private int RulesNeeded(PlacementMap map, int number)
+    /// <summary>The version of the state machine that a node must support to take a replica of a group.</summary>
+    /// <remarks>The group's active version is not known here. But each working replica supports them, so the lowest will do.</remarks>
+    private int VersionNeeded(PlacementMap map, int number)
     {
         if (number == RegionGroup.Placement)
         {
@@ -174,8 +174,8 @@ internal sealed class Repairs(RegionFacts facts, RaftRegionOptions options, Plan
 
         var working = map[number].All.Where(replica => facts.Works(map, number, replica)).ToList();
         return working.Count > 0
-            ? working.Min(replica => facts[replica.Node].RulesVersion)
-            : map[number].All.Max(replica => facts[replica.Node].RulesVersion);
+            ? working.Min(replica => facts[replica.Node].StateMachineVersion)
+            : map[number].All.Max(replica => facts[replica.Node].StateMachineVersion);
     }
 
     private bool IsStuck(int number, ReplicaId replica) => facts.StuckOf(number, replica) is not null;

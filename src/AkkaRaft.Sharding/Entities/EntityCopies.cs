@@ -63,7 +63,7 @@ internal sealed class EntityCopies(long maxBytes)
                 return new EntityCopy(sizeBytes, () => copy);
             }
 
-            return JsonOf(state, type) is { } json ? new EntityCopy(json.Length, () => RulesChain.Read(json, type)) : null;
+            return JsonOf(state, type) is { } json ? new EntityCopy(json.Length, () => VersionChain.Read(json, type)) : null;
         }
         catch (Exception)
         {

@@ -11,13 +11,13 @@ namespace AkkaRaft.Sharding.Entities;
 /// <param name="create">Creates this group's instance. An unused group has none.</param>
 /// <param name="maxCopyBytes">See <see cref="RaftRegionOptions.MaxEntityCopyBytes"/>.</param>
 /// <param name="onlyEntity">In a spec of one entity, its id. The messages then come without one. Otherwise null.</param>
-internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long maxCopyBytes, string? onlyEntity = null)
+internal sealed class EntityGroup(IHasVersions sample, Func<IHasVersions> create, long maxCopyBytes, string? onlyEntity = null)
     : ISnapshotStateMachine, IVersionedStateMachine, IHistoryStateMachine, IWithContext, ICheckedStateMachine, IStateMachineWrapper
 {
     private readonly EntityContext _context = new(onlyEntity);
     private readonly EntityCopies _copies = new(maxCopyBytes);
     private EntityTable _entities = new([]);
-    private RulesChain? _rules;
+    private VersionChain? _versions;
     private int _version = 1;
 
     /// <summary>The last restore or recovery, or null. An entity that is new here may have issued numbers before it.</summary>
@@ -29,7 +29,7 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long
 
     public string StateMachineName => $"{sample.StateMachineName} entities";
 
-    public int LatestRulesVersion => sample.LatestRulesVersion;
+    public int LatestVersion => sample.LatestVersion;
 
     public long BuildId => BuildIds.Of(sample.GetType());
 
@@ -46,13 +46,13 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long
         set => _context.Group = value;
     }
 
-    private RulesChain Rules => _rules ??= CreateRules();
+    private VersionChain Versions => _versions ??= CreateVersions();
 
     public Acceptance Accepts(object command) => ForEntity(command) is { } entity
         ? sample.Accepts(entity.Message)
         : Acceptance.No("a group of a region takes only commands for an entity. Send it through the region");
 
-    public int RulesFor(object command) => ForEntity(command) is { } entity ? sample.RulesFor(entity.Message) : 1;
+    public int VersionFor(object command) => ForEntity(command) is { } entity ? sample.VersionFor(entity.Message) : 1;
 
     public object? Apply(LogIndex index, object command)
     {
@@ -72,21 +72,21 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long
             ?? throw new ArgumentException("A group of a region takes only queries for an entity. Send it through the region.");
         _context.Begin(id, isQuery: true);
         var state = _entities.States.TryGetValue(id, out var stored) ? stored : NewState(isForQuery: true);
-        return Rules.Active.Query(state, message);
+        return Versions.Active.Query(state, message);
     }
 
-    public void UseRules(int version)
+    public void UseVersion(int version)
     {
         _version = version;
-        _rules?.Use(version);
+        _versions?.Use(version);
     }
 
-    public void Migrate(int version) => ChangeAll(state => Rules.Active.Migrate(state, version));
+    public void Migrate(int version) => ChangeAll(state => Versions.Active.Migrate(state, version));
 
     public void BeginHistory(LogIndex index, HistoryStart history)
     {
         _history = history;
-        ChangeAll(state => Rules.Active.BeginHistory(state, history));
+        ChangeAll(state => Versions.Active.BeginHistory(state, history));
     }
 
     public IStateCapture Capture()
@@ -94,17 +94,17 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long
         // A capture copies every entity anyway, so one more copy of the large ones at most doubles that cost.
         _copies.ForgetSizes();
         _entities.Trim();
-        var entities = _entities.States.Select(entity => KeyValuePair.Create(entity.Key, Rules.Copy(entity.Value)));
-        return new EntityCapture([.. entities], Rules.StateType) { History = _history };
+        var entities = _entities.States.Select(entity => KeyValuePair.Create(entity.Key, Versions.Copy(entity.Value)));
+        return new EntityCapture([.. entities], Versions.StateType) { History = _history };
     }
 
-    public void Restore(Stream source) => _entities = new EntityTable(EntityCapture.Read(source, Rules.StateType, out _history));
+    public void Restore(Stream source) => _entities = new EntityTable(EntityCapture.Read(source, Versions.StateType, out _history));
 
-    public Func<string?> BeginCheck() => Rules.BeginCheck(new EntityCapture([.. _entities.States], Rules.StateType).FirstProblem);
+    public Func<string?> BeginCheck() => Versions.BeginCheck(new EntityCapture([.. _entities.States], Versions.StateType).FirstProblem);
 
-    private RulesChain CreateRules()
+    private VersionChain CreateVersions()
     {
-        var rules = create().Rules;
+        var rules = create().Versions;
         rules.UseContext(_context);
         rules.Use(_version);
         return rules;
@@ -115,11 +115,11 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long
 
     private object? ApplyToStored(LogIndex index, EntityMessage command, object? before)
     {
-        var needsUndo = Rules.IsMutable;
-        var copy = needsUndo ? _copies.TryCopy(command.Id, before, Rules.StateType) : null;
+        var needsUndo = Versions.IsMutable;
+        var copy = needsUndo ? _copies.TryCopy(command.Id, before, Versions.StateType) : null;
         try
         {
-            var (state, result) = Rules.Active.Apply(index, before, command.Message);
+            var (state, result) = Versions.Active.Apply(index, before, command.Message);
             StoreOrDelete(command.Id, state);
             return result;
         }
@@ -140,8 +140,8 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long
         var mayStayAbsent = !_context.HasPublished;
 
         // Equals would miss a change in place, and compares the collections of a record by reference. A digest takes null for empty.
-        var before = mayStayAbsent ? EntityCopies.JsonOf(initial, Rules.StateType) : null;
-        var (state, result) = Rules.Active.Apply(index, initial, command.Message);
+        var before = mayStayAbsent ? EntityCopies.JsonOf(initial, Versions.StateType) : null;
+        var (state, result) = Versions.Active.Apply(index, initial, command.Message);
         var staysAbsent = before is not null && !_context.HasStartedTimer && HasJson(state, before);
         if (!staysAbsent)
         {
@@ -151,7 +151,7 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long
         return result;
     }
 
-    private bool HasJson(object? state, byte[] json) => EntityCopies.JsonOf(state, Rules.StateType) is { } own && own.SequenceEqual(json);
+    private bool HasJson(object? state, byte[] json) => EntityCopies.JsonOf(state, Versions.StateType) is { } own && own.SequenceEqual(json);
 
     private void StoreOrDelete(string id, object? state)
     {
@@ -190,8 +190,8 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long
         _context.IsMuted = isForQuery;
         try
         {
-            var initial = Rules.NewState();
-            return _history is { } history ? Rules.Active.BeginHistory(initial, history) : initial;
+            var initial = Versions.NewState();
+            return _history is { } history ? Versions.Active.BeginHistory(initial, history) : initial;
         }
         finally
         {

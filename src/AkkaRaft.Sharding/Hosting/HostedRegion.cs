@@ -215,8 +215,8 @@ internal sealed class HostedRegion(
         var links = PrepareLinks(system, isProxy: false);
         var handlers = HostedServers.Of(system).HandlersOf(name).Select(handler => handler.Create(services).PausedBy(Handlers.WaitAsync));
         var settings = links.Settings with { EventHandlers = [.. handlers] };
-        var sample = CreateRules(services);
-        if (ReferenceEquals(sample, CreateRules(services)))
+        var sample = CreateVersions(services);
+        if (ReferenceEquals(sample, CreateVersions(services)))
         {
             throw new RaftConfigurationException(type.Name, "a singleton", "each group needs a new instance");
         }
@@ -231,16 +231,16 @@ internal sealed class HostedRegion(
             Background = Config.BackgroundOf(system),
             EntityType = sample.GetType(),
             CreateEntities = CreateEntities,
-            RulesVersion = sample.LatestRulesVersion,
+            StateMachineVersion = sample.LatestVersion,
             Build = BuildIds.ToText(BuildIds.Of(sample.GetType())),
             Journal = Akka.Persistence.Persistence.Instance.Apply(system).JournalFor(Config.SharedJournalId),
             PlacementJournalId = Config.PlacementJournalId,
         };
 
-        IStateMachine CreateEntities() => new EntityGroup(sample, () => CreateRules(services), options.MaxEntityCopyBytes);
+        IStateMachine CreateEntities() => new EntityGroup(sample, () => CreateVersions(services), options.MaxEntityCopyBytes);
     }
 
-    private IHasRules CreateRules(IServiceProvider services) => stateMachine!(services) as IHasRules
+    private IHasVersions CreateVersions(IServiceProvider services) => stateMachine!(services) as IHasVersions
         ?? throw new RaftConfigurationException(
             "The entity's class", type.Name, "it must derive from StateMachine<TState, TCommand, TQuery>, which keeps no state in fields");
 

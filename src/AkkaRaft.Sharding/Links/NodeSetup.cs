@@ -22,7 +22,7 @@ internal sealed record NodeSetup : LinkSetup
 
     public required Func<IStateMachine> CreateEntities { get; init; }
 
-    public required int RulesVersion { get; init; }
+    public required int StateMachineVersion { get; init; }
 
     /// <summary>Identifies the node's code. See <see cref="RaftStatus.Build"/>.</summary>
     public string Build { get; init; } = "";

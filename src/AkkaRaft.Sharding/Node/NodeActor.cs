@@ -70,7 +70,7 @@ internal sealed class NodeActor : LinkActor
         _marks = new MarkFile(setup.Directory, MarkFile.CurrentBoot());
         _services = new ReplicaServices(setup, self, Outbox, permits, series, system.Scheduler, _marks, Paths, ClientOf);
         var stored = setup.Stored.Select(NodeSetup.ReplicaOf).OfType<(int, int)>();
-        _core = new NodeCore(new NodeContext(setup.Options, protocol, setup.RulesVersion, Peers), setup.Map, [.. stored]);
+        _core = new NodeCore(new NodeContext(setup.Options, protocol, setup.StateMachineVersion, Peers), setup.Map, [.. stored]);
         _replicas = new ReplicaActors(Context, setup, _core.Replicas, _services);
         _placement = new PlacementClient(ClientOf(RegionGroup.Placement));
         _admission = new NodeAdmission(setup, Peers);

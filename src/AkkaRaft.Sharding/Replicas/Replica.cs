@@ -57,8 +57,10 @@ internal sealed class Replica(LocalReplica local, ReplicaServices node) : IServe
     /// <summary>The node's actor, which alone may change the members. The placement adds members only on nodes that are up.</summary>
     public IActorRef? MemberManager => node.Actor;
 
-    /// <summary>A group needs all its voters to activate rules.</summary>
-    /// <remarks>After a restore or a recovery, the seed is alone. It must not activate rules that the group's other nodes lack.</remarks>
+    /// <summary>A group needs all its voters to activate a version.</summary>
+    /// <remarks>
+    /// After a restore or a recovery, the seed is alone. It must not activate a version that the group's other nodes lack.
+    /// </remarks>
     public int MinVotersForActivation => local.Placement.Replicas.Length;
 
     /// <summary>Ordinary events are logged at the debug level. Those of a thousand groups would bury everything else.</summary>

@@ -506,7 +506,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         }
 
         // Do not retry a change close to its deadline: a timeout would turn a definite rejection into an unknown outcome.
-        var isChange = call.Request is ChangeMembersRequest or ProposeRequest { Entry: SkipEntry or ActivateRules or HandlerChange };
+        var isChange = call.Request is ChangeMembersRequest or ProposeRequest { Entry: SkipEntry or ActivateVersion or HandlerChange };
         if (rejection.IsFinal() || (isChange && call.Deadline - clock() <= settings.Timeout / 8))
         {
             Fail(call, rejection);

@@ -42,15 +42,15 @@ internal static class BackupRestore
                 throw Refusal(file, why);
             }
 
-            var supported = (machine as IVersionedStateMachine)?.LatestRulesVersion ?? 1;
-            if (reader.Header.RulesVersion > supported)
+            var supported = (machine as IVersionedStateMachine)?.LatestVersion ?? 1;
+            if (reader.Header.StateMachineVersion > supported)
             {
-                throw new RulesUnsupportedException(reader.Header.RulesVersion, supported);
+                throw new UnsupportedVersionException(reader.Header.StateMachineVersion, supported);
             }
 
             return seed.WriteSnapshot(reader, file, isBackup: true, machine);
         }
-        catch (Exception cause) when (cause is not (RaftConfigurationException or RulesUnsupportedException))
+        catch (Exception cause) when (cause is not (RaftConfigurationException or UnsupportedVersionException))
         {
             // The user's Restore can throw anything.
             throw Refusal(file, $"it cannot be restored: {FailureText.Of(cause)}", cause);

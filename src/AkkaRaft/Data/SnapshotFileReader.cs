@@ -60,7 +60,7 @@ internal sealed class SnapshotFileReader : ForwardStream
             ProtoReader.Term(header.LastIncludedTerm),
             ProtoReader.Read(ProtoReader.Present(header.Configuration)))
         {
-            RulesVersion = Math.Max(1, header.RulesVersion),
+            StateMachineVersion = Math.Max(1, header.StateMachineVersion),
             StateMachine = header.StateMachine,
             IsRestored = header.IsRestored,
             StateMachineTime = ProtoReader.Time(header.StateMachineTime),
@@ -85,10 +85,10 @@ internal sealed class SnapshotFileReader : ForwardStream
 
     private SnapshotBlock Kind => (SnapshotBlock)_block[0];
 
-    /// <summary>Restores the state into a new state machine. The rules come first, because they decide the shape of the state.</summary>
+    /// <summary>Restores the state into a new state machine. The version comes first, because it decides the shape of the state.</summary>
     public void Restore(ISnapshotStateMachine machine)
     {
-        (machine as IVersionedStateMachine)?.UseRules(Header.RulesVersion);
+        (machine as IVersionedStateMachine)?.UseVersion(Header.StateMachineVersion);
         ReadState(machine.Restore);
     }
 

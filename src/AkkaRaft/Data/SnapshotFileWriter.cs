@@ -32,7 +32,7 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
             LastIncludedTerm = header.LastIncludedTerm.Value,
             Configuration = ProtoWriter.Write(header.Configuration),
             ReplicatedTime = sessions.ReplicatedTime.Ticks,
-            RulesVersion = header.RulesVersion,
+            StateMachineVersion = header.StateMachineVersion,
             StateMachine = header.StateMachine,
             IsRestored = header.IsRestored,
             StateMachineTime = header.StateMachineTime.Ticks,

@@ -10,7 +10,7 @@ namespace AkkaRaft.Data;
 internal sealed record SnapshotHeader(
     string ClusterId, LogIndex LastIncludedIndex, Term LastIncludedTerm, ClusterConfiguration Configuration)
 {
-    public int RulesVersion { get; init; } = 1;
+    public int StateMachineVersion { get; init; } = 1;
 
     /// <summary>The state machine's name (see <see cref="IStateMachine.StateMachineName"/>).</summary>
     public string StateMachine { get; init; } = "";

@@ -106,7 +106,7 @@ internal static class RaftMetrics
         Gauge("raft.events.position", "{event}", "The position of the last event.", each => each.Status.LastEventPosition);
         Meter.CreateObservableGauge<long>(
             "raft.event_handler.backlog", MeasureHandlers, "{event}", "Events that an event handler has yet to handle.");
-        Gauge("raft.state.rules", "{version}", "The active version of the state machine's rules.", each => each.StateMachine.RulesVersion);
+        Gauge("raft.state.version", "{version}", "The active version of the state machine.", each => each.StateMachine.StateMachineVersion);
         Gauge("raft.state.failed_index", "{entry}", "The entry that cannot be applied, or 0.", each => each.StateMachine.FailedAt.Value);
         Gauge(
             "raft.state.diverged_index",
@@ -162,4 +162,4 @@ internal static class RaftMetrics
 /// <summary>An immutable copy of a server's state, for other threads to read.</summary>
 internal sealed record ServerGauges(RaftStatus Status, int PendingWrites, StateMachineGauges StateMachine);
 
-internal readonly record struct StateMachineGauges(int Sessions, int RulesVersion, LogIndex FailedAt, LogIndex? DivergedAt);
+internal readonly record struct StateMachineGauges(int Sessions, int StateMachineVersion, LogIndex FailedAt, LogIndex? DivergedAt);

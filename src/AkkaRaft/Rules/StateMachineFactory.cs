@@ -36,7 +36,7 @@ internal sealed class StateMachineFactory : ISpareSource
         Attached = _first as IAttachedStateMachine;
         _commands = TypeSet.Of(_first.CommandType);
         _queries = TypeSet.Of(_first.QueryType);
-        LatestRulesVersion = (_first as IVersionedStateMachine)?.LatestRulesVersion ?? 1;
+        LatestVersion = (_first as IVersionedStateMachine)?.LatestVersion ?? 1;
         foreach (var (name, type) in _commands.ByName.Concat(_queries.ByName))
         {
             codec.Check(type);
@@ -54,7 +54,7 @@ internal sealed class StateMachineFactory : ISpareSource
 
     public FiredTimers FiredTimers { get; } = new();
 
-    public int LatestRulesVersion { get; }
+    public int LatestVersion { get; }
 
     /// <summary>The fingerprint of the state machine's code (see <see cref="BuildIds"/>).</summary>
     public long BuildId { get; }
@@ -94,13 +94,13 @@ internal sealed class StateMachineFactory : ISpareSource
 
     public Acceptance Accepts(object command) => _latest.Accepts(command);
 
-    public int RulesFor(object command) => (_latest as IVersionedStateMachine)?.RulesFor(command) ?? 1;
+    public int VersionFor(object command) => (_latest as IVersionedStateMachine)?.VersionFor(command) ?? 1;
 
-    public void RequireRules(int version)
+    public void RequireVersion(int version)
     {
-        if (version > LatestRulesVersion)
+        if (version > LatestVersion)
         {
-            throw new RulesUnsupportedException(version, LatestRulesVersion);
+            throw new UnsupportedVersionException(version, LatestVersion);
         }
     }
 

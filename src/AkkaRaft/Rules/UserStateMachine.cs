@@ -90,7 +90,7 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
         var capture = State.Capture();
         var header = new SnapshotHeader(_settings.ClusterId, capture.LastIncludedIndex, capture.LastIncludedTerm, capture.Configuration)
         {
-            RulesVersion = capture.RulesVersion,
+            StateMachineVersion = capture.StateMachineVersion,
             StateMachine = _stateMachines.Name,
             StateMachineTime = capture.StateMachineTime,
             Skipped = capture.Skipped,
@@ -122,7 +122,7 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
         _tables.Replace(restored.Rows, header.Rows);
         return new ReplicatedCapture<Answer>(header.LastIncludedIndex, header.LastIncludedTerm, header.Configuration, restored.Sessions)
         {
-            RulesVersion = header.RulesVersion,
+            StateMachineVersion = header.StateMachineVersion,
             StateMachineTime = header.StateMachineTime,
             Skipped = header.Skipped,
             LastDecided = header.LastDecided,
@@ -176,9 +176,9 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
         call.Complete();
     }
 
-    public void RequireRules(int version) => _stateMachines.RequireRules(version);
+    public void RequireVersion(int version) => _stateMachines.RequireVersion(version);
 
-    public void UseRules(int version) => (Machine as IVersionedStateMachine)?.UseRules(version);
+    public void UseVersion(int version) => (Machine as IVersionedStateMachine)?.UseVersion(version);
 
     public void Migrate(int version)
     {

@@ -17,7 +17,7 @@ internal readonly record struct AdministrativeAct(string Name, string Details = 
         FormClusterRequest form => new("a formation", $"without {string.Join(", ", form.Absent)}"),
         ReadLogRequest => new("a read of the log"),
         ProposeRequest { Entry: SkipEntry skip } => new("a skip", $"of entry {skip.Skipped}"),
-        ProposeRequest { Entry: ActivateRules rules } => new("an activation", $"of version {rules.Version}"),
+        ProposeRequest { Entry: ActivateVersion activation } => new("an activation", $"of version {activation.Version}"),
         ProposeRequest { Entry: HandlerChange { Action: HandlerAction.Skip } skip } =>
             new("a skip", $"of event {skip.Position} for the handler '{skip.Handler}'"),
         ProposeRequest { Entry: HandlerChange change } => new("a change of an event handler", $"({change.Action} '{change.Handler}')"),

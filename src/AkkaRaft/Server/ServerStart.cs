@@ -68,7 +68,7 @@ internal sealed class ServerStart(
             server.Refuse("akka-raft.snapshot-directory", "\"\"", expected);
         }
 
-        return Begin(snapshotRules: 1);
+        return Begin(snapshotVersion: 1);
     }
 
     public StartPhase OnSnapshotsOpened(SnapshotsOpened opened)
@@ -95,7 +95,7 @@ internal sealed class ServerStart(
             server.Refuse("akka-raft.snapshot-directory", $"'{settings.SnapshotDirectory}'", why);
         }
 
-        return Begin(opened.Latest?.RulesVersion ?? 1);
+        return Begin(opened.Latest?.StateMachineVersion ?? 1);
     }
 
     public StartPhase AskForPromises()
@@ -251,11 +251,11 @@ internal sealed class ServerStart(
         return settings.Join ? [] : settings.Members;
     }
 
-    private StartPhase Begin(int snapshotRules)
+    private StartPhase Begin(int snapshotVersion)
     {
         try
         {
-            return CreateProtocol(snapshotRules);
+            return CreateProtocol(snapshotVersion);
         }
         catch (SerializationException cause)
         {
@@ -265,14 +265,14 @@ internal sealed class ServerStart(
         }
     }
 
-    private StartPhase CreateProtocol(int snapshotRules)
+    private StartPhase CreateProtocol(int snapshotVersion)
     {
         var state = replay.State;
         var unapplied = state.EntriesAfter(state.Snapshot?.LastIncludedIndex ?? LogIndex.Zero);
-        var rules = unapplied.Select(entry => (entry.Payload as ActivateRules)?.Version ?? 1).Append(snapshotRules).Max();
-        if (rules > stateMachines.LatestRulesVersion)
+        var version = unapplied.Select(entry => (entry.Payload as ActivateVersion)?.Version ?? 1).Append(snapshotVersion).Max();
+        if (version > stateMachines.LatestVersion)
         {
-            server.Refuse(new RulesUnsupportedException(rules, stateMachines.LatestRulesVersion));
+            server.Refuse(new UnsupportedVersionException(version, stateMachines.LatestVersion));
         }
 
         var founders = FoundersFor(state);
@@ -312,8 +312,8 @@ internal sealed class ServerStart(
         Mark = mark,
         ForgetsMark = host.Mark.IsVolatile,
         FailsCommands = settings.OnException == OnException.FailCommand,
-        LatestRulesVersion = stateMachines.LatestRulesVersion,
-        ActivatesRules = settings.ActivateRules,
+        LatestVersion = stateMachines.LatestVersion,
+        ActivatesVersions = settings.AutoActivateVersion,
         MinVotersForActivation = host.MinVotersForActivation,
         UsesTime = stateMachines.UsesContext,
         TimeEntryInterval = settings.TimeEntryInterval,

@@ -37,7 +37,7 @@ internal sealed class EntryPrinter(PayloadCodec codec)
             CommandsLost lost =>
                 Own("lost", new() { ["first"] = lost.First.Value, ["last"] = lost.Last.Value, ["accepted"] = lost.IsAccepted }),
             SkipEntry skip => Own("skip", new() { ["entry"] = skip.Skipped.Value }),
-            ActivateRules activate => Own("activate-rules", new() { ["version"] = activate.Version }),
+            ActivateVersion activate => Own("activate-version", new() { ["version"] = activate.Version }),
             CompareStates => Own("compare-states", []),
             var other => Own(JsonNamingPolicy.KebabCaseLower.ConvertName(other.GetType().Name), []),
         };

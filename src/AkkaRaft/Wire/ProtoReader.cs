@@ -286,7 +286,7 @@ internal static partial class ProtoReader
         { CommandsLost: { } lost } => Read(lost),
         { HasCompareStates: true } => CompareStates.Instance,
         { HasSkipEntry: true } => new SkipEntry(Index(entry.SkipEntry)) { Covers = entry.HasSkipCovers ? entry.SkipCovers : null },
-        { HasActivateRules: true } => new ActivateRules((int)Number(entry.ActivateRules)),
+        { HasActivateVersion: true } => new ActivateVersion((int)Number(entry.ActivateVersion)),
         _ => throw Unknown("An entry"),
     };
 

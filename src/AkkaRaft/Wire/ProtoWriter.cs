@@ -247,7 +247,7 @@ internal static partial class ProtoWriter
         CompareStates => new() { CompareStates = true },
         SkipEntry { Covers: { } kind } skip => new() { SkipEntry = skip.Skipped.Value, SkipCovers = kind },
         SkipEntry skip => new() { SkipEntry = skip.Skipped.Value },
-        ActivateRules activate => new() { ActivateRules = activate.Version },
+        ActivateVersion activate => new() { ActivateVersion = activate.Version },
         _ => throw NoSchema(payload),
     };
 

@@ -33,7 +33,7 @@ internal static class RequestRanges
         CloseSession close => WhyNoNumber("session id", close.SessionId.Value),
         HandlerChange change => WhyNoName("handler's name", change.Handler) ?? WhyNoNumber("position", change.Position),
         SkipEntry skip => WhyNoNumber("index", skip.Skipped.Value),
-        ActivateRules rules => WhyNoNumber("version", rules.Version),
+        ActivateVersion activation => WhyNoNumber("version", activation.Version),
         _ => null,
     };
 

@@ -28,18 +28,18 @@ public class DueEntriesTests
     [Fact]
     public void Each_kind_is_appended_once_however_many_inputs_arrive_during_a_transfer_and_before_it_is_applied()
     {
-        var scene = Leader(new StateMachineProfile { EventHandlers = ["mail"], LatestRulesVersion = 2, ActivatesRules = true });
+        var scene = Leader(new StateMachineProfile { EventHandlers = ["mail"], LatestVersion = 2, ActivatesVersions = true });
         var state = new StateSummary { FirstDue = default(DateTime), NeedsTime = true, SessionDeadlines = new(TimeSpan.Zero, null) };
         List<RaftEffect> effects = [.. scene.Transfer(1, S2), .. scene.Step(new Applied(scene.Now, I(1)) { State = state })];
 
         for (var beat = 0; beat < 40; beat++)
         {
             effects.AddRange([.. scene.HeartbeatTimeout(), .. scene.Accept(S2, 1), .. scene.Accept(S3, 1)]);
-            effects.AddRange([.. SupportsRules(scene, S2), .. SupportsRules(scene, S3)]);
+            effects.AddRange([.. SupportsVersion(scene, S2), .. SupportsVersion(scene, S3)]);
         }
 
         var kinds = Entries(effects).Select(entry => entry.Payload is TimeEntry time ? $"{time.Part}" : entry.Payload.GetType().Name);
-        Assert.Equal(["ActivateRules", "FireTimer", "HandlerChange", "Sessions", "StateMachine"], kinds.Order(StringComparer.Ordinal));
+        Assert.Equal(["ActivateVersion", "FireTimer", "HandlerChange", "Sessions", "StateMachine"], kinds.Order(StringComparer.Ordinal));
     }
 
     [Theory]
@@ -47,51 +47,51 @@ public class DueEntriesTests
     [InlineData(4, false)]
     public void Neither_a_leader_nor_an_operator_activates_rules_while_voters_are_missing(int minVoters, bool isActivated)
     {
-        var profile = new StateMachineProfile { LatestRulesVersion = 2, MinVotersForActivation = minVoters };
-        var automatic = Leader(profile with { ActivatesRules = true });
+        var profile = new StateMachineProfile { LatestVersion = 2, MinVotersForActivation = minVoters };
+        var automatic = Leader(profile with { ActivatesVersions = true });
         var manual = Leader(profile);
         automatic.Apply();
-        manual.Step(new Decide(manual.Now, R(1), new ActivateRules(2)));
+        manual.Step(new Decide(manual.Now, R(1), new ActivateVersion(2)));
 
-        List<RaftEffect> ofLeader = [.. SupportsRules(automatic, S2), .. SupportsRules(automatic, S3)];
-        List<RaftEffect> ofOperator = [.. SupportsRules(manual, S2), .. SupportsRules(manual, S3)];
+        List<RaftEffect> ofLeader = [.. SupportsVersion(automatic, S2), .. SupportsVersion(automatic, S3)];
+        List<RaftEffect> ofOperator = [.. SupportsVersion(manual, S2), .. SupportsVersion(manual, S3)];
 
-        Assert.Equal(isActivated, Entries(ofLeader).Any(entry => entry.Payload is ActivateRules));
-        Assert.Equal(isActivated, Entries(ofOperator).Any(entry => entry.Payload is ActivateRules));
+        Assert.Equal(isActivated, Entries(ofLeader).Any(entry => entry.Payload is ActivateVersion));
+        Assert.Equal(isActivated, Entries(ofOperator).Any(entry => entry.Payload is ActivateVersion));
         Assert.Equal(!isActivated, ofOperator.OfType<Reply>().Any(reply => $"{reply}".Contains("there are only 3 of 4 voters")));
     }
 
     [Fact]
     public void An_activation_is_under_way_from_the_question_until_its_entry_is_applied()
     {
-        var scene = Leader(new StateMachineProfile { LatestRulesVersion = 2, ActivatesRules = true });
+        var scene = Leader(new StateMachineProfile { LatestVersion = 2, ActivatesVersions = true });
         scene.Apply();
-        Assert.True(scene.Server.IsActivatingRules);
+        Assert.True(scene.Server.IsActivatingVersion);
 
-        SupportsRules(scene, S2);
-        SupportsRules(scene, S3);
+        SupportsVersion(scene, S2);
+        SupportsVersion(scene, S3);
         LeadFor(scene, seconds: 2);
         scene.Accept(S2, 2);
         scene.DiskCatchesUp();
-        Assert.True(scene.Server.IsActivatingRules);
+        Assert.True(scene.Server.IsActivatingVersion);
 
-        scene.Step(new Applied(scene.Now, I(2)) { State = new StateSummary { RulesVersion = 2 } });
-        Assert.False(scene.Server.IsActivatingRules);
+        scene.Step(new Applied(scene.Now, I(2)) { State = new StateSummary { StateMachineVersion = 2 } });
+        Assert.False(scene.Server.IsActivatingVersion);
     }
 
     [Fact]
     public void No_activation_is_under_way_once_a_member_lacks_the_rules_or_stays_silent()
     {
-        var profile = new StateMachineProfile { LatestRulesVersion = 2, ActivatesRules = true };
+        var profile = new StateMachineProfile { LatestVersion = 2, ActivatesVersions = true };
         var (refused, ignored) = (Leader(profile), Leader(profile));
         refused.Apply();
         ignored.Apply();
 
-        SupportsRules(refused, S2, version: 1);
+        SupportsVersion(refused, S2, version: 1);
         LeadFor(ignored, seconds: 1);
 
-        Assert.False(refused.Server.IsActivatingRules);
-        Assert.Equal((RaftRole.Leader, false), (ignored.Server.Role, ignored.Server.IsActivatingRules));
+        Assert.False(refused.Server.IsActivatingVersion);
+        Assert.Equal((RaftRole.Leader, false), (ignored.Server.Role, ignored.Server.IsActivatingVersion));
     }
 
     [Fact]
@@ -135,7 +135,7 @@ public class DueEntriesTests
         }
     }
 
-    private static IReadOnlyList<RaftEffect> SupportsRules(Scene scene, ServerId member, int version = 2) =>
+    private static IReadOnlyList<RaftEffect> SupportsVersion(Scene scene, ServerId member, int version = 2) =>
         scene.Step(new ReportReceived(scene.Now, new StateReport(member, S1, 0, I(1), I(0), version, WantsReply: false)));
 
     private static IEnumerable<LogEntry> Entries(IEnumerable<RaftEffect> effects) =>

@@ -178,7 +178,7 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
         var advance = new HandlerChange("mail", HandlerAction.Advance, Position: 1);
 
         Commit(register, Put("timer"), FireTimer.Instance, FireTimer.Instance, register, advance, advance);
-        Commit(new ActivateRules(2), new ActivateRules(2), restored, restored);
+        Commit(new ActivateVersion(2), new ActivateVersion(2), restored, restored);
 
         Assert.Equal(["timer", "fired", "rules 2", "history 2"], _list);
         Assert.Equal((1, 1), (_state.Summary.Handlers[0].Position, _state.Summary.Handlers[0].Backlog));
@@ -261,9 +261,9 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
 
     void IStateMachineCode<string>.BeginHistory(LogIndex index, long history) => _list.Add($"history {history}");
 
-    void IStateMachineCode<string>.RequireRules(int version) => Assert.InRange(version, 1, 2);
+    void IStateMachineCode<string>.RequireVersion(int version) => Assert.InRange(version, 1, 2);
 
-    void IStateMachineCode<string>.UseRules(int version) => Assert.InRange(version, 1, 2);
+    void IStateMachineCode<string>.UseVersion(int version) => Assert.InRange(version, 1, 2);
 
     void IStateMachineCode<string>.Migrate(int version) => _list.Add($"rules {version}");
 

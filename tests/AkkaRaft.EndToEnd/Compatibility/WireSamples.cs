@@ -44,7 +44,7 @@ public sealed class WireSamples : IDisposable
         NoOp.Instance, Command, new ConfigurationChange(Members), new OpenSession(TimeSpan.FromSeconds(30), new SessionId(11)),
         new SessionCommand(new SessionId(11), 5, 4, Command), new CloseSession(new SessionId(11)),
         new TimeEntry(TimedPart.StateMachine, TimeSpan.FromSeconds(1)),
-        new SkipEntry(Index), new ActivateRules(2), new CompareStates(),
+        new SkipEntry(Index), new ActivateVersion(2), new CompareStates(),
     ];
 
     private static readonly LogEntry[] Entries = [.. Payloads.Select((payload, i) => new LogEntry(new LogIndex(8 + i), Term, payload))];

@@ -90,10 +90,10 @@ public sealed class DamageSweepTests(ITestOutputHelper output)
         {
             await first.StartAsync();
             var client = first.Client;
-            await client.ActivateRulesAsync(1);
+            await client.ActivateVersionAsync(1);
             var earlier = await File.ReadAllBytesAsync(Path.Combine(live.Path, "raft.db-wal"));
-            await client.ActivateRulesAsync(1);
-            await client.ActivateRulesAsync(1);
+            await client.ActivateVersionAsync(1);
+            await client.ActivateVersionAsync(1);
             var files = Directory.GetFiles(live.Path).Where(file => Path.GetFileName(file) != "lock").ToList();
             files.ForEach(file => File.Copy(file, Path.Combine(copy.Path, Path.GetFileName(file))));
             await File.WriteAllBytesAsync(Path.Combine(copy.Path, "raft.db-wal"), earlier);

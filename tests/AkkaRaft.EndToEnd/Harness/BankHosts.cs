@@ -55,7 +55,7 @@ internal sealed class BankHosts : IDisposable
     {
         string[] program = ["dotnet", ReadmeProgram.SampleAssembly("Bank")];
         string[] tls = [$"--tls={_tls.Folder}", $"--client-ca={_tls.FileOf("client-ca.pem")}"];
-        string[] common = [$"--node={node}", "--rules=1", $"--port={_firstPort}", .. tls];
+        string[] common = [$"--node={node}", "--version=1", $"--port={_firstPort}", .. tls];
 
         // One state machine halts at an exception, so that there is something to skip.
         _running.Add(node, new RunningProgram(_folder.Path, [.. program, .. common, "--savings:OnException=Halt", .. options]));

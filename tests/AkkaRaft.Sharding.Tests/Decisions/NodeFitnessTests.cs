@@ -22,7 +22,7 @@ public sealed class NodeFitnessTests
     {
         var nodes = Enumerable.Range(1, 3).Select(node => new PlacedNode(new NodeId((uint)node), $"{node}", RegionNodeState.Active));
         var map = PlacementMap.First(history: 1, [.. nodes], Groups, restoredOn: new NodeId(1));
-        _core = new NodeCore(new NodeContext(Options, new RaftOptions(), RulesVersion: 1, _peers), map, stored: []);
+        _core = new NodeCore(new NodeContext(Options, new RaftOptions(), StateMachineVersion: 1, _peers), map, stored: []);
         _core.Start();
         _core.Replicas.All.ToList().ForEach(replica => _core.OnReport(replica, Empty));
     }

@@ -108,7 +108,7 @@ public sealed class PlannerTests
     {
         var map = Formed(nodes: 3, groups: 16);
         Up(4);
-        _facts[new NodeId(4)] = _facts[new NodeId(4)] with { RulesVersion = 2 };
+        _facts[new NodeId(4)] = _facts[new NodeId(4)] with { StateMachineVersion = 2 };
 
         Assert.Equal<GroupPlacement>(map.Groups, Settle(map).Groups);
     }
@@ -120,16 +120,16 @@ public sealed class PlannerTests
     public void Only_a_node_with_the_rules_of_the_other_replicas_receives_lost_ones(int rulesOfNewNode, uint third)
     {
         var map = Formed(nodes: 3, groups: 16);
-        Change(1, node => node with { RulesVersion = 2 });
-        Change(2, node => node with { RulesVersion = 1 });
+        Change(1, node => node with { StateMachineVersion = 2 });
+        Change(2, node => node with { StateMachineVersion = 1 });
         Down(3, Delay);
         Up(4);
-        _facts[new NodeId(4)] = _facts[new NodeId(4)] with { RulesVersion = rulesOfNewNode };
+        _facts[new NodeId(4)] = _facts[new NodeId(4)] with { StateMachineVersion = rulesOfNewNode };
 
         map = Settle(map);
 
         Assert.All(map.Groups.Skip(1), group => Assert.Equal([1u, 2u, third], NodesOf(group)));
-        Assert.Equal(third == 3, _waits.Any(wait => wait.Contains("(00000004 has older rules). Start another node")));
+        Assert.Equal(third == 3, _waits.Any(wait => wait.Contains("(00000004 has an older version). Start another node")));
     }
 
     [Fact]
@@ -258,11 +258,11 @@ public sealed class PlannerTests
     public void Removed_nodes_are_replaced_by_nodes_that_can_run_the_rules_of_the_group(int rulesOfFirst, int rulesOfNewNodes)
     {
         var map = Formed(nodes: 3, groups: 16);
-        Change(1, node => node with { RulesVersion = rulesOfFirst });
+        Change(1, node => node with { StateMachineVersion = rulesOfFirst });
         foreach (var added in new[] { 4, 5, 6 })
         {
             Up(added);
-            Change(added, node => node with { RulesVersion = rulesOfNewNodes });
+            Change(added, node => node with { StateMachineVersion = rulesOfNewNodes });
         }
 
         map = Settle(Plan(map).Remove(new NodeId(1)).Remove(new NodeId(2)).Remove(new NodeId(3)));

@@ -77,7 +77,7 @@ internal sealed class Developer(World world, SimulationRandom random)
         }
         else if (random.Chance(0.02))
         {
-            Propose(leader, random.Chance(0.5) ? new ActivateRules(leader.Build.LatestRules) : CompareStates.Instance);
+            Propose(leader, random.Chance(0.5) ? new ActivateVersion(leader.Build.LatestVersion) : CompareStates.Instance);
         }
         else if (random.Chance(0.02))
         {
@@ -85,12 +85,12 @@ internal sealed class Developer(World world, SimulationRandom random)
         }
     }
 
-    /// <summary>The next version of the rules is released once the last one is active.</summary>
+    /// <summary>The next version of the state machine is released once the last one is active.</summary>
     private void UpgradeOneServer(SimulatedServer leader)
     {
-        if (leader.StateMachine.Rules == world.LatestBuild.LatestRules)
+        if (leader.StateMachine.Rules == world.LatestBuild.LatestVersion)
         {
-            world.LatestBuild = world.LatestBuild.Next with { LatestRules = world.LatestBuild.LatestRules + 1 };
+            world.LatestBuild = world.LatestBuild.Next with { LatestVersion = world.LatestBuild.LatestVersion + 1 };
         }
 
         var outdated = world.Servers.FirstOrDefault(server => server.IsUp && server.Build != world.LatestBuild);

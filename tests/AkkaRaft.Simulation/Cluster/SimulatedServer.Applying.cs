@@ -49,8 +49,8 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
     {
         BuildId = Build.Number,
         Mark = _mark,
-        LatestRulesVersion = Build.LatestRules,
-        ActivatesRules = Index % 4 != 3,
+        LatestVersion = Build.LatestVersion,
+        ActivatesVersions = Index % 4 != 3,
         FailsCommands = _world.FailsCommands,
         UsesTime = _world.Acting is { IsQuiet: false },
         EventHandlers = _world.Acting is { IsQuiet: false } ? [SimulatedHandler.Name] : [],

@@ -84,7 +84,7 @@ internal sealed partial class SimulatedServer
             return;
         }
 
-        if (attempt.Payload is SkipEntry or ActivateRules)
+        if (attempt.Payload is SkipEntry or ActivateVersion)
         {
             Step(new Decide(LocalTime, new RequestId(request), attempt.Payload));
             return;

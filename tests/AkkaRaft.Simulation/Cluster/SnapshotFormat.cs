@@ -13,7 +13,7 @@ internal static class SnapshotFormat
     {
         writer.Write(capture.Sessions.ReplicatedTime.Ticks);
         WriteAll(writer, capture.Sessions.Sessions, session => WriteSession(writer, session));
-        writer.Write7BitEncodedInt(capture.RulesVersion);
+        writer.Write7BitEncodedInt(capture.StateMachineVersion);
         writer.Write7BitEncodedInt64(capture.StateMachineTime.Ticks);
         WriteAll(writer, capture.Skipped, index => writer.Write(index.Value));
         writer.Write7BitEncodedInt64(capture.LastDecided.Value);
@@ -33,7 +33,7 @@ internal static class SnapshotFormat
         var sessions = new SessionsCapture<StoredAnswer>(new TimeSpan(reader.ReadInt64()), ReadAll(reader, () => ReadSession(reader)));
         return new ReplicatedCapture<StoredAnswer>(snapshot.LastIncludedIndex, snapshot.LastIncludedTerm, snapshot.Configuration, sessions)
         {
-            RulesVersion = reader.Read7BitEncodedInt(),
+            StateMachineVersion = reader.Read7BitEncodedInt(),
             StateMachineTime = new TimeSpan(reader.Read7BitEncodedInt64()),
             Skipped = ReadAll(reader, () => new LogIndex(reader.ReadInt64())),
             LastDecided = new LogIndex(reader.Read7BitEncodedInt64()),

@@ -98,15 +98,15 @@ internal sealed class StateMachine : IStateMachineCode<StoredAnswer>
     {
     }
 
-    public void RequireRules(int version)
+    public void RequireVersion(int version)
     {
-        if (version > _server.Build.LatestRules)
+        if (version > _server.Build.LatestVersion)
         {
             throw new OutdatedBuildException();
         }
     }
 
-    public void UseRules(int version) => Rules = version;
+    public void UseVersion(int version) => Rules = version;
 
     public void Migrate(int version) => Hash = Mix(Hash, (ulong)version);
 
@@ -238,5 +238,5 @@ internal sealed class StateMachine : IStateMachineCode<StoredAnswer>
 /// <summary>A bug in the simulated user's code.</summary>
 internal sealed class SimulatedBugException : Exception;
 
-/// <summary>A server's build lacks the version of the rules that is active.</summary>
+/// <summary>A server's build lacks the version of the state machine that is active.</summary>
 internal sealed class OutdatedBuildException : Exception;

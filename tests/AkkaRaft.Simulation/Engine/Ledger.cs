@@ -41,7 +41,7 @@ internal sealed class Ledger
     /// <summary>The term in which the last entry was committed.</summary>
     public Term LastCommittedIn => _committedIn[^1];
 
-    public int RulesAfter(long index) => _rules[(int)index];
+    public int VersionAfter(long index) => _rules[(int)index];
 
     public LogEntry EntryAt(long index) => _entries[(int)index - 1];
 
@@ -54,7 +54,7 @@ internal sealed class Ledger
         _committedWhen.Add(now);
         _entries.Add(entry);
         _committedIn.Add(committedIn);
-        _rules.Add(Math.Max(_rules[^1], (entry.Payload as ActivateRules)?.Version ?? 1));
+        _rules.Add(Math.Max(_rules[^1], (entry.Payload as ActivateVersion)?.Version ?? 1));
         if (entry.Payload is SkipEntry skip)
         {
             Skips.TryAdd(skip.Skipped.Value, entry.Index);

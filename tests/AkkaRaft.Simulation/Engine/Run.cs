@@ -176,7 +176,7 @@ internal sealed class Run
         coreFaults is RaftFault.FormWithoutListening or RaftFault.SecondClusterContinues or RaftFault.ClientFollowsNewestHistory;
 
     private static bool IsOfDecisions(RaftFault coreFaults) =>
-        coreFaults is RaftFault.ApplyBeforeSkip or RaftFault.SnapshotWithoutRules or RaftFault.ActivateWithoutAll;
+        coreFaults is RaftFault.ApplyBeforeSkip or RaftFault.SnapshotWithoutVersion or RaftFault.ActivateWithoutAll;
 
     /// <summary>A third of the seeds have acts, and the kinds of change of code share those.</summary>
     private static CodeChanges? ActsOf(RunSettings settings) => settings.CoreFaults switch

@@ -101,7 +101,7 @@ internal static class TraceText
     };
 
     private static string Of(StateReport report) =>
-        $"applied {report.LastApplied} commit {report.CommitIndex} rules {report.LatestRulesVersion} failed {report.FailedAt}"
+        $"applied {report.LastApplied} commit {report.CommitIndex} rules {report.LatestVersion} failed {report.FailedAt}"
         + $" build {report.BuildId} term {report.Term} ever {report.EverApplied} known {report.LeaderApplied}"
         + $" issued {report.LastIssued}{(report.IsBlocked ? " blocked" : "")}";
 

@@ -24,7 +24,7 @@ public enum GroupFault
     HidesDamage,
 
     /// <summary>Every node claims to support all rules.</summary>
-    HidesRules,
+    HidesVersion,
 
     /// <summary>A replica counts as caught up as soon as it has a leader.</summary>
     HidesLag,

@@ -82,7 +82,7 @@ internal sealed class GroupLedger(GroupWorld world, PlacementMap first)
                 if (world.Nodes.Find(node => node.Disk.Id == added.Node && world.Now - node.StartedAt > Grace) is { } target)
                 {
                     var hasRoom = target.FullSince is null || world.Now - target.FullSince < Grace;
-                    var hasRules = target.RulesVersion >= _logs[group].RulesAt(world.Now - Grace);
+                    var hasRules = target.StateMachineVersion >= _logs[group].VersionAt(world.Now - Grace);
                     world.Require(hasRoom, "TargetsCanWork", $"group {group} moves to the full disk of {added.Node}");
                     world.Require(hasRules, "TargetsCanWork", $"group {group} moves to {added.Node}, which lacks its rules");
                 }
@@ -119,14 +119,14 @@ internal sealed class GroupLedger(GroupWorld world, PlacementMap first)
 
         public LogIndex IndexAt(TimeSpan time) => _commits.FindLast(commit => commit.At <= time).Index;
 
-        public int RulesAt(TimeSpan time) => _commits.FindLast(commit => commit.At <= time).Rules;
+        public int VersionAt(TimeSpan time) => _commits.FindLast(commit => commit.At <= time).Rules;
 
         public void Add(LogEntry entry, TimeSpan now)
         {
             if (entry.Index > Last)
             {
                 Members = (entry.Payload as ConfigurationChange)?.Configuration ?? Members;
-                _commits.Add((now, entry.Index, (entry.Payload as ActivateRules)?.Version ?? _commits[^1].Rules));
+                _commits.Add((now, entry.Index, (entry.Payload as ActivateVersion)?.Version ?? _commits[^1].Rules));
             }
         }
     }

@@ -7,7 +7,7 @@ using Proto = AkkaRaft.Sharding.Wire.Proto;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>The state of a replica: a hash of its entries, the active rules, and for the placement group the shipped register.</summary>
+/// <summary>The state of a replica: a hash of its entries, the active version, and for the placement group the shipped register.</summary>
 internal sealed class GroupState(bool isPlacement)
 {
     /// <summary>Makes each snapshot take several chunks.</summary>
@@ -36,7 +36,7 @@ internal sealed class GroupState(bool isPlacement)
             case ConfigurationChange change:
                 Configuration = change.Configuration;
                 break;
-            case ActivateRules rules:
+            case ActivateVersion rules:
                 Rules = rules.Version;
                 break;
             case Command command when isPlacement:

@@ -10,11 +10,11 @@ internal sealed class PlacementFaults(GroupWorld world)
 
     private readonly Dictionary<SimulatedNode, NodeDisk> _copies = [];
     private readonly HashSet<(int Group, ReplicaId Replica)> _damaged = [];
-    private int _newestRules = 1;
+    private int _newestVersion = 1;
 
     /// <summary>How many nodes could hold a replica of any group.</summary>
     public int UsableNodes => world.Nodes.Count(node => node is { IsRunning: true, FullSince: null, StarvesReplicas: false }
-        && node.RulesVersion == _newestRules && !Map.IsRemoved(node.Disk.Id));
+        && node.StateMachineVersion == _newestVersion && !Map.IsRemoved(node.Disk.Id));
 
     private SimulationRandom Random => world.Random;
 
@@ -57,7 +57,7 @@ internal sealed class PlacementFaults(GroupWorld world)
             () => Do("heal the network", node, HealNetwork),
             () => Do("fill or free the disk", node, () => SetFull(node, node.FullSince is null && Random.Chance(0.6))),
             () => Do("copy the disk", node, () => _copies[node] = node.Disk.Copy()),
-            () => Do("upgrade", node, () => Upgrade(node, Math.Min(node.RulesVersion + 1, 3))),
+            () => Do("upgrade", node, () => Upgrade(node, Math.Min(node.StateMachineVersion + 1, 3))),
             () => JoinIfRoom(),
             () => Remove(other),
             () => LoseDisk(node),
@@ -75,9 +75,9 @@ internal sealed class PlacementFaults(GroupWorld world)
         foreach (var node in world.Nodes)
         {
             SetFull(node, isFull: false);
-            if (!node.IsRunning || node.RulesVersion < _newestRules)
+            if (!node.IsRunning || node.StateMachineVersion < _newestVersion)
             {
-                Upgrade(node, _newestRules);
+                Upgrade(node, _newestVersion);
             }
         }
     }
@@ -92,7 +92,7 @@ internal sealed class PlacementFaults(GroupWorld world)
             () => Do("a disk that stays full", node, () => SetFull(node, isFull: true)),
             () => Do("a death next to a new node with a full disk", node, () => DieNextTo(node, added => SetFull(added, isFull: true))),
             () => Do("a death next to a new node that stalls", node, () => DieNextTo(node, added => added.StarvesReplicas = true)),
-            () => Do("a death next to a new node with old rules", node, () => DieNextTo(node, added => added.RulesVersion = 1)),
+            () => Do("a death next to a new node with old rules", node, () => DieNextTo(node, added => added.StateMachineVersion = 1)),
             () => Do("empty starts at new addresses", node, () => StartEmptyAgainAndAgain(node)),
             () => Do("an upgrade by replacement", node, ReplaceAll),
             () => Do("a removed node that returns late", node, () => RemoveAndReturn(node)),
@@ -104,7 +104,7 @@ internal sealed class PlacementFaults(GroupWorld world)
     public SimulatedNode Join(Action<SimulatedNode>? prepare = null)
     {
         var node = world.AddNode();
-        node.RulesVersion = _newestRules;
+        node.StateMachineVersion = _newestVersion;
         prepare?.Invoke(node);
         Do("join", node, node.Start);
         return node;
@@ -132,8 +132,8 @@ internal sealed class PlacementFaults(GroupWorld world)
     private void Upgrade(SimulatedNode node, int rules)
     {
         node.Crash(closesConnections: true);
-        node.RulesVersion = rules;
-        _newestRules = Math.Max(_newestRules, rules);
+        node.StateMachineVersion = rules;
+        _newestVersion = Math.Max(_newestVersion, rules);
         node.Start();
     }
 
@@ -141,7 +141,7 @@ internal sealed class PlacementFaults(GroupWorld world)
     {
         if (world.Nodes.Count < MaxNodes)
         {
-            Join(node => node.RulesVersion = (int)Random.Between(1, _newestRules));
+            Join(node => node.StateMachineVersion = (int)Random.Between(1, _newestVersion));
         }
     }
 
@@ -246,7 +246,7 @@ internal sealed class PlacementFaults(GroupWorld world)
     private void ReplaceAll()
     {
         var former = Active;
-        _newestRules++;
+        _newestVersion++;
         for (var added = 0; added < PlacementMap.ReplicasPerGroup; added++)
         {
             Join();

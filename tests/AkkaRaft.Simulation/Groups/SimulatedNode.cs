@@ -21,10 +21,10 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
 
     public string Address => address;
 
-    /// <summary>Change this and <see cref="RulesVersion"/> only while the node is not running.</summary>
+    /// <summary>Change this and <see cref="StateMachineVersion"/> only while the node is not running.</summary>
     public NodeDisk Disk { get; set; } = disk;
 
-    public int RulesVersion { get; set; } = 1;
+    public int StateMachineVersion { get; set; } = 1;
 
     /// <summary>Since when its disk is full, or null.</summary>
     public TimeSpan? FullSince { get; set; }
@@ -57,7 +57,7 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
         _pausedUntil = TimeSpan.Zero;
         Replicas.Clear();
         Peers = new SimulatedPeers(world, this);
-        Core = new NodeCore(new NodeContext(world.Options, GroupWorld.Protocol, RulesVersion, Peers), Disk.Map, [.. Disk.Replicas.Keys]);
+        Core = new NodeCore(new NodeContext(world.Options, GroupWorld.Protocol, StateMachineVersion, Peers), Disk.Map, [.. Disk.Replicas.Keys]);
         if (Disk.Map is { } map)
         {
             Peers.OnMap(map);
@@ -151,8 +151,8 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
             case GroupFault.HidesStuck:
                 beat.Stuck.Clear();
                 break;
-            case GroupFault.HidesRules:
-                beat.RulesVersion = int.MaxValue;
+            case GroupFault.HidesVersion:
+                beat.StateMachineVersion = int.MaxValue;
                 break;
             case GroupFault.EndsMovesEarly:
                 var led = Core.Replicas.All.Where(replica => replica.Leads);

@@ -23,11 +23,11 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
     private GroupState _state = null!;
     private GroupReporter _reporter = null!;
     private IReadOnlyList<ServerProblem> _problems = [];
-    private (Unfitness Reasons, bool LacksRules) _described;
+    private (Unfitness Reasons, bool LacksVersion) _described;
     private IReadOnlySet<ServerId> _linked = new HashSet<ServerId>();
     private byte[] _incoming = [];
     private long _requests;
-    private bool _lacksRules;
+    private bool _lacksVersion;
     private bool _awaitsTurn;
     private bool _hasEnded;
 
@@ -54,17 +54,17 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
         }
 
         var stored = _data.Replay();
-        var rules = Group == RegionGroup.Placement ? 1 : node.RulesVersion;
+        var rules = Group == RegionGroup.Placement ? 1 : node.StateMachineVersion;
         var profile = new StateMachineProfile
         {
-            LatestRulesVersion = rules,
-            ActivatesRules = true,
+            LatestVersion = rules,
+            ActivatesVersions = true,
             MinVotersForActivation = PlacementMap.ReplicasPerGroup,
         };
         var options = GroupWorld.Protocol with { SuccessionSeed = Group + 2 };
         _state = new GroupState(Group == RegionGroup.Placement) { Configuration = stored.Bootstrap ?? ClusterConfiguration.Empty };
         _reporter = new GroupReporter();
-        _lacksRules = false;
+        _lacksVersion = false;
         _awaitsTurn = false;
         Server = new RaftServer(local.Id.Name, [], stored, options, world.Random.NextULong(), Incarnation, stateMachine: profile);
         Step(new Started(world.Now));
@@ -160,10 +160,10 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
 
     private void Report(RaftServer server)
     {
-        if (_described != (server.Unfitness, _lacksRules))
+        if (_described != (server.Unfitness, _lacksVersion))
         {
-            _described = (server.Unfitness, _lacksRules);
-            var reasons = server.Unfitness | (_lacksRules ? Unfitness.StateMachineHalted : Unfitness.None);
+            _described = (server.Unfitness, _lacksVersion);
+            var reasons = server.Unfitness | (_lacksVersion ? Unfitness.StateMachineHalted : Unfitness.None);
             var kinds = Enum.GetValues<Unfitness>().Where(reason => (reasons & reason) != 0).Select(reason => $"{reason}");
             _problems = [.. kinds.Select(kind => new ServerProblem(Enum.Parse<ProblemKind>(kind), kind))];
         }
@@ -250,8 +250,8 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
     {
         foreach (var (entry, request) in apply.Entries.Zip(apply.Requests))
         {
-            _lacksRules |= entry.Payload is ActivateRules rules && rules.Version > node.RulesVersion;
-            if (_lacksRules)
+            _lacksVersion |= entry.Payload is ActivateVersion rules && rules.Version > node.StateMachineVersion;
+            if (_lacksVersion)
             {
                 break;
             }
@@ -281,7 +281,7 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
     {
         var (snapshot, file) = _state.Capture();
         _data.Snapshots[snapshot] = file;
-        Step(_lacksRules ? new SnapshotFailed(world.Now) : new SnapshotTaken(world.Now, snapshot));
+        Step(_lacksVersion ? new SnapshotFailed(world.Now) : new SnapshotTaken(world.Now, snapshot));
     }
 
     private InstallSnapshot Read(SendSnapshotChunk chunk)
@@ -307,21 +307,21 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
     private void Restore(SnapshotMetadata snapshot)
     {
         _state.Restore(snapshot, _data.Snapshots[snapshot]);
-        _lacksRules = _state.Rules > node.RulesVersion;
+        _lacksVersion = _state.Rules > node.StateMachineVersion;
         world.Ledger.OnApplied(Group, _state);
         ReportApplied();
     }
 
-    /// <summary>A state machine that lacks the active rules has halted, and reports nothing further.</summary>
+    /// <summary>A state machine that lacks the active version has halted, and reports nothing further.</summary>
     private void ReportApplied()
     {
-        if (_lacksRules)
+        if (_lacksVersion)
         {
             Report(Server!);
             return;
         }
 
-        Step(new Applied(world.Now, _state.Index) { State = new StateSummary { RulesVersion = _state.Rules } });
+        Step(new Applied(world.Now, _state.Index) { State = new StateSummary { StateMachineVersion = _state.Rules } });
     }
 
     private void Fire(RaftServer server, SetTimer timer)

@@ -13,11 +13,11 @@ internal sealed class DecisionsHold : Invariant
     {
         for (var index = server.Change.FirstWritten; server.IsLeader && index <= server.Log.LastIndex; index++)
         {
-            if (server.Log[index].Payload is ActivateRules { Version: var version })
+            if (server.Log[index].Payload is ActivateVersion { Version: var version })
             {
                 var outdated = World.Servers.FirstOrDefault(
-                    other => server.Log.Configuration.IsMember(other.Id) && other.Build.LatestRules < version);
-                Require(outdated is null, server, $"it activates version {version} of the rules, which {outdated?.Id} lacks");
+                    other => server.Log.Configuration.IsMember(other.Id) && other.Build.LatestVersion < version);
+                Require(outdated is null, server, $"it activates version {version} of the state machine, which {outdated?.Id} lacks");
             }
         }
     }
@@ -25,7 +25,7 @@ internal sealed class DecisionsHold : Invariant
     public override void OnFirstCommitted(SimulatedServer server, LogEntry entry)
     {
         World.Statistics.Skips += entry.Payload is SkipEntry { Error: null } ? 1 : 0;
-        World.Statistics.Activations += entry.Payload is ActivateRules ? 1 : 0;
+        World.Statistics.Activations += entry.Payload is ActivateVersion ? 1 : 0;
     }
 
     public override void AfterApply(SimulatedServer server, LogEntry entry)
@@ -40,7 +40,7 @@ internal sealed class DecisionsHold : Invariant
     public override void BeforeApply(SimulatedServer server, LogEntry entry)
     {
         var index = entry.Index.Value;
-        var (used, active) = (server.StateMachine.Rules, Ledger.RulesAfter(index - 1));
-        Require(used == active, server, $"it applies entry {index} with version {used} of the rules, and version {active} is active");
+        var (used, active) = (server.StateMachine.Rules, Ledger.VersionAfter(index - 1));
+        Require(used == active, server, $"it applies entry {index} with version {used} of the state machine, and version {active} is active");
     }
 }

@@ -18,7 +18,7 @@ internal static class MutationCases
         DecideByOneMajority or CountLearners => "replace-voter",
         ReadWithoutQuorum => "read-index",
         LeaseOutlivesTransfer => "lease",
-        InstallOverNewerCommit or AnswerFormerLeadersRound or SnapshotWithoutSessions or SnapshotWithoutRules => "snapshot",
+        InstallOverNewerCommit or AnswerFormerLeadersRound or SnapshotWithoutSessions or SnapshotWithoutVersion => "snapshot",
         FormWithMajority => "forming",
         IgnoreIncarnations or ReadmitAsVoter => "lost-disk",
         FailedCommandActs or SnapshotWithoutLeaderBuildId or ApplyBeforeTheLeader => "throws",

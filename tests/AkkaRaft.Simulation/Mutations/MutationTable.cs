@@ -67,13 +67,13 @@ internal static class MutationTable
         // Snapshots
         RaftFault.SnapshotWithoutSessions =>
             [new("Replicated/ReplicatedState.cs", "_sessions.Capture()", "new SessionTable<TAnswer>().Capture()")],
-        RaftFault.SnapshotWithoutRules => [new("Replicated/ReplicatedState.cs", "UseRules(capture.RulesVersion);", "UseRules(1);")],
+        RaftFault.SnapshotWithoutVersion => [new("Replicated/ReplicatedState.cs", "UseVersion(capture.StateMachineVersion);", "UseVersion(1);")],
         RaftFault.SnapshotWithoutLeaderBuildId => [new("Replicated/ReplicatedState.cs", "Leader = _leader,", "Leader = NoOp.Instance,")],
         RaftFault.SnapshotWithoutTimers => [new("Replicated/CommandContext.cs", "Timers.Capture()", "[]")],
 
         // Rules, time and timers
         RaftFault.ActivateWithoutAll =>
-            [new("Decisions/StateMachineDecisions.cs", "?.LatestRulesVersion ?? 0", "?.LatestRulesVersion ?? int.MaxValue")],
+            [new("Decisions/StateMachineDecisions.cs", "?.LatestVersion ?? 0", "?.LatestVersion ?? int.MaxValue")],
         RaftFault.TimeGoesBack => [new("Replicated/CommandContext.cs", "if (time > Now)", "if (time != default)")],
         RaftFault.FireTimerEarly => [new("Replicated/CommandContext.cs", "Timers.FirstDue(Now)", "Timers.First")],
         RaftFault.PeriodicTimerCatchesUp => [new("Replicated/CommandContext.cs", "OnFired(fired, Now)", "OnFired(fired, fired.Due)")],

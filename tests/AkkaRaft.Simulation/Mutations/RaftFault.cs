@@ -90,8 +90,8 @@ internal enum RaftFault
     /// <summary>A server applies a committed entry before it has the later decision to skip it.</summary>
     ApplyBeforeSkip,
 
-    /// <summary>A snapshot leaves out the version of the rules.</summary>
-    SnapshotWithoutRules,
+    /// <summary>A snapshot leaves out the version of the state machine.</summary>
+    SnapshotWithoutVersion,
 
     /// <summary>Empty servers trust their list of members, and form a cluster without listening for one that has grown.</summary>
     FormWithoutListening,
@@ -111,7 +111,7 @@ internal enum RaftFault
     /// <summary>A slow leader hands over to a follower that is almost as slow.</summary>
     HandOverToEquallySlow,
 
-    /// <summary>A leader activates new rules without waiting for silent members.</summary>
+    /// <summary>A leader activates a new version without waiting for silent members.</summary>
     ActivateWithoutAll,
 
     /// <summary>The replicated time follows a leader whose clock is behind. This fault and all below need acts.</summary>

@@ -20,7 +20,7 @@ internal static class DecisionScenarios
         stage.Write(first, "x", "1");
         world.Developer.Poison(first, Remedy.Skip);
         stage.Await(() => world.Running.All(HasFailed), Duration.Second, "all state machines fail");
-        world.LatestBuild = world.LatestBuild.Next with { LatestRules = 2 };
+        world.LatestBuild = world.LatestBuild.Next with { LatestVersion = 2 };
 
         // An unfit follower declines a transfer, so only an election can move the leadership now.
         first.Stop("it is restarted", restartAfter: 2 * Duration.Second);

@@ -51,7 +51,7 @@ internal static class SearchStages
     {
         var compacts = Plain with { SnapshotEntries = 4, SnapshotCatchUpEntries = 0, SnapshotChunkBytes = 48 };
         var stage = script.Stage(3, optionsOf: index => index == 0 ? compacts : Plain, clients: 0);
-        stage.World.LatestBuild = Build.First with { LatestRules = 2 };
+        stage.World.LatestBuild = Build.First with { LatestVersion = 2 };
         var leader = Elect(stage).Servers[0];
         stage.CutOff(stage.Servers[2]);
         stage.World.Developer.Propose(leader, new OpenSession(TimeSpan.FromHours(1), new SessionId(1)));

@@ -36,7 +36,7 @@ public class PlacementTests
     [InlineData(GroupFault.HidesTrouble, "TargetsCanWork")]
     [InlineData(GroupFault.HidesStuck, "Liveness")]
     [InlineData(GroupFault.HidesDamage, "Liveness")]
-    [InlineData(GroupFault.HidesRules, "TargetsCanWork")]
+    [InlineData(GroupFault.HidesVersion, "TargetsCanWork")]
     [InlineData(GroupFault.HidesLag, "CaughtUpIsTrue")]
     [InlineData(GroupFault.ForgetsRemoval, "RemovalIsRemembered")]
     [InlineData(GroupFault.EndsMovesEarly, "NoVoterIsDeleted")]
@@ -88,7 +88,7 @@ public class PlacementTests
         var world = new GroupWorld(seed: 1, nodes: 3, isRestored: true);
         var restorer = world.Nodes[0];
         restorer.Crash(closesConnections: true);
-        restorer.RulesVersion = 2;
+        restorer.StateMachineVersion = 2;
         restorer.Start();
 
         world.Run(seconds: 10);

@@ -45,7 +45,7 @@ public sealed class SettingsTableTests
         new("discovery", "static", "cluster", ["\"\"", "dynamic", "on"]) { WithLargest = OfCluster },
         new("discovery-role", "raft", "other", ["\"\"", "third"]) { With = OfCluster, WithLargest = OfCluster, IsAnyKey = true },
         new("lift-quarantine", "off", "on", Switches),
-        new("activate-rules", "on", "off", Switches),
+        new("auto-activate-version", "on", "off", Switches),
         new("on-exception", "fail-command", "halt", ["\"\"", "ignore", "on"]),
         new("event-retention", "1KiB", "1TiB", Sizes),
         new("max-event-backlog", "1KiB", "1TiB", Sizes),

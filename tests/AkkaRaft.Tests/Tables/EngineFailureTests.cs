@@ -54,13 +54,13 @@ public sealed class EngineFailureTests : ShelfKit
         _engine.Failing = nameof(IRowStore.Write);
         foreach (var server in Servers)
         {
-            await Upgrade(server, () => new Shelf(latestRules: 2));
+            await Upgrade(server, () => new Shelf(latestVersion: 2));
         }
 
         await Await(() => _engine.Failures >= Servers.Count, "the migration to fail");
         _engine.Failing = null;
 
-        await Await(() => Servers.All(server => Status(server).RulesVersion == 2), "the activation");
+        await Await(() => Servers.All(server => Status(server).StateMachineVersion == 2), "the activation");
         await AssertRowsEverywhere(Shelf.MigratedRows);
     }
 

@@ -34,7 +34,7 @@ public sealed class ScoresSpec() : RaftTestKit(stateMachine: () => new ScoresInS
             await Upgrade(server, () => new ScoresInTable());
         }
 
-        await Await(() => Servers.All(server => Status(server).RulesVersion == 2), "the activation");
+        await Await(() => Servers.All(server => Status(server).StateMachineVersion == 2), "the activation");
         await Await(raft.ProposeAsync("Ann"));
         Assert.Equal(2, await Await(raft.QueryAsync<int>("Ann")));
     }

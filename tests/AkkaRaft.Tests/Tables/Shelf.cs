@@ -38,14 +38,14 @@ public sealed record Scribble : ShelfQuery;
 
 public sealed record Item(string Text);
 
-/// <summary>Keeps texts in a table. Its state counts the commands, and the second version of its rules adds 3 MB of rows.</summary>
-public sealed class Shelf(int latestRules = 1) : StateMachine<int, ShelfCommand, ShelfQuery>(0)
+/// <summary>Keeps texts in a table. Its state counts the commands, and the second version of the state machine adds 3 MB of rows.</summary>
+public sealed class Shelf(int latestVersion = 1) : StateMachine<int, ShelfCommand, ShelfQuery>(0)
 {
     public const int MigratedRows = 30;
 
     private static readonly Table<int, Item> Items = new("items");
 
-    public override int LatestRulesVersion => latestRules;
+    public override int LatestVersion => latestVersion;
 
     public static string TextOf(int key) => new Random(key).GetHexString(100);
 

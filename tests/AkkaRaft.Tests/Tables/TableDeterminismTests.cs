@@ -50,7 +50,7 @@ public sealed class TableDeterminismTests
     {
         using var spec = new Spec(() => new Reader(), comparesStates: true);
 
-        Assert.Contains("Accepts and RulesFor cannot read them", await spec.RejectionOf("a"));
+        Assert.Contains("Accepts and VersionFor cannot read them", await spec.RejectionOf("a"));
     }
 
     [Fact]
@@ -98,7 +98,7 @@ public sealed class TableDeterminismTests
 
         public async Task<T> ResultOf<T>(IReturns<T> command)
         {
-            await Await(() => Servers.All(server => Status(server).RulesVersion == 2), "the activation");
+            await Await(() => Servers.All(server => Status(server).StateMachineVersion == 2), "the activation");
             return await Await(CreateClient().ProposeAsync(command));
         }
 
@@ -143,7 +143,7 @@ public sealed class TableDeterminismTests
     {
         private static readonly Table<int, byte[]> Blobs = new("blobs");
 
-        public override int LatestRulesVersion => 2;
+        public override int LatestVersion => 2;
 
         public override (int State, object? Result) Apply(int state, ListKeys command) =>
             (state, Open(Blobs).Range(limit: 2).Select(row => row.Key));

@@ -95,10 +95,10 @@ public abstract class TableSpecs : ShelfKit
 
         foreach (var server in Servers)
         {
-            await Upgrade(server, () => new Shelf(latestRules: 2));
+            await Upgrade(server, () => new Shelf(latestVersion: 2));
         }
 
-        await Await(() => Servers.All(server => Status(server).RulesVersion == 2), "the activation");
+        await Await(() => Servers.All(server => Status(server).StateMachineVersion == 2), "the activation");
         await AssertRowsEverywhere(1 + Shelf.MigratedRows);
     }
 

@@ -5,7 +5,7 @@ using AkkaRaft.Tests.Server.Applying;
 namespace AkkaRaft.Tests.TestKit;
 
 /// <summary>Rules drop and delay the messages between clients and servers.</summary>
-public sealed class ClientRuleTests() : RaftTestKit(stateMachine: () => new Ledger(latestRules: 1))
+public sealed class ClientRuleTests() : RaftTestKit(stateMachine: () => new Ledger(latestVersion: 1))
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 

@@ -78,7 +78,7 @@ internal static class StoredValues
         from position in AnyLong
         select (EntryPayload)new HandlerChange(name, action, position),
         AnyLong.Select(EntryPayload (index) => new SkipEntry(new LogIndex(index))),
-        AnyInt.Select(EntryPayload (version) => new ActivateRules(version)));
+        AnyInt.Select(EntryPayload (version) => new ActivateVersion(version)));
 
     public static Gen<MemberChange> MemberChanges { get; } =
         from id in AnyText.Select(name => new ServerId(name))
@@ -189,7 +189,7 @@ internal static class StoredValues
         from presumed in Commands.UpTo(2)
         select new SnapshotHeader(cluster, index, term, members)
         {
-            RulesVersion = (int)rules,
+            StateMachineVersion = (int)rules,
             StateMachine = name,
             IsRestored = isRestored,
             StateMachineTime = time,

@@ -48,11 +48,11 @@ internal static class AdministrationCommands
     public static Command CreateActivate()
     {
         var version = Parameters.PositiveNumber<int>("VERSION", "The version; the software on every member must support it.");
-        return ClientCall.Define("activate", "Activates a version of the state machine's rules on all servers.", [version], async call =>
+        return ClientCall.Define("activate", "Activates a version of the state machine on all servers.", [version], async call =>
         {
             await call.LoginAsync();
-            await call.Client.ActivateRulesAsync(call.Get(version));
-            call.Print($"Version {call.Get(version)} of the rules is active.", new { activated = call.Get(version) });
+            await call.Client.ActivateVersionAsync(call.Get(version));
+            call.Print($"Version {call.Get(version)} of the state machine is active.", new { activated = call.Get(version) });
         }, RegionScope.EachGroup);
     }
 

@@ -67,7 +67,7 @@ internal sealed class SnapshotRestorer(RaftSettings settings, StateMachineFactor
             using var file = KnownFile.OpenToRead(path);
             return Read(file, path, rows);
         }
-        catch (Exception cause) when (cause is not (RulesUnsupportedException or StorageEngineException))
+        catch (Exception cause) when (cause is not (UnsupportedVersionException or StorageEngineException))
         {
             throw new InvalidDataException($"The snapshot {path} cannot be restored: {FailureText.MessageOf(cause)}", cause);
         }
@@ -77,7 +77,7 @@ internal sealed class SnapshotRestorer(RaftSettings settings, StateMachineFactor
     {
         using var stoppable = new StoppableStream(file, _stopped);
         var reader = new SnapshotFileReader(stoppable);
-        stateMachines.RequireRules(reader.Header.RulesVersion);
+        stateMachines.RequireVersion(reader.Header.StateMachineVersion);
         var machine = stateMachines.Create() as ISnapshotStateMachine
             ?? throw new NotSupportedException("the state machine does not support snapshots");
         if (reader.Header.LinkedFiles.Count == 0)

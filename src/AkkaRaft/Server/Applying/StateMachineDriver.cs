@@ -94,8 +94,8 @@ internal sealed class StateMachineDriver
         StateMachineFailure = _server.Failure,
         Divergence = _comparison.Divergence,
         Build = BuildIds.ToText(_stateMachines.BuildId),
-        RulesVersion = _server.State.RulesVersion,
-        LatestRulesVersion = _stateMachines.LatestRulesVersion,
+        StateMachineVersion = _server.State.StateMachineVersion,
+        LatestVersion = _stateMachines.LatestVersion,
         PendingTimers = _server.State.Timers,
         LastEventPosition = _server.State.LastEvent,
         EventHandlers = EventHandlers.Statuses(),
@@ -110,9 +110,9 @@ internal sealed class StateMachineDriver
     /// </summary>
     public void BeforeApplied(Applied applied)
     {
-        if (applied.State.RulesVersion > _server.State.RulesVersion)
+        if (applied.State.StateMachineVersion > _server.State.StateMachineVersion)
         {
-            _server.Logger.UsesRules(_server.CurrentTerm, applied.State.RulesVersion);
+            _server.Logger.UsesRules(_server.CurrentTerm, applied.State.StateMachineVersion);
         }
 
         _applied = applied.UpTo;
@@ -207,7 +207,7 @@ internal sealed class StateMachineDriver
     private void PublishGauges() => _server.Diagnostics.StateMachine = _server.Diagnostics.StateMachine with
     {
         Sessions = _server.State.Sessions,
-        RulesVersion = _server.State.RulesVersion,
+        StateMachineVersion = _server.State.StateMachineVersion,
         FailedAt = _server.Protocol.AwaitsDecision ? LogIndex.Zero : _server.Protocol.FailedAt,
         DivergedAt = _comparison.Divergence?.FirstDifferent,
     };

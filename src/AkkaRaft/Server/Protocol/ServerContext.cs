@@ -98,7 +98,7 @@ internal sealed class ServerContext(IActorContext context, ServerId id, ITimerSc
     {
         Logger.Stops(CurrentTerm, why, cause);
         var isFinal = cause is InvariantViolationException or DataDamagedException or FileGoneException or SerializationException
-            or RulesUnsupportedException;
+            or UnsupportedVersionException;
         _supervisor.Tell(isFinal ? new ServerRefused(cause) : new ServerFailed(why, ofJournal, cause is StorageEngineException));
     }
 

@@ -51,7 +51,7 @@ internal sealed class AccessControl(
             case ProposeRequest { Entry: SessionCommand or Command or OpenSession or CloseSession }:
                 // These pass it in WhyNoWrite, once a leader has decoded them.
                 return null;
-            case TransferRequest or ChangeMembersRequest or ProposeRequest { Entry: SkipEntry or ActivateRules or HandlerChange }:
+            case TransferRequest or ChangeMembersRequest or ProposeRequest { Entry: SkipEntry or ActivateVersion or HandlerChange }:
                 // Followers forward these.
                 if (server.Role != RaftRole.Leader)
                 {

@@ -27,7 +27,7 @@ internal sealed class ClientRequestHandler(
 {
     private const int SmallBatch = 8;
 
-    /// <summary>How long the first commands of a new cluster wait for the activation of the latest rules.</summary>
+    /// <summary>How long the first commands of a new cluster wait for the activation of the latest version.</summary>
     private static readonly TimeSpan ActivationPatience = TimeSpan.FromSeconds(1);
 
     private readonly RaftSettings _settings = host.Settings;
@@ -314,7 +314,7 @@ internal sealed class ClientRequestHandler(
             case QueryRequest query:
                 _queries.Add(Access.Guard(query));
                 return [];
-            case ProposeRequest { Entry: SkipEntry { Error: null } or ActivateRules or CompareStates } decision:
+            case ProposeRequest { Entry: SkipEntry { Error: null } or ActivateVersion or CompareStates } decision:
                 return Decide(decision);
             case TransferRequest transfer:
                 var id = Pending.Add(transfer);
@@ -405,7 +405,7 @@ internal sealed class ClientRequestHandler(
             request.Decoded = stateMachines.Decode(command, isCommand: true);
             return stateMachines.Accepts(request.Decoded).Reason is { } reason
                 ? Rejection.Of(RejectionReason.InvalidCommand, FailureText.Shortened(reason))
-                : WhyRulesForbid(request.Decoded);
+                : WhyVersionForbids(request.Decoded);
         }
         catch (Exception cause) when (OutOfMemory.IsCauseOf(cause))
         {
@@ -424,14 +424,14 @@ internal sealed class ClientRequestHandler(
         }
     }
 
-    private Rejection? WhyRulesForbid(object command)
+    private Rejection? WhyVersionForbids(object command)
     {
-        // Clients must retry while a leader activates the latest rules, or while a new leader finds out which rules are active.
-        var required = stateMachines.RulesFor(command);
-        var active = server.State.RulesVersion;
-        var isActivating = server.Protocol.IsActivatingRules;
+        // Clients must retry while a leader activates the latest version, or while a new leader finds out which version is active.
+        var required = stateMachines.VersionFor(command);
+        var active = server.State.StateMachineVersion;
+        var isActivating = server.Protocol.IsActivatingVersion;
         var isNew = server.State.LastCommand == LogIndex.Zero && (isActivating || server.Now - server.RoleSince < ActivationPatience);
-        var awaitsActivation = isNew && _settings.ActivateRules && stateMachines.LatestRulesVersion > active;
+        var awaitsActivation = isNew && _settings.AutoActivateVersion && stateMachines.LatestVersion > active;
         if (awaitsActivation || (required > active && (isActivating || !server.Protocol.IsStateCurrent)))
         {
             return Rejection.Of(RejectionReason.LeaderNotReady);
@@ -442,7 +442,7 @@ internal sealed class ClientRequestHandler(
             return null;
         }
 
-        var why = $"{command.GetType().Name} requires version {required} of the state machine's rules, but version {active} is active";
+        var why = $"{command.GetType().Name} requires version {required} of the state machine, but version {active} is active";
         return Rejection.Of(RejectionReason.InvalidCommand, why);
     }
 }

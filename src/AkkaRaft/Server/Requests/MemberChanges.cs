@@ -119,9 +119,9 @@ internal sealed class MemberChanges(
         }
 
         _probed = null;
-        var rules = Math.Max(server.State.RulesVersion, server.Protocol.UnappliedRules);
+        var version = Math.Max(server.State.StateMachineVersion, server.Protocol.UnappliedVersion);
         var refusals = request.Changes.Select(
-            one => MemberChecks.WhyRefused(one, _answers.GetValueOrDefault(one.Id), host.Settings, server, rules));
+            one => MemberChecks.WhyRefused(one, _answers.GetValueOrDefault(one.Id), host.Settings, server, version));
         if (server.Role == RaftRole.Leader && refusals.OfType<string>().FirstOrDefault() is { } why)
         {
             var detail = DialResults.Append(why, DialResults.Of(context.System).Explain(_unanswered.Values.Select(each => each.Node)));

@@ -42,7 +42,7 @@ internal static class MemberChecks
         return same is null ? null : $"{candidate.Address} is the address of {same.Id}";
     }
 
-    public static string? WhyRefused(MemberChange change, RaftStatus? status, RaftSettings settings, ServerContext leader, int rules)
+    public static string? WhyRefused(MemberChange change, RaftStatus? status, RaftSettings settings, ServerContext leader, int version)
     {
         const string remedy = "check the address. If it is right, stop the server, move its data directory aside, and start it with"
             + " akka-raft.join = on. The data in that directory is not copied to this cluster";
@@ -59,9 +59,9 @@ internal static class MemberChecks
             _ when Candidate(change)!.Node is { HasGlobalScope: true } node && $"{node}" != status.Address =>
                 $"{address} leads to {id}, but members need each node's own address: use {status.Address}",
             { Down: { } down } => $"{id} at {address} is not running: {down}",
-            _ when status.LatestRulesVersion < rules =>
-                $"the cluster uses version {rules} of the state machine's rules, but {id} supports only version"
-                + $" {status.LatestRulesVersion}: deploy the newer code there first",
+            _ when status.LatestVersion < version =>
+                $"the cluster uses version {version} of the state machine, but {id} supports only version"
+                + $" {status.LatestVersion}: deploy the newer code there first",
             _ when change is MoveMember && (status.IsWaiting || (recorded != 0 && recorded != status.Incarnation)) =>
                 $"{id} does not have its original data directory: it has lost its data, or is another server",
             _ when change is MoveMember || recorded == status.Incarnation => null,

@@ -40,7 +40,7 @@ public sealed class DeterminismTests
     {
         var system = ActorSystem.Create("app", Raft.DefaultConfig);
         var check = new DeterminismCheck(() => new EchoStateMachine(), new PayloadCodec(system, allowJson: false));
-        check.Add(_ => check.Add(new LogIndex(2), () => "late", answers: null), rules: null, answers: null);
+        check.Add(_ => check.Add(new LogIndex(2), () => "late", answers: null), version: null, answers: null);
 
         var failure = Record.Exception(check.Run);
 

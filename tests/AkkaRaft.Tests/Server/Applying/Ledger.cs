@@ -24,16 +24,16 @@ public sealed record Balance(string Account) : LedgerQuery, IReturns<decimal>;
 
 public sealed record Statement(string Account, Guid Id, double Rate);
 
-/// <summary>A ledger in several builds. Version 2 of its rules doubles deposits and can close accounts.</summary>
-/// <param name="latestRules">The version of the code.</param>
+/// <summary>A ledger in several builds. Version 2 doubles deposits and can close accounts.</summary>
+/// <param name="latestVersion">The version of the code.</param>
 /// <param name="bonus">Added to each deposit whatever the version: a rule that changed without a new version.</param>
 /// <param name="isFixed">Whether dividing by zero does nothing instead of throwing.</param>
-public sealed class Ledger(int latestRules = 1, int bonus = 0, bool isFixed = false)
+public sealed class Ledger(int latestVersion = 1, int bonus = 0, bool isFixed = false)
     : StateMachine<ImmutableDictionary<string, decimal>, LedgerCommand, LedgerQuery>([])
 {
-    public override int LatestRulesVersion => latestRules;
+    public override int LatestVersion => latestVersion;
 
-    public override int RulesFor(LedgerCommand command) => command is Close ? 2 : 1;
+    public override int VersionFor(LedgerCommand command) => command is Close ? 2 : 1;
 
     public override Acceptance Accepts(LedgerCommand command) =>
         command is Deposit { Amount: <= 0 } ? Acceptance.No("the amount must be positive") : Acceptance.Yes;
@@ -41,7 +41,7 @@ public sealed class Ledger(int latestRules = 1, int bonus = 0, bool isFixed = fa
     public override (ImmutableDictionary<string, decimal>, object?) Apply(ImmutableDictionary<string, decimal> state, LedgerCommand command) =>
         command switch
         {
-            Deposit(var account, var amount) when state.GetValueOrDefault(account) + (RulesVersion * amount) + bonus is var sum =>
+            Deposit(var account, var amount) when state.GetValueOrDefault(account) + (StateMachineVersion * amount) + bonus is var sum =>
                 (state.SetItem(account, sum), sum),
             DepositAll all => (state, all.Accounts.ConvertAll(account => new Statement(account, Guid.AllBitsSet, 0.5))),
             Close close => (state.Remove(close.Account), state.ContainsKey(close.Account)),

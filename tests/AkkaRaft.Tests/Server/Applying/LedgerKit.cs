@@ -4,8 +4,8 @@ using AkkaRaft.TestKit;
 namespace AkkaRaft.Tests.Server.Applying;
 
 /// <summary>Three servers with a <see cref="Ledger"/>, and a fourth that waits to be added.</summary>
-public abstract class LedgerKit(string config = "", int latestRules = 1)
-    : RaftTestKit(stateMachine: () => new Ledger(latestRules), config: config, joining: 1, snapshots: true)
+public abstract class LedgerKit(string config = "", int latestVersion = 1)
+    : RaftTestKit(stateMachine: () => new Ledger(latestVersion), config: config, joining: 1, snapshots: true)
 {
     protected IReadOnlyList<ServerId> Members => [.. Servers.Take(3)];
 

@@ -5,12 +5,12 @@ using AkkaRaft.Core.Engine;
 
 namespace AkkaRaft.Tests.Server.Applying;
 
-public sealed class TypedCommandTests() : LedgerKit(latestRules: 2)
+public sealed class TypedCommandTests() : LedgerKit(latestVersion: 2)
 {
     private const string Known = "Deposit ('deposit'), DepositAll ('deposit-all'), Close ('close'), Divide ('divide')";
 
     [Fact]
-    public async Task A_new_cluster_applies_its_first_command_with_the_latest_rules() => Assert.Equal(10, await Deposit(5));
+    public async Task A_new_cluster_applies_its_first_command_with_the_latest_version() => Assert.Equal(10, await Deposit(5));
 
     [Fact]
     public async Task The_command_determines_the_type_of_its_result()

@@ -43,7 +43,7 @@ public sealed class MigrationTests() : RaftTestKit(stateMachine: () => new Whole
             await Upgrade(server, () => new LoudName());
         }
 
-        await Await(() => Servers.All(server => Status(server).RulesVersion == 3), "the activation");
+        await Await(() => Servers.All(server => Status(server).StateMachineVersion == 3), "the activation");
         Assert.Equal("LEE, Ann", await Await(Client.QueryAsync(new Greeting())));
     }
 
@@ -98,7 +98,7 @@ public sealed class MigrationTests() : RaftTestKit(stateMachine: () => new Whole
 
     public sealed class LoudName : SplitName
     {
-        public override int LatestRulesVersion => 3;
+        public override int LatestVersion => 3;
 
         public override Person Migrate(Person state, int version) =>
             version == 3 ? state with { Family = state.Family.ToUpperInvariant() } : state;

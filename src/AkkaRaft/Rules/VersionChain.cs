@@ -4,14 +4,14 @@ using AkkaRaft.Wire.Json;
 namespace AkkaRaft.Rules;
 
 /// <summary>
-/// The user's classes for all versions of the rules. It selects the active one, and knows how to create, copy, store and check a state of
-/// that version. <see cref="SingleState"/> and a region's group of entities hold the states.
+/// The user's classes for all versions of the state machine. It selects the active one, and knows how to create, copy, store and check a
+/// state of that version. <see cref="SingleState"/> and a region's group of entities hold the states.
 /// </summary>
-internal sealed class RulesChain
+internal sealed class VersionChain
 {
-    private readonly IStateRules _latest;
+    private readonly IStateMachineLogic _latest;
 
-    public RulesChain(IStateRules latest)
+    public VersionChain(IStateMachineLogic latest)
     {
         _latest = latest;
         Active = latest;
@@ -20,7 +20,7 @@ internal sealed class RulesChain
 
     public int Version { get; private set; }
 
-    public IStateRules Active { get; private set; }
+    public IStateMachineLogic Active { get; private set; }
 
     public Type StateType => Active.StateType;
 
@@ -28,7 +28,7 @@ internal sealed class RulesChain
     public bool IsMutable => JsonShape.Check(StateType).IsMutable;
 
     /// <summary>All of the user's classes, with the latest first.</summary>
-    private IEnumerable<IStateRules> Classes
+    private IEnumerable<IStateMachineLogic> Classes
     {
         get
         {
@@ -59,7 +59,7 @@ internal sealed class RulesChain
         }
     }
 
-    /// <summary>Creates a state of version 1. It is a copy, so that the rules never keep a state alive that commands have grown.</summary>
+    /// <summary>Creates a state of version 1. It is a copy, so that the logic never keeps a state alive that commands have grown.</summary>
     public object? InitialState()
     {
         var first = Classes.Last();
@@ -109,6 +109,6 @@ internal sealed class RulesChain
 
     public static object? Read(byte[] json, Type type) => DeepStack.Run(() => JsonSerializer.Deserialize(json, type, RaftJson.States));
 
-    private static object? Copy(IStateRules rules, object? state) =>
+    private static object? Copy(IStateMachineLogic rules, object? state) =>
         rules.TryCopy(state, out var copy) ? copy : Read(Write(state, rules.StateType), rules.StateType);
 }

@@ -5,12 +5,12 @@ namespace AkkaRaft.Rules;
 
 /// <summary>
 /// One of the user's <see cref="StateMachine{TState, TCommand, TQuery}"/> classes, as a function of a state that is kept elsewhere.
-/// <see cref="RulesChain"/> selects the class of the active version.
+/// <see cref="VersionChain"/> selects the class of the active version.
 /// </summary>
-internal interface IStateRules
+internal interface IStateMachineLogic
 {
     /// <summary>The class of the earlier versions, which has another type of state; null for the first class.</summary>
-    IStateRules? Previous { get; }
+    IStateMachineLogic? Previous { get; }
 
     /// <summary>The first version that this class serves.</summary>
     int FirstVersion { get; }
@@ -39,8 +39,8 @@ internal interface IStateRules
     bool TryCopy(object? state, out object? copy);
 }
 
-/// <summary>A state machine whose rules can serve states that it does not hold itself.</summary>
-internal interface IHasRules : IVersionedStateMachine
+/// <summary>A state machine whose logic can serve states that it does not hold itself.</summary>
+internal interface IHasVersions : IVersionedStateMachine
 {
-    RulesChain Rules { get; }
+    VersionChain Versions { get; }
 }
