@@ -89,7 +89,7 @@ internal sealed class DueEntries(ServerState state, IOwnEntries log)
         // The state counts only the timers that were due at its own time. These entries bring that time up to date for the next round.
         var count = Math.Clamp(Machine.Summary.DueTimers, 1, limit);
         var end = state.Log.LastIndex;
-        if (state.Alarm.HasElapsedElseSet(due - Machine.EntryTime) && log.TryAppend(FireTimer.Instance, count))
+        if (state.DeadlineTimer.HasElapsedElseSet(due - Machine.EntryTime) && log.TryAppend(FireTimer.Instance, count))
         {
             _beforeTimerRound = end;
             _lastTimerEntry = state.Log.LastIndex;
@@ -104,7 +104,7 @@ internal sealed class DueEntries(ServerState state, IOwnEntries log)
             return;
         }
 
-        if (state.Alarm.IsDueElseSet(due) && log.TryAppend(_sessions.EntryAt(state.Now)))
+        if (state.DeadlineTimer.IsDueElseSet(due) && log.TryAppend(_sessions.EntryAt(state.Now)))
         {
             _sessions.CountUpTo(state.Now);
             _lastSessionEntry = state.Log.LastIndex;
@@ -124,7 +124,7 @@ internal sealed class DueEntries(ServerState state, IOwnEntries log)
         }
 
         var from = _clockCountedUpTo ??= state.Now;
-        if (state.Commits.CommitIndex < _lastClockEntry || !state.Alarm.IsDueElseSet(from + Machine.Profile.TimeEntryInterval))
+        if (state.Commits.CommitIndex < _lastClockEntry || !state.DeadlineTimer.IsDueElseSet(from + Machine.Profile.TimeEntryInterval))
         {
             return;
         }

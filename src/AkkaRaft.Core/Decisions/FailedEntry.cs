@@ -116,7 +116,7 @@ internal sealed class FailedEntry(ServerState state)
     public void AskIfDue()
     {
         var hasNews = IsUnresolved || state.Machine.Summary.UnrecordedLoss is not null;
-        if (!hasNews || !state.Alarm.IsDueElseSet(_nextExchange))
+        if (!hasNews || !state.DeadlineTimer.IsDueElseSet(_nextExchange))
         {
             return;
         }
@@ -125,7 +125,7 @@ internal sealed class FailedEntry(ServerState state)
         state.Reports.Exchange();
         RetryIfDue();
         _nextExchange = state.Now + ExchangeInterval;
-        state.Alarm.RingIn(ExchangeInterval);
+        state.DeadlineTimer.FireIn(ExchangeInterval);
     }
 
     /// <summary>Announces a halt, or what has changed about it. It waits a moment for what the other members make of the entry.</summary>

@@ -68,7 +68,7 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
         }
 
         var silent = state.OtherMembers.Where(member => Reports.Of(member, round) is null).ToList();
-        if (silent.Count > 0 && !state.Alarm.IsDueElseSet(askedAt + StateReports.Interval))
+        if (silent.Count > 0 && !state.DeadlineTimer.IsDueElseSet(askedAt + StateReports.Interval))
         {
             return null;
         }
@@ -131,12 +131,12 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
             _versionRound = null;
         }
 
-        if (_versionRound is null || state.Alarm.IsDueElseSet(_nextVersionRound))
+        if (_versionRound is null || state.DeadlineTimer.IsDueElseSet(_nextVersionRound))
         {
             Reports.Exchange();
             _versionRound = Reports.Round;
             _nextVersionRound = state.Now + StateReports.Interval;
-            state.Alarm.RingIn(StateReports.Interval);
+            state.DeadlineTimer.FireIn(StateReports.Interval);
         }
 
         // A silent member counts as version 0, which blocks the activation.

@@ -40,7 +40,7 @@ internal sealed class OrderlyStop(ServerState state)
     /// <remarks>A server that is finishing still takes decisions, because the clients of failed commands wait for them.</remarks>
     public bool Ignores(RaftInput input) => Phase >= StopPhase.Finishing && input switch
     {
-        Persisted or Applied or ApplyThrew or RebuildWanted or ReportReceived or TimerElapsed { Timer: RaftTimer.Alarm } => false,
+        Persisted or Applied or ApplyThrew or RebuildWanted or ReportReceived or TimerElapsed { Timer: RaftTimer.Deadline } => false,
         MessageReceived => !state.Failures.AwaitsDecision,
         _ => true,
     };
@@ -48,7 +48,7 @@ internal sealed class OrderlyStop(ServerState state)
     /// <summary>Moves on to the next phase, if the current one has ended. Call this after each input.</summary>
     public void Continue(bool isTransferring)
     {
-        if (Phase == StopPhase.HandingOver && (!isTransferring || state.Alarm.IsDueElseSet(_deadline)))
+        if (Phase == StopPhase.HandingOver && (!isTransferring || state.DeadlineTimer.IsDueElseSet(_deadline)))
         {
             Phase = StopPhase.Finishing;
             _deadline = state.Now + state.Options.MaxWriteStall;
@@ -58,7 +58,7 @@ internal sealed class OrderlyStop(ServerState state)
         {
             Phase = StopPhase.Finished;
         }
-        else if (Phase == StopPhase.Finishing && state.Alarm.IsDueElseSet(_deadline))
+        else if (Phase == StopPhase.Finishing && state.DeadlineTimer.IsDueElseSet(_deadline))
         {
             Phase = StopPhase.TimedOut;
         }

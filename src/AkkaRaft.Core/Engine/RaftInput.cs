@@ -165,5 +165,5 @@ internal enum RaftTimer
     CommitNotice,
 
     /// <summary>Any server: a replicated timer or a session is due, or the members must be asked about their state machines.</summary>
-    Alarm,
+    Deadline,
 }

@@ -400,8 +400,8 @@ internal sealed class RaftServer
                 _state.Timer.Fired();
                 _role.Handle(input);
                 break;
-            case TimerElapsed { Timer: RaftTimer.Alarm }:
-                _state.Alarm.Fired();
+            case TimerElapsed { Timer: RaftTimer.Deadline }:
+                _state.DeadlineTimer.Fired();
                 break;
             case Bootstrap bootstrap:
                 BeginIfNew(bootstrap.Initial);

@@ -30,7 +30,7 @@ internal sealed class ServerState
         Fitness = new ServerFitness(this);
         Links = new PeerLinks(this);
         Commits = new CommitState(this, persisted.Snapshot?.LastIncludedIndex ?? LogIndex.Zero);
-        Alarm = new Alarm(this);
+        DeadlineTimer = new DeadlineTimer(this);
         Machine = new StateMachineView(this, stateMachine);
         Reports = new StateReports(this);
         Failures = new FailedEntry(this);
@@ -71,7 +71,7 @@ internal sealed class ServerState
 
     public PeerLinks Links { get; }
 
-    public Alarm Alarm { get; }
+    public DeadlineTimer DeadlineTimer { get; }
 
     public StateMachineView Machine { get; }
 

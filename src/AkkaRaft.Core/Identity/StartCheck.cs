@@ -15,8 +15,8 @@ internal readonly record struct Reception(bool IsInput, RaftMessage? Reply = nul
 /// that peer's messages until it replies. The check sits between the network and <see cref="RaftServer"/>, and has no clock or I/O.
 /// </summary>
 /// <remarks>
-/// Replies must echo the server's start id, so a reply from before a restart cannot raise a false alarm. A rollback is detected only if a
-/// peer that remembers the lost promise replies. Peers forget promises when they restart.
+/// Replies must echo the server's start id, so a reply from before a restart cannot raise a false alarm. A rollback is detected
+/// only if a peer that remembers the lost promise replies. Peers forget promises when they restart.
 /// </remarks>
 /// <param name="id">The server.</param>
 /// <param name="start">An id that increases with each restart, such as a timestamp. It is raised if a peer saw a larger one.</param>

@@ -264,7 +264,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
                 break;
 
             // Any other tick belongs to a former role.
-            case ReadsTimeout or AlarmDue:
+            case ReadsTimeout or DeadlineDue:
                 OnTimer((TimerTick)message);
                 break;
             case TimerTick:
@@ -748,7 +748,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         Command<RaftInput>(OnStuck, input => input is ApplyThrew or RebuildWanted);
         Command<PeerMessage>(OnPeerMessage);
         Command<ReportMessage>(OnMonitorMessage);
-        Command<AlarmDue>(OnTimer);
+        Command<DeadlineDue>(OnTimer);
         Command<GetStatus>(request => _status.OnGetStatus(request, Sender));
         Command<ServerRequest>(request => _status.Answer(request, Sender, "it is stopping"));
         Command<ClientMessage>(OnClientMessage);

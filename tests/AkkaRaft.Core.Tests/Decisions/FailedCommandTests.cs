@@ -522,7 +522,7 @@ public class FailedCommandTests
         {
             effects.AddRange(scene.HeartbeatTimeout());
             effects.AddRange(new[] { S2, S3 }.Where(member => member != silent).SelectMany(member => scene.Accept(member, last)));
-            effects.AddRange(scene.Step(new TimerElapsed(scene.Now, RaftTimer.Alarm)));
+            effects.AddRange(scene.Step(new TimerElapsed(scene.Now, RaftTimer.Deadline)));
         }
 
         return effects;

@@ -14,7 +14,7 @@ internal sealed record Choice(string Name, Func<SearchedServer, bool> IsPossible
 
     public static readonly Choice QuorumCheck = OfLeader("quorum check", RaftTimer.Election);
     public static readonly Choice Heartbeat = OfLeader("heartbeat", RaftTimer.Heartbeat);
-    public static readonly Choice Alarm = new("alarm", each => each.Has(RaftTimer.Alarm), each => each.Fire(RaftTimer.Alarm));
+    public static readonly Choice Alarm = new("alarm", each => each.Has(RaftTimer.Deadline), each => each.Fire(RaftTimer.Deadline));
 
     /// <summary>The process is killed, and loses the writes that were not synced.</summary>
     public static readonly Choice Crash = WhileRunning("crash", server => server.Stop("it crashes", restartAfter: -1));

@@ -59,7 +59,7 @@ internal sealed class ProtocolTimers(ServerContext server, RaftOptions options)
         RaftTimer.Heartbeat => new HeartbeatDue(due),
         RaftTimer.CommitNotice => new CommitNoticeDue(due),
         RaftTimer.Reads => new ReadsTimeout(due),
-        RaftTimer.Alarm => new AlarmDue(due),
+        RaftTimer.Deadline => new DeadlineDue(due),
         _ => throw new InvariantViolationException($"There is no timer {timer}."),
     };
 

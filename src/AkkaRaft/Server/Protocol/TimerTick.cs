@@ -16,4 +16,4 @@ internal sealed record CommitNoticeDue(TimeSpan Due) : TimerTick(RaftTimer.Commi
 internal sealed record ReadsTimeout(TimeSpan Due) : TimerTick(RaftTimer.Reads, Due);
 
 /// <summary>A replicated timer or a session may be due, or the members must be asked about their state machines.</summary>
-internal sealed record AlarmDue(TimeSpan Due) : TimerTick(RaftTimer.Alarm, Due);
+internal sealed record DeadlineDue(TimeSpan Due) : TimerTick(RaftTimer.Deadline, Due);

@@ -2,9 +2,9 @@ namespace AkkaRaft.Core.Engine;
 
 /// <summary>
 /// One timer for all deadlines that concern the state machine. The server checks these deadlines after every input, so the timer only has
-/// to cause an input. Each check asks for the alarm again.
+/// to cause an input. Each check asks for the deadline timer again.
 /// </summary>
-internal sealed class Alarm(ServerState state)
+internal sealed class DeadlineTimer(ServerState state)
 {
     /// <summary>
     /// Deadlines that are derived from two clocks move a little from input to input. That is no reason to set the timer again.
@@ -30,17 +30,17 @@ internal sealed class Alarm(ServerState state)
             return true;
         }
 
-        RingIn(delay);
+        FireIn(delay);
         return false;
     }
 
-    public void RingIn(TimeSpan delay)
+    public void FireIn(TimeSpan delay)
     {
         var after = delay < LongestDelay ? delay : LongestDelay;
         if (_at is not { } pending || state.Now + after < pending - Tolerance)
         {
             _at = state.Now + after;
-            state.Emit(new SetTimer(RaftTimer.Alarm, after));
+            state.Emit(new SetTimer(RaftTimer.Deadline, after));
         }
     }
 
