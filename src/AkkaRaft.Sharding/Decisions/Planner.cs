@@ -78,13 +78,13 @@ internal sealed class Planner(RegionFacts facts, RaftRegionOptions options)
     /// <remarks>
     /// After a quick restart, the former id still seems to be up. The new id must wait, or it would not replace the former one.
     /// </remarks>
-    private bool IsTaken(PlacementMap map, string address) => map.Nodes.Any(node => node.IsAt(address) && facts[node.Id].IsUp);
+    private bool IsTaken(PlacementMap map, string address) => map.Nodes.Any(node => node.HasAddress(address) && facts[node.Id].IsUp);
 
     /// <summary>Marks the active nodes at an address as lost.</summary>
     /// <remarks>A new id at the address of a silent node is that node without its data. Waiting for the old id would be in vain.</remarks>
     private static PlacementMap GiveUpOnFormerIds(PlacementMap map, string address)
     {
-        foreach (var former in map.Nodes.Where(node => node.IsAt(address) && node.State == RegionNodeState.Active))
+        foreach (var former in map.Nodes.Where(node => node.HasAddress(address) && node.State == RegionNodeState.Active))
         {
             map = map.With(former with { State = RegionNodeState.Lost });
         }

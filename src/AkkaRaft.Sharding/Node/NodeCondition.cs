@@ -206,7 +206,7 @@ internal sealed class NodeCondition(NodeSetup setup, NodeCore core, PeerNodes pe
     }
 
     private bool MayBeFormerId(PlacedNode node, PlacedNode self) =>
-        node.Id != self.Id && !peers.IsUp(node.Id) && (_isNew || node.IsAt(self.Address));
+        node.Id != self.Id && !peers.IsUp(node.Id) && (_isNew || node.HasAddress(self.Address));
 
     private bool IsReplacing(GroupPlacement group, NodeId former) =>
         group.On(former) is not null && (group.IsMoving || group.On(setup.Self) is null);

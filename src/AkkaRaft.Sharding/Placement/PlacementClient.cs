@@ -34,7 +34,7 @@ internal sealed class PlacementClient(RaftClient client)
     /// <exception cref="InvalidOperationException">No node, or more than one, has that id or address.</exception>
     public static NodeId Identify(PlacementMap map, string idOrAddress)
     {
-        var matches = map.Nodes.Where(node => $"{node.Id}" == idOrAddress || node.IsAt(idOrAddress)).ToList();
+        var matches = map.Nodes.Where(node => $"{node.Id}" == idOrAddress || node.HasAddress(idOrAddress)).ToList();
         return matches switch
         {
             [var only] => only.Id,

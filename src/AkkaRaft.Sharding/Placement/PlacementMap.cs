@@ -182,5 +182,5 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
 /// <summary>A node of the region. Until it is seen again, its address has the protocol from before TLS was turned on or off.</summary>
 internal sealed record PlacedNode(NodeId Id, string Address, RegionNodeState State)
 {
-    public bool IsAt(string address) => NodeAddress.IsSameNode(Address, address);
+    public bool HasAddress(string address) => NodeAddress.IsSameNode(Address, address);
 }

@@ -26,7 +26,7 @@ internal sealed class GroupDirectory(Replica replica, ServerContext server) : IP
 
     public bool IsUnheard(ServerId id) => false;
 
-    public bool IsAt(ServerId id, IActorRef sender) => true;
+    public bool MatchesSender(ServerId id, IActorRef sender) => true;
 
     public bool IsOn(ServerId id, Address node) => false;
 

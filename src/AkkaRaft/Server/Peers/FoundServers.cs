@@ -16,7 +16,7 @@ internal sealed record FoundServers(ImmutableSortedDictionary<ServerId, FoundSer
         List<MemberChange> changes = [];
         foreach (var (id, found) in Servers.Where(pair => pair.Value.IsPresent))
         {
-            if (configuration.IsMember(id) && !(configuration.Addresses.TryGetValue(id, out var logged) && found.IsAt(logged)))
+            if (configuration.IsMember(id) && !(configuration.Addresses.TryGetValue(id, out var logged) && found.HasAddress(logged)))
             {
                 changes.Add(new MoveMember(id, found.Address));
             }
@@ -28,5 +28,5 @@ internal sealed record FoundServers(ImmutableSortedDictionary<ServerId, FoundSer
 
 internal sealed record FoundServer(string Address, bool IsPresent)
 {
-    public bool IsAt(string address) => new RaftMember(default, address).ServerPath == new RaftMember(default, Address).ServerPath;
+    public bool HasAddress(string address) => new RaftMember(default, address).ServerPath == new RaftMember(default, Address).ServerPath;
 }

@@ -23,7 +23,7 @@ internal interface IPeerDirectory
     bool IsUnheard(ServerId id);
 
     /// <summary>Whether this sender may be the server with this id.</summary>
-    bool IsAt(ServerId id, IActorRef sender);
+    bool MatchesSender(ServerId id, IActorRef sender);
 
     bool IsOn(ServerId id, Address node);
 

@@ -104,7 +104,7 @@ internal sealed class PeerDirectory(
     public bool IsUnheard(ServerId id) => _peers.TryGetValue(id, out var peer) && peer.Watch.IsUnheard;
 
     /// <summary>Whether this sender may be the server with this id. Only the address of a member is checked.</summary>
-    public bool IsAt(ServerId id, IActorRef sender)
+    public bool MatchesSender(ServerId id, IActorRef sender)
     {
         if (PeerOf(id) is not { Address.HasGlobalScope: true } peer || !server.Configuration.IsMember(id))
         {
