@@ -28,7 +28,7 @@ internal sealed class GroupDirectory(Replica replica, ServerContext server) : IP
 
     public bool MatchesSender(ServerId id, IActorRef sender) => true;
 
-    public bool IsOn(ServerId id, Address node) => false;
+    public bool RunsOnNode(ServerId id, Address node) => false;
 
     public void NoteLeader(ServerId id, IActorRef sender)
     {

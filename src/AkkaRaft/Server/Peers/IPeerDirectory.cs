@@ -25,7 +25,7 @@ internal interface IPeerDirectory
     /// <summary>Whether this sender may be the server with this id.</summary>
     bool MatchesSender(ServerId id, IActorRef sender);
 
-    bool IsOn(ServerId id, Address node);
+    bool RunsOnNode(ServerId id, Address node);
 
     /// <summary>Records that a peer has spoken as the leader from this sender's address.</summary>
     void NoteLeader(ServerId id, IActorRef sender);

@@ -127,7 +127,7 @@ internal sealed class PeerDirectory(
         }
     }
 
-    public bool IsOn(ServerId id, Address node) => PeerOf(id)?.Address == node;
+    public bool RunsOnNode(ServerId id, Address node) => PeerOf(id)?.Address == node;
 
     /// <summary>Records a message from a peer, even a non-member: the entry that adds the peer may still be in flight.</summary>
     public void RecordContact(ServerId id, IActorRef sender, bool reportsNoReplies)

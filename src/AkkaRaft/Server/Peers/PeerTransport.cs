@@ -78,7 +78,7 @@ internal sealed class PeerTransport(RaftSettings settings, ServerContext server,
     /// <summary>Tells the protocol if the connection to the leader has ended. That is a reason to start an election early.</summary>
     public IReadOnlyList<RaftInput> OnConnectionEnded(ConnectionEnded ended)
     {
-        if (server.Leader is not { } leader || leader == server.Id || !directory.IsOn(leader, ended.Node))
+        if (server.Leader is not { } leader || leader == server.Id || !directory.RunsOnNode(leader, ended.Node))
         {
             return [];
         }
