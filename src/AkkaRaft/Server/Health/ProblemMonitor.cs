@@ -233,7 +233,7 @@ internal sealed class ProblemMonitor(
             yield return new(ProblemKind.OtherHistory, $"the cluster history of {Id} differs from that of {names}");
         }
 
-        if (directory.Lost() is { Count: > 0 } lost)
+        if (directory.LostMembers() is { Count: > 0 } lost)
         {
             yield return new(ProblemKind.MemberLost, $"no answer from {string.Join(", ", lost)} for a minute");
         }

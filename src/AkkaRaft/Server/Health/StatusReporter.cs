@@ -76,7 +76,7 @@ internal sealed class StatusReporter(
             Leader = server.Leader,
             Members = protocol.Formation is null ? peers.Directory.Members() : host.Settings.Members,
             UnresponsiveMembers = peers.Directory.Unresponsive(),
-            LostMembers = peers.Directory.Lost(),
+            LostMembers = peers.Directory.LostMembers(),
             ConnectionFailures = DialResults.Of(system).Explain(UnresponsiveNodes()),
             PendingWrites = journal.PendingWrites,
             DroppedMessages = peers.Filter.Dropped,

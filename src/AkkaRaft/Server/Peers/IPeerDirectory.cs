@@ -35,7 +35,7 @@ internal interface IPeerDirectory
     IReadOnlyList<ServerId> Unresponsive();
 
     /// <summary>The members that have been silent for too long to be restarting.</summary>
-    IReadOnlyList<ServerId> Lost();
+    IReadOnlyList<ServerId> LostMembers();
 
     IReadOnlyList<RaftMember> Members();
 }

@@ -150,7 +150,7 @@ internal sealed class PeerDirectory(
     public IReadOnlyList<ServerId> Unresponsive() =>
         server.Role == RaftRole.Follower ? [] : UnresponsiveSince(server.Now - (2 * settings.Protocol.ElectionTimeoutMax));
 
-    public IReadOnlyList<ServerId> Lost() =>
+    public IReadOnlyList<ServerId> LostMembers() =>
         server.Role == RaftRole.Leader && server.Now - server.RoleSince >= LostAfter ? UnresponsiveSince(server.Now - LostAfter) : [];
 
     public IReadOnlyList<RaftMember> Members() =>
