@@ -34,14 +34,14 @@ internal static class RegionSurvey
         var problems = 0;
 
         // Only the first problems are spelled out.
-        foreach (var replica in node.Replicas.All.OrderByDescending(replica => replica.State?.Gravest?.Gravity))
+        foreach (var replica in node.Replicas.All.OrderByDescending(replica => replica.State?.WorstProblem?.Gravity))
         {
             if (replica.State is not { } state)
             {
                 continue;
             }
 
-            var problem = state.Gravest is { } gravest ? $"{gravest.Kind}: {gravest.Description}" : report.JournalFailure;
+            var problem = state.WorstProblem is { } gravest ? $"{gravest.Kind}: {gravest.Description}" : report.JournalFailure;
             if (problem.Length > 0)
             {
                 problems++;
@@ -54,7 +54,7 @@ internal static class RegionSurvey
                 Term = state.Term.Value,
                 Leads = replica.Leads,
                 Problem = problem,
-                Gravity = Math.Max(state.Gravest?.Gravity ?? 0, journalFailure is null ? 0 : 1),
+                Gravity = Math.Max(state.WorstProblem?.Gravity ?? 0, journalFailure is null ? 0 : 1),
                 IsNotWorking = !replica.Works || !node.Fitness.TakesEntries,
                 OnlyVoters = replica is { Leads: true, LacksVoters: true } ? state.Configuration.Voters.Length : 0,
             });

@@ -52,7 +52,7 @@ public sealed class LocalReplicaTests
     [InlineData(ProblemKind.EventBacklogFull, ProblemKind.DiskFull)]
     public void The_gravest_problem_is_shown(ProblemKind mild, ProblemKind grave)
     {
-        Assert.Equal(grave, (Following with { Problems = [new(mild, ""), new(grave, "")] }).Gravest!.Kind);
-        Assert.Equal(grave, (Following with { Problems = [new(grave, ""), new(mild, "")] }).Gravest!.Kind);
+        Assert.Equal(grave, (Following with { Problems = [new(mild, ""), new(grave, "")] }).WorstProblem!.Kind);
+        Assert.Equal(grave, (Following with { Problems = [new(grave, ""), new(mild, "")] }).WorstProblem!.Kind);
     }
 }
