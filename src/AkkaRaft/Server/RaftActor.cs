@@ -251,7 +251,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             case ReviewMembers review:
                 Step(_requests.Members.OnReview(review, Sender));
                 break;
-            case AskedLongEnough:
+            case StartCheckTimeout:
                 _start.AskAgain();
                 break;
 
@@ -656,7 +656,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private void Asking()
     {
         Command<PeerMessage>(received => Enter(_start.OnPeerMessage(received, Sender)));
-        Command<AskedLongEnough>(_ => StartWithoutAllAnswers());
+        Command<StartCheckTimeout>(_ => StartWithoutAllAnswers());
         Command<GetStatus>(request => _status.OnGetStatus(request, Sender));
         CommandAny(_ => Stash.Stash());
     }

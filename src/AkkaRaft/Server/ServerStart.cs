@@ -127,7 +127,7 @@ internal sealed class ServerStart(
             return StartPhase.Asking;
         }
 
-        server.CancelTimer(nameof(AskedLongEnough));
+        server.CancelTimer(nameof(StartCheckTimeout));
         return StartPhase.Ready;
     }
 
@@ -324,7 +324,7 @@ internal sealed class ServerStart(
     private void Ask(TimeSpan patience)
     {
         Announce(OtherVoters);
-        server.StartTimer(nameof(AskedLongEnough), new AskedLongEnough(), patience);
+        server.StartTimer(nameof(StartCheckTimeout), new StartCheckTimeout(), patience);
     }
 
     private void Announce(IEnumerable<ServerId> voters)
@@ -354,4 +354,4 @@ internal enum StartPhase
 }
 
 /// <summary>Not all voters have answered in time. The server starts anyway, and keeps asking.</summary>
-internal sealed record AskedLongEnough;
+internal sealed record StartCheckTimeout;

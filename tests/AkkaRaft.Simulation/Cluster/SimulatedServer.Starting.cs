@@ -56,7 +56,7 @@ internal sealed partial class SimulatedServer
             SendOutsideTheProtocol(announcement);
         }
 
-        _world.Schedule(_world.Now + Clock.RealTime(patience), new SimulatedEvent(EventKind.AskedLongEnough, Index, Life));
+        _world.Schedule(_world.Now + Clock.RealTime(patience), new SimulatedEvent(EventKind.StartCheckTimeout, Index, Life));
     }
 
     private void AskAgain()
@@ -75,7 +75,7 @@ internal sealed partial class SimulatedServer
             case EventKind.Message:
                 PassesStartCheck((Letter)simulatedEvent.Payload!);
                 break;
-            case EventKind.AskedLongEnough:
+            case EventKind.StartCheckTimeout:
                 TakePart();
                 AskAgain();
                 break;

@@ -419,7 +419,7 @@ internal sealed partial class SimulatedServer
             case EventKind.DiskCheck:
                 CheckDisk();
                 break;
-            case EventKind.AskedLongEnough:
+            case EventKind.StartCheckTimeout:
                 AskAgain();
                 break;
             case EventKind.StopEnds:

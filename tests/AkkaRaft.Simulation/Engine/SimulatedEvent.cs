@@ -55,7 +55,7 @@ internal enum EventKind : byte
     Restart,
 
     /// <summary>To a server, in one life: it has asked the others long enough what it has promised.</summary>
-    AskedLongEnough,
+    StartCheckTimeout,
 
     /// <summary>To the administrator: time to look how far a replacement is.</summary>
     AdministratorTurn,

@@ -199,7 +199,7 @@ internal sealed class StepRunner
         return [.. sent];
     }
 
-    private bool Waits(SimulatedEvent next) => next.Kind is EventKind.Timer or EventKind.AskedLongEnough
+    private bool Waits(SimulatedEvent next) => next.Kind is EventKind.Timer or EventKind.StartCheckTimeout
         || _bounds.Choices.Any(choice => choice.Finishes == next.Kind && choice.Servers.Contains(next.Target + 1));
 
     private Sent Number(SimulatedEvent arrival, ServerId from)
