@@ -34,7 +34,7 @@ public class DiskFullTests
         scene.DiskIsFull();
         scene.Propose(1).ShouldBe();
 
-        Assert.Contains("reject #1: DiskFull, leader s1", Beats(scene, 4).Select(EffectText.Of));
+        Assert.Contains("reject #1: DiskFull, leader s1", Heartbeats(scene, 4).Select(EffectText.Of));
     }
 
     [Fact]
@@ -121,14 +121,14 @@ public class DiskFullTests
     {
         var scene = Scene.ReadyLeader();
         scene.DiskIsFull();
-        Beats(scene, 4);
+        Heartbeats(scene, 4);
         return scene;
     }
 
-    private static List<RaftEffect> Beats(Scene scene, int count)
+    private static List<RaftEffect> Heartbeats(Scene scene, int count)
     {
         List<RaftEffect> effects = [];
-        for (var beat = 0; beat < count; beat++)
+        for (var heartbeat = 0; heartbeat < count; heartbeat++)
         {
             scene.Accept(S2, scene.Server.LastLogIndex.Value);
             effects.AddRange(scene.HeartbeatTimeout());

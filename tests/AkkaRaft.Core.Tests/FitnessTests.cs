@@ -34,13 +34,13 @@ public class FitnessTests
     [Fact]
     public void A_leader_whose_entries_wait_hands_over_to_the_follower_that_is_fit()
     {
-        var sent = BeatWhileAnEntryWaits(s2: Fitness.Strained, s3: Fitness.Fit);
+        var sent = HeartbeatWhileAnEntryWaits(s2: Fitness.Strained, s3: Fitness.Fit);
 
         Assert.Equal(S3, sent[0].To);
     }
 
     [Fact]
-    public void A_slow_leader_stays_if_its_followers_are_slow_too() => Assert.Empty(BeatWhileAnEntryWaits(Fitness.Strained, Fitness.Unfit));
+    public void A_slow_leader_stays_if_its_followers_are_slow_too() => Assert.Empty(HeartbeatWhileAnEntryWaits(Fitness.Strained, Fitness.Unfit));
 
     [Fact]
     public void A_diverged_leader_hands_over_even_to_a_slow_follower()
@@ -154,7 +154,7 @@ public class FitnessTests
         Assert.Equal((Unfitness.Removed, false), (cluster[S3].Unfitness, cluster[S3].Serves));
     }
 
-    private static List<TimeoutNow> BeatWhileAnEntryWaits(Fitness s2, Fitness s3)
+    private static List<TimeoutNow> HeartbeatWhileAnEntryWaits(Fitness s2, Fitness s3)
     {
         var scene = Scene.ReadyLeader(options: Impatient);
         scene.Propose(1);

@@ -117,12 +117,12 @@ public class IncarnationTests
     {
         var scene = AdmittingLeader();
         Answer(scene, S3, 2, incarnation: 31);
-        Assert.Empty(Beat(scene).Written<EntriesAppended>());
+        Assert.Empty(Heartbeat(scene).Written<EntriesAppended>());
 
-        for (var beat = 0; beat < 10; beat++)
+        for (var heartbeat = 0; heartbeat < 10; heartbeat++)
         {
             Answer(scene, S3, 2, incarnation: 31);
-            if (Beat(scene).Written<EntriesAppended>().SingleOrDefault() is { Entries: [{ Payload: ConfigurationChange change }] })
+            if (Heartbeat(scene).Written<EntriesAppended>().SingleOrDefault() is { Entries: [{ Payload: ConfigurationChange change }] })
             {
                 Assert.Equal(
                     "voters {s1, s2}, outgoing {s1, s2, s3}, learners {s3}, to be promoted {s3}", change.Configuration.ToString());
@@ -224,7 +224,7 @@ public class IncarnationTests
     }
 
     /// <summary>A heartbeat that s2 answers.</summary>
-    private static IReadOnlyList<RaftEffect> Beat(Scene scene)
+    private static IReadOnlyList<RaftEffect> Heartbeat(Scene scene)
     {
         var effects = scene.HeartbeatTimeout();
         Answer(scene, S2, 2, incarnation: 20);

@@ -93,12 +93,12 @@ public class InstallTests
         var scene = LeaderBehindSnapshot();
         RefuseAll(scene, S3);
         Stored(scene, S3, 10);
-        for (var beat = 0; beat < 3; beat++)
+        for (var heartbeat = 0; heartbeat < 3; heartbeat++)
         {
-            Assert.Empty(Beat(scene).OfType<SendSnapshotChunk>());
+            Assert.Empty(Heartbeat(scene).OfType<SendSnapshotChunk>());
         }
 
-        Beat(scene).OfType<SendSnapshotChunk>().ToList().ShouldBe("to s3: bytes 10 to 20 of snapshot 9/1");
+        Heartbeat(scene).OfType<SendSnapshotChunk>().ToList().ShouldBe("to s3: bytes 10 to 20 of snapshot 9/1");
     }
 
     [Fact]
@@ -131,7 +131,7 @@ public class InstallTests
         Stored(scene, S3, 10);
         Stored(scene, S3, 30);
 
-        var effects = Enumerable.Range(0, 4).SelectMany(_ => Beat(scene)).ToList();
+        var effects = Enumerable.Range(0, 4).SelectMany(_ => Heartbeat(scene)).ToList();
         effects.OfType<SendSnapshotChunk>().ToList().ShouldBe("to s3: bytes 20 to 30 of snapshot 9/1");
 
         Stored(scene, S3, 0).ShouldBe("to s3: bytes 0 to 10 of snapshot 9/1", "to s3: bytes 10 to 20 of snapshot 9/1");
@@ -146,7 +146,7 @@ public class InstallTests
         Stored(scene, S3, 12).ShouldBe("to s3: bytes 24 to 30 of snapshot 9/1");
         Stored(scene, S3, 24);
 
-        var effects = Enumerable.Range(0, 4).SelectMany(_ => Beat(scene)).ToList();
+        var effects = Enumerable.Range(0, 4).SelectMany(_ => Heartbeat(scene)).ToList();
         effects.OfType<SendSnapshotChunk>().ToList().ShouldBe("to s3: bytes 24 to 30 of snapshot 9/1");
     }
 
@@ -159,7 +159,7 @@ public class InstallTests
         Stored(scene, S3, 20);
         Stored(scene, S3, 10).ShouldBe();
 
-        var effects = Enumerable.Range(0, 4).SelectMany(_ => Beat(scene)).ToList();
+        var effects = Enumerable.Range(0, 4).SelectMany(_ => Heartbeat(scene)).ToList();
         effects.OfType<SendSnapshotChunk>().ToList().ShouldBe("to s3: bytes 20 to 30 of snapshot 9/1");
         Stored(scene, S3, 10).ShouldBe("to s3: bytes 10 to 20 of snapshot 9/1", "to s3: bytes 20 to 30 of snapshot 9/1");
     }
@@ -187,10 +187,10 @@ public class InstallTests
         scene.DiskCatchesUp();
 
         var sent = new List<RaftEffect>();
-        for (var beats = 0; beats < 2 * (Settings.ElectionTimeoutMax / Settings.HeartbeatInterval) + 6; beats++)
+        for (var heartbeats = 0; heartbeats < 2 * (Settings.ElectionTimeoutMax / Settings.HeartbeatInterval) + 6; heartbeats++)
         {
             scene.Accept(S2, 10);
-            sent.AddRange(Beat(scene));
+            sent.AddRange(Heartbeat(scene));
         }
 
         Assert.Equal(Snapshot(10, 2, Members(3), size: 20), MemberOf(scene, S3).Installing);
@@ -258,7 +258,7 @@ public class InstallTests
         scene.DiskCatchesUp();
         scene.Accept(S2, 11);
         scene.Apply();
-        for (var beat = 0; beat < 10; beat++)
+        for (var heartbeat = 0; heartbeat < 10; heartbeat++)
         {
             scene.HeartbeatTimeout();
             scene.Accept(S2, 11);
@@ -397,6 +397,6 @@ public class InstallTests
     private static IReadOnlyList<RaftEffect> Installed(Scene scene, ServerId follower) =>
         scene.Receive(new InstallSnapshotReply(follower, S1, scene.Server.CurrentTerm, I(9), 0, Installed: true, 1));
 
-    private static List<RaftEffect> Beat(Scene scene) =>
+    private static List<RaftEffect> Heartbeat(Scene scene) =>
         [.. scene.HeartbeatTimeout(), .. scene.Accept(S2, scene.Server.LastLogIndex.Value)];
 }

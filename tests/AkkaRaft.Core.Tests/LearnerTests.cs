@@ -53,9 +53,9 @@ public class LearnerTests
     public void A_learner_that_was_to_stay_one_is_never_promoted()
     {
         var scene = LeaderWithLearner(asLearner: true);
-        for (var beat = 0; beat < 20; beat++)
+        for (var heartbeat = 0; heartbeat < 20; heartbeat++)
         {
-            Beat(scene, 2);
+            Heartbeat(scene, 2);
         }
 
         Assert.Equal(S4, Assert.Single(scene.Server.Configuration.Learners));
@@ -65,7 +65,7 @@ public class LearnerTests
     public void A_learner_becomes_a_voter_by_itself_when_a_round_was_quicker_than_an_election_timeout()
     {
         var scene = LeaderWithLearner();
-        Beat(scene, 2);
+        Heartbeat(scene, 2);
         AcceptOfS4(scene, 2);
 
         scene.Pass(10);
@@ -90,7 +90,7 @@ public class LearnerTests
             scene.DiskCatchesUp();
             foreach (var _ in Enumerable.Range(0, 5))
             {
-                Beat(scene, index);
+                Heartbeat(scene, index);
             }
         }
 
@@ -137,7 +137,7 @@ public class LearnerTests
     /// <summary>Whoever is new answers what it was sent since it was added.</summary>
     private static IReadOnlyList<RaftEffect> AcceptOfS4(Scene scene, long match) => scene.Accept(S4, match, round: 99);
 
-    private static void Beat(Scene scene, long match)
+    private static void Heartbeat(Scene scene, long match)
     {
         scene.HeartbeatTimeout();
         scene.Accept(S2, match);

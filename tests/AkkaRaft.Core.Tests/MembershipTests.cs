@@ -113,7 +113,7 @@ public class MembershipTests
     public void A_change_that_leaves_a_majority_of_voters_who_cannot_be_reached_is_refused()
     {
         var scene = Scene.ReadyLeader();
-        for (var beat = 0; beat < 10; beat++)
+        for (var heartbeat = 0; heartbeat < 10; heartbeat++)
         {
             scene.HeartbeatTimeout();
             scene.Accept(S2, 1);

@@ -67,11 +67,11 @@ public class SnapshotCatchUpTests
         scene.Refuse(S3, rejected: 6, hint: 4, conflictTerm: 2);
 
         scene.Step(new SnapshotUnreadable(scene.Now, Snapshot(6, 2, Members(3)))).ShouldBe("take a snapshot at 6");
-        Assert.Empty(Beat(scene).OfType<SendSnapshotChunk>());
+        Assert.Empty(Heartbeat(scene).OfType<SendSnapshotChunk>());
 
         scene.Step(new SnapshotTaken(scene.Now, Snapshot(6, 2, Members(3)) with { SizeBytes = 31 }));
         scene.DiskCatchesUp();
-        Assert.Contains(Beat(scene), effect => effect is SendSnapshotChunk { Snapshot.SizeBytes: 31 } chunk && chunk.To == S3);
+        Assert.Contains(Heartbeat(scene), effect => effect is SendSnapshotChunk { Snapshot.SizeBytes: 31 } chunk && chunk.To == S3);
     }
 
     private static Scene LeaderWithTwoSnapshots()
@@ -93,6 +93,6 @@ public class SnapshotCatchUpTests
         return scene.DiskCatchesUp();
     }
 
-    private static List<RaftEffect> Beat(Scene scene) =>
+    private static List<RaftEffect> Heartbeat(Scene scene) =>
         [.. scene.HeartbeatTimeout(), .. scene.Accept(S2, scene.Server.LastLogIndex.Value)];
 }

@@ -238,7 +238,7 @@ public class TransferTests
     public void A_leader_hands_over_to_a_voter_of_a_higher_priority_once_it_has_led_for_a_while()
     {
         var scene = Scene.ReadyLeader();
-        for (var beat = 0; beat < 36; beat++)
+        for (var heartbeat = 0; heartbeat < 36; heartbeat++)
         {
             Assert.Empty(Heartbeat(scene, priority: 1).Sent<TimeoutNow>());
         }
@@ -327,7 +327,7 @@ public class TransferTests
     private static List<RaftEffect> GiveUp(Scene scene)
     {
         List<RaftEffect> effects = [];
-        for (var beat = 0; beat < 4; beat++)
+        for (var heartbeat = 0; heartbeat < 4; heartbeat++)
         {
             scene.Accept(S2, scene.Server.LastLogIndex.Value);
             effects.AddRange(scene.HeartbeatTimeout());

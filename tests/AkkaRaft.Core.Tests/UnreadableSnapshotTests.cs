@@ -19,7 +19,7 @@ public class UnreadableSnapshotTests
         var scene = LeaderBehindSnapshot();
         scene.Apply();
         RefuseAll(scene, S3);
-        Beat(scene);
+        Heartbeat(scene);
 
         scene.Step(new SnapshotUnreadable(scene.Now, Nine)).ShouldBe("take a snapshot at 10");
         Assert.True(scene.Server.IsSnapshotUnreadable);
@@ -28,7 +28,7 @@ public class UnreadableSnapshotTests
         scene.Step(new SnapshotTaken(scene.Now, Snapshot(10, 2, Members(3), size: 30)));
         scene.DiskCatchesUp();
         Assert.False(scene.Server.IsSnapshotUnreadable);
-        Beat(scene).OfType<SendSnapshotChunk>().ToList().ShouldBe(
+        Heartbeat(scene).OfType<SendSnapshotChunk>().ToList().ShouldBe(
             "to s3: bytes 0 to 10 of snapshot 10/2", "to s3: bytes 10 to 20 of snapshot 10/2");
     }
 
@@ -38,7 +38,7 @@ public class UnreadableSnapshotTests
         var scene = LeaderBehindSnapshot();
         scene.Apply();
         RefuseAll(scene, S3);
-        Beat(scene);
+        Heartbeat(scene);
         var ten = Snapshot(10, 2, Members(3), size: 30);
         scene.Step(new SnapshotTaken(scene.Now, ten));
         scene.DiskCatchesUp();
@@ -50,7 +50,7 @@ public class UnreadableSnapshotTests
         scene.Step(new SnapshotTaken(scene.Now, ten with { SizeBytes = 31 }));
         scene.DiskCatchesUp();
         Assert.False(scene.Server.IsSnapshotUnreadable);
-        Beat(scene).OfType<SendSnapshotChunk>().ToList().ShouldBe(
+        Heartbeat(scene).OfType<SendSnapshotChunk>().ToList().ShouldBe(
             "to s3: bytes 0 to 10 of snapshot 10/2", "to s3: bytes 10 to 20 of snapshot 10/2");
     }
 
@@ -71,13 +71,13 @@ public class UnreadableSnapshotTests
         var scene = LeaderBehindSnapshot();
         scene.Apply();
         RefuseAll(scene, S3);
-        Beat(scene);
+        Heartbeat(scene);
         scene.Step(new SnapshotUnreadable(scene.Now, Nine)).ShouldBe("take a snapshot at 10");
         scene.Step(new SnapshotFailed(scene.Now)).ShouldBe();
         List<RaftEffect> effects = [];
-        for (var beat = 0; beat < 1000 && !effects.OfType<TakeSnapshot>().Any(); beat++)
+        for (var heartbeat = 0; heartbeat < 1000 && !effects.OfType<TakeSnapshot>().Any(); heartbeat++)
         {
-            effects.AddRange(Beat(scene));
+            effects.AddRange(Heartbeat(scene));
         }
 
         Assert.Single(effects.OfType<TakeSnapshot>());
@@ -111,6 +111,6 @@ public class UnreadableSnapshotTests
     private static IReadOnlyList<RaftEffect> RefuseAll(Scene scene, ServerId follower) =>
         scene.Refuse(follower, rejected: 9, hint: 0, conflictTerm: 0);
 
-    private static List<RaftEffect> Beat(Scene scene) =>
+    private static List<RaftEffect> Heartbeat(Scene scene) =>
         [.. scene.HeartbeatTimeout(), .. scene.Accept(S2, scene.Server.LastLogIndex.Value)];
 }

@@ -157,7 +157,7 @@ public sealed class ProxyRightsTests : IAsyncLifetime, IDisposable
 
         node.Tell(AsNode(new Proto.Envelope { Items = new Proto.Items { All = { item } } }));
         node.Tell(AsNode(new Proto.Envelope { Map = MapFormat.Write(map with { Version = map.Version + 100 }) }));
-        node.Tell(AsNode(new Proto.Envelope { Beat = new Proto.Beat { OlderNode = "somewhere" } }));
+        node.Tell(AsNode(new Proto.Envelope { Heartbeat = new Proto.Heartbeat { OlderNode = "somewhere" } }));
         var pause = new Proto.ReportRequest { Pause = Proto.PauseStep.Begin, Backup = 1 };
         var answer = await node.Ask<LinkMessage>(AsNode(new Proto.Envelope { ReportRequest = pause }), Eventually.Patience);
 

@@ -21,17 +21,17 @@ internal sealed class Link
     /// <summary>The claims of the other node on which members here rely.</summary>
     public ClaimSet Follows { get; } = new();
 
-    /// <summary>When the last beat arrived; null once the other node counts as silent.</summary>
+    /// <summary>When the last heartbeat arrived; null once the other node counts as silent.</summary>
     public TimeSpan? HeardAt { get; private set; }
 
     public bool IsUp { get; private set; }
 
-    /// <summary>Whether the other node is waiting for something, so that the next beat should not wait for its time.</summary>
+    /// <summary>Whether the other node is waiting for something, so that the next heartbeat should not wait for its time.</summary>
     public bool HasNews => _owesClaims || _missed.Count > 0;
 
-    public LinkBeat NextBeat()
+    public LinkHeartbeat NextHeartbeat()
     {
-        var beat = new LinkBeat(HearsReceiver: HeardAt is not null, Leads.Digest)
+        var heartbeat = new LinkHeartbeat(HearsReceiver: HeardAt is not null, Leads.Digest)
         {
             WantsClaims = _differences >= DifferencesBeforeAsking,
             Claims = _owesClaims ? [.. Leads.All] : null,
@@ -39,24 +39,24 @@ internal sealed class Link
         };
         _owesClaims = false;
         _missed = [];
-        return beat;
+        return heartbeat;
     }
 
     /// <summary>Compares the other node's claims with what the members here rely on. <c>runs</c> says if a group has one here.</summary>
-    public IReadOnlyList<GroupInput> OnBeat(LinkBeat beat, TimeSpan now, Func<int, bool> runs)
+    public IReadOnlyList<GroupInput> OnHeartbeat(LinkHeartbeat heartbeat, TimeSpan now, Func<int, bool> runs)
     {
         HeardAt = now;
-        IsUp = beat.HearsReceiver;
-        _owesClaims |= beat.WantsClaims;
-        var isExpected = !IsUp || beat.Digest == Follows.Digest || beat.Digest == _explained;
-        _differences = isExpected || beat.Claims is not null ? 0 : _differences + 1;
-        List<GroupInput> inputs = [.. beat.Missed.Select(group => new GroupInput(group, new LeaderMissed(now)))];
-        if (beat.Claims is { } claims)
+        IsUp = heartbeat.HearsReceiver;
+        _owesClaims |= heartbeat.WantsClaims;
+        var isExpected = !IsUp || heartbeat.Digest == Follows.Digest || heartbeat.Digest == _explained;
+        _differences = isExpected || heartbeat.Claims is not null ? 0 : _differences + 1;
+        List<GroupInput> inputs = [.. heartbeat.Missed.Select(group => new GroupInput(group, new LeaderMissed(now)))];
+        if (heartbeat.Claims is { } claims)
         {
             var gone = Follows.All.Except(claims).ToList();
             inputs.AddRange(gone.Select(claim => new GroupInput(claim.Group, new LeaderGone(now, claim.Term))));
             _missed = [.. claims.Where(claim => !Follows.Contains(claim) && runs(claim.Group)).Select(claim => claim.Group)];
-            _explained = gone.Count == 0 && _missed.Count == 0 ? beat.Digest : null;
+            _explained = gone.Count == 0 && _missed.Count == 0 ? heartbeat.Digest : null;
         }
 
         return inputs;

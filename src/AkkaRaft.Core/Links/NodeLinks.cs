@@ -4,21 +4,21 @@ namespace AkkaRaft.Core.Links;
 
 /// <summary>
 /// The failure detector that all groups of a node share. It is deterministic, and has no clock or I/O. Each pair of nodes exchanges one
-/// <see cref="LinkBeat"/> per heartbeat interval. A beat says which groups its sender leads and in which terms, because a live node may
-/// have stopped leading a group.
+/// <see cref="LinkHeartbeat"/> per heartbeat interval. A heartbeat says which groups its sender leads and in which terms, because a live
+/// node may have stopped leading a group.
 /// </summary>
 /// <remarks>A node is named by a <see cref="ServerId"/> of its own. Not thread-safe.</remarks>
-/// <param name="options">A link is down after the minimum election timeout without a beat.</param>
+/// <param name="options">A link is down after the minimum election timeout without a heartbeat.</param>
 internal sealed class NodeLinks(RaftOptions options)
 {
     private readonly Dictionary<ServerId, Link> _links = [];
     private readonly Dictionary<int, Standing> _standings = [];
     private TimeSpan? _lastTick;
 
-    /// <summary>Whether beats flow in both directions. If this changes, send <see cref="LinksChanged"/> to the groups.</summary>
+    /// <summary>Whether heartbeats flow in both directions. If this changes, send <see cref="LinksChanged"/> to the groups.</summary>
     public bool IsUp(ServerId node) => _links.TryGetValue(node, out var link) && link.IsUp;
 
-    /// <summary>Whether a node should get a beat at once, because it waits for claims or heartbeats.</summary>
+    /// <summary>Whether a node should get a heartbeat at once, because it waits for claims or heartbeats.</summary>
     public bool HasNewsFor(ServerId node) => LinkTo(node).HasNews;
 
     /// <summary>Records the standing of this node's member of a group, or null if it does not run.</summary>
@@ -51,12 +51,12 @@ internal sealed class NodeLinks(RaftOptions options)
         }
     }
 
-    /// <summary>Returns the next beat for a node. It may be lost.</summary>
-    public LinkBeat BeatFor(ServerId node) => LinkTo(node).NextBeat();
+    /// <summary>Returns the next heartbeat for a node. It may be lost.</summary>
+    public LinkHeartbeat HeartbeatFor(ServerId node) => LinkTo(node).NextHeartbeat();
 
-    /// <summary>Handles a beat, and returns the inputs for the groups that must wake.</summary>
-    public IReadOnlyList<GroupInput> OnBeat(ServerId from, LinkBeat beat, TimeSpan now) =>
-        LinkTo(from).OnBeat(beat, now, _standings.ContainsKey);
+    /// <summary>Handles a heartbeat, and returns the inputs for the groups that must wake.</summary>
+    public IReadOnlyList<GroupInput> OnHeartbeat(ServerId from, LinkHeartbeat heartbeat, TimeSpan now) =>
+        LinkTo(from).OnHeartbeat(heartbeat, now, _standings.ContainsKey);
 
     /// <summary>Takes a link down without waiting for its timeout, because the connection has closed.</summary>
     public void OnDisconnected(ServerId node) => LinkTo(node).Close();
@@ -64,7 +64,7 @@ internal sealed class NodeLinks(RaftOptions options)
     /// <summary>Takes down the links that are silent. Call it once per heartbeat interval.</summary>
     public void OnTick(TimeSpan now)
     {
-        // After a pause of this node, the others' beats may still be waiting in its sockets.
+        // After a pause of this node, the others' heartbeats may still be waiting in its sockets.
         var pause = now - (_lastTick ?? now) - (2 * options.HeartbeatInterval);
         _lastTick = now;
         foreach (var link in _links.Values)

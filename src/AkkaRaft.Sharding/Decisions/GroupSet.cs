@@ -2,7 +2,7 @@ using Google.Protobuf;
 
 namespace AkkaRaft.Sharding.Decisions;
 
-/// <summary>A set of groups with one bit for each, so that a beat stays small. The default is empty.</summary>
+/// <summary>A set of groups with one bit for each, so that a heartbeat stays small. The default is empty.</summary>
 internal readonly record struct GroupSet(ByteString? Bits)
 {
     public static GroupSet Of(IEnumerable<int> groups)

@@ -11,8 +11,8 @@ internal abstract class KnownNode(NodeId id, TimeSpan now)
     /// <summary>The address of the node's actor system, as the placement stores it.</summary>
     public abstract string Location { get; }
 
-    /// <summary>The node's last beat; an empty one until the first arrives.</summary>
-    public Beat Beat { get; set; } = new();
+    /// <summary>The node's last heartbeat; an empty one until the first arrives.</summary>
+    public Heartbeat Heartbeat { get; set; } = new();
 
     public bool IsUp { get; set; }
 

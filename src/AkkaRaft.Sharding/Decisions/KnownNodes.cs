@@ -26,5 +26,5 @@ internal abstract class KnownNodes(NodeId self, RaftOptions protocol)
     public bool IsUp(NodeId node) => node == self || Find(node) is { IsUp: true };
 
     /// <summary>Whether another node has replicas that it has not started yet.</summary>
-    public bool IsStarting(NodeId node) => Find(node) is { Beat.IsStarting: true };
+    public bool IsStarting(NodeId node) => Find(node) is { Heartbeat.IsStarting: true };
 }

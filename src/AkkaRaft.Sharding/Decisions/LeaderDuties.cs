@@ -33,19 +33,19 @@ internal sealed class LeaderDuties(NodeContext node)
     public void BeginStop() => _stoppingSince = node.Now;
 
     /// <summary>Tells the planner which moves are complete, and which replicas of the others it may drop.</summary>
-    public void AddTo(Beat beat)
+    public void AddTo(Heartbeat heartbeat)
     {
         foreach (var (replica, duty) in _duties.Where(pair => pair.Key.Placement.IsMoving))
         {
             var generation = replica.Placement.Generation;
             if (duty.IsPlaced)
             {
-                beat.Settled.Add(new Settled { Group = replica.Group, Newest = generation });
+                heartbeat.Settled.Add(new Settled { Group = replica.Group, Newest = generation });
             }
             else if (!replica.Placement.Leaving.IsEmpty && replica.State is { IsSettled: true } state)
             {
                 var dropped = MemberSteps.Dropped(replica.Placement, state.Configuration);
-                beat.Dropped.AddRange(
+                heartbeat.Dropped.AddRange(
                     dropped.Select(id => new Dropped { Group = replica.Group, Generation = generation, Replica = id.Number }));
             }
         }
@@ -150,14 +150,14 @@ internal sealed class LeaderDuties(NodeContext node)
         bool MemberWorks(ReplicaId member) => member == leader.Id ? leader.Works : Works(leader.Group, member);
     }
 
-    private bool IsReadyToLead(int group, ReplicaId replica) => Staying(replica) is { Beat.IsStarting: false } peer
+    private bool IsReadyToLead(int group, ReplicaId replica) => Staying(replica) is { Heartbeat.IsStarting: false } peer
         && node.Now - peer.Since >= node.Options.BalanceLeadersAfter && Works(group, replica);
 
-    private bool Works(int group, ReplicaId replica) => node.Peers.Find(replica.Node) is { IsUp: true, Beat: var beat }
-        && !new GroupSet(beat.Behind).Contains(group) && !new GroupSet(beat.Unfit).Contains(group);
+    private bool Works(int group, ReplicaId replica) => node.Peers.Find(replica.Node) is { IsUp: true, Heartbeat: var heartbeat }
+        && !new GroupSet(heartbeat.Behind).Contains(group) && !new GroupSet(heartbeat.Unfit).Contains(group);
 
     private KnownNode? Staying(ReplicaId replica) =>
-        node.Peers.Find(replica.Node) is { IsUp: true, Beat.IsStopping: false } peer ? peer : null;
+        node.Peers.Find(replica.Node) is { IsUp: true, Heartbeat.IsStopping: false } peer ? peer : null;
 
     private ReplicaId? SuccessorOf(LocalReplica replica) => replica.Placement.Replicas
         .Where(other => Staying(other) is not null && replica.State!.Configuration.IsVoter(other.Name))

@@ -57,7 +57,7 @@ internal sealed class MapKeeper(NodeContext node, PlacementMap? stored)
         SaveLatest();
         foreach (var peer in node.Peers.All)
         {
-            var isBehind = peer.IsUp && peer.Beat.MapVersion < Current?.Version;
+            var isBehind = peer.IsUp && peer.Heartbeat.MapVersion < Current?.Version;
             peer.MapDueAt = isBehind ? peer.MapDueAt ?? node.Now + GossipDelay : null;
             SendIfDue(peer, Current);
         }

@@ -29,7 +29,7 @@ internal sealed class NodeCore
         Fitness = new NodeFitness(node, Replicas, Maps);
         _turns = new ElectionTurns(node.Peers.IsUp, node.Protocol.ElectionTimeoutMin, node.Emit);
         _duties = new LeaderDuties(node);
-        _planning = new PlacementLeader(node, OwnBeat);
+        _planning = new PlacementLeader(node, OwnHeartbeat);
     }
 
     public MapKeeper Maps { get; }
@@ -56,15 +56,15 @@ internal sealed class NodeCore
     public IReadOnlyList<string> Waits() =>
         Replicas.Of(RegionGroup.Placement) is { Leads: true } ? _planning.WaitsOf(Maps.Latest!) : [];
 
-    public void AddNews(Beat beat)
+    public void AddNews(Heartbeat heartbeat)
     {
-        beat.MapVersion = Maps.Latest?.Version ?? 0;
-        beat.Groups = _node.Options.Groups!.Value;
-        beat.StateMachineVersion = _node.StateMachineVersion;
-        beat.IsStarting = Replicas.IsStarting;
-        beat.IsStopping = IsStopping;
-        Fitness.AddTo(beat);
-        _duties.AddTo(beat);
+        heartbeat.MapVersion = Maps.Latest?.Version ?? 0;
+        heartbeat.Groups = _node.Options.Groups!.Value;
+        heartbeat.StateMachineVersion = _node.StateMachineVersion;
+        heartbeat.IsStarting = Replicas.IsStarting;
+        heartbeat.IsStopping = IsStopping;
+        Fitness.AddTo(heartbeat);
+        _duties.AddTo(heartbeat);
     }
 
     public void Start()
@@ -97,9 +97,9 @@ internal sealed class NodeCore
 
     // The links.
 
-    /// <param name="inputs">What the links have concluded from the beat.</param>
+    /// <param name="inputs">What the links have concluded from the heartbeat.</param>
     /// <param name="hasStarted">Whether its sender has just started the last of its replicas.</param>
-    public void OnBeat(IReadOnlyList<GroupInput> inputs, bool hasStarted)
+    public void OnHeartbeat(IReadOnlyList<GroupInput> inputs, bool hasStarted)
     {
         OpenIfAllowed();
         if (hasStarted)
@@ -191,7 +191,7 @@ internal sealed class NodeCore
 
     // The end.
 
-    /// <summary>Passes on all leaderships. Send each node a beat before the effects, or they would send them back.</summary>
+    /// <summary>Passes on all leaderships. Send each node a heartbeat before the effects, or they would send them back.</summary>
     public void BeginStop()
     {
         _turns.IsClosed = true;
@@ -233,7 +233,7 @@ internal sealed class NodeCore
         _askingSince ??= _node.Now;
         var haveAllAnswered = map.Nodes.All(node => node.State != RegionNodeState.Active || _node.Peers.IsUp(node.Id));
         var hasWaited = _node.Now - _askingSince >= _node.Protocol.ElectionTimeoutMin;
-        if ((haveAllAnswered || hasWaited) && !_node.Peers.All.Any(peer => peer.IsUp && peer.Beat.MapVersion > map.Version))
+        if ((haveAllAnswered || hasWaited) && !_node.Peers.All.Any(peer => peer.IsUp && peer.Heartbeat.MapVersion > map.Version))
         {
             Replicas.Open();
         }
@@ -263,11 +263,11 @@ internal sealed class NodeCore
         Fitness.OnReplicaChanged(replica);
     }
 
-    private Beat OwnBeat()
+    private Heartbeat OwnHeartbeat()
     {
-        var beat = new Beat();
-        AddNews(beat);
-        return beat;
+        var heartbeat = new Heartbeat();
+        AddNews(heartbeat);
+        return heartbeat;
     }
 
     private static Standing? StandingOf(LocalReplica replica) => replica.State switch

@@ -2,7 +2,7 @@ using AkkaRaft.Sharding.Wire.Proto;
 
 namespace AkkaRaft.Sharding.Decisions;
 
-/// <summary>What a node knows about another from its beats, or about itself.</summary>
+/// <summary>What a node knows about another from its heartbeats, or about itself.</summary>
 internal sealed record NodeFacts(string Address, bool IsUp)
 {
     public TimeSpan DownFor { get; init; }
@@ -43,14 +43,14 @@ internal sealed record NodeFacts(string Address, bool IsUp)
         _ => "a replica there has recently made no progress",
     };
 
-    public static NodeFacts Of(string address, bool isUp, Beat beat) => new(address, isUp)
+    public static NodeFacts Of(string address, bool isUp, Heartbeat heartbeat) => new(address, isUp)
     {
-        IsStopping = beat.IsStopping,
-        StateMachineVersion = beat.StateMachineVersion,
-        MapVersion = beat.MapVersion,
-        Trouble = beat.Trouble,
-        Behind = new GroupSet(beat.Behind),
-        Unfit = new GroupSet(beat.Unfit),
-        Stuck = beat.Stuck,
+        IsStopping = heartbeat.IsStopping,
+        StateMachineVersion = heartbeat.StateMachineVersion,
+        MapVersion = heartbeat.MapVersion,
+        Trouble = heartbeat.Trouble,
+        Behind = new GroupSet(heartbeat.Behind),
+        Unfit = new GroupSet(heartbeat.Unfit),
+        Stuck = heartbeat.Stuck,
     };
 }

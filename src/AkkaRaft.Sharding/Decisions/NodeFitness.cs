@@ -3,10 +3,12 @@ using AkkaRaft.Sharding.Wire.Proto;
 
 namespace AkkaRaft.Sharding.Decisions;
 
-/// <summary>Says whether this node and each of its replicas can do their work. Its beats carry that to the planner.</summary>
+/// <summary>Says whether this node and each of its replicas can do their work. Its heartbeats carry that to the planner.</summary>
 internal sealed class NodeFitness(NodeContext node, ReplicaTable replicas, MapKeeper maps)
 {
-    /// <summary>How many stuck replicas a beat names. A beat must stay small, so the others follow when these have been replaced.</summary>
+    /// <summary>
+    /// How many stuck replicas a heartbeat names. A heartbeat must stay small, so the others follow when these have been replaced.
+    /// </summary>
     private const int MaxStuck = 64;
 
     /// <summary>For how many <see cref="RaftRegionOptions.MoveTimeout"/>s a node is avoided after a replica was given up here.</summary>
@@ -57,17 +59,17 @@ internal sealed class NodeFitness(NodeContext node, ReplicaTable replicas, MapKe
     /// <remarks>A replica that does not work gets stuck by time alone. While all work, a tick costs nothing.</remarks>
     public void OnTick() => _isCurrent &= _behind.Bits!.IsEmpty && _unfit.Bits!.IsEmpty;
 
-    public void AddTo(Beat beat)
+    public void AddTo(Heartbeat heartbeat)
     {
         if (maps.Latest is { } map && !(_isCurrent && ReferenceEquals(map, _described)))
         {
             Describe(map);
         }
 
-        beat.Trouble = Trouble;
-        beat.Behind = _behind.Bits;
-        beat.Unfit = _unfit.Bits;
-        beat.Stuck.AddRange(_stuck);
+        heartbeat.Trouble = Trouble;
+        heartbeat.Behind = _behind.Bits;
+        heartbeat.Unfit = _unfit.Bits;
+        heartbeat.Stuck.AddRange(_stuck);
     }
 
     /// <summary>Works out which replicas are behind, unfit or stuck.</summary>

@@ -36,7 +36,7 @@ internal sealed class NodeStartCheck(ulong start, long onDisk)
         sender.Note(senderStart, written);
     }
 
-    /// <summary>What to tell a node in each beat.</summary>
+    /// <summary>What to tell a node in each heartbeat.</summary>
     public SeenStart AnswerFor(NodeId node) => _remembered.GetValueOrDefault(node)?.Latest ?? default;
 
     /// <summary>Returns whether the other node has confirmed this one's journal. Until then, their link must stay down.</summary>

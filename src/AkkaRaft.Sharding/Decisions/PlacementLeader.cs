@@ -6,8 +6,8 @@ namespace AkkaRaft.Sharding.Decisions;
 
 /// <summary>Runs the planner while this node leads the placement group, and commits its changes one after the other.</summary>
 /// <param name="node">The node.</param>
-/// <param name="ownBeat">Returns what this node would tell the others.</param>
-internal sealed class PlacementLeader(NodeContext node, Func<Beat> ownBeat)
+/// <param name="ownHeartbeat">Returns what this node would tell the others.</param>
+internal sealed class PlacementLeader(NodeContext node, Func<Heartbeat> ownHeartbeat)
 {
     // Planning reads the whole map, so an idle region does it less often than one with moves.
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(1);
@@ -65,26 +65,26 @@ internal sealed class PlacementLeader(NodeContext node, Func<Beat> ownBeat)
         return _failure is not null && !ReferenceEquals(next, map) ? [$"the placement cannot be changed: {_failure}", .. waits] : waits;
     }
 
-    public RegionFacts Facts() => Facts(ownBeat(), inCluster: new HashSet<NodeId>());
+    public RegionFacts Facts() => Facts(ownHeartbeat(), inCluster: new HashSet<NodeId>());
 
     private PlacementMap Plan(PlacementMap map, out IReadOnlyList<string> waits)
     {
-        var own = ownBeat();
-        List<Beat> beats = [own, .. node.Peers.All.Select(peer => peer.Beat)];
+        var own = ownHeartbeat();
+        List<Heartbeat> heartbeats = [own, .. node.Peers.All.Select(peer => peer.Heartbeat)];
         var planner = new Planner(Facts(own, node.Peers.InCluster()), node.Options);
-        var next = planner.Plan(map, beats.SelectMany(beat => beat.Settled), beats.SelectMany(beat => beat.Dropped));
+        var next = planner.Plan(map, heartbeats.SelectMany(heartbeat => heartbeat.Settled), heartbeats.SelectMany(heartbeat => heartbeat.Dropped));
         waits = planner.Waits;
         return next;
     }
 
-    private RegionFacts Facts(Beat own, IReadOnlySet<NodeId> inCluster)
+    private RegionFacts Facts(Heartbeat own, IReadOnlySet<NodeId> inCluster)
     {
-        var facts = node.Peers.All.ToDictionary(peer => peer.Id, peer => NodeFacts.Of(peer.Location, peer.IsUp, peer.Beat) with
+        var facts = node.Peers.All.ToDictionary(peer => peer.Id, peer => NodeFacts.Of(peer.Location, peer.IsUp, peer.Heartbeat) with
         {
             DownFor = peer.IsUp ? TimeSpan.Zero : node.Now - peer.Since,
 
             // A node that has accepted a map has the right extractor.
-            IsClusterMember = inCluster.Contains(peer.Id) && peer.Beat.MapVersion > 0,
+            IsClusterMember = inCluster.Contains(peer.Id) && peer.Heartbeat.MapVersion > 0,
         });
         facts[node.Self] = NodeFacts.Of(node.Peers.OwnLocation, isUp: true, own);
         return new RegionFacts(facts);

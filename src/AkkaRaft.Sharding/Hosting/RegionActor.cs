@@ -33,7 +33,7 @@ internal sealed class RegionActor : ReceiveActor
 
     /// <summary>
     /// How many requests of clients about the region run at once. Each takes the thread of the groups on all nodes, so a flood would delay
-    /// their beats. One command of <c>akkaraft</c> needs half as many.
+    /// their heartbeats. One command of <c>akkaraft</c> needs half as many.
     /// </summary>
     private const int MaxRequestsOfClients = 32;
 

@@ -19,7 +19,7 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
     private const int SnapshotThreads = 2;
 
     // The node's actor gets messages from all its replicas, and waits for many between its turns. With Akka's 30 messages per turn, its
-    // beats would be seconds late whenever many groups wake, and the lost links would wake them again.
+    // heartbeats would be seconds late whenever many groups wake, and the lost links would wake them again.
     private const int MessagesPerTurn = 10_000;
 
     /// <summary>The dispatcher that <c>WithEventLoop</c> sets for single groups. That is not the user's mistake.</summary>

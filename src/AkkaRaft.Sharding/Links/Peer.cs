@@ -14,6 +14,8 @@ internal sealed class Peer(NodeId id, Address address, ContactGapWatch watch, Ti
 
     public ContactGapWatch Watch => watch;
 
-    /// <summary>The sender of the node's last beat. It is used only while the link is up, because it is useless after a restart.</summary>
+    /// <summary>
+    /// The sender of the node's last heartbeat. It is used only while the link is up, because it is useless after a restart.
+    /// </summary>
     public IActorRef Speaker { get; set; } = ActorRefs.Nobody;
 }

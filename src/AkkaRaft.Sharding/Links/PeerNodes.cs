@@ -18,8 +18,8 @@ namespace AkkaRaft.Sharding.Links;
 /// <remarks>A proxy has these links too. But it is no peer of the nodes: they only answer it, see <see cref="ProxyReplies"/>.</remarks>
 /// <param name="context">The node's actor. The other nodes run theirs at the same path.</param>
 /// <param name="setup">The node's id and settings.</param>
-/// <param name="addNews">Adds what this node has to say, apart from its claims, to a beat.</param>
-internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<Proto.Beat> addNews)
+/// <param name="addNews">Adds what this node has to say, apart from its claims, to a heartbeat.</param>
+internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<Proto.Heartbeat> addNews)
     : KnownNodes(setup.Self, setup.Settings.Protocol)
 {
     /// <summary>Limits the nodes that are not in the placement, because a sender can claim any id.</summary>
@@ -48,7 +48,7 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
     public override IEnumerable<Peer> All => _peers.Values;
 
     /// <summary>
-    /// Whether to send no beats. A node whose journal has stalled must look dead, or its sleeping groups would keep their leaders.
+    /// Whether to send no heartbeats. A node whose journal has stalled must look dead, or its sleeping groups would keep their leaders.
     /// </summary>
     public bool IsSilent { get; set; }
 
@@ -69,7 +69,7 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
         // A downed node knows no members, but may still lead the placement group. If it is the first seed node, no other node can join
         // either. Such a planner trusts the nodes that have passed on the placement.
         var members = Cluster.Others();
-        var cannotKnow = members.Count == 0 && (Cluster.IsDowned || All.Any(peer => peer is { IsUp: true, Beat.IsDowned: true }));
+        var cannotKnow = members.Count == 0 && (Cluster.IsDowned || All.Any(peer => peer is { IsUp: true, Heartbeat.IsDowned: true }));
         return All.Where(peer => cannotKnow || members.Contains(peer.Address)).Select(peer => peer.Id).ToHashSet();
     }
 
@@ -144,8 +144,8 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
         return isAccepted;
     }
 
-    /// <summary>Handles a beat, and returns the inputs for the groups that must wake.</summary>
-    public IReadOnlyList<GroupInput> OnBeat(Proto.Envelope envelope, IActorRef sender)
+    /// <summary>Handles a heartbeat, and returns the inputs for the groups that must wake.</summary>
+    public IReadOnlyList<GroupInput> OnHeartbeat(Proto.Envelope envelope, IActorRef sender)
     {
         var id = new NodeId(envelope.From);
         if (Find(id) is null && _peers.Count >= MaxStrangers + (_map?.Nodes.Length ?? 0))
@@ -159,25 +159,25 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
         peer.Watch.RecordContact();
         if (envelope.To != setup.Self.Value)
         {
-            // It does not know yet which node is here. Our next beat tells it.
+            // It does not know yet which node is here. Our next heartbeat tells it.
             return [];
         }
 
-        peer.Beat = envelope.Beat;
-        if (peer.Watch.KeepsReporting(!peer.Beat.HearsReceiver && !IsSilent, Now))
+        peer.Heartbeat = envelope.Heartbeat;
+        if (peer.Watch.KeepsReporting(!peer.Heartbeat.HearsReceiver && !IsSilent, Now))
         {
             _associations.RenewUnanswered(peer.Address, setup.Settings.ReconnectAfter);
         }
 
-        if (!StartCheck.OnAnswer(id, new SeenStart(peer.Beat.SeenStart, peer.Beat.SeenWritten)))
+        if (!StartCheck.OnAnswer(id, new SeenStart(peer.Heartbeat.SeenStart, peer.Heartbeat.SeenWritten)))
         {
             return [];
         }
 
-        var inputs = Links.OnBeat(id.Name, BeatFormat.Read(peer.Beat), Now);
+        var inputs = Links.OnHeartbeat(id.Name, HeartbeatFormat.Read(peer.Heartbeat), Now);
         if (Links.HasNewsFor(id.Name))
         {
-            SendBeat(peer);
+            SendHeartbeat(peer);
         }
 
         return inputs;
@@ -211,16 +211,16 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
                 Dials.Report(peer.Address);
             }
 
-            SendBeat(peer);
+            SendHeartbeat(peer);
         }
     }
 
-    /// <summary>Sends a first beat to each of these addresses at which no node is known.</summary>
+    /// <summary>Sends a first heartbeat to each of these addresses at which no node is known.</summary>
     public void Greet(IEnumerable<Address> addresses)
     {
         foreach (var address in addresses.Where(address => All.All(peer => peer.Address != address)))
         {
-            var greeting = Stamp(new Proto.Envelope { Beat = new Proto.Beat() }, to: default);
+            var greeting = Stamp(new Proto.Envelope { Heartbeat = new Proto.Heartbeat() }, to: default);
 
             // A single node stops at the first answer. Until then it must not pass for an older region, which would stop a real one.
             greeting.Envelope.HoldsData &= !setup.Options.SingleNode;
@@ -241,23 +241,23 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
             PublishAddresses();
 
             // The other end must count the link as up before the groups' messages arrive, or it would drop its replies.
-            SendBeat(peer);
+            SendHeartbeat(peer);
         }
 
         return changed.Count > 0;
     }
 
-    public void SendBeat(Peer peer)
+    public void SendHeartbeat(Peer peer)
     {
         if (!IsSilent)
         {
-            var beat = BeatFormat.Write(Links.BeatFor(peer.Id.Name));
+            var heartbeat = HeartbeatFormat.Write(Links.HeartbeatFor(peer.Id.Name));
             var seen = StartCheck.AnswerFor(peer.Id);
-            beat.SeenStart = seen.Start;
-            beat.SeenWritten = seen.WrittenBefore;
-            beat.IsDowned = Cluster.IsDowned;
-            addNews(beat);
-            Send(peer, new Proto.Envelope { Beat = beat });
+            heartbeat.SeenStart = seen.Start;
+            heartbeat.SeenWritten = seen.WrittenBefore;
+            heartbeat.IsDowned = Cluster.IsDowned;
+            addNews(heartbeat);
+            Send(peer, new Proto.Envelope { Heartbeat = heartbeat });
         }
     }
 

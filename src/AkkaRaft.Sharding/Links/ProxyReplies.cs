@@ -4,7 +4,7 @@ using Proto = AkkaRaft.Sharding.Wire.Proto;
 namespace AkkaRaft.Sharding.Links;
 
 /// <summary>
-/// A node's end of its links to the proxies. It answers each beat, and remembers nothing. So no proxy can hold up a formation, get a
+/// A node's end of its links to the proxies. It answers each heartbeat, and remembers nothing. So no proxy can hold up a formation, get a
 /// replica, or take the place of a new node among the strangers.
 /// </summary>
 internal sealed class ProxyReplies(PeerNodes peers)
@@ -14,8 +14,8 @@ internal sealed class ProxyReplies(PeerNodes peers)
     /// <summary><see cref="_map"/> as a message. It is written once for all proxies, because that takes the thread of the groups.</summary>
     private Proto.Map? _written;
 
-    /// <summary>Answers a proxy's beat, and sends it the placement if it lacks that.</summary>
-    public void OnBeat(Recipient proxy, Proto.Envelope envelope, PlacementMap? map)
+    /// <summary>Answers a proxy's heartbeat, and sends it the placement if it lacks that.</summary>
+    public void OnHeartbeat(Recipient proxy, Proto.Envelope envelope, PlacementMap? map)
     {
         if (peers.IsSilent)
         {
@@ -23,7 +23,7 @@ internal sealed class ProxyReplies(PeerNodes peers)
         }
 
         // A proxy has no journal that could be outdated, so its start is always confirmed.
-        peers.Send(proxy, new Proto.Envelope { Beat = new Proto.Beat { HearsReceiver = true, SeenStart = envelope.Start } });
+        peers.Send(proxy, new Proto.Envelope { Heartbeat = new Proto.Heartbeat { HearsReceiver = true, SeenStart = envelope.Start } });
         if (map is not null && Lacks(envelope, map))
         {
             peers.Send(proxy, new Proto.Envelope { Map = Write(map) });
@@ -32,7 +32,7 @@ internal sealed class ProxyReplies(PeerNodes peers)
 
     /// <remarks>A node without data may be left over from a region that is gone, so no proxy gets its first placement there.</remarks>
     private bool Lacks(Proto.Envelope proxy, PlacementMap map) =>
-        proxy.History == 0 ? peers.HoldsData : proxy.History == map.History && proxy.Beat.MapVersion < map.Version;
+        proxy.History == 0 ? peers.HoldsData : proxy.History == map.History && proxy.Heartbeat.MapVersion < map.Version;
 
     private Proto.Map Write(PlacementMap map)
     {

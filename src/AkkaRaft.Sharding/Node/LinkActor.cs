@@ -49,7 +49,7 @@ internal abstract class LinkActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>Exchanges beats with the nodes.</summary>
+    /// <summary>Exchanges heartbeats with the nodes.</summary>
     protected PeerNodes Peers { get; }
 
     /// <summary>Batches the messages of all groups.</summary>
@@ -72,8 +72,8 @@ internal abstract class LinkActor : ReceiveActor, IWithTimers
     /// <summary>Does the periodic work, once per heartbeat interval.</summary>
     protected abstract void OnTick();
 
-    /// <summary>Adds what this process has to say to a beat.</summary>
-    protected abstract void AddNews(Proto.Beat beat);
+    /// <summary>Adds what this process has to say to a heartbeat.</summary>
+    protected abstract void AddNews(Proto.Heartbeat heartbeat);
 
     /// <summary>Why no call can be sent yet, or null.</summary>
     protected abstract string? WhyWaiting();
@@ -102,7 +102,7 @@ internal abstract class LinkActor : ReceiveActor, IWithTimers
 
     protected override void PreStart()
     {
-        // Late beats would take the links down, which wakes all groups and delays the next beats even more.
+        // Late heartbeats would take the links down, which wakes all groups and delays the next heartbeats even more.
         GuardedMessageQueue.MakeUrgent(Context);
         Context.System.EventStream.Subscribe(Self, typeof(ConnectionEnded));
         Self.Tell(new Tick());

@@ -28,7 +28,7 @@ namespace AkkaRaft.Sharding.Node;
 
 /// <summary>
 /// A region's part on one node. It is the parent of the node's replicas, and passes messages between them, the links and the client. It
-/// shares a thread with the replicas and their journal, so its beats stop if that thread does.
+/// shares a thread with the replicas and their journal, so its heartbeats stop if that thread does.
 /// </summary>
 #pragma warning disable CA1001 // An actor disposes of its fields in PostStop.
 internal sealed class NodeActor : LinkActor
@@ -38,7 +38,7 @@ internal sealed class NodeActor : LinkActor
     private const int MaxSnapshotTransfers = 2;
 
     private readonly NodeCore _core;                // Decides about the placement and the replicas.
-    private readonly ProxyReplies _proxies;         // Answers the beats of proxies.
+    private readonly ProxyReplies _proxies;         // Answers the heartbeats of proxies.
     private readonly ReplicaActors _replicas;       // Runs the replicas' servers.
     private readonly PlacementClient _placement;    // Reads and changes the placement.
     private readonly NodeAdmission _admission;      // Forms a new region, and notices an older one.
@@ -52,7 +52,7 @@ internal sealed class NodeActor : LinkActor
     private IActorRef? _awaitsHandOver;
     private bool _isClosed;
 
-    /// <summary>It is kept until the next tick. A report reads all replicas, so a flood of requests would delay the beats.</summary>
+    /// <summary>It is kept until the next tick. A report reads all replicas, so a flood of requests would delay the heartbeats.</summary>
     private Proto.Report? _reportForProxies;
 
     public NodeActor(NodeSetup setup, CallQueue calls, HandlerGate handlers)
@@ -168,8 +168,8 @@ internal sealed class NodeActor : LinkActor
 
         switch (envelope)
         {
-            case { Beat: not null }:
-                OnBeat(envelope);
+            case { Heartbeat: not null }:
+                OnHeartbeat(envelope);
                 break;
             case { Map: not null } when _setup.HasBackup && _core.Maps.Latest is null:
                 Peers.Complain(Sender, RegionFormation.WhyNotJoin($"{Sender.Path.Address}"));
@@ -200,9 +200,9 @@ internal sealed class NodeActor : LinkActor
         var proxy = new Recipient(new NodeId(envelope.From), Sender);
         switch (envelope)
         {
-            case { Beat: not null }:
+            case { Heartbeat: not null }:
                 _admission.OnProxy(Sender.Path.Address, _core.Maps.Latest);
-                _proxies.OnBeat(proxy, envelope, Serving);
+                _proxies.OnHeartbeat(proxy, envelope, Serving);
                 break;
             case { ReportRequest: not null }:
                 // The proxy's own request could pause the event handlers.
@@ -229,14 +229,14 @@ internal sealed class NodeActor : LinkActor
         return message is ClientMessage or ServerRequest ? message : throw new SerializationException("a proxy can send only requests");
     }
 
-    private void OnBeat(Proto.Envelope envelope)
+    private void OnHeartbeat(Proto.Envelope envelope)
     {
         var from = new NodeId(envelope.From);
         var wasStarting = Peers.IsStarting(from);
-        var inputs = Peers.OnBeat(envelope, Sender);
+        var inputs = Peers.OnHeartbeat(envelope, Sender);
         StopIfOutdated(Peers.StartCheck.Proof);
         UpdateLinks();
-        _core.OnBeat(inputs, hasStarted: wasStarting && !Peers.IsStarting(from));
+        _core.OnHeartbeat(inputs, hasStarted: wasStarting && !Peers.IsStarting(from));
     }
 
     /// <summary>Bans the data directory if there is proof that it is outdated.</summary>
@@ -250,7 +250,7 @@ internal sealed class NodeActor : LinkActor
     }
 
     /// <summary>Stops this node's part in a region that has met an older one.</summary>
-    /// <remarks>The node keeps running, so that its beats stop the other nodes of its region, and its status says why.</remarks>
+    /// <remarks>The node keeps running, so that its heartbeats stop the other nodes of its region, and its status says why.</remarks>
     private void StopSecondRegion()
     {
         Log.Error("{Region}: {Why}", _setup.Name, _admission.WhyWaiting);
@@ -259,15 +259,15 @@ internal sealed class NodeActor : LinkActor
         _core.Abandon();
     }
 
-    protected override void AddNews(Proto.Beat beat)
+    protected override void AddNews(Proto.Heartbeat heartbeat)
     {
-        _core.AddNews(beat);
-        beat.OlderNode = _admission.OlderNode ?? "";
+        _core.AddNews(heartbeat);
+        heartbeat.OlderNode = _admission.OlderNode ?? "";
         if (_core.Maps.Latest is null)
         {
-            beat.View = _admission.View;
-            beat.HasBackup = _setup.HasBackup;
-            beat.SampleGroups.AddRange(_setup.SampleGroups);
+            heartbeat.View = _admission.View;
+            heartbeat.HasBackup = _setup.HasBackup;
+            heartbeat.SampleGroups.AddRange(_setup.SampleGroups);
         }
     }
 
@@ -560,8 +560,8 @@ internal sealed class NodeActor : LinkActor
 
     private NodeView View(Proto.ReportRequest request)
     {
-        var others = Peers.All.Where(peer => peer is { IsUp: true, Beat.HasBackup: false } && peer.Beat.Groups == _setup.Groups)
-            .Where(peer => SampleIds.Difference(peer.Beat.SampleGroups, _setup.SampleGroups) is null)
+        var others = Peers.All.Where(peer => peer is { IsUp: true, Heartbeat.HasBackup: false } && peer.Heartbeat.Groups == _setup.Groups)
+            .Where(peer => SampleIds.Difference(peer.Heartbeat.SampleGroups, _setup.SampleGroups) is null)
             .Select(peer => Placed(peer.Id, peer.Address));
         return new NodeView(_setup.Self, Serving, WhyWaiting(), Report(request), RequestsFor(request), Paths)
         {
@@ -607,7 +607,7 @@ internal sealed class NodeActor : LinkActor
         // The others must know first. They would otherwise send each leadership back to this node, which the placement prefers.
         foreach (var peer in Peers.All)
         {
-            Peers.SendBeat(peer);
+            Peers.SendHeartbeat(peer);
         }
     }
 

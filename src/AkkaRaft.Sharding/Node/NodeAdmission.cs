@@ -53,7 +53,7 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
         if (map is null)
         {
             // The founder's history is in its envelopes only once its placement is on disk.
-            _formation.OnHeard($"{sender}", hasRegion: envelope.History != 0 || envelope.Beat is { MapVersion: > 0 });
+            _formation.OnHeard($"{sender}", hasRegion: envelope.History != 0 || envelope.Heartbeat is { MapVersion: > 0 });
             return false;
         }
 
@@ -65,7 +65,7 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
 
         if (envelope.History == map.History)
         {
-            OlderNode = envelope.Beat is { OlderNode: { Length: > 0 } older } ? older : null;
+            OlderNode = envelope.Heartbeat is { OlderNode: { Length: > 0 } older } ? older : null;
         }
         else if (envelope.HoldsData && SecondRegion.IsLeftOver(map, setup.Self))
         {
@@ -80,7 +80,7 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
         return OlderNode is not null;
     }
 
-    /// <summary>Notes a proxy's beat. The formation does not wait for that member.</summary>
+    /// <summary>Notes a proxy's heartbeat. The formation does not wait for that member.</summary>
     public void OnProxy(Address sender, PlacementMap? map)
     {
         if (map is null && peers.Cluster.Expected().Contains(sender))
@@ -105,10 +105,10 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
     public PlacementMap? TryForm(DateTimeOffset utcNow)
     {
         var others = peers.All.Where(peer => peer.IsUp).Select(
-            peer => new FormingNode(peer.Id, $"{peer.Address}", peer.Beat.Groups, peer.Beat.HasBackup)
+            peer => new FormingNode(peer.Id, $"{peer.Address}", peer.Heartbeat.Groups, peer.Heartbeat.HasBackup)
             {
-                View = peer.Beat.View,
-                SampleGroups = peer.Beat.SampleGroups,
+                View = peer.Heartbeat.View,
+                SampleGroups = peer.Heartbeat.SampleGroups,
             });
 
         // A member that has gone silent may come back as a node with data.

@@ -78,8 +78,8 @@ internal sealed class ProxyActor : LinkActor
 
         switch (envelope)
         {
-            case { Beat: not null }:
-                Peers.OnBeat(envelope, Sender);
+            case { Heartbeat: not null }:
+                Peers.OnHeartbeat(envelope, Sender);
                 UpdateLinks();
                 break;
             case { Map: { } map } when map.Version > (Client.Map?.Version ?? 0):
@@ -114,7 +114,7 @@ internal sealed class ProxyActor : LinkActor
         _problems.OnTick();
     }
 
-    protected override void AddNews(Proto.Beat beat) => beat.MapVersion = Client.Map?.Version ?? 0;
+    protected override void AddNews(Proto.Heartbeat heartbeat) => heartbeat.MapVersion = Client.Map?.Version ?? 0;
 
     protected override string? WhyWaiting()
     {

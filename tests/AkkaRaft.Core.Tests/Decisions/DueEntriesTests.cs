@@ -32,7 +32,7 @@ public class DueEntriesTests
         var state = new StateSummary { FirstDue = default(DateTime), NeedsTime = true, SessionDeadlines = new(TimeSpan.Zero, null) };
         List<RaftEffect> effects = [.. scene.Transfer(1, S2), .. scene.Step(new Applied(scene.Now, I(1)) { State = state })];
 
-        for (var beat = 0; beat < 40; beat++)
+        for (var heartbeat = 0; heartbeat < 40; heartbeat++)
         {
             effects.AddRange([.. scene.HeartbeatTimeout(), .. scene.Accept(S2, 1), .. scene.Accept(S3, 1)]);
             effects.AddRange([.. SupportsVersion(scene, S2), .. SupportsVersion(scene, S3)]);

@@ -7,7 +7,7 @@ using AkkaRaft.Sharding.Wire.Proto;
 
 namespace AkkaRaft.Sharding.Tests.Decisions;
 
-/// <summary>What a node's beats say while it receives the groups of a restored backup.</summary>
+/// <summary>What a node's heartbeats say while it receives the groups of a restored backup.</summary>
 public sealed class NodeFitnessTests
 {
     private const int Groups = 100;
@@ -34,25 +34,25 @@ public sealed class NodeFitnessTests
 
         _core.OnReport(_core.Replicas.Of(0)!, Empty with { Progress = (LogIndex.Zero, 1) });
 
-        Assert.Empty(NextBeat().Stuck);
+        Assert.Empty(NextHeartbeat().Stuck);
     }
 
     [Fact]
-    public void A_beat_names_only_some_stuck_replicas_and_all_that_are_behind()
+    public void A_heartbeat_names_only_some_stuck_replicas_and_all_that_are_behind()
     {
         _peers.Time = Options.MoveTimeout;
 
-        var beat = NextBeat();
+        var heartbeat = NextHeartbeat();
 
-        Assert.Equal(64, beat.Stuck.Count);
-        Assert.All(Enumerable.Range(0, Groups), group => Assert.True(new GroupSet(beat.Behind).Contains(group)));
+        Assert.Equal(64, heartbeat.Stuck.Count);
+        Assert.All(Enumerable.Range(0, Groups), group => Assert.True(new GroupSet(heartbeat.Behind).Contains(group)));
     }
 
-    private Beat NextBeat()
+    private Heartbeat NextHeartbeat()
     {
-        var beat = new Beat();
+        var heartbeat = new Heartbeat();
         _core.OnTick();
-        _core.AddNews(beat);
-        return beat;
+        _core.AddNews(heartbeat);
+        return heartbeat;
     }
 }

@@ -26,12 +26,12 @@ public sealed class RegionFormationTests
 
         Dictionary<uint, PlacementMap> Round()
         {
-            var beats = nodes.ConvertAll(node => node with { View = formations[node].View });
+            var heartbeats = nodes.ConvertAll(node => node with { View = formations[node].View });
             return nodes.Select(node => (node.Id.Value, Map: formations[node].TryForm(OthersOf(node), [], default, History)))
                 .Where(each => each.Map is not null)
                 .ToDictionary(each => each.Value, each => each.Map!);
 
-            List<FormingNode> OthersOf(FormingNode node) => beats.FindAll(beat => beat.Id != node.Id);
+            List<FormingNode> OthersOf(FormingNode node) => heartbeats.FindAll(heartbeat => heartbeat.Id != node.Id);
         }
     }
 

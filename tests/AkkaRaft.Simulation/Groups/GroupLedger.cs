@@ -9,7 +9,7 @@ namespace AkkaRaft.Simulation;
 /// <summary>What has really happened in a <see cref="GroupWorld"/>, and the invariants that follow from it.</summary>
 internal sealed class GroupLedger(GroupWorld world, PlacementMap first)
 {
-    /// <summary>How outdated a node's knowledge may be. It covers pauses and lost beats.</summary>
+    /// <summary>How outdated a node's knowledge may be. It covers pauses and lost heartbeats.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<(int Group, Term Term), ServerId> _leaders = [];

@@ -68,7 +68,7 @@ internal sealed class GroupWorld
     /// <summary>The share of the other messages that is lost.</summary>
     public double Loss { get; set; }
 
-    /// <summary>Counts the protocol's messages and timers, and not the beats.</summary>
+    /// <summary>Counts the protocol's messages and timers, and not the heartbeats.</summary>
     public long GroupActivity { get; set; }
 
     /// <summary>Receives a line for each fault and each change of the placement.</summary>

@@ -5,7 +5,7 @@ namespace AkkaRaft.Simulation;
 /// <summary>What happens to the nodes of a <see cref="PlacementRun"/>. It never destroys a majority of a group's copies.</summary>
 internal sealed class PlacementFaults(GroupWorld world)
 {
-    /// <summary>Beats grow with the square of the nodes, and so does the time of a run.</summary>
+    /// <summary>Heartbeats grow with the square of the nodes, and so does the time of a run.</summary>
     private const int MaxNodes = 6;
 
     private readonly Dictionary<SimulatedNode, NodeDisk> _copies = [];

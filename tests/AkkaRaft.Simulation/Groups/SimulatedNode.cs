@@ -140,32 +140,32 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
         });
     }
 
-    public void AddNews(Proto.Beat beat)
+    public void AddNews(Proto.Heartbeat heartbeat)
     {
-        Core.AddNews(beat);
+        Core.AddNews(heartbeat);
         switch (world.Fault)
         {
             case GroupFault.HidesTrouble:
-                beat.Trouble = Proto.NodeTrouble.None;
+                heartbeat.Trouble = Proto.NodeTrouble.None;
                 break;
             case GroupFault.HidesStuck:
-                beat.Stuck.Clear();
+                heartbeat.Stuck.Clear();
                 break;
             case GroupFault.HidesVersion:
-                beat.StateMachineVersion = int.MaxValue;
+                heartbeat.StateMachineVersion = int.MaxValue;
                 break;
             case GroupFault.EndsMovesEarly:
                 var led = Core.Replicas.All.Where(replica => replica.Leads);
-                beat.Settled.AddRange(
+                heartbeat.Settled.AddRange(
                     led.Select(replica => new Proto.Settled { Group = replica.Group, Newest = replica.Placement.Generation }));
                 break;
         }
     }
 
-    public void OnBeat(SimulatedPeers.Sender from, NodeId to, Proto.Beat beat)
+    public void OnHeartbeat(SimulatedPeers.Sender from, NodeId to, Proto.Heartbeat heartbeat)
     {
         var wasStarting = Peers.IsStarting(from.Id);
-        var inputs = Peers.OnBeat(from, to, beat);
+        var inputs = Peers.OnHeartbeat(from, to, heartbeat);
         if (Peers.StartCheck.Proof is { } proof)
         {
             world.Note($"{Disk.Id} stops: {proof}");
@@ -174,7 +174,7 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
         }
 
         UpdateLinks();
-        Core.OnBeat(inputs, hasStarted: wasStarting && !Peers.IsStarting(from.Id));
+        Core.OnHeartbeat(inputs, hasStarted: wasStarting && !Peers.IsStarting(from.Id));
     }
 
     private void Tick()

@@ -40,13 +40,13 @@ internal sealed class SimulatedPeers(GroupWorld world, SimulatedNode owner) : Kn
         Links.OnTick(Now);
         foreach (var peer in _peers.Values)
         {
-            SendBeat(peer);
+            SendHeartbeat(peer);
         }
 
         foreach (var stranger in world.Nodes.Where(node => node != owner && _peers.Values.All(peer => peer.Machine != node)))
         {
             var from = Stamp();
-            world.Send(owner, stranger, () => stranger.OnBeat(from, to: default, new Proto.Beat()));
+            world.Send(owner, stranger, () => stranger.OnHeartbeat(from, to: default, new Proto.Heartbeat()));
         }
     }
 
@@ -69,7 +69,7 @@ internal sealed class SimulatedPeers(GroupWorld world, SimulatedNode owner) : Kn
         });
     }
 
-    public IReadOnlyList<GroupInput> OnBeat(Sender from, NodeId to, Proto.Beat beat)
+    public IReadOnlyList<GroupInput> OnHeartbeat(Sender from, NodeId to, Proto.Heartbeat heartbeat)
     {
         var peer = OnReceived(from);
         if (to != Self)
@@ -77,16 +77,16 @@ internal sealed class SimulatedPeers(GroupWorld world, SimulatedNode owner) : Kn
             return [];
         }
 
-        peer.Beat = beat;
-        if (!StartCheck.OnAnswer(from.Id, new SeenStart(beat.SeenStart, beat.SeenWritten)))
+        peer.Heartbeat = heartbeat;
+        if (!StartCheck.OnAnswer(from.Id, new SeenStart(heartbeat.SeenStart, heartbeat.SeenWritten)))
         {
             return [];
         }
 
-        var inputs = Links.OnBeat(from.Id.Name, BeatFormat.Read(beat), Now);
+        var inputs = Links.OnHeartbeat(from.Id.Name, HeartbeatFormat.Read(heartbeat), Now);
         if (Links.HasNewsFor(from.Id.Name))
         {
-            SendBeat(peer);
+            SendHeartbeat(peer);
         }
 
         return inputs;
@@ -100,7 +100,7 @@ internal sealed class SimulatedPeers(GroupWorld world, SimulatedNode owner) : Kn
         {
             peer.IsUp = !peer.IsUp;
             peer.Since = Now;
-            SendBeat(peer);
+            SendHeartbeat(peer);
         }
 
         return changed.Count > 0;
@@ -114,18 +114,18 @@ internal sealed class SimulatedPeers(GroupWorld world, SimulatedNode owner) : Kn
         return peer;
     }
 
-    private void SendBeat(Peer peer)
+    private void SendHeartbeat(Peer peer)
     {
         if (!peer.Machine.IsRunning)
         {
             return;
         }
 
-        var beat = BeatFormat.Write(Links.BeatFor(peer.Name));
-        (beat.SeenStart, beat.SeenWritten) = StartCheck.AnswerFor(peer.Id);
-        owner.AddNews(beat);
+        var heartbeat = HeartbeatFormat.Write(Links.HeartbeatFor(peer.Name));
+        (heartbeat.SeenStart, heartbeat.SeenWritten) = StartCheck.AnswerFor(peer.Id);
+        owner.AddNews(heartbeat);
         var from = Stamp();
-        world.Send(owner, peer.Machine, () => peer.Machine.OnBeat(from, peer.Id, beat));
+        world.Send(owner, peer.Machine, () => peer.Machine.OnHeartbeat(from, peer.Id, heartbeat));
     }
 
     private Peer PeerOf(NodeId id, SimulatedNode machine)

@@ -3,9 +3,9 @@ using AkkaRaft.Core.Engine;
 namespace AkkaRaft.Core.Links;
 
 /// <summary>What a node tells another once per heartbeat interval. Its usual size does not depend on the number of groups.</summary>
-/// <param name="HearsReceiver">Whether the receiver's beats arrive. A link that works in one direction only counts as down.</param>
+/// <param name="HearsReceiver">Whether the receiver's heartbeats arrive. A link that works in one direction only counts as down.</param>
 /// <param name="Digest">A hash of the sender's claims: the groups that it leads and in which the receiver has a member.</param>
-internal sealed record LinkBeat(bool HearsReceiver, ulong Digest)
+internal sealed record LinkHeartbeat(bool HearsReceiver, ulong Digest)
 {
     /// <summary>Whether the sender asks for the receiver's claims, because their digest differs from what it expects.</summary>
     public bool WantsClaims { get; init; }
