@@ -15,7 +15,7 @@ internal sealed class RegionClient(
 
     /// <summary>The groups that may have something to send now.</summary>
     private readonly HashSet<GroupCalls> _due = [];
-    private readonly CommandWaves _waves = new(setup.Options.MaxCommandDelay);
+    private readonly CommandBatcher _batcher = new(setup.Options.MaxCommandDelay);
 
     public PeerNodes Peers => peers;
 
@@ -30,7 +30,7 @@ internal sealed class RegionClient(
     public bool NeedsRetry { get; private set; }
 
     /// <summary>When to call <see cref="SendDue"/> at the latest, from now; null if no command is held back.</summary>
-    public TimeSpan? NextWaveIn { get; private set; }
+    public TimeSpan? NextBatchIn { get; private set; }
 
     public string? WhyWaiting() => whyWaiting();
 
@@ -60,7 +60,7 @@ internal sealed class RegionClient(
         // Queries write nothing, and the placement must not wait for the load that it may be about to move.
         if (call.IsCommand && call.Group != RegionGroup.Placement)
         {
-            _waves.Hold(call);
+            _batcher.Hold(call);
         }
         else
         {
@@ -108,7 +108,7 @@ internal sealed class RegionClient(
     public void OnTick()
     {
         var now = peers.Now;
-        _waves.ForgetEnded();
+        _batcher.ForgetEnded();
         _active.RemoveWhere(group => group.Calls.Count == 0);
         foreach (var group in _active)
         {
@@ -125,20 +125,20 @@ internal sealed class RegionClient(
     }
 
     /// <summary>
-    /// Sends the wave that is due, and the calls that wait in the groups. Call this after each message of the node's actor.
+    /// Sends the batch that is due, and the calls that wait in the groups. Call this after each message of the node's actor.
     /// </summary>
     public void SendDue()
     {
-        if (_due.Count == 0 && !_waves.IsHolding)
+        if (_due.Count == 0 && !_batcher.IsHolding)
         {
             return;
         }
 
         var now = peers.Now;
-        if (_waves.IsHolding)
+        if (_batcher.IsHolding)
         {
-            PassToGroups(_waves.TakeIfDue(now));
-            NextWaveIn = _waves.IsHolding ? _waves.TimeLeft(now) : null;
+            PassToGroups(_batcher.TakeIfDue(now));
+            NextBatchIn = _batcher.IsHolding ? _batcher.TimeLeft(now) : null;
         }
 
         foreach (var group in _due)
@@ -152,16 +152,16 @@ internal sealed class RegionClient(
 
     public void FailAll()
     {
-        PassToGroups(_waves.Take(peers.Now));
+        PassToGroups(_batcher.Take(peers.Now));
         foreach (var group in _active)
         {
             group.Calls.FailAll();
         }
     }
 
-    private void PassToGroups(IReadOnlyList<Call> wave)
+    private void PassToGroups(IReadOnlyList<Call> batch)
     {
-        foreach (var call in wave)
+        foreach (var call in batch)
         {
             PassToGroup(call);
         }

@@ -26,7 +26,7 @@ internal abstract class LinkActor : ReceiveActor, IWithTimers
     private readonly CallQueue _calls;
     private readonly RaftMessageSerializer _serializer = new((ExtendedActorSystem)Context.System);
     private bool _isRetrySet;
-    private bool _isWaveTimerSet;
+    private bool _isBatchTimerSet;
 
     protected LinkActor(LinkSetup setup, CallQueue calls)
     {
@@ -44,7 +44,7 @@ internal abstract class LinkActor : ReceiveActor, IWithTimers
         Receive<ConnectionEnded>(OnConnectionEnded);
         Receive<Tick>(_ => OnTimer());
         Receive<RetryCalls>(_ => OnRetry());
-        Receive<WaveDue>(_ => _isWaveTimerSet = false);
+        Receive<BatchDue>(_ => _isBatchTimerSet = false);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -92,11 +92,11 @@ internal abstract class LinkActor : ReceiveActor, IWithTimers
             Timers.StartSingleTimer(nameof(RetryCalls), new RetryCalls(), RetryInterval);
         }
 
-        // A timer for an earlier wave fires too soon, and is then set again. That is cheaper than a timer for each wave.
-        if (Client.NextWaveIn is { } delay && !_isWaveTimerSet)
+        // A timer for an earlier batch fires too soon, and is then set again. That is cheaper than a timer for each batch.
+        if (Client.NextBatchIn is { } delay && !_isBatchTimerSet)
         {
-            _isWaveTimerSet = true;
-            Timers.StartSingleTimer(nameof(WaveDue), new WaveDue(), delay);
+            _isBatchTimerSet = true;
+            Timers.StartSingleTimer(nameof(BatchDue), new BatchDue(), delay);
         }
     }
 
@@ -201,5 +201,5 @@ internal abstract class LinkActor : ReceiveActor, IWithTimers
 
     private sealed record RetryCalls;
 
-    private sealed record WaveDue;
+    private sealed record BatchDue;
 }

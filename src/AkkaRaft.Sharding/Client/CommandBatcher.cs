@@ -3,12 +3,12 @@ using AkkaRaft.Client;
 namespace AkkaRaft.Sharding.Client;
 
 /// <summary>
-/// Sends a node's commands in waves: while many commands are under way, the next ones wait for each other. A sync or an envelope costs
-/// about the same for one command as for fifty. But the groups answer at different times, so without waves their callers would come back
+/// Sends a node's commands in batches: while many commands are under way, the next ones wait for each other. A sync or an envelope costs
+/// about the same for one command as for fifty. But the groups answer at different times, so without this their callers would come back
 /// in ever smaller batches.
 /// </summary>
-/// <param name="maxDelay">How long after a wave the next one leaves at the latest.</param>
-internal sealed class CommandWaves(TimeSpan maxDelay)
+/// <param name="maxDelay">How long after a batch the next one leaves at the latest.</param>
+internal sealed class CommandBatcher(TimeSpan maxDelay)
 {
     /// <summary>
     /// How many groups must have commands under way before any command is held back. So a light load never waits, nor does anyone wait for
@@ -17,21 +17,21 @@ internal sealed class CommandWaves(TimeSpan maxDelay)
     public const int MinGroups = 4;
 
     /// <summary>
-    /// The most commands that are held back. A larger wave would save little, and leave the nodes idle while it is gathered.
+    /// The most commands that are held back. A larger batch would save little, and leave the nodes idle while it is gathered.
     /// </summary>
     public const int MaxHeld = 256;
 
     /// <summary>
-    /// A wave leaves once it is this many times as large as the rest of the previous one. So callers who come back with their next command
-    /// wait for three quarters of their wave, and not for all of it.
+    /// A batch leaves once it is this many times as large as the rest of the previous one. So callers who come back with their next command
+    /// wait for three quarters of their batch, and not for all of it.
     /// </summary>
     private const int Overtaking = 3;
 
-    /// <summary>For each group that has held back a wave for the whole delay, a command that it has not answered since.</summary>
+    /// <summary>For each group that has held back a batch for the whole delay, a command that it has not answered since.</summary>
     private readonly Dictionary<int, Call> _overdue = [];
     private List<Call> _held = [];
 
-    /// <summary>The commands of the last wave. Those of earlier waves are slow, and must not hold back others again.</summary>
+    /// <summary>The commands of the last batch. Those of earlier batches are slow, and must not hold back others again.</summary>
     private List<Call> _underWay = [];
     private TimeSpan _sentAt;
 
@@ -42,7 +42,7 @@ internal sealed class CommandWaves(TimeSpan maxDelay)
     /// <summary>How long the held commands may still have to wait.</summary>
     public TimeSpan TimeLeft(TimeSpan now) => maxDelay - (now - _sentAt);
 
-    /// <summary>Returns the next wave in the order of arrival, or nothing if it must wait.</summary>
+    /// <summary>Returns the next batch in the order of arrival, or nothing if it must wait.</summary>
     public IReadOnlyList<Call> TakeIfDue(TimeSpan now)
     {
         ForgetEnded();
@@ -53,7 +53,7 @@ internal sealed class CommandWaves(TimeSpan maxDelay)
                 return [];
             }
 
-            // These groups may be stuck, or have no majority. Their next commands would make each wave wait for the whole delay.
+            // These groups may be stuck, or have no majority. Their next commands would make each batch wait for the whole delay.
             _underWay.ForEach(command => _overdue[command.Group] = command);
         }
 
@@ -62,11 +62,11 @@ internal sealed class CommandWaves(TimeSpan maxDelay)
 
     public IReadOnlyList<Call> Take(TimeSpan now)
     {
-        var wave = _held;
+        var batch = _held;
         _held = [];
-        _underWay = wave.FindAll(command => !_overdue.ContainsKey(command.Group));
+        _underWay = batch.FindAll(command => !_overdue.ContainsKey(command.Group));
         _sentAt = now;
-        return wave;
+        return batch;
     }
 
     /// <summary>

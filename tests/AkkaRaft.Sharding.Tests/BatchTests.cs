@@ -3,14 +3,14 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.Sharding.Tests;
 
-/// <summary>A command that waits for the next wave is not forgotten.</summary>
+/// <summary>A command that waits for the next batch is not forgotten.</summary>
 [Trait("Lane", "ci")]
-public sealed class WaveTests
+public sealed class BatchTests
 {
-    private const int Groups = CommandWaves.MinGroups + 1;
+    private const int Groups = CommandBatcher.MinGroups + 1;
 
     [Fact]
-    public async Task A_command_behind_a_wave_that_hangs_is_sent_all_the_same()
+    public async Task A_command_behind_a_batch_that_hangs_is_sent_all_the_same()
     {
         using var gate = new ManualResetEventSlim();
         await using var cluster = new RegionCluster(Groups) { Hocon = "akka-raft.max-apply-delay = 1h" };
@@ -20,7 +20,7 @@ public sealed class WaveTests
         var entities = cluster.EntityPerGroup();
         await cluster.DepositEverywhereAsync(1);
 
-        var hanging = SendAsOneWave(cluster, entities[1..], new Block());
+        var hanging = SendAsOneBatch(cluster, entities[1..], new Block());
         await cluster[1].StatusAsync();
         var balance = await cluster[1].ProposeAsync(entities[0], new Deposit(1m));
 
@@ -31,14 +31,14 @@ public sealed class WaveTests
     }
 
     [Fact]
-    public async Task A_command_that_still_waits_for_its_wave_ends_when_its_node_stops()
+    public async Task A_command_that_still_waits_for_its_batch_ends_when_its_node_stops()
     {
         await using var cluster = new RegionCluster(Groups);
         cluster.Configure = (region, _) => region.MaxCommandDelay = TimeSpan.FromSeconds(1);
         await cluster.LaunchAsync(1);
 
-        // A single node forms no region, so the first wave never ends.
-        var commands = SendAsOneWave(cluster, cluster.EntityPerGroup(), new Deposit(1m));
+        // A single node forms no region, so the first batch never ends.
+        var commands = SendAsOneBatch(cluster, cluster.EntityPerGroup(), new Deposit(1m));
         await cluster[1].StatusAsync();
         commands.Add(cluster[1].ProposeAsync("bob", new Deposit(1m)));
         await cluster.KillAsync(1);
@@ -47,7 +47,7 @@ public sealed class WaveTests
         Assert.DoesNotContain(commands, command => command.IsCompletedSuccessfully);
     }
 
-    private static List<Task> SendAsOneWave(RegionCluster cluster, string[] entities, WalletCommand command)
+    private static List<Task> SendAsOneBatch(RegionCluster cluster, string[] entities, WalletCommand command)
     {
         // The node's thread may still be waiting for this when the method returns, so it is not disposed of.
         var thawed = new ManualResetEventSlim();
