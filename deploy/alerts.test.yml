@@ -70,12 +70,12 @@ tests:
         eval_time: 2m
         exp_samples:
           - { labels: '{alertname="AkkaRaftRegionNoLeader"}', value: 1 }
-          - { labels: '{alertname="AkkaRaftRegionUnfit"}', value: 1 }
+          - { labels: '{alertname="AkkaRaftRegionUnhealthy"}', value: 1 }
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 65m
         exp_samples:
           - { labels: '{alertname="AkkaRaftRegionNoLeader"}', value: 1 }
-          - { labels: '{alertname="AkkaRaftRegionUnfit"}', value: 1 }
+          - { labels: '{alertname="AkkaRaftRegionUnhealthy"}', value: 1 }
           - { labels: '{alertname="AkkaRaftRegionDegraded"}', value: 1 }
           - { labels: '{alertname="AkkaRaftRegionWarns"}', value: 1 }
           - { labels: '{alertname="AkkaRaftRegionKeepsMoving"}', value: 1 }

@@ -22,11 +22,11 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations: { summary: "{{ $labels.raft_server_id }} has had no leader for 30 s and cannot serve writes." }
-      - alert: AkkaRaftServerUnfit
+      - alert: AkkaRaftServerUnhealthy
         expr: raft_server_problem{raft_problem_kind=~"journal_stalled|disk_full|apply_lagging|state_machine_.*|diverged|removed|second_cluster"} == 1
         for: 30s
         labels: { severity: critical }
-        annotations: { summary: "{{ $labels.raft_server_id }} is not fit to serve: {{ $labels.raft_problem_kind }}. Run akkaraft status." }
+        annotations: { summary: "{{ $labels.raft_server_id }} is unhealthy: {{ $labels.raft_problem_kind }}. Run akkaraft status." }
       - alert: AkkaRaftServerWarns
         expr: raft_server_problem{raft_problem_kind!~"journal_stalled|disk_full|apply_lagging|state_machine_.*|diverged|removed|second_cluster"} == 1
         for: 5m
@@ -96,7 +96,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.raft_cluster_id }} on {{ $labels.instance }} leads {{ $value }} groups with fewer than three caught-up voters." }
-      - alert: AkkaRaftRegionUnfit
+      - alert: AkkaRaftRegionUnhealthy
         expr: raft_region_problems_by_kind{raft_problem_kind=~"journal_stalled|journal_fails|disk_full|apply_lagging|state_machine_.*|diverged|server_down"} > 0
         for: 30s
         labels: { severity: critical }

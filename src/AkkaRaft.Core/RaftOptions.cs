@@ -65,7 +65,9 @@ internal sealed record RaftOptions
     /// <summary>How long a server's journal writes may stall before it gives up leadership and stops campaigning.</summary>
     public TimeSpan MaxWriteStall { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>How long a committed entry may wait for the state machine before the server counts as unfit to lead and to serve.</summary>
+    /// <summary>
+    /// How long a committed entry may wait for the state machine before the server counts as unhealthy to lead and to serve.
+    /// </summary>
     public TimeSpan MaxApplyDelay { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>

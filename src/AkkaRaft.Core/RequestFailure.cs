@@ -79,8 +79,8 @@ public enum RejectionReason
     /// <summary>The state machine has halted at an earlier entry, and cannot apply commands or answer queries.</summary>
     StateMachineHalted,
 
-    /// <summary>The server is not fit to serve the request; the detail says why. Use another server.</summary>
-    Unfit,
+    /// <summary>The server is unhealthy; the detail says why. Use another server.</summary>
+    Unhealthy,
 
     /// <summary>The server belongs to another history than the client: its cluster was restored, recovered or formed again.</summary>
     OtherHistory,

@@ -96,7 +96,7 @@ public sealed record RegionGroup(int Number, IReadOnlyList<string> Nodes, string
     public IReadOnlyList<string> Leaving { get; init; } = [];
 
     /// <summary>
-    /// How many of the group's voters are reachable, caught up with the leader, and fit. The group needs three to be healthy.
+    /// How many of the group's voters are reachable, caught up with the leader, and healthy. The group needs three to be healthy.
     /// </summary>
     public int WorkingVoters { get; init; }
 
@@ -119,7 +119,7 @@ public enum GroupCondition
     /// <summary>The group has fewer than three working voters, because a node is unreachable or a replica is catching up.</summary>
     Degraded,
 
-    /// <summary>A replica is down or unfit, or the group rejects commands.</summary>
+    /// <summary>A replica is down or unhealthy, or the group rejects commands.</summary>
     Faulty,
 
     /// <summary>No reachable node leads the group.</summary>

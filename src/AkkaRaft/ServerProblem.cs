@@ -8,23 +8,23 @@ namespace AkkaRaft;
 /// <param name="Description">The details and the remedy, in lower case and without a final period.</param>
 public sealed record ServerProblem(ProblemKind Kind, string Description)
 {
-    /// <summary>Whether the server is neither fit to lead nor ready to serve. Other problems are warnings.</summary>
-    public bool MakesUnfit => Kind <= ProblemKind.ServerDown;
+    /// <summary>Whether the server is neither able to lead nor ready to serve. Other problems are warnings.</summary>
+    public bool MakesUnhealthy => Kind <= ProblemKind.ServerDown;
 
     /// <summary>Whether restarting the process can help. Only such a problem fails the liveness check.</summary>
     public bool RestartHelps => Kind is ProblemKind.StateMachineHangs or ProblemKind.ServerDown;
 
     /// <summary>Whether commands fail or are in danger. A warning can be grave too, if another leader would not do better.</summary>
-    internal bool IsGrave => MakesUnfit
+    internal bool IsGrave => MakesUnhealthy
         || Kind is ProblemKind.EventBacklogFull or ProblemKind.JournalFails or ProblemKind.CommandLost or ProblemKind.Alarm;
 
     /// <summary>
-    /// A rank that orders problems from the mildest to the gravest. Those that make a server unfit are declared in that order.
+    /// A rank that orders problems from the mildest to the gravest. Those that make a server unhealthy are declared in that order.
     /// </summary>
-    internal int Gravity => MakesUnfit ? 2 + (int)Kind : IsGrave ? 1 : 0;
+    internal int Gravity => MakesUnhealthy ? 2 + (int)Kind : IsGrave ? 1 : 0;
 }
 
-/// <summary>The kinds of <see cref="ServerProblem"/>. Those up to <see cref="ServerDown"/> make a server unfit.</summary>
+/// <summary>The kinds of <see cref="ServerProblem"/>. Those up to <see cref="ServerDown"/> make a server unhealthy.</summary>
 public enum ProblemKind
 {
     /// <summary>The journal has confirmed no write for several seconds.</summary>

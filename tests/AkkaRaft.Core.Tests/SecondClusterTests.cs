@@ -47,9 +47,9 @@ public class SecondClusterTests
     }
 
     [Theory]
-    [InlineData(Older, Unfitness.SecondCluster)]
-    [InlineData(New + 1, Unfitness.None)]
-    internal void A_cluster_stops_when_an_older_history_addresses_its_member(long history, Unfitness expected)
+    [InlineData(Older, UnhealthyReasons.SecondCluster)]
+    [InlineData(New + 1, UnhealthyReasons.None)]
+    internal void A_cluster_stops_when_an_older_history_addresses_its_member(long history, UnhealthyReasons expected)
     {
         PassTimeouts(6);
         Assert.Equal(RaftRole.Leader, _scene.Server.Role);
@@ -57,8 +57,8 @@ public class SecondClusterTests
         _scene.Receive(_scene.Append(S2, 9, 3, Nothing, term: 3), incarnation: 20, history);
         PassTimeouts(6);
 
-        Assert.Equal(expected, _scene.Server.Unfitness & Unfitness.SecondCluster);
-        Assert.Equal(expected == Unfitness.None, _scene.Server.Role == RaftRole.Leader);
+        Assert.Equal(expected, _scene.Server.UnhealthyReasons & UnhealthyReasons.SecondCluster);
+        Assert.Equal(expected == UnhealthyReasons.None, _scene.Server.Role == RaftRole.Leader);
     }
 
     private void PassTimeouts(int count)

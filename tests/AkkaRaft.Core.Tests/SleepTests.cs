@@ -106,7 +106,7 @@ public class SleepTests
         Assert.False(scene.Server.IsAsleep);
         scene.Pass(Sleeping.MaxApplyDelay.TotalMilliseconds);
         scene.ElectionTimeout();
-        Assert.Equal(Unfitness.ApplyLagging, scene.Server.Unfitness);
+        Assert.Equal(UnhealthyReasons.ApplyLagging, scene.Server.UnhealthyReasons);
 
         scene.Apply();
         scene.ElectionTimeout();

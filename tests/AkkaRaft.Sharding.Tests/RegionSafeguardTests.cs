@@ -36,7 +36,7 @@ public sealed class RegionSafeguardTests
         var blocked = cluster[1].ProposeAsync("ann", new Block());
         try
         {
-            await cluster.AwaitHealthAsync(2, HealthStatus.Degraded, $"fitness: group {cluster[1].GroupOf("ann")}: the state machine of");
+            await cluster.AwaitHealthAsync(2, HealthStatus.Degraded, $"health: group {cluster[1].GroupOf("ann")}: the state machine of");
         }
         finally
         {

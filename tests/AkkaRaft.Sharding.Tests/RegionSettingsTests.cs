@@ -71,7 +71,7 @@ public sealed partial class RegionSettingsTests
         await cluster.LaunchAsync(1);
         IServerView client = new GroupCalls(group: 0, region: null!, SetupOf(cluster));
         RejectionReason[] reasons =
-            [RejectionReason.NotLeader, RejectionReason.NotAMember, RejectionReason.Unfit, RejectionReason.NotCaughtUp];
+            [RejectionReason.NotLeader, RejectionReason.NotAMember, RejectionReason.Unhealthy, RejectionReason.NotCaughtUp];
 
         var texts = reasons.Select(reason => client.Explain(new Rejection(Term.Zero, null, reason), new ServerId("a")).Explanation);
 

@@ -22,9 +22,9 @@ internal sealed class ApplyBacklog(ServerState state)
     public bool IsFull => (_entries / 2 >= state.Options.MaxUnappliedEntries || _sizeBytes / 2 >= state.Options.MaxUnappliedBytes)
         && (state.Failures.Current is null || state.Failures.IsLeftBehind);
 
-    /// <summary>Whether the state machine is less than twice as fast as one that is unfit.</summary>
+    /// <summary>Whether the state machine is less than twice as fast as one that is unhealthy.</summary>
     /// <remarks>A follower gets its batches at the leader's pace. If both are slow, it has no backlog, but it is rarely idle.</remarks>
-    public bool IsStrained => 2 * Delay >= state.Options.MaxApplyDelay
+    public bool IsDegraded => 2 * Delay >= state.Options.MaxApplyDelay
         || (_round is { } round && 2 * round.Elapsed >= state.Options.MaxApplyDelay && 2 * round.Busy >= round.Elapsed);
 
     /// <summary>Measures how much of the time the state machine works while committed entries wait. Call this before each input.</summary>

@@ -146,16 +146,16 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
         _held.RemoveRange(kept, _held.Count - kept);
     }
 
-    /// <summary>Sends a message, and puts the current fitness into an <c>AppendEntriesReply</c>.</summary>
+    /// <summary>Sends a message, and puts the current health into an <c>AppendEntriesReply</c>.</summary>
     /// <remarks>
-    /// A reply that has waited for a stalled journal would otherwise say that this server is fit, and a leader with the same stall would
-    /// hand over to it.
+    /// A reply that has waited for a stalled journal would otherwise say that this server is healthy, and a leader with the same stall
+    /// would hand over to it.
     /// </remarks>
     private void SendNow(RaftMessage message)
     {
-        if (message is AppendEntriesReply reply && reply.Fitness != state.Fitness.Level)
+        if (message is AppendEntriesReply reply && reply.HealthLevel != state.Health.Level)
         {
-            message = reply with { Fitness = state.Fitness.Level };
+            message = reply with { HealthLevel = state.Health.Level };
         }
 
         state.Emit(new Send(message));

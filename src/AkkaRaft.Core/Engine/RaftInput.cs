@@ -122,7 +122,7 @@ internal sealed record FormCluster(TimeSpan Now, IReadOnlyList<ServerId> Absent)
 /// <summary>The disk is full, or has space again. A server with a full disk accepts no new commands but keeps running.</summary>
 internal sealed record DiskSpaceChanged(TimeSpan Now, bool IsFull) : RaftInput(Now);
 
-/// <summary>The state differs from that of a majority, or agrees with it again. See <see cref="Unfitness.Diverged"/>.</summary>
+/// <summary>The state differs from that of a majority, or agrees with it again. See <see cref="UnhealthyReasons.Diverged"/>.</summary>
 internal sealed record DivergenceChanged(TimeSpan Now, bool HasDiverged) : RaftInput(Now);
 
 /// <summary>The host will stop once its open requests have ended. From now on, a leader does not prefer this server.</summary>

@@ -95,13 +95,13 @@ internal sealed class RaftServer
     {
         get
         {
-            var isRecent = Role == RaftRole.Leader || _state.Fitness.IsLeaderCommitRecent;
+            var isRecent = Role == RaftRole.Leader || _state.Health.IsLeaderCommitRecent;
             if (!isRecent || !_state.Log.Holds(CommitIndex, CurrentTerm))
             {
                 return null;
             }
 
-            return LogIndex.Max(CommitIndex, LogIndex.Max(_state.Fitness.LeaderCommit, _receiver.IncomingIndex));
+            return LogIndex.Max(CommitIndex, LogIndex.Max(_state.Health.LeaderCommit, _receiver.IncomingIndex));
         }
     }
 
@@ -147,14 +147,14 @@ internal sealed class RaftServer
     /// <summary>Whether the history began with restored or recovered data.</summary>
     public bool IsRestored => _state.History.IsRestored;
 
-    /// <summary>The older history that has stopped this server (<see cref="Unfitness.SecondCluster"/>), or null.</summary>
+    /// <summary>The older history that has stopped this server (<see cref="UnhealthyReasons.SecondCluster"/>), or null.</summary>
     public HistoryFound? OlderHistory => _state.History.OlderHistory;
 
-    /// <summary>Why the server is not fit to lead and not ready to serve, as of the last input.</summary>
-    public Unfitness Unfitness => _state.Fitness.Reasons;
+    /// <summary>Why the server is unhealthy and not ready to serve, as of the last input.</summary>
+    public UnhealthyReasons UnhealthyReasons => _state.Health.Reasons;
 
-    /// <summary>Whether the server answers from its own state. An unfit server does so only if no other could do better.</summary>
-    public bool Serves => _state.Fitness.Serves;
+    /// <summary>Whether the server answers from its own state. An unhealthy server does so only if no other could do better.</summary>
+    public bool Serves => _state.Health.Serves;
 
     /// <summary>The highest version of the state machine that an unapplied entry activates, or 0. It scans those entries.</summary>
     public int UnappliedVersion
@@ -269,7 +269,7 @@ internal sealed class RaftServer
             return [];
         }
 
-        _state.Fitness.Observe();
+        _state.Health.Observe();
 
         (_role as LeaderState)?.WakeFor(input);
 
@@ -339,7 +339,7 @@ internal sealed class RaftServer
         _state.Term.Role = RaftRole.Leader;
         _state.Term.Leader = Id;
         _snapshots.Followers = leader.Followers;
-        _state.Fitness.WasToldOfRemoval = false;
+        _state.Health.WasToldOfRemoval = false;
         _state.BlocksCandidate = false;
         leader.Begin();
     }
@@ -387,8 +387,8 @@ internal sealed class RaftServer
                 _snapshots.TakeIfDue();
                 _role.Handle(input);
                 break;
-            case Read read when IsAnsweredHere(read) && !_state.Fitness.Serves:
-                _state.Fitness.Refuse(read.Request);
+            case Read read when IsAnsweredHere(read) && !_state.Health.Serves:
+                _state.Health.Refuse(read.Request);
                 break;
             case Read { Consistency: not ReadConsistency.Linearizable } read:
                 _localReads.OnRead(read, _role);
@@ -417,10 +417,10 @@ internal sealed class RaftServer
                 _role.Handle(input);
                 break;
             case Draining:
-                _state.Fitness.IsDraining = true;
+                _state.Health.IsDraining = true;
                 break;
             case DivergenceChanged changed:
-                _state.Fitness.HasDiverged = changed.HasDiverged;
+                _state.Health.HasDiverged = changed.HasDiverged;
                 _role.Handle(input);
                 break;
             case ApplyThrew failed:
@@ -537,7 +537,7 @@ internal sealed class RaftServer
 
         if (message is PreVoteReply { ReceiverWasRemoved: true })
         {
-            _state.Fitness.WasToldOfRemoval = true;
+            _state.Health.WasToldOfRemoval = true;
         }
 
         _state.History.NoteIncarnation(message.From, received.Incarnation);

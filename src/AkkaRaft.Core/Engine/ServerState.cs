@@ -27,7 +27,7 @@ internal sealed class ServerState
         Configurations.Add(baseIndex, atBase?.Configuration ?? persisted.Bootstrap ?? ClusterConfiguration.Empty);
         Writes = new DurableWrites(this, Log.LastIndex);
         Timer = new ElectionTimer(this, random);
-        Fitness = new ServerFitness(this);
+        Health = new HealthMonitor(this);
         Links = new PeerLinks(this);
         Commits = new CommitState(this, persisted.Snapshot?.LastIncludedIndex ?? LogIndex.Zero);
         DeadlineTimer = new DeadlineTimer(this);
@@ -67,7 +67,7 @@ internal sealed class ServerState
 
     public ElectionTimer Timer { get; }
 
-    public ServerFitness Fitness { get; }
+    public HealthMonitor Health { get; }
 
     public PeerLinks Links { get; }
 
@@ -227,9 +227,9 @@ internal sealed class ServerState
 
     public void ForwardOrReject(RequestId request, bool forwarded)
     {
-        if (Fitness.IsRemoved || History.OlderHistory is not null)
+        if (Health.IsRemoved || History.OlderHistory is not null)
         {
-            Fitness.Refuse(request);
+            Health.Refuse(request);
         }
         else if (Term.Leader is not { } leader)
         {

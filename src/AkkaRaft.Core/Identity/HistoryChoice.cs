@@ -16,7 +16,7 @@ internal sealed record HistoryReport(ServerId Server, long History, IReadOnlyLis
     /// <summary>Whether an operator began the history with restored or recovered data.</summary>
     public bool IsRestored { get; init; }
 
-    /// <summary>Whether the history has stopped because it met an older one (<see cref="Unfitness.SecondCluster"/>).</summary>
+    /// <summary>Whether the history has stopped because it met an older one (<see cref="UnhealthyReasons.SecondCluster"/>).</summary>
     public bool IsSecondCluster { get; init; }
 }
 

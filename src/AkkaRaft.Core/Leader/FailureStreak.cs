@@ -18,7 +18,7 @@ internal sealed class FailureStreak(ServerState state)
 
     /// <summary>
     /// Whether the log ends with a streak, under any leader. A preferred member must not take over then. It may be the one that has
-    /// handed over, and it looks fit until a command has succeeded elsewhere.
+    /// handed over, and it looks healthy until a command has succeeded elsewhere.
     /// </summary>
     public bool IsInLog
     {

@@ -11,7 +11,7 @@ internal sealed class FollowerContact(TimeSpan now)
 
     public int Priority { get; set; }
 
-    public Fitness Fitness { get; set; }
+    public HealthLevel HealthLevel { get; set; }
 
     public bool HasOtherBuild { get; set; }
 

@@ -17,7 +17,7 @@ internal sealed class LeaderSleep(ServerState state, ProgressTracker progress)
     /// Whether nothing is left to send to any linked follower. The others are absent, and must not keep the group awake. Their return
     /// changes the links, which checks this again.
     /// </summary>
-    public bool IsSettled => state.Links.ReachQuorum && !state.IsChangingMembers && state.Fitness.IsFit
+    public bool IsSettled => state.Links.ReachQuorum && !state.IsChangingMembers && state.Health.IsHealthy
         && state.Commits.LastApplied == state.Log.LastIndex
         && LinkedPeers.All(peer => peer.IsIdle && peer.MatchIndex == state.Log.LastIndex && !IsPromotable(peer));
 

@@ -12,15 +12,15 @@ internal sealed class LeadershipTransfers(
     ServerState state, ProgressTracker progress, Replicator replicator, ProposalTracker proposals, FailureStreak streak)
 {
     private TimeSpan _since = state.Now;
-    private TimeSpan _nextAttemptIfUnfit;
+    private TimeSpan _nextAttemptIfUnhealthy;
 
     public LeadershipTransfer? Current { get; private set; }
 
     public bool HasSentTimeoutNow { get; private set; }
 
-    /// <summary>Whether other voters respond, and none of them would do better than this unfit leader.</summary>
+    /// <summary>Whether other voters respond, and none of them would do better than this unhealthy leader.</summary>
     public bool AreAllFollowersWorse =>
-        RespondingVoters().Any() && !RespondingVoters().Any(peer => state.Fitness.IsWorseThan(peer.Contact.Fitness));
+        RespondingVoters().Any() && !RespondingVoters().Any(peer => state.Health.IsWorseThan(peer.Contact.HealthLevel));
 
     /// <summary>Whether an automatic transfer may start now. Attempts are rate-limited, because each one delays proposals.</summary>
     private bool MayBeginUnasked => Current is null && proposals.HasCommittedInItsTerm && !state.IsChangingMembers
@@ -40,15 +40,15 @@ internal sealed class LeadershipTransfers(
         }
         else if (target is not { } id)
         {
-            Refuse("no other voter has responded recently and is fit to lead");
+            Refuse("no other voter has responded recently and is healthy enough to lead");
         }
         else if (!state.Configuration.Voters.Contains(id))
         {
             Refuse($"{id} is not a voter; the voters are {string.Join(", ", state.Configuration.Voters)}");
         }
-        else if (progress.Of(id)?.Contact.Fitness == Fitness.Unfit)
+        else if (progress.Of(id)?.Contact.HealthLevel == HealthLevel.Unhealthy)
         {
-            Refuse($"{id} is not fit to lead; its status says why");
+            Refuse($"{id} is unhealthy, so it cannot lead; its status says why");
         }
         else if (transfer.IsOptional && progress.Of(id) is { Contact.HasOtherBuild: true })
         {
@@ -117,7 +117,7 @@ internal sealed class LeadershipTransfers(
 
     private Progress? PreferredTarget() => PossibleLeaders()
         .OrderBy(peer => peer.Contact.HasOtherBuild)
-        .ThenBy(peer => peer.Contact.Fitness)
+        .ThenBy(peer => peer.Contact.HealthLevel)
         .ThenByDescending(peer => peer.Contact.Priority)
         .ThenByDescending(peer => peer.MatchIndex)
         .ThenBy(peer => state.RankOf(peer.Id))
@@ -128,32 +128,32 @@ internal sealed class LeadershipTransfers(
         .Where(peer => peer.MatchIndex >= state.Commits.CommitIndex)
         .OrderByDescending(peer => peer.MatchIndex)
         .ThenBy(peer => peer.Contact.HasOtherBuild)
-        .ThenBy(peer => peer.Contact.Fitness)
+        .ThenBy(peer => peer.Contact.HealthLevel)
         .ThenByDescending(peer => peer.Contact.Priority)
         .FirstOrDefault()?.Id;
 
     /// <summary>Hands over to a voter that has caught up, if it has a higher priority or all commands fail here.</summary>
     public void BeginIfAnotherIsPreferred()
     {
-        if (MayBeginUnasked && PreferredTarget() is { Contact: { Fitness: Fitness.Fit, HasOtherBuild: false } } best
+        if (MayBeginUnasked && PreferredTarget() is { Contact: { HealthLevel: HealthLevel.Healthy, HasOtherBuild: false } } best
             && best.MatchIndex >= state.Commits.CommitIndex && IsPreferred(best))
         {
             Begin(best.Id, null);
         }
     }
 
-    /// <summary>Hands over if this leader is unfit and a follower would do better.</summary>
-    public void BeginIfUnfit()
+    /// <summary>Hands over if this leader is unhealthy and a follower would do better.</summary>
+    public void BeginIfUnhealthy()
     {
-        if (state.Fitness.IsFit || Current is not null || state.Now < _nextAttemptIfUnfit)
+        if (state.Health.IsHealthy || Current is not null || state.Now < _nextAttemptIfUnhealthy)
         {
             return;
         }
 
-        if (PreferredTarget() is { } best && state.Fitness.IsWorseThan(best.Contact.Fitness) && !WouldAnyLeaderLag())
+        if (PreferredTarget() is { } best && state.Health.IsWorseThan(best.Contact.HealthLevel) && !WouldAnyLeaderLag())
         {
             // An attempt holds proposals back for up to one election timeout. If it fails, leave as much time for them.
-            _nextAttemptIfUnfit = state.Now + (2 * state.Options.ElectionTimeoutMax);
+            _nextAttemptIfUnhealthy = state.Now + (2 * state.Options.ElectionTimeoutMax);
             Begin(best.Id, null);
         }
     }
@@ -169,13 +169,15 @@ internal sealed class LeadershipTransfers(
     private bool IsPreferred(Progress peer) => streak.IsLong || (peer.Contact.Priority > state.Options.Priority && !streak.IsInLog);
 
     /// <summary>Whether this leader lags only because of a rebuild, or at an entry that its predecessor has not finished either.</summary>
-    /// <remarks>The followers look fit because they wait. The leadership would go from one to the next, and each would start over.</remarks>
+    /// <remarks>
+    /// The followers look healthy because they wait. The leadership would go from one to the next, and each would start over.
+    /// </remarks>
     private bool WouldAnyLeaderLag()
     {
         var entry = state.Commits.LastApplied.Next;
         var isInherited = entry > state.Machine.LeaderApplied && entry < proposals.FirstOwnIndex;
         var hangs = state.Commits.Backlog.Delay >= state.Options.HangTimeout;
-        return state.Fitness.Reasons == Unfitness.ApplyLagging && (state.Fitness.IsRebuilding || (isInherited && !hangs));
+        return state.Health.Reasons == UnhealthyReasons.ApplyLagging && (state.Health.IsRebuilding || (isInherited && !hangs));
     }
 
     private IEnumerable<Progress> RespondingVoters() => progress.Peers.Where(peer =>
@@ -184,5 +186,5 @@ internal sealed class LeadershipTransfers(
         && state.Now - peer.Contact.Last < state.Options.ElectionTimeoutMin);
 
     private IEnumerable<Progress> PossibleLeaders() => RespondingVoters().Where(peer =>
-        peer.Contact.Priority >= 0 && peer.Contact.Fitness != Fitness.Unfit && peer.State == ProgressState.Replicate);
+        peer.Contact.Priority >= 0 && peer.Contact.HealthLevel != HealthLevel.Unhealthy && peer.State == ProgressState.Replicate);
 }

@@ -34,9 +34,9 @@ internal sealed class ProposalTracker(ServerState state, ProgressTracker progres
             }
 
             // A diverged state would give the client a wrong result. Other entries are still needed, for example to compare states again.
-            if (state.Fitness.HasDiverged && proposal.Payload is Command or SessionCommand)
+            if (state.Health.HasDiverged && proposal.Payload is Command or SessionCommand)
             {
-                state.Fitness.Refuse(proposal.Request);
+                state.Health.Refuse(proposal.Request);
                 continue;
             }
 

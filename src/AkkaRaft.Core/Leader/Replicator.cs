@@ -129,7 +129,7 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Sn
     private bool NeedsSnapshot(Progress peer)
     {
         // A diverged state must not spread, or it could become the majority's.
-        if (keeper.LastReadable is not { } snapshot || keeper.IsRecordPending || state.Fitness.HasDiverged)
+        if (keeper.LastReadable is not { } snapshot || keeper.IsRecordPending || state.Health.HasDiverged)
         {
             return false;
         }

@@ -31,7 +31,7 @@ public sealed record AppendEntriesReply(
     public int Priority { get; init; }
 
     /// <summary>How well the follower would do as the leader.</summary>
-    public Fitness Fitness { get; init; }
+    public HealthLevel HealthLevel { get; init; }
 
     /// <summary>The id of the follower's build, or 0 if it is unknown.</summary>
     public long BuildId { get; init; }

@@ -19,7 +19,7 @@ internal sealed class FollowerState(
 
     public override bool IsAsleep => !State.Timer.IsSet;
 
-    private bool MayTakeOver => State.Configuration.IsVoter(State.Id) && !State.HasStaleIncarnation && State.Fitness.Level != Fitness.Unfit;
+    private bool MayTakeOver => State.Configuration.IsVoter(State.Id) && !State.HasStaleIncarnation && State.Health.Level != HealthLevel.Unhealthy;
 
     public override void Handle(RaftInput input)
     {
@@ -73,13 +73,14 @@ internal sealed class FollowerState(
             return;
         }
 
-        if (State.Fitness.IsFit || _hasLetOthersCampaign)
+        if (State.Health.IsHealthy || _hasLetOthersCampaign)
         {
             base.Campaign();
             return;
         }
 
-        // Wait for one more timeout, so that a fit server wins. An unfit one must campaign in the end: it may be the only one that can win.
+        // Wait for one more timeout, so that a healthy server wins. An unhealthy one must campaign in the end: it may be the only one that
+        // can win.
         _hasLetOthersCampaign = true;
         Server.BecomeFollower(State.CurrentTerm, null);
         State.Timer.Reset();
@@ -128,8 +129,8 @@ internal sealed class FollowerState(
     {
         FollowLeader(request.From);
         LostWriteCheck.Check(State, request);
-        State.Fitness.LeaderCommit = request.LeaderCommit;
-        State.Fitness.IsLeaderCommitRecent = true;
+        State.Health.LeaderCommit = request.LeaderCommit;
+        State.Health.IsLeaderCommitRecent = true;
         if (State.History.IsNew && request.Initial is { } initial)
         {
             State.History.BeginLog(initial, State.History.Id);
@@ -187,7 +188,7 @@ internal sealed class FollowerState(
         State.Require(State.Term.Leader is null || State.Term.Leader == leader, $"{leader} and {State.Term.Leader} both lead this term");
         State.Term.Leader = leader;
         State.Term.LastLeaderContact = State.Now;
-        State.Fitness.WasToldOfRemoval = false;
+        State.Health.WasToldOfRemoval = false;
         State.BlocksCandidate = false;
         _hasLetOthersCampaign = false;
         State.Timer.Reset();

@@ -241,7 +241,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
                 break;
             case DiskSpaceChanged or DivergenceChanged:
                 _sleep.Wake();
-                _transfers.BeginIfUnfit();
+                _transfers.BeginIfUnhealthy();
                 break;
             case SnapshotUnreadable unreadable:
                 _replicator.CancelInstalls(unreadable.Snapshot);
@@ -276,7 +276,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         }
 
         AppendConfiguration(_membership.Readmission(), null);
-        _transfers.BeginIfUnfit();
+        _transfers.BeginIfUnhealthy();
         _transfers.BeginIfAnotherIsPreferred();
         _reads.SendHeartbeats();
     }
@@ -299,7 +299,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
     private void OnAppendEntriesReply(Progress peer, AppendEntriesReply reply)
     {
         peer.Contact.Record(reply.HeartbeatSequence, State.Now);
-        peer.Contact.Fitness = reply.Fitness;
+        peer.Contact.HealthLevel = reply.HealthLevel;
         if (reply.Success)
         {
             peer.Contact.Priority = reply.Priority;
@@ -432,7 +432,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
             return;
         }
 
-        var mustApplyFirst = IsLeaving && State.Commits.LastApplied < State.Log.LastIndex && State.Fitness.IsFit;
+        var mustApplyFirst = IsLeaving && State.Commits.LastApplied < State.Log.LastIndex && State.Health.IsHealthy;
         if (!mustApplyFirst)
         {
             Append([_membership.EntryAfterJoint()]);

@@ -100,7 +100,7 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
         state.Commits.CommitSnapshot(snapshot);
 
         // The leader may have committed far more during the transfer, and the chunks do not say how much.
-        state.Fitness.IsLeaderCommitRecent = false;
+        state.Health.IsLeaderCommitRecent = false;
         if (state.Term.Leader is { } leader && received?.Asked.Term == state.CurrentTerm)
         {
             ReplyInstalled(leader, index, received.Asked.Sequence);

@@ -39,8 +39,8 @@ internal static class EtcdErrors
         }
             or ResultUnavailableException or QueryFailedException { IsFinal: true } => Of(StatusCode.Internal, failure.Message),
         AdministrationRejectedException { Detail: { } detail } => Of(StatusCode.FailedPrecondition, detail),
-        ProposalRejectedException { Reason: RejectionReason.Unfit or RejectionReason.NotAMember or RejectionReason.OtherHistory }
-            or QueryFailedException { Reason: RejectionReason.Unfit or RejectionReason.NotAMember or RejectionReason.OtherHistory } =>
+        ProposalRejectedException { Reason: RejectionReason.Unhealthy or RejectionReason.NotAMember or RejectionReason.OtherHistory }
+            or QueryFailedException { Reason: RejectionReason.Unhealthy or RejectionReason.NotAMember or RejectionReason.OtherHistory } =>
             Of(StatusCode.Unavailable, failure.Message),
         RaftRequestException or TimeoutException => Of(StatusCode.Unavailable, "request timed out"),
         ObjectDisposedException => Stopped,

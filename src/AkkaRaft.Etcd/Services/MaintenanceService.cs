@@ -165,7 +165,7 @@ internal static class MaintenanceService
         }
         else
         {
-            var serious = status.Problems.Where(problem => problem.MakesUnfit || problem.Kind == ProblemKind.StatesDisagree);
+            var serious = status.Problems.Where(problem => problem.MakesUnhealthy || problem.Kind == ProblemKind.StatesDisagree);
             errors.AddRange(serious.Select(problem => problem.Description));
         }
 

@@ -11,18 +11,18 @@ internal sealed class CallEnd(HttpContext http) : IAsyncDisposable
     private readonly CancellationTokenSource _end = CancellationTokenSource.CreateLinkedTokenSource(
         http.RequestAborted, http.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping);
 
-    private CancellationTokenRegistration _whenUnfit;
+    private CancellationTokenRegistration _whenUnhealthy;
 
     public CancellationToken Token => _end.Token;
 
     /// <summary>Also ends the call when the member stops serving. A watch would otherwise stay open, and miss every event.</summary>
-    public void CancelWhenUnfit(LocalMember member) => _whenUnfit = member.Availability.Ended.Register(_end.Cancel);
+    public void CancelWhenUnhealthy(LocalMember member) => _whenUnhealthy = member.Availability.Ended.Register(_end.Cancel);
 
     public Task CancelAsync() => _end.CancelAsync();
 
     public async ValueTask DisposeAsync()
     {
-        await _whenUnfit.DisposeAsync();
+        await _whenUnhealthy.DisposeAsync();
         _end.Dispose();
     }
 }

@@ -11,7 +11,7 @@ namespace AkkaRaft.Etcd.Transport;
 /// <param name="JsonPaths">Paths below <c>/v3</c>.</param>
 internal abstract record EtcdMethod(string Name, MethodSignature Signature, IReadOnlyList<string> JsonPaths)
 {
-    /// <summary>Whether the method is served even by a member that is unfit, because it is how clients find that out.</summary>
+    /// <summary>Whether the method is served even by a member that is unhealthy, because it is how clients find that out.</summary>
     public bool ReportsHealth { get; init; }
 
     public EtcdAccess Access { get; init; }

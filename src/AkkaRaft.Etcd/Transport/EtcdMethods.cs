@@ -128,7 +128,7 @@ internal static class EtcdMethods
         async ValueTask<TResponse> ContendAsync(EtcdCall call, TRequest request)
         {
             await using var end = new CallEnd(call.Http);
-            end.CancelWhenUnfit(call.Member);
+            end.CancelWhenUnhealthy(call.Member);
             try
             {
                 return await handle(call with { Ended = end.Token }, request);

@@ -100,7 +100,7 @@ internal sealed class EtcdServer(
             var call = await AdmitAsync(method, http) with { Ended = end.Token };
             if (!method.ReportsHealth)
             {
-                end.CancelWhenUnfit(call.Member);
+                end.CancelWhenUnhealthy(call.Member);
             }
 
             var serving = method.Handle(call, requests, send);
@@ -151,8 +151,8 @@ internal sealed class EtcdServer(
 
         if (failure is OperationCanceledException && Member is { } member)
         {
-            // Only CallEnd.CancelWhenUnfit cancels a call otherwise. The member may have recovered since.
-            return EtcdErrors.Of(StatusCode.Unavailable, member.Availability.Refusal ?? "the member was not fit to serve");
+            // Only CallEnd.CancelWhenUnhealthy cancels a call otherwise. The member may have recovered since.
+            return EtcdErrors.Of(StatusCode.Unavailable, member.Availability.Refusal ?? "the member was unhealthy");
         }
 
         if (EtcdErrors.Of(failure) is { } known)

@@ -28,7 +28,7 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
 
         NodeReport? Best() => _reports
             .Where(report => contacts.Contains(report.Contact) && report.Status is { Down: null, Leader: not null })
-            .MinBy(report => (report.Status!.Problems.Any(problem => problem.MakesUnfit), report.Status.Role == RaftRole.Leader));
+            .MinBy(report => (report.Status!.Problems.Any(problem => problem.MakesUnhealthy), report.Status.Role == RaftRole.Leader));
     }
 
     /// <summary>Picks the contact to read the log from: the leader if it is one of them, or else the one with the longest log.</summary>

@@ -228,7 +228,7 @@ internal static class StatusReport
     {
         // These have their own advice, with the commands to run.
         { Kind: ProblemKind.MemberLost or ProblemKind.OtherHistory } => null,
-        { MakesUnfit: true } or { Kind: ProblemKind.StatesDisagree or ProblemKind.Alarm } => $"Error: {problem.Description}",
+        { MakesUnhealthy: true } or { Kind: ProblemKind.StatesDisagree or ProblemKind.Alarm } => $"Error: {problem.Description}",
         _ => $"Warning: {problem.Description}",
     };
 
@@ -266,7 +266,7 @@ internal static class StatusReport
         [
             status is { Formation: { } formation } ? FormationText.Of(status.Server, formation, status.Members) : null,
             status is { OtherHistories.Count: > 0 } ? $"its cluster history ({status.History:x}) differs from that of {refused}" : null,
-            status is { Down: null } && status.Problems.Any(problem => problem.MakesUnfit) ? "not fit to serve" : null,
+            status is { Down: null } && status.Problems.Any(problem => problem.MakesUnhealthy) ? "unhealthy" : null,
             status is { LastFailure: { } failure } ? $"has failed: {failure}" : null,
             status is { LatestVersion: > 1 } ? $"uses state machine version {status.StateMachineVersion}{newerRules}" : null,
             report.LastOutput,

@@ -187,8 +187,8 @@ internal sealed class GroupCalls : IServerView
     {
         RejectionReason.NotAMember =>
             rejected.Explain($"{server} has no running replica of group {_group}. One may be starting or moving, so try again"),
-        RejectionReason.Unfit =>
-            rejected.Explain($"{server} is not fit to serve group {_group}. Try again, and check the region's status"),
+        RejectionReason.Unhealthy =>
+            rejected.Explain($"{server} is unhealthy, so it cannot serve group {_group}. Try again, and check the region's status"),
         RejectionReason.NotCaughtUp => rejected.Explain($"{server} has not applied the requested index yet. Try again"),
         _ => rejected.Explain(server),
     };

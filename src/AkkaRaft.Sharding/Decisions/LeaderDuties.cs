@@ -154,7 +154,7 @@ internal sealed class LeaderDuties(NodeContext node)
         && node.Now - peer.Since >= node.Options.BalanceLeadersAfter && Works(group, replica);
 
     private bool Works(int group, ReplicaId replica) => node.Peers.Find(replica.Node) is { IsUp: true, Heartbeat: var heartbeat }
-        && !new GroupSet(heartbeat.Behind).Contains(group) && !new GroupSet(heartbeat.Unfit).Contains(group);
+        && !new GroupSet(heartbeat.Behind).Contains(group) && !new GroupSet(heartbeat.Unhealthy).Contains(group);
 
     private KnownNode? Staying(ReplicaId replica) =>
         node.Peers.Find(replica.Node) is { IsUp: true, Heartbeat.IsStopping: false } peer ? peer : null;

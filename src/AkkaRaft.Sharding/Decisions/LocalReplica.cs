@@ -62,12 +62,12 @@ internal sealed class LocalReplica(int group, ReplicaId id, GroupPlacement place
 
     public bool IsCaughtUpVoter => State is { IsCaughtUp: true } state && state.Configuration.IsVoter(id.Name);
 
-    public bool IsUnfit => State?.Problems.Any(problem => problem.MakesUnfit) == true;
+    public bool IsUnhealthy => State?.Problems.Any(problem => problem.MakesUnhealthy) == true;
 
-    /// <summary>Whether the replica is unfit for a reason that more time will not cure.</summary>
-    public bool IsBroken => State?.Problems.Any(problem => problem is { MakesUnfit: true, Kind: not ProblemKind.ApplyLagging }) == true;
+    /// <summary>Whether the replica is unhealthy for a reason that more time will not cure.</summary>
+    public bool IsBroken => State?.Problems.Any(problem => problem is { MakesUnhealthy: true, Kind: not ProblemKind.ApplyLagging }) == true;
 
-    public bool Works => IsCaughtUpVoter && State is { HasApplied: true } && !IsUnfit;
+    public bool Works => IsCaughtUpVoter && State is { HasApplied: true } && !IsUnhealthy;
 
     public void OnReport(GroupReport? state, TimeSpan time)
     {
@@ -84,7 +84,7 @@ internal sealed class LocalReplica(int group, ReplicaId id, GroupPlacement place
         HasCaughtUp |= isUpToDate;
 
         // A state machine that is only slow keeps the log, and another node might be just as slow. But a new replica must do better.
-        if (isUpToDate && !(Placement.IsArriving(id) ? IsUnfit : IsBroken))
+        if (isUpToDate && !(Placement.IsArriving(id) ? IsUnhealthy : IsBroken))
         {
             _failingSince = null;
         }

@@ -26,7 +26,7 @@ internal sealed class NodeCore
         _node = node;
         Maps = new MapKeeper(node, map);
         Replicas = new ReplicaTable(node, stored);
-        Fitness = new NodeFitness(node, Replicas, Maps);
+        Health = new NodeHealth(node, Replicas, Maps);
         _turns = new ElectionTurns(node.Peers.IsUp, node.Protocol.ElectionTimeoutMin, node.Emit);
         _duties = new LeaderDuties(node);
         _planning = new PlacementLeader(node, OwnHeartbeat);
@@ -36,7 +36,7 @@ internal sealed class NodeCore
 
     public ReplicaTable Replicas { get; }
 
-    public NodeFitness Fitness { get; }
+    public NodeHealth Health { get; }
 
     /// <summary>The effects that have not been carried out yet. Carry them out after each input.</summary>
     public Queue<NodeEffect> Effects => _node.Effects;
@@ -63,7 +63,7 @@ internal sealed class NodeCore
         heartbeat.StateMachineVersion = _node.StateMachineVersion;
         heartbeat.IsStarting = Replicas.IsStarting;
         heartbeat.IsStopping = IsStopping;
-        Fitness.AddTo(heartbeat);
+        Health.AddTo(heartbeat);
         _duties.AddTo(heartbeat);
     }
 
@@ -78,7 +78,7 @@ internal sealed class NodeCore
     /// <summary>Does the node's periodic work. Call this once per heartbeat interval, after the links have had their tick.</summary>
     public void OnTick()
     {
-        Fitness.OnTick();
+        Health.OnTick();
         if (Maps.Latest is { } map && !IsStopping)
         {
             _planning.OnTick(map, Replicas.Of(RegionGroup.Placement));
@@ -158,8 +158,8 @@ internal sealed class NodeCore
 
     public void OnDiskMeasured(DiskSpace space)
     {
-        var hasChanged = (space == DiskSpace.Full) != (Fitness.Disk == DiskSpace.Full);
-        Fitness.Disk = space;
+        var hasChanged = (space == DiskSpace.Full) != (Health.Disk == DiskSpace.Full);
+        Health.Disk = space;
         foreach (var replica in hasChanged ? Replicas.All : [])
         {
             _node.Emit(new SendNews(replica));
@@ -260,7 +260,7 @@ internal sealed class NodeCore
         _node.Peers.Links.Report(replica.Group, StandingOf(replica));
         _turns.OnChanged(replica, _node.Now);
         _duties.Review(replica);
-        Fitness.OnReplicaChanged(replica);
+        Health.OnReplicaChanged(replica);
     }
 
     private Heartbeat OwnHeartbeat()

@@ -23,8 +23,8 @@ internal sealed record NodeFacts(string Address, bool IsUp)
     /// <summary>The groups whose replica there is not a caught-up voter.</summary>
     public GroupSet Behind { get; init; }
 
-    /// <summary>The groups whose replica there is unfit, or has not applied its log yet.</summary>
-    public GroupSet Unfit { get; init; }
+    /// <summary>The groups whose replica there is unhealthy, or has not applied its log yet.</summary>
+    public GroupSet Unhealthy { get; init; }
 
     /// <summary>The node's replicas that have neither worked nor made progress for too long.</summary>
     public IReadOnlyList<Stuck> Stuck { get; init; } = [];
@@ -50,7 +50,7 @@ internal sealed record NodeFacts(string Address, bool IsUp)
         MapVersion = heartbeat.MapVersion,
         Trouble = heartbeat.Trouble,
         Behind = new GroupSet(heartbeat.Behind),
-        Unfit = new GroupSet(heartbeat.Unfit),
+        Unhealthy = new GroupSet(heartbeat.Unhealthy),
         Stuck = heartbeat.Stuck,
     };
 }

@@ -24,7 +24,7 @@ internal sealed class RegionFacts(IReadOnlyDictionary<NodeId, NodeFacts> nodes)
 
     /// <summary>Whether a replica takes part in commits, and could also lead and serve.</summary>
     public bool Works(PlacementMap map, int group, ReplicaId replica) =>
-        Replicates(map, group, replica) && !this[replica.Node].Unfit.Contains(group);
+        Replicates(map, group, replica) && !this[replica.Node].Unhealthy.Contains(group);
 
     public int WorkingVoters(PlacementMap map, int group) => map[group].All.Count(replica => Works(map, group, replica));
 

@@ -381,7 +381,7 @@ internal sealed class NodeActor : LinkActor
         }
 
         Peers.IsSilent = isStalled;
-        _core.Fitness.JournalFails = isStalled || journal.Failure is not null;
+        _core.Health.JournalFails = isStalled || journal.Failure is not null;
         var stall = isStalled ? "the journal of this node has stalled" : null;
         _condition.Problems.Update(ProblemKind.JournalFails, journal.Failure ?? stall);
         _condition.Problems.Update(ProblemKind.JournalNotTrimmed, journal.TrimFailure);

@@ -41,7 +41,7 @@ internal sealed class NodeCondition(NodeSetup setup, NodeCore core, PeerNodes pe
 
     /// <summary>Whether the node holds its share of the placement, and its groups can count on it while another node restarts.</summary>
     public bool IsReady(PlacementMap map) =>
-        WhyWaiting(map) is null && core.Fitness.TakesEntries && core.Replicas.All.All(IsReady);
+        WhyWaiting(map) is null && core.Health.TakesEntries && core.Replicas.All.All(IsReady);
 
     public HostCondition Describe(PlacementMap map) => new([.. core.Replicas.All.Select(Describe)])
     {

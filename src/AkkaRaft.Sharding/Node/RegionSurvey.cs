@@ -29,7 +29,7 @@ internal static class RegionSurvey
 
     public static Proto.Report ReportOf(NodeCore node, string? journalFailure, string build)
     {
-        var report = new Proto.Report { JournalFailure = journalFailure ?? "", Build = build, Trouble = node.Fitness.Trouble };
+        var report = new Proto.Report { JournalFailure = journalFailure ?? "", Build = build, Trouble = node.Health.Trouble };
         report.Waits.AddRange(node.Waits());
         var problems = 0;
 
@@ -55,7 +55,7 @@ internal static class RegionSurvey
                 Leads = replica.Leads,
                 Problem = problem,
                 Gravity = Math.Max(state.WorstProblem?.Gravity ?? 0, journalFailure is null ? 0 : 1),
-                IsNotWorking = !replica.Works || !node.Fitness.TakesEntries,
+                IsNotWorking = !replica.Works || !node.Health.TakesEntries,
                 OnlyVoters = replica is { Leads: true, LacksVoters: true } ? state.Configuration.Voters.Length : 0,
             });
         }

@@ -125,7 +125,7 @@ internal sealed class Replica(LocalReplica local, ReplicaServices node) : IServe
         // A change of the disk wakes a leader, so report only real ones.
         var links = new LinksChanged(server.Now, Linked);
         var isFull = node.IsDiskFull;
-        var wasFull = server.Protocol.Unfitness.HasFlag(Unfitness.DiskFull);
+        var wasFull = server.Protocol.UnhealthyReasons.HasFlag(UnhealthyReasons.DiskFull);
         return isFull == wasFull ? [links] : [links, new DiskSpaceChanged(server.Now, isFull)];
     }
 

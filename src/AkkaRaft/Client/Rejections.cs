@@ -12,7 +12,7 @@ internal static class Rejections
 
     public static bool MeansNotLeader(this Rejection rejection) => rejection.Reason
         is RejectionReason.NoLeaderKnown or RejectionReason.NotLeader or RejectionReason.NotAMember or RejectionReason.ShuttingDown
-        or RejectionReason.Unfit or RejectionReason.OtherHistory;
+        or RejectionReason.Unhealthy or RejectionReason.OtherHistory;
 
     public static Rejection Explain(this Rejection rejected, ServerId server)
     {
@@ -45,7 +45,7 @@ internal static class Rejections
                 "the client's session has expired. Raise akka-raft.client.session-timeout if clients are idle for long periods",
             RejectionReason.WrongCluster =>
                 $"{server} belongs to another cluster. Correct the contact points or akka-raft.client.cluster-id",
-            RejectionReason.Unfit => $"{server} is not fit to serve. Ask another server",
+            RejectionReason.Unhealthy => $"{server} is unhealthy. Ask another server",
             RejectionReason.OtherHistory =>
                 $"{server} belongs to another history of the cluster. A client moves there only once its own history is gone",
             RejectionReason.CommandFailed => "the state machine threw an exception, so the command had no effect",

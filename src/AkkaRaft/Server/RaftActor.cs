@@ -36,7 +36,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private readonly ClientRequestHandler _requests;    // Batches client requests, and holds them until the protocol decides.
     private readonly StateMachineDriver _stateMachine;  // Passes committed entries and queries to the user's code.
     private readonly SnapshotCoordinator _snapshots;    // Takes, sends and stores snapshots.
-    private readonly ProblemMonitor _problems;          // Lists lasting problems, and sends clients away from an unfit server.
+    private readonly ProblemMonitor _problems;          // Lists lasting problems, and sends clients away from an unhealthy server.
     private readonly StatusReporter _status;            // Reports the server's status.
     private readonly LogReader _logReader;              // Shows the log to operators.
     private readonly LeadershipAnnouncer _leadership;   // Tells the application when this server gains or loses leadership.

@@ -353,7 +353,7 @@ public class FailedCommandTests
         Wait(scene, seconds: 120);
 
         Assert.True(scene.Server.AwaitsDecision);
-        scene.Read(1).ShouldBe("reject #1: Unfit, leader s1");
+        scene.Read(1).ShouldBe("reject #1: Unhealthy, leader s1");
     }
 
     [Fact]
@@ -375,7 +375,7 @@ public class FailedCommandTests
         Assert.Equal([1, 3, 7, 15, 31, 61, 91], seconds);
         Assert.Equal(HaltReason.WasApplied, scene.Server.Halt!.Reason);
         scene.Step(new Applied(scene.Now, I(4)));
-        Assert.Equal(Unfitness.None, scene.Server.Unfitness);
+        Assert.Equal(UnhealthyReasons.None, scene.Server.UnhealthyReasons);
     }
 
     [Fact]

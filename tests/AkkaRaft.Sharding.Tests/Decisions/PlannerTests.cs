@@ -290,11 +290,11 @@ public sealed class PlannerTests
     [InlineData(true, true, false)]
     [InlineData(false, false, false)]
     public void Only_a_damaged_replica_is_rebuilt_on_its_own_node_and_only_while_both_others_work(
-        bool isDamaged, bool isOtherUnfit, bool isRebuilt)
+        bool isDamaged, bool isOtherUnhealthy, bool isRebuilt)
     {
         var map = Formed(nodes: 3, groups: 1);
         Change(3, node => node with { Behind = GroupSet.Of([0]), Stuck = [new Stuck { Group = 0, Replica = 3, IsDamaged = isDamaged }] });
-        Change(2, node => node with { Unfit = GroupSet.Of(isOtherUnfit ? [0] : []) });
+        Change(2, node => node with { Unhealthy = GroupSet.Of(isOtherUnhealthy ? [0] : []) });
 
         var group = MapFormat.Read(MapFormat.Write(Plan(map, [], [])))[0];
 
@@ -308,7 +308,7 @@ public sealed class PlannerTests
     public void A_dead_replica_is_replaced_although_another_is_stuck(int stuck, int dead)
     {
         var map = Formed(nodes: 5, groups: 1);
-        Change(stuck, node => node with { Unfit = GroupSet.Of([0]), Stuck = [new Stuck { Group = 0, Replica = stuck }] });
+        Change(stuck, node => node with { Unhealthy = GroupSet.Of([0]), Stuck = [new Stuck { Group = 0, Replica = stuck }] });
         Down(dead, Delay);
 
         Assert.Equal(dead, Assert.Single(Plan(map)[0].Leaving).Number);
@@ -320,7 +320,7 @@ public sealed class PlannerTests
         var map = Formed(nodes: 4, groups: 1);
         foreach (var halted in new[] { 1, 2, 3 })
         {
-            Change(halted, node => node with { Unfit = GroupSet.Of([0]), Stuck = [new Stuck { Group = 0, Replica = halted }] });
+            Change(halted, node => node with { Unhealthy = GroupSet.Of([0]), Stuck = [new Stuck { Group = 0, Replica = halted }] });
         }
 
         Assert.False(Plan(map)[0].IsMoving);

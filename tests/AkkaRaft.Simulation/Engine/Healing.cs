@@ -54,7 +54,7 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
             case Prospect.Serves or Prospect.Forms:
                 RequireService(prospect == Prospect.Serves ? world.Ledger.LastIndex : 0, settledFrom);
                 world.Acting?.RequireProgress();
-                new FitnessTrial(world, _healed, random).Run();
+                new HealthTrial(world, _healed, random).Run();
                 break;
             case Prospect.Stops:
                 RequireStandstill(settledFrom);

@@ -45,7 +45,7 @@ internal sealed class Run
             planned = FaultPlan.WithRestarts(planned, _random.Fork(), settings.SafetyTime);
         }
 
-        if (options(0).LeaseReads || IsOfSnapshots(settings.CoreFaults) || settings.CoreFaults == RaftFault.UnfitFollowerTakesOver)
+        if (options(0).LeaseReads || IsOfSnapshots(settings.CoreFaults) || settings.CoreFaults == RaftFault.UnhealthyFollowerTakesOver)
         {
             planned = FaultPlan.WithTransfers(planned, _random.Fork(), settings.SafetyTime);
         }

@@ -23,7 +23,7 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
     private GroupState _state = null!;
     private GroupReporter _reporter = null!;
     private IReadOnlyList<ServerProblem> _problems = [];
-    private (Unfitness Reasons, bool LacksVersion) _described;
+    private (UnhealthyReasons Reasons, bool LacksVersion) _described;
     private IReadOnlySet<ServerId> _linked = new HashSet<ServerId>();
     private byte[] _incoming = [];
     private long _requests;
@@ -124,8 +124,8 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
     {
         _linked = world.Fault == GroupFault.IgnoresLinkDown ? local.Linked.Union(_linked).ToHashSet() : local.Linked;
         Step(new LinksChanged(world.Now, _linked));
-        var isFull = node.Core.Fitness.Disk == DiskSpace.Full;
-        if (Server?.Unfitness.HasFlag(Unfitness.DiskFull) == !isFull)
+        var isFull = node.Core.Health.Disk == DiskSpace.Full;
+        if (Server?.UnhealthyReasons.HasFlag(UnhealthyReasons.DiskFull) == !isFull)
         {
             Step(new DiskSpaceChanged(world.Now, isFull));
         }
@@ -160,11 +160,11 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
 
     private void Report(RaftServer server)
     {
-        if (_described != (server.Unfitness, _lacksVersion))
+        if (_described != (server.UnhealthyReasons, _lacksVersion))
         {
-            _described = (server.Unfitness, _lacksVersion);
-            var reasons = server.Unfitness | (_lacksVersion ? Unfitness.StateMachineHalted : Unfitness.None);
-            var kinds = Enum.GetValues<Unfitness>().Where(reason => (reasons & reason) != 0).Select(reason => $"{reason}");
+            _described = (server.UnhealthyReasons, _lacksVersion);
+            var reasons = server.UnhealthyReasons | (_lacksVersion ? UnhealthyReasons.StateMachineHalted : UnhealthyReasons.None);
+            var kinds = Enum.GetValues<UnhealthyReasons>().Where(reason => (reasons & reason) != 0).Select(reason => $"{reason}");
             _problems = [.. kinds.Select(kind => new ServerProblem(Enum.Parse<ProblemKind>(kind), kind))];
         }
 

@@ -53,7 +53,7 @@ internal sealed class InvariantSet
             new OnlyVotersCampaign { World = world, History = history },
             Answers,
             new DecisionsHold { World = world, History = history },
-            new UnfitFollowerDeclines { World = world, History = history },
+            new UnhealthyFollowerDeclines { World = world, History = history },
             Histories,
             SecondClusters,
             Snapshots,

@@ -25,10 +25,10 @@ internal static class MutationCases
         ApplyBeforeSkip or KeepChangedState or ForgetPresumedFailures => "throws-by-setting",
         IgnoreLeadersProgress => "throws-after-restarts",
         IgnoreKnownSuccess or IgnoreFormerLeaders or ForgetMarkAtRestart => "throws-in-new-build",
-        UnfitLeaderStays => "throws-and-halts",
+        UnhealthyLeaderStays => "throws-and-halts",
 
         // These need clocks that advance together, or delays with a length.
-        LeaseWithoutBound or DoubtLeaderDespiteLease or UnfitFollowerTakesOver or HandOverToEquallySlow => null,
+        LeaseWithoutBound or DoubtLeaderDespiteLease or UnhealthyFollowerTakesOver or HandOverToEquallySlow => null,
 
         // No case has replicated timers, new rules on some servers, or an operator who repeats a skip.
         TimeGoesBack or FireTimerEarly or PeriodicTimerCatchesUp or SnapshotWithoutTimers => null,

@@ -59,10 +59,10 @@ internal static class MutationTable
             new("Identity/HistoryChoice.cs", "if (other.Server == home)", "return other.History > Current; if (other.Server == home)"),
         ],
 
-        // Fitness
-        RaftFault.UnfitLeaderStays => [new("Leader/LeadershipTransfers.cs", "state.Fitness.IsFit || Current is not null", "true")],
-        RaftFault.UnfitFollowerTakesOver => [new("Engine/ServerFitness.cs", "if (!IsFit && !OnlyWaitsForDecision)", "if (false)")],
-        RaftFault.HandOverToEquallySlow => [new("Engine/ServerFitness.cs", "IsDraining || wasSlow", "IsDraining")],
+        // Health
+        RaftFault.UnhealthyLeaderStays => [new("Leader/LeadershipTransfers.cs", "state.Health.IsHealthy || Current is not null", "true")],
+        RaftFault.UnhealthyFollowerTakesOver => [new("Engine/HealthMonitor.cs", "if (!IsHealthy && !OnlyWaitsForDecision)", "if (false)")],
+        RaftFault.HandOverToEquallySlow => [new("Engine/HealthMonitor.cs", "IsDraining || wasSlow", "IsDraining")],
 
         // Snapshots
         RaftFault.SnapshotWithoutSessions =>

@@ -103,10 +103,10 @@ internal enum RaftFault
     ClientFollowsNewestHistory,
 
     /// <summary>A leader whose state machine hangs keeps leading.</summary>
-    UnfitLeaderStays,
+    UnhealthyLeaderStays,
 
     /// <summary>A follower whose state machine hangs accepts leadership.</summary>
-    UnfitFollowerTakesOver,
+    UnhealthyFollowerTakesOver,
 
     /// <summary>A slow leader hands over to a follower that is almost as slow.</summary>
     HandOverToEquallySlow,

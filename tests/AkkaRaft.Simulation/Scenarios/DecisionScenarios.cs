@@ -22,7 +22,7 @@ internal static class DecisionScenarios
         stage.Await(() => world.Running.All(HasFailed), Duration.Second, "all state machines fail");
         world.LatestBuild = world.LatestBuild.Next with { LatestVersion = 2 };
 
-        // An unfit follower declines a transfer, so only an election can move the leadership now.
+        // An unhealthy follower declines a transfer, so only an election can move the leadership now.
         first.Stop("it is restarted", restartAfter: 2 * Duration.Second);
 
         // Its new build tries the entry only once the halted leader has handed over to it.

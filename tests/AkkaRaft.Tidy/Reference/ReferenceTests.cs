@@ -48,9 +48,9 @@ public partial class ReferenceTests
     }
 
     [Theory]
-    [InlineData("Problems that make a server unfit", true)]
+    [InlineData("Problems that make a server unhealthy", true)]
     [InlineData("Warnings", false)]
-    public void Each_problem_is_in_the_right_table(string heading, bool makesUnfit)
+    public void Each_problem_is_in_the_right_table(string heading, bool makesUnhealthy)
     {
         var section = Read($"{Folder}/problems.md").Split("\n## ").Single(each => each.StartsWith($"{heading}\n"));
         var listed = section.Split('\n')
@@ -58,7 +58,7 @@ public partial class ReferenceTests
             .SelectMany(row => row.Split('|')[1].Split(','))
             .Select(kind => kind.Trim(' ', '`'));
         var kinds = Enum.GetValues<ProblemKind>()
-            .Where(kind => new ServerProblem(kind, "").MakesUnfit == makesUnfit)
+            .Where(kind => new ServerProblem(kind, "").MakesUnhealthy == makesUnhealthy)
             .Select(kind => JsonNamingPolicy.SnakeCaseLower.ConvertName($"{kind}"));
 
         Assert.Equal(kinds.Order(), listed.Order());

@@ -48,13 +48,13 @@ internal static class EndpointCommand
 
     private static async Task<string?> WhyUnhealthyAsync(ClientCall call, string contact, RaftStatus status)
     {
-        var gravest = status.Problems.LastOrDefault(problem => problem.MakesUnfit);
-        var unfit = gravest is null ? null : $"It is unfit: {gravest.Description}.";
+        var gravest = status.Problems.LastOrDefault(problem => problem.MakesUnhealthy);
+        var unhealthy = gravest is null ? null : $"It is unhealthy: {gravest.Description}.";
         try
         {
             // A read without a query returns only an index, so it works for any state machine and needs no login.
             await call.Client.CallAsync(new QueryRequest(Query: null, Consistency.LinearizableLocal), CancellationToken.None, contact);
-            return unfit;
+            return unhealthy;
         }
         catch (QueryFailedException failure)
         {
@@ -62,7 +62,7 @@ internal static class EndpointCommand
             {
                 { Down: { } down } => $"It is down: {down}.",
                 { Membership: Core.MembershipStatus.None } => "It is waiting to be added to a cluster.",
-                _ => unfit ?? failure.Message,
+                _ => unhealthy ?? failure.Message,
             };
         }
     }

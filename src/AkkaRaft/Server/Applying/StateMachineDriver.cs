@@ -65,7 +65,7 @@ internal sealed class StateMachineDriver
     public bool Hangs => _hangs.Hangs;
 
     /// <summary>Whether the tick has nothing to watch. A thousand sleeping groups would otherwise keep their node busy.</summary>
-    private bool MayRest => _server.Protocol is { IsAsleep: true, UnappliedEntries: 0, Unfitness: Unfitness.None }
+    private bool MayRest => _server.Protocol is { IsAsleep: true, UnappliedEntries: 0, UnhealthyReasons: UnhealthyReasons.None }
         && Divergence is null && !_comparison.AwaitsDigests && !EventHandlers.HasBacklog;
 
     public void Start()
@@ -196,7 +196,7 @@ internal sealed class StateMachineDriver
 
         // Without a majority nobody knows which state is right, and no other server would serve better.
         var hasDiverged = Divergence is { Majority.Count: > 0 } divergence && divergence.Servers.Contains(_server.Id);
-        if (hasDiverged != _server.Protocol.Unfitness.HasFlag(Unfitness.Diverged))
+        if (hasDiverged != _server.Protocol.UnhealthyReasons.HasFlag(UnhealthyReasons.Diverged))
         {
             inputs.Add(new DivergenceChanged(_server.Now, hasDiverged));
         }

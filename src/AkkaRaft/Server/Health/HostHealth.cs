@@ -5,7 +5,7 @@ namespace AkkaRaft.Server.Health;
 
 /// <summary>
 /// The health checks of a host, over its servers: one for a single group, and many for a region's node. A host is live unless restarting
-/// its process would help. It is ready if its servers have started, are full members, are fit, and have leaders.
+/// its process would help. It is ready if its servers have started, are full members, are healthy, and have leaders.
 /// </summary>
 /// <remarks>
 /// A check fails if at least half of the servers fail it, and otherwise only warns. One group that halts has the same problem on all its
@@ -53,15 +53,15 @@ internal abstract class HostHealth
         var running = WhyWaiting(host) is { } why ? new HealthCheck(ServerCheck, why) : Judge(ServerCheck, host, server => server.Down);
         if (running.Failure is not null)
         {
-            return [running, NotAsked("member"), NotAsked("fitness"), NotAsked("leader"), NotAsked("applied")];
+            return [running, NotAsked("member"), NotAsked("health"), NotAsked("leader"), NotAsked("applied")];
         }
 
-        var fitness = Judge("fitness", host, WhyUnfit);
+        var health = Judge("health", host, WhyUnhealthy);
         var leader = Judge("leader", host, server => server.WhyNoLeader);
-        List<HealthCheck> checks = [running, Judge("member", host, server => server.WhyNoFullMember), fitness, leader];
+        List<HealthCheck> checks = [running, Judge("member", host, server => server.WhyNoFullMember), health, leader];
         if (host.WhyUnreadableAsync is { } read)
         {
-            var canRead = fitness.Failure is null && leader.Failure is null;
+            var canRead = health.Failure is null && leader.Failure is null;
             checks.Add(canRead ? new HealthCheck("applied", await read().ConfigureAwait(false)) : NotAsked("applied"));
         }
 
@@ -75,7 +75,7 @@ internal abstract class HostHealth
             checks.Add(new HealthCheck("region", Failure: null) { Warning = notice });
         }
 
-        var warnings = host.Servers.SelectMany(server => server.Problems).Concat(host.Warnings).Where(problem => !problem.MakesUnfit);
+        var warnings = host.Servers.SelectMany(server => server.Problems).Concat(host.Warnings).Where(problem => !problem.MakesUnhealthy);
         return [.. checks, .. warnings.GroupBy(problem => problem.Kind).Select(WarningOf)];
     }
 
@@ -89,9 +89,9 @@ internal abstract class HostHealth
     private static string? WhyWaiting(HostCondition host) =>
         host.WhyWaiting ?? (host.Servers.Any(server => server.Down == Starting) ? Starting : null);
 
-    private static string? WhyUnfit(ServerCondition server)
+    private static string? WhyUnhealthy(ServerCondition server)
     {
-        var reasons = server.Problems.Where(problem => problem.MakesUnfit).Select(problem => problem.Description).ToList();
+        var reasons = server.Problems.Where(problem => problem.MakesUnhealthy).Select(problem => problem.Description).ToList();
         return reasons.Count > 0 ? string.Join("; ", reasons) : null;
     }
 

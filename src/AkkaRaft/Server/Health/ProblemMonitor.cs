@@ -13,7 +13,7 @@ using AkkaRaft.Settings;
 namespace AkkaRaft.Server.Health;
 
 /// <summary>
-/// Lists the server's lasting problems, logs when each begins and ends, and sends clients away while the server is unfit.
+/// Lists the server's lasting problems, logs when each begins and ends, and sends clients away while the server is unhealthy.
 /// </summary>
 internal sealed class ProblemMonitor(
     IServerHost host, ServerContext server, IPeerDirectory directory, FrameSizes frameSizes, StateMachineDriver stateMachine,
@@ -41,7 +41,7 @@ internal sealed class ProblemMonitor(
     private ServerId Id => host.Settings.ServerId;
 
     public IReadOnlyList<ServerProblem> Current() =>
-        [.. Unfit(), .. Warnings(), .. stateMachine.EventHandlers.Problems(), .. server.Problems.All];
+        [.. Unhealthy(), .. Warnings(), .. stateMachine.EventHandlers.Problems(), .. server.Problems.All];
 
     /// <summary>
     /// Sends clients away when the server stops serving, and admits them when it serves again. Call this after each step of the protocol.
@@ -61,7 +61,7 @@ internal sealed class ProblemMonitor(
             return;
         }
 
-        var why = Unfit().Last().Description;
+        var why = Unhealthy().Last().Description;
         availability.Refuse(why);
         stateMachine.Queue.Tell(new EndWaitingQueries(why));
     }
@@ -75,10 +75,10 @@ internal sealed class ProblemMonitor(
     }
 
     /// <summary>Describes the protocol's verdict, with the gravest reason last.</summary>
-    private IEnumerable<ServerProblem> Unfit()
+    private IEnumerable<ServerProblem> Unhealthy()
     {
-        var reasons = server.Protocol.Unfitness;
-        if (reasons.HasFlag(Unfitness.JournalStalled))
+        var reasons = server.Protocol.UnhealthyReasons;
+        if (reasons.HasFlag(UnhealthyReasons.JournalStalled))
         {
             var limit = SettingsReader.ToText(host.Settings.Protocol.MaxWriteStall);
             yield return new(
@@ -86,27 +86,27 @@ internal sealed class ProblemMonitor(
                 $"the journal of {Id} has confirmed no write for {limit}. Check its disk or database, and the host's thread pool");
         }
 
-        if (reasons.HasFlag(Unfitness.DiskFull))
+        if (reasons.HasFlag(UnhealthyReasons.DiskFull))
         {
             yield return new(ProblemKind.DiskFull, $"the disk of {Id} is full. Free some space, or lower akka-raft.min-free-disk");
         }
 
-        if (reasons.HasFlag(Unfitness.ApplyLagging))
+        if (reasons.HasFlag(UnhealthyReasons.ApplyLagging))
         {
             yield return DescribeLag();
         }
 
-        if (reasons.HasFlag(Unfitness.StateMachineHalted))
+        if (reasons.HasFlag(UnhealthyReasons.StateMachineHalted))
         {
             yield return new(ProblemKind.StateMachineHalted, server.Failure?.ToString() ?? $"the state machine of {Id} has halted");
         }
 
-        if (reasons.HasFlag(Unfitness.Diverged))
+        if (reasons.HasFlag(UnhealthyReasons.Diverged))
         {
             yield return new(ProblemKind.Diverged, $"{stateMachine.Divergence}");
         }
 
-        if (reasons.HasFlag(Unfitness.Removed))
+        if (reasons.HasFlag(UnhealthyReasons.Removed))
         {
             // Stopping a region's node would stop all its other replicas too.
             var remedy = host.MemberManager is null ? "Stop it, and send its clients to a member" : "Its node deletes it after the move";
@@ -151,7 +151,7 @@ internal sealed class ProblemMonitor(
 
     private IEnumerable<ServerProblem> Warnings()
     {
-        if (stateMachine.Divergence is { } divergence && !server.Protocol.Unfitness.HasFlag(Unfitness.Diverged))
+        if (stateMachine.Divergence is { } divergence && !server.Protocol.UnhealthyReasons.HasFlag(UnhealthyReasons.Diverged))
         {
             yield return new(ProblemKind.StatesDisagree, divergence.ToString());
         }

@@ -100,7 +100,7 @@ internal sealed class StatusReporter(
             LastIncludedIndex = protocol.LastIncludedIndex,
             SnapshotWork = snapshots.Work + journal.TrimWork,
             LongestLeaderContactGap = server.Role == RaftRole.Leader ? TimeSpan.Zero : peers.LongestContactGap,
-            IsDiskFull = protocol.Unfitness.HasFlag(Unfitness.DiskFull),
+            IsDiskFull = protocol.UnhealthyReasons.HasFlag(UnhealthyReasons.DiskFull),
             FreeDiskBytes = disk.FreeBytes,
             LastFailure = server.Now - _startedAt <= host.Settings.RestartBackoffMax ? lastFailure : null,
             Progress = protocol.Progress,

@@ -45,7 +45,7 @@ internal sealed class RequestAdmission
     }
 
     /// <summary>Whether a client should keep waiting for this server's answer.</summary>
-    /// <remarks>A former leader or an unfit server may still have the request, but its state machine may hang.</remarks>
+    /// <remarks>A former leader or an unhealthy server may still have the request, but its state machine may hang.</remarks>
     public bool WillAnswer(IActorRef client, long id) =>
         _held.TryGetValue(new RequestKey(client, id), out var request) && _server.Protocol is { Serves: true, Halt: null }
         && (_server.Role == RaftRole.Leader || request is QueryRequest { Consistency.IsLocal: true });

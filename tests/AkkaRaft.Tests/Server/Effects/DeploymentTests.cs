@@ -162,7 +162,7 @@ public sealed class DeploymentTests : AgendaKit
     }
 
     [Fact]
-    public async Task A_stopping_leader_prefers_a_strained_follower_with_its_build_to_a_fit_one_with_another()
+    public async Task A_stopping_leader_prefers_a_degraded_follower_with_its_build_to_a_healthy_one_with_another()
     {
         var leader = await AwaitLeader();
         var others = Members.Except([leader]).ToList();

@@ -26,7 +26,7 @@ public sealed class DivergenceTests : LedgerKit
             Assert.InRange(divergence.LastEqual.Value, 1, changed.Value - 1);
             Assert.True(divergence.FirstDifferent > changed);
         });
-        Assert.Equal(RejectionReason.Unfit, (await Assert.ThrowsAsync<QueryFailedException>(() => BalanceOn(Members[2]))).Reason);
+        Assert.Equal(RejectionReason.Unhealthy, (await Assert.ThrowsAsync<QueryFailedException>(() => BalanceOn(Members[2]))).Reason);
     }
 
     [Fact]

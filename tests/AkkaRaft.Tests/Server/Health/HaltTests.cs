@@ -62,7 +62,7 @@ public sealed class HaltTests : LedgerKit
         await Restart(former);
         await Await(() => Status(former).StateMachineFailure is not null, "the former leader to fail again");
 
-        // The former leader looked fit until it reached the entry, so the new one may have begun a transfer to it.
+        // The former leader looked healthy until it reached the entry, so the new one may have begun a transfer to it.
         await Advance(TimeSpan.FromSeconds(1));
         await Await(Client.SkipEntryAsync(index));
         Assert.Equal(8, await Deposit(1));

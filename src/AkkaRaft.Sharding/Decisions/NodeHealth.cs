@@ -4,7 +4,7 @@ using AkkaRaft.Sharding.Wire.Proto;
 namespace AkkaRaft.Sharding.Decisions;
 
 /// <summary>Says whether this node and each of its replicas can do their work. Its heartbeats carry that to the planner.</summary>
-internal sealed class NodeFitness(NodeContext node, ReplicaTable replicas, MapKeeper maps)
+internal sealed class NodeHealth(NodeContext node, ReplicaTable replicas, MapKeeper maps)
 {
     /// <summary>
     /// How many stuck replicas a heartbeat names. A heartbeat must stay small, so the others follow when these have been replaced.
@@ -15,7 +15,7 @@ internal sealed class NodeFitness(NodeContext node, ReplicaTable replicas, MapKe
     private const int AvoidedTimeouts = 5;
 
     private GroupSet _behind = GroupSet.Of([]);
-    private GroupSet _unfit = GroupSet.Of([]);
+    private GroupSet _unhealthy = GroupSet.Of([]);
     private List<Stuck> _stuck = [];
     private PlacementMap? _described;
     private bool _isCurrent;
@@ -55,9 +55,9 @@ internal sealed class NodeFitness(NodeContext node, ReplicaTable replicas, MapKe
         }
     }
 
-    /// <summary>Marks the description as outdated if any replica is behind or unfit.</summary>
+    /// <summary>Marks the description as outdated if any replica is behind or unhealthy.</summary>
     /// <remarks>A replica that does not work gets stuck by time alone. While all work, a tick costs nothing.</remarks>
-    public void OnTick() => _isCurrent &= _behind.Bits!.IsEmpty && _unfit.Bits!.IsEmpty;
+    public void OnTick() => _isCurrent &= _behind.Bits!.IsEmpty && _unhealthy.Bits!.IsEmpty;
 
     public void AddTo(Heartbeat heartbeat)
     {
@@ -68,22 +68,22 @@ internal sealed class NodeFitness(NodeContext node, ReplicaTable replicas, MapKe
 
         heartbeat.Trouble = Trouble;
         heartbeat.Behind = _behind.Bits;
-        heartbeat.Unfit = _unfit.Bits;
+        heartbeat.Unhealthy = _unhealthy.Bits;
         heartbeat.Stuck.AddRange(_stuck);
     }
 
-    /// <summary>Works out which replicas are behind, unfit or stuck.</summary>
+    /// <summary>Works out which replicas are behind, unhealthy or stuck.</summary>
     /// <remarks>The latest placement may have replicas that the node has not created yet. They are behind too.</remarks>
     private void Describe(PlacementMap map)
     {
         var behind = map.Numbers.Where(group => map[group].On(node.Self) is { } id && !IsCaughtUp(replicas.Of(group), id));
-        var unfit = replicas.All.Where(replica => replica.IsUnfit || replica.State is { HasApplied: false });
+        var unhealthy = replicas.All.Where(replica => replica.IsUnhealthy || replica.State is { HasApplied: false });
 
         // Those of groups without a leader come last, because the planner can do nothing about them.
         var stuck = replicas.All.Where(replica => replica.IsStuck(node.Now, node.Options) && !AwaitsItsTurn(replica))
             .OrderBy(replica => (replica.State is { Leader: null }, !replica.Placement.IsMoving));
         _behind = GroupSet.Of(behind);
-        _unfit = GroupSet.Of(unfit.Select(replica => replica.Group));
+        _unhealthy = GroupSet.Of(unhealthy.Select(replica => replica.Group));
         _stuck = [.. stuck.Take(MaxStuck).Select(StuckOf)];
         _described = map;
         _isCurrent = true;

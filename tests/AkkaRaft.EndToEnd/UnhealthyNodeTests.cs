@@ -13,7 +13,7 @@ namespace AkkaRaft.EndToEnd;
 
 /// <summary>A node that cannot serve says so, and sends its clients elsewhere. It stays live unless a restart would help.</summary>
 [Trait("Lane", "nightly-postgresql")]
-public sealed class UnfitNodeTests
+public sealed class UnhealthyNodeTests
 {
     [Fact]
     public async Task A_removed_member_ends_its_watches_refuses_calls_and_says_why()

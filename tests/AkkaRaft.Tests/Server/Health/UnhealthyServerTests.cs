@@ -7,7 +7,7 @@ using AkkaRaft.Tests.Server.Applying;
 namespace AkkaRaft.Tests.Server.Health;
 
 /// <summary>Servers whose state machine hangs, whose disk is frozen, or that were removed.</summary>
-public sealed class FitnessTests : LedgerKit
+public sealed class UnhealthyServerTests : LedgerKit
 {
     [Fact]
     public async Task After_a_hung_Apply_on_the_leader_writes_resume_within_five_seconds()
@@ -73,15 +73,15 @@ public sealed class FitnessTests : LedgerKit
         var transfer = await Assert.ThrowsAsync<AdministrationRejectedException>(() => Await(Client.TransferLeadershipAsync(slow)));
         var read = await Assert.ThrowsAsync<QueryFailedException>(() => BalanceOn(slow));
 
-        Assert.Contains($"{slow} is not fit to lead", transfer.Message);
-        Assert.Equal(RejectionReason.Unfit, read.Reason);
+        Assert.Contains($"{slow} is unhealthy, so it cannot lead", transfer.Message);
+        Assert.Equal(RejectionReason.Unhealthy, read.Reason);
         var client = CreateClient(AddressOf(slow), AddressOf(await AwaitLeader()));
         Assert.Equal(2, await Await(client.QueryAsync(new Balance("a"), Consistency.Local)));
         ReleaseStateMachine(slow);
     }
 
     [Fact]
-    public async Task A_follower_with_a_frozen_disk_is_unfit_until_it_thaws()
+    public async Task A_follower_with_a_frozen_disk_is_unhealthy_until_it_thaws()
     {
         using var measurements = new MeasurementLog(SpecConfiguration.ClusterId);
         await Deposit(1);
@@ -152,7 +152,7 @@ public sealed class FitnessTests : LedgerKit
         await AwaitConvergence();
 
         var warning = Assert.Single(Status(Members[0]).Problems);
-        Assert.Equal((ProblemKind.StaleMemberList, false), (warning.Kind, warning.MakesUnfit));
+        Assert.Equal((ProblemKind.StaleMemberList, false), (warning.Kind, warning.MakesUnhealthy));
         Assert.Contains("lacks node4", warning.Description);
         Assert.Empty(KindsOn(Newcomer));
     }

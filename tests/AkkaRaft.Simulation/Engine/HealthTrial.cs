@@ -4,7 +4,7 @@ namespace AkkaRaft.Simulation;
 /// Tries a healed cluster with slow state machines. If all are equally slow, the leader must stay. If only the leader's hangs, another
 /// server must take over and serve the clients.
 /// </summary>
-internal sealed class FitnessTrial(World world, IReadOnlyList<SimulatedServer> healed, SimulationRandom random)
+internal sealed class HealthTrial(World world, IReadOnlyList<SimulatedServer> healed, SimulationRandom random)
 {
     /// <summary>Enough for several attempts to transfer leadership, and for clients to find the new leader.</summary>
     private const long Bound = 15 * Duration.Second;

@@ -3,26 +3,26 @@ using AkkaRaft.Core.Messages;
 namespace AkkaRaft.Core;
 
 /// <summary>How well a follower would do as the leader. It tells the leader in each reply to <see cref="AppendEntries"/>.</summary>
-public enum Fitness
+public enum HealthLevel
 {
     /// <summary>Nothing is wrong with the follower.</summary>
-    Fit,
+    Healthy,
 
     /// <summary>
     /// The follower may lead, but its journal or its state machine is slow, or was a moment ago, or its host is about to stop. It does not
     /// relieve a slow leader, and its priority does not count.
     /// </summary>
-    Strained,
+    Degraded,
 
-    /// <summary>The follower declines leadership, for one of the reasons in <see cref="Unfitness"/>.</summary>
-    Unfit,
+    /// <summary>The follower declines leadership, for one of the reasons in <see cref="UnhealthyReasons"/>.</summary>
+    Unhealthy,
 }
 
-/// <summary>The reasons why a server is not fit to lead, and not ready to serve.</summary>
+/// <summary>The reasons why a server is unhealthy, so that it neither leads nor serves.</summary>
 [Flags]
-internal enum Unfitness
+internal enum UnhealthyReasons
 {
-    /// <summary>The server is fit.</summary>
+    /// <summary>The server is healthy.</summary>
     None = 0,
 
     /// <summary>The journal has confirmed no write for <see cref="RaftOptions.MaxWriteStall"/>.</summary>

@@ -5,7 +5,7 @@ using AkkaRaft.Core.Messages;
 namespace AkkaRaft.Simulation;
 
 /// <summary>A follower whose state machine has left an entry waiting for too long does not accept a leadership transfer.</summary>
-internal sealed class UnfitFollowerDeclines : Invariant
+internal sealed class UnhealthyFollowerDeclines : Invariant
 {
     public override void AfterStep(SimulatedServer server, RaftInput input)
     {

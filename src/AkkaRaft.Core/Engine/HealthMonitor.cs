@@ -1,17 +1,17 @@
 namespace AkkaRaft.Core.Engine;
 
 /// <summary>
-/// The one rule that decides whether this server is fit to lead and ready to serve. The Raft paper has no such rule: there, a server that
-/// answers messages is healthy, even if its disk is frozen or its state machine hangs.
+/// The one rule that decides whether this server is healthy enough to lead and ready to serve. The Raft paper has no such rule: there, a
+/// server that answers messages is healthy, even if its disk is frozen or its state machine hangs.
 /// </summary>
 /// <remarks>
-/// Fitness never affects safety, only who leads. An unfit leader hands over if a follower would do better, and keeps leading if none would.
-/// An unfit follower declines a transfer, and campaigns only after the fit ones have had their chance.
+/// Health never affects safety, only who leads. An unhealthy leader hands over if a follower would do better, and keeps leading if none
+/// would. An unhealthy follower declines a transfer, and campaigns only after the healthy ones have had their chance.
 /// </remarks>
-internal sealed class ServerFitness(ServerState state)
+internal sealed class HealthMonitor(ServerState state)
 {
     /// <summary>Reasons that load can cause on all members at once.</summary>
-    private const Unfitness Slowness = Unfitness.JournalStalled | Unfitness.ApplyLagging;
+    private const UnhealthyReasons Slowness = UnhealthyReasons.JournalStalled | UnhealthyReasons.ApplyLagging;
 
     private TimeSpan _applyStrainEnds;
     private TimeSpan _journalStrainEnds;
@@ -35,29 +35,29 @@ internal sealed class ServerFitness(ServerState state)
     /// <summary>Whether there has been an AppendEntries since the start, and since the last snapshot was received.</summary>
     public bool IsLeaderCommitRecent { get; set; }
 
-    public Unfitness Reasons =>
-        When(state.Writes.HasStalled, Unfitness.JournalStalled)
-        | When(state.Writes.DiskIsFull, Unfitness.DiskFull)
-        | When(state.Commits.Backlog.Delay >= state.Options.MaxApplyDelay, Unfitness.ApplyLagging)
-        | When(HasHalted, Unfitness.StateMachineHalted)
-        | When(HasDiverged, Unfitness.Diverged)
-        | When(IsRemoved, Unfitness.Removed)
-        | When(state.History.OlderHistory is not null, Unfitness.SecondCluster);
+    public UnhealthyReasons Reasons =>
+        When(state.Writes.HasStalled, UnhealthyReasons.JournalStalled)
+        | When(state.Writes.DiskIsFull, UnhealthyReasons.DiskFull)
+        | When(state.Commits.Backlog.Delay >= state.Options.MaxApplyDelay, UnhealthyReasons.ApplyLagging)
+        | When(HasHalted, UnhealthyReasons.StateMachineHalted)
+        | When(HasDiverged, UnhealthyReasons.Diverged)
+        | When(IsRemoved, UnhealthyReasons.Removed)
+        | When(state.History.OlderHistory is not null, UnhealthyReasons.SecondCluster);
 
-    public bool IsFit => Reasons == Unfitness.None;
+    public bool IsHealthy => Reasons == UnhealthyReasons.None;
 
     /// <summary>What this server reports to the leader.</summary>
-    public Fitness Level
+    public HealthLevel Level
     {
         get
         {
-            if (!IsFit && !OnlyWaitsForDecision)
+            if (!IsHealthy && !OnlyWaitsForDecision)
             {
-                return Fitness.Unfit;
+                return HealthLevel.Unhealthy;
             }
 
             var wasSlow = state.Now < _applyStrainEnds || state.Now < _journalStrainEnds;
-            return IsDraining || wasSlow ? Fitness.Strained : Fitness.Fit;
+            return IsDraining || wasSlow ? HealthLevel.Degraded : HealthLevel.Healthy;
         }
     }
 
@@ -67,7 +67,7 @@ internal sealed class ServerFitness(ServerState state)
         get
         {
             var reasons = Reasons;
-            if ((reasons & (Unfitness.Diverged | Unfitness.Removed | Unfitness.SecondCluster)) != 0)
+            if ((reasons & (UnhealthyReasons.Diverged | UnhealthyReasons.Removed | UnhealthyReasons.SecondCluster)) != 0)
             {
                 return false;
             }
@@ -79,20 +79,20 @@ internal sealed class ServerFitness(ServerState state)
             }
 
             // A decision can take as long as members are down. Reads would pile up behind the entry all that time.
-            if (reasons.HasFlag(Unfitness.ApplyLagging) && state.Failures.AwaitsDecision)
+            if (reasons.HasFlag(UnhealthyReasons.ApplyLagging) && state.Failures.AwaitsDecision)
             {
                 return false;
             }
 
-            // An unfit leader still leads only because no other server would do better. A failed state machine fails each request itself,
-            // with an error that names the entry.
-            if (reasons == Unfitness.None || state.Term.Role == RaftRole.Leader || HasHalted)
+            // An unhealthy leader still leads only because no other server would do better. A failed state machine fails each request
+            // itself, with an error that names the entry.
+            if (reasons == UnhealthyReasons.None || state.Term.Role == RaftRole.Leader || HasHalted)
             {
                 return true;
             }
 
             // When all disks are full, nothing is committed, and every follower can still serve reads.
-            return reasons == Unfitness.DiskFull && state.Commits.CommitIndex >= LeaderCommit;
+            return reasons == UnhealthyReasons.DiskFull && state.Commits.CommitIndex >= LeaderCommit;
         }
     }
 
@@ -119,10 +119,10 @@ internal sealed class ServerFitness(ServerState state)
     /// A successor would have to wait for the same former leaders.
     /// </summary>
     private bool OnlyWaitsForDecision => state.Failures.Current is { } failure && state.Skips.About(failure.Index) is null
-        && (Reasons & ~Unfitness.ApplyLagging) == Unfitness.None;
+        && (Reasons & ~UnhealthyReasons.ApplyLagging) == UnhealthyReasons.None;
 
-    /// <summary>Whether a follower would do better than this server, which is an unfit leader.</summary>
-    public bool IsWorseThan(Fitness follower)
+    /// <summary>Whether a follower would do better than this server, which is an unhealthy leader.</summary>
+    public bool IsWorseThan(HealthLevel follower)
     {
         // Followers that have the entry reach it a moment later. Give them time to report that they have failed too.
         if (HasHalted && state.Now - state.Failures.Since < state.Options.ElectionTimeoutMin)
@@ -135,19 +135,19 @@ internal sealed class ServerFitness(ServerState state)
             return false;
         }
 
-        var isOnlySlow = (Reasons & ~Slowness) == Unfitness.None;
-        return follower == Fitness.Fit || (follower == Fitness.Strained && !isOnlySlow);
+        var isOnlySlow = (Reasons & ~Slowness) == UnhealthyReasons.None;
+        return follower == HealthLevel.Healthy || (follower == HealthLevel.Degraded && !isOnlySlow);
     }
 
-    /// <summary>Notes whether the state machine or the journal is strained. Call this before each input.</summary>
+    /// <summary>Notes whether the state machine or the journal is degraded. Call this before each input.</summary>
     /// <remarks>
-    /// A server counts as strained from half the delay that makes it unfit. So a slow leader hands over only to a follower that is twice as
-    /// fast, and leadership does not go round in circles when all members are equally slow.
+    /// A server counts as degraded from half the delay that makes it unhealthy. So a slow leader hands over only to a follower that is
+    /// twice as fast, and leadership does not go round in circles when all members are equally slow.
     /// </remarks>
     public void Observe()
     {
         state.Commits.Backlog.Observe();
-        if (state.Commits.Backlog.IsStrained && !OnlyWaitsForDecision)
+        if (state.Commits.Backlog.IsDegraded && !OnlyWaitsForDecision)
         {
             _applyStrainEnds = state.Now + state.Options.MaxApplyDelay;
         }
@@ -160,19 +160,19 @@ internal sealed class ServerFitness(ServerState state)
 
     /// <summary>Tells a client to go to another server.</summary>
     public void Refuse(RequestId request) =>
-        state.Reject(request, IsRemoved ? RejectionReason.NotAMember : RejectionReason.Unfit, Describe());
+        state.Reject(request, IsRemoved ? RejectionReason.NotAMember : RejectionReason.Unhealthy, Describe());
 
-    private static Unfitness When(bool condition, Unfitness reason) => condition ? reason : Unfitness.None;
+    private static UnhealthyReasons When(bool condition, UnhealthyReasons reason) => condition ? reason : UnhealthyReasons.None;
 
     /// <summary>Names the gravest reason, which is the highest flag.</summary>
-    private string Describe() => Enum.GetValues<Unfitness>().Last(reason => Reasons.HasFlag(reason)) switch
+    private string Describe() => Enum.GetValues<UnhealthyReasons>().Last(reason => Reasons.HasFlag(reason)) switch
     {
-        Unfitness.SecondCluster => "its cluster was formed next to an older one, and has stopped",
-        Unfitness.Removed => "it was removed",
-        Unfitness.Diverged => "its state differs from the majority's",
-        Unfitness.StateMachineHalted => "its state machine has halted",
-        Unfitness.ApplyLagging => "its state machine is not keeping up",
-        Unfitness.DiskFull => "its disk is full",
+        UnhealthyReasons.SecondCluster => "its cluster was formed next to an older one, and has stopped",
+        UnhealthyReasons.Removed => "it was removed",
+        UnhealthyReasons.Diverged => "its state differs from the majority's",
+        UnhealthyReasons.StateMachineHalted => "its state machine has halted",
+        UnhealthyReasons.ApplyLagging => "its state machine is not keeping up",
+        UnhealthyReasons.DiskFull => "its disk is full",
         _ => "its journal has stalled",
     };
 }

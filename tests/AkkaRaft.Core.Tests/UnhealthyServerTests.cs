@@ -7,16 +7,16 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>An unfit leader hands over, an unfit follower declines, and both send their clients elsewhere.</summary>
-public class FitnessTests
+/// <summary>An unhealthy leader hands over, an unhealthy follower declines, and both send their clients elsewhere.</summary>
+public class UnhealthyServerTests
 {
     private static readonly RaftOptions Impatient = Settings with { MaxApplyDelay = TimeSpan.FromMilliseconds(400) };
 
     /// <summary>The leader needs 200 ms for each of 20 committed entries, so the follower never has a backlog.</summary>
     [Theory]
-    [InlineData(50, Fitness.Fit)]
-    [InlineData(150, Fitness.Strained)]
-    public void A_follower_that_waits_for_a_slow_leader_is_fit_only_if_it_is_twice_as_fast(int milliseconds, Fitness expected)
+    [InlineData(50, HealthLevel.Healthy)]
+    [InlineData(150, HealthLevel.Degraded)]
+    public void A_follower_that_waits_for_a_slow_leader_is_healthy_only_if_it_is_twice_as_fast(int milliseconds, HealthLevel expected)
     {
         var scene = Scene.Follower(log: [.. Enumerable.Repeat(1L, 20)]);
         var heartbeat = scene.Append(S2, 20, 1, [], commit: 20);
@@ -28,26 +28,26 @@ public class FitnessTests
             scene.Pass(200 - milliseconds);
         }
 
-        Assert.Equal(expected, scene.Receive(heartbeat).Sent<AppendEntriesReply>().Single().Fitness);
+        Assert.Equal(expected, scene.Receive(heartbeat).Sent<AppendEntriesReply>().Single().HealthLevel);
     }
 
     [Fact]
-    public void A_leader_whose_entries_wait_hands_over_to_the_follower_that_is_fit()
+    public void A_leader_whose_entries_wait_hands_over_to_the_follower_that_is_healthy()
     {
-        var sent = HeartbeatWhileAnEntryWaits(s2: Fitness.Strained, s3: Fitness.Fit);
+        var sent = HeartbeatWhileAnEntryWaits(s2: HealthLevel.Degraded, s3: HealthLevel.Healthy);
 
         Assert.Equal(S3, sent[0].To);
     }
 
     [Fact]
-    public void A_slow_leader_stays_if_its_followers_are_slow_too() => Assert.Empty(HeartbeatWhileAnEntryWaits(Fitness.Strained, Fitness.Unfit));
+    public void A_slow_leader_stays_if_its_followers_are_slow_too() => Assert.Empty(HeartbeatWhileAnEntryWaits(HealthLevel.Degraded, HealthLevel.Unhealthy));
 
     [Fact]
     public void A_diverged_leader_hands_over_even_to_a_slow_follower()
     {
         var scene = Scene.ReadyLeader();
-        Report(scene, S2, Fitness.Unfit);
-        Report(scene, S3, Fitness.Strained);
+        Report(scene, S2, HealthLevel.Unhealthy);
+        Report(scene, S3, HealthLevel.Degraded);
 
         scene.Step(new DivergenceChanged(scene.Now, HasDiverged: true)).ShouldBe("to s3: campaign now, term 2");
     }
@@ -56,12 +56,12 @@ public class FitnessTests
     public void A_diverged_leader_without_a_successor_refuses_commands_and_reads()
     {
         var scene = Scene.ReadyLeader();
-        Report(scene, S2, Fitness.Unfit);
-        Report(scene, S3, Fitness.Unfit);
+        Report(scene, S2, HealthLevel.Unhealthy);
+        Report(scene, S3, HealthLevel.Unhealthy);
         scene.Step(new DivergenceChanged(scene.Now, HasDiverged: true));
 
-        scene.Propose(1).ShouldBe("reject #1: Unfit, leader s1");
-        scene.Read(2).ShouldBe("reject #2: Unfit, leader s1");
+        scene.Propose(1).ShouldBe("reject #1: Unhealthy, leader s1");
+        scene.Read(2).ShouldBe("reject #2: Unhealthy, leader s1");
     }
 
     [Fact]
@@ -72,11 +72,11 @@ public class FitnessTests
         scene.Pass(400);
 
         var reply = Assert.Single(scene.Receive(scene.Append(S2, 1, 1, Nothing, commit: 1)).Sent<AppendEntriesReply>());
-        Assert.Equal((Fitness.Unfit, Unfitness.ApplyLagging, false), (reply.Fitness, scene.Server.Unfitness, scene.Server.Serves));
+        Assert.Equal((HealthLevel.Unhealthy, UnhealthyReasons.ApplyLagging, false), (reply.HealthLevel, scene.Server.UnhealthyReasons, scene.Server.Serves));
         scene.Receive(new TimeoutNow(S2, S1, T(1))).ShouldBe();
 
         scene.Apply();
-        Assert.Equal((Unfitness.None, true), (scene.Server.Unfitness, scene.Server.Serves));
+        Assert.Equal((UnhealthyReasons.None, true), (scene.Server.UnhealthyReasons, scene.Server.Serves));
     }
 
     [Fact]
@@ -89,7 +89,7 @@ public class FitnessTests
         var reply = Assert.Single(scene.DiskCatchesUp().Sent<AppendEntriesReply>());
 
         Assert.Equal(I(2), reply.MatchIndex);
-        Assert.Equal(Fitness.Strained, reply.Fitness);
+        Assert.Equal(HealthLevel.Degraded, reply.HealthLevel);
     }
 
     [Fact]
@@ -103,22 +103,22 @@ public class FitnessTests
         scene.Pass(Settings.MaxWriteStall.TotalMilliseconds);
 
         var reply = Assert.Single(scene.Receive(scene.Append(S2, 2, 1, Nothing, commit: 0)).Sent<AppendEntriesReply>());
-        Assert.Equal(Fitness.Fit, reply.Fitness);
+        Assert.Equal(HealthLevel.Healthy, reply.HealthLevel);
     }
 
     [Fact]
-    public void The_reply_to_a_request_of_an_earlier_term_does_not_call_an_unfit_follower_fit()
+    public void The_reply_to_a_request_of_an_earlier_term_does_not_call_an_unhealthy_follower_healthy()
     {
         var scene = Scene.FollowerOf(S2, term: 2, log: [1]);
         scene.DiskIsFull();
 
         var effects = scene.Receive(scene.Append(S2, 1, 1, Nothing, commit: 1) with { Term = T(1) });
 
-        Assert.Equal(Fitness.Unfit, Assert.Single(effects.Sent<AppendEntriesReply>()).Fitness);
+        Assert.Equal(HealthLevel.Unhealthy, Assert.Single(effects.Sent<AppendEntriesReply>()).HealthLevel);
     }
 
     [Fact]
-    public void An_unfit_follower_campaigns_one_timeout_later_than_a_fit_one()
+    public void An_unhealthy_follower_campaigns_one_timeout_later_than_a_healthy_one()
     {
         var scene = Scene.ReadyFollower(log: [1]);
         scene.DiskIsFull();
@@ -151,10 +151,10 @@ public class FitnessTests
         cluster.Restart(S3);
         cluster.RunFor(TimeSpan.FromSeconds(5));
 
-        Assert.Equal((Unfitness.Removed, false), (cluster[S3].Unfitness, cluster[S3].Serves));
+        Assert.Equal((UnhealthyReasons.Removed, false), (cluster[S3].UnhealthyReasons, cluster[S3].Serves));
     }
 
-    private static List<TimeoutNow> HeartbeatWhileAnEntryWaits(Fitness s2, Fitness s3)
+    private static List<TimeoutNow> HeartbeatWhileAnEntryWaits(HealthLevel s2, HealthLevel s3)
     {
         var scene = Scene.ReadyLeader(options: Impatient);
         scene.Propose(1);
@@ -167,13 +167,13 @@ public class FitnessTests
             sent.AddRange(scene.HeartbeatTimeout().Sent<TimeoutNow>());
         }
 
-        Assert.Equal((RaftRole.Leader, Unfitness.ApplyLagging), (scene.Server.Role, scene.Server.Unfitness));
+        Assert.Equal((RaftRole.Leader, UnhealthyReasons.ApplyLagging), (scene.Server.Role, scene.Server.UnhealthyReasons));
         return sent;
     }
 
-    private static void Report(Scene scene, ServerId follower, Fitness fitness) => scene.Receive(
+    private static void Report(Scene scene, ServerId follower, HealthLevel health) => scene.Receive(
         new AppendEntriesReply(follower, S1, scene.Server.CurrentTerm, 1, true, scene.Server.LastLogIndex, I(0), I(0), T(0))
         {
-            Fitness = fitness,
+            HealthLevel = health,
         });
 }

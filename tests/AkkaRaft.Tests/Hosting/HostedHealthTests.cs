@@ -11,9 +11,9 @@ namespace AkkaRaft.Tests.Hosting;
 
 /// <summary>Hosts with a state machine that blocks, in real time and with the default settings.</summary>
 [Trait("Lane", "ci")]
-public sealed class HostedFitnessTests(ITestOutputHelper output) : IAsyncLifetime
+public sealed class HostedHealthTests(ITestOutputHelper output) : IAsyncLifetime
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("akkaraft-fitness-").FullName;
+    private readonly string _folder = Directory.CreateTempSubdirectory("akkaraft-health-").FullName;
     private readonly IReadOnlyList<int> _ports = Ports.Free(3);
     private readonly TaskCompletionSource _released = new();
     private readonly List<TestHost> _nodes = [];

@@ -8,7 +8,7 @@ using AkkaRaft.Sharding.Wire.Proto;
 namespace AkkaRaft.Sharding.Tests.Decisions;
 
 /// <summary>What a node's heartbeats say while it receives the groups of a restored backup.</summary>
-public sealed class NodeFitnessTests
+public sealed class NodeHealthTests
 {
     private const int Groups = 100;
 
@@ -18,7 +18,7 @@ public sealed class NodeFitnessTests
     private readonly NoPeers _peers = new();
     private readonly NodeCore _core;
 
-    public NodeFitnessTests()
+    public NodeHealthTests()
     {
         var nodes = Enumerable.Range(1, 3).Select(node => new PlacedNode(new NodeId((uint)node), $"{node}", RegionNodeState.Active));
         var map = PlacementMap.First(history: 1, [.. nodes], Groups, restoredOn: new NodeId(1));
