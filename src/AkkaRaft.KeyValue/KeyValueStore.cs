@@ -268,7 +268,9 @@ public sealed class KeyValueStore
         return hasNoSecret ? request : request with { Token = Passwords.IdOf(request.Token) };
     }
 
-    /// <summary>Turns an admission into a verdict. A refusal has the revision 0, so that it tells a stranger nothing.</summary>
+    /// <summary>
+    /// Turns an admission into a verdict. A refusal has the revision 0, so that it tells an unauthenticated caller nothing.
+    /// </summary>
     private static Verdict VerdictOf(Admission admission) => admission switch
     {
         { Error: { } error } => new Verdict(admission.Login?.User)

@@ -101,7 +101,7 @@ public class QuorumTests
     [Theory]
     [InlineData("123", "45", "y--yy", "Pending")]
     [InlineData("123", "45", "y--nn", "Pending")]
-    public void Votes_of_learners_and_strangers_do_not_count(string voters, string learners, string votes, string result) =>
+    public void Votes_of_learners_and_unknown_nodes_do_not_count(string voters, string learners, string votes, string result) =>
         Assert.Equal(Enum.Parse<VoteResult>(result), Tally(Of(voters, learners: learners), votes));
 
     private static ClusterConfiguration Of(string voters, string outgoing = "", string learners = "") =>

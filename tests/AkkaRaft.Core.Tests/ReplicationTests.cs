@@ -336,7 +336,7 @@ public class ReplicationTests
     }
 
     [Fact]
-    public void A_stranger_is_not_counted()
+    public void An_unknown_node_is_not_counted()
     {
         var scene = Scene.Leader(members: 3, term: 2);
 

@@ -29,9 +29,9 @@ public sealed class StartCheckTests
     public void A_new_server_is_accepted_however_many_others_were_seen()
     {
         var check = StartOf(start: 2, term: 3, last: 10);
-        for (var stranger = 0; stranger < 1000; stranger++)
+        for (var unknown = 0; unknown < 1000; unknown++)
         {
-            var id = new ServerId($"stranger{stranger}");
+            var id = new ServerId($"unknown{unknown}");
             check.Receive(new StartAcknowledged(id, A, new Term(3), 2, 0, default), Directory, 1);
             Assert.True(check.IsAnsweredBy([id]));
         }

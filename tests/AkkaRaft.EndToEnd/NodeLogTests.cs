@@ -50,18 +50,18 @@ public sealed class NodeLogTests
     }
 
     [Fact]
-    public async Task A_stranger_that_keeps_connecting_costs_ten_lines_for_each_kind_of_mistake()
+    public async Task An_unauthenticated_caller_that_keeps_connecting_costs_ten_lines_for_each_kind_of_mistake()
     {
         var log = new ConcurrentQueue<string>();
         await using var cluster = TestCluster.Start(new TestClusterOptions { Nodes = 1, Output = (_, line) => log.Enqueue(line) });
-        await cluster.SetAsync("before", "the stranger");
+        await cluster.SetAsync("before", "the anonymous caller");
         byte[][] mistakes = [[.. "GET / HTTP/1.1\r\n\r\n"u8], [4, 0, 0, 0, .. "oops"u8]];
 
         foreach (var bytes in mistakes.SelectMany(mistake => Enumerable.Repeat(mistake, 30)))
         {
-            using var stranger = new TcpClient("127.0.0.1", new Uri(cluster.Contacts[0]).Port);
-            await stranger.GetStream().WriteAsync(bytes);
-            await stranger.GetStream().CopyToAsync(Stream.Null).WaitAsync(Eventually.Patience);
+            using var anonymous = new TcpClient("127.0.0.1", new Uri(cluster.Contacts[0]).Port);
+            await anonymous.GetStream().WriteAsync(bytes);
+            await anonymous.GetStream().CopyToAsync(Stream.Null).WaitAsync(Eventually.Patience);
         }
 
         await cluster.StopAsync(0);

@@ -25,7 +25,7 @@ public sealed class TlsCluster : IAsyncLifetime, IDisposable
         _authority.Issue(Tls.Folder, "expired", expired: true);
         _authority.Issue(Tls.Folder, "elsewhere", host: "elsewhere.example");
         using var other = new TestAuthority("another CA");
-        other.Issue(Tls.Folder, "stranger");
+        other.Issue(Tls.Folder, "untrusted");
         File.WriteAllText(Tls.FileOf("other-ca.pem"), other.Pem);
         Cluster = TestCluster.Start(new TestClusterOptions { Tls = Tls, Output = (name, line) => _lines.Enqueue($"{name} {line}") });
     }
@@ -87,8 +87,8 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
     [Fact]
     [Trait("Lane", "nightly-network")]
     public async Task A_client_with_a_certificate_of_another_CA_is_told_so() =>
-        (await RunAsync(["get", "colour"], Tls.Options("stranger")))
-            .AssertRefused(ExitCodes.Failure, Contact, "refuses the caller with this certificate (CN=stranger, signed by CN=another CA)");
+        (await RunAsync(["get", "colour"], Tls.Options("untrusted")))
+            .AssertRefused(ExitCodes.Failure, Contact, "refuses the caller with this certificate (CN=untrusted, signed by CN=another CA)");
 
     [Fact]
     [Trait("Lane", "nightly-network")]
@@ -107,7 +107,7 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
 
     [Theory]
     [Trait("Lane", "nightly-network")]
-    [InlineData("stranger", "presents a certificate from another CA (CN=stranger, signed by CN=another CA)")]
+    [InlineData("untrusted", "presents a certificate from another CA (CN=untrusted, signed by CN=another CA)")]
     [InlineData("expired", "presents a certificate that expired on ")]
     [InlineData(
         "elsewhere", "presents a certificate for another host name (CN=elsewhere is valid for elsewhere.example, not for 127.0.0.1)")]
@@ -143,7 +143,7 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
     [Theory]
     [Trait("Lane", "nightly-network")]
     [InlineData(null, "presents no certificate")]
-    [InlineData("stranger", "presents a certificate from another CA (CN=stranger, signed by CN=another CA)")]
+    [InlineData("untrusted", "presents a certificate from another CA (CN=untrusted, signed by CN=another CA)")]
     [InlineData("expired", "presents a certificate that expired on ")]
     public async Task Who_connects_with_a_wrong_certificate_is_refused_in_one_line(string? name, string why)
     {
@@ -169,15 +169,15 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
     [Theory]
     [Trait("Lane", "nightly-network")]
     [InlineData("garbage")]
-    [InlineData("a stranger's protocol")]
+    [InlineData("another protocol")]
     [InlineData("a megabyte of zeros")]
     [InlineData("half a frame")]
     [InlineData("half a greeting")]
     public async Task Nonsense_closes_the_connection_and_the_node_lives(string what)
     {
-        var bytes = what == "half a greeting" ? Convert.FromHexString("1603010200010001FC0303") : StrangerTests.Nonsense[what];
+        var bytes = what == "half a greeting" ? Convert.FromHexString("1603010200010001FC0303") : MalformedInputTests.Nonsense[what];
 
-        await StrangerTests.SendAndAwaitEndAsync(IPEndPoint.Parse(Contact).Port, bytes, what);
+        await MalformedInputTests.SendAndAwaitEndAsync(IPEndPoint.Parse(Contact).Port, bytes, what);
 
         await AssertLivesAsync();
         Assert.False(_fixture.HasPrinted(Convert.ToHexString(bytes.AsSpan(0, 11))), "What was sent is in the log.");

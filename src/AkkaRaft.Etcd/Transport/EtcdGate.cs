@@ -26,7 +26,7 @@ namespace AkkaRaft.Etcd.Transport;
 internal sealed class EtcdGate
 {
     // Room for a login. A caller without a token can send nothing else.
-    private const int MaxStrangerBytes = 16 * 1024;
+    private const int MaxUnauthenticatedBytes = 16 * 1024;
 
     /// <summary>How many calls a new client may begin while its first token is being checked.</summary>
     private const int MaxPendingCalls = 128;
@@ -135,7 +135,7 @@ internal sealed class EtcdGate
             return Task.CompletedTask;
         }
 
-        // A stream may be silent for hours. A stranger has the deadline of its connection instead.
+        // A stream may be silent for hours. An unauthenticated caller has the deadline of its connection instead.
         http.Features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = null;
         return connection.Ticket.IsPending ? ServePendingAsync(connection, http, serve) : serve(http);
     }
@@ -186,7 +186,7 @@ internal sealed class EtcdGate
 
         if (admission.Error is not null && http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } body)
         {
-            body.MaxRequestBodySize = MaxStrangerBytes;
+            body.MaxRequestBodySize = MaxUnauthenticatedBytes;
         }
 
         if (method.Access == EtcdAccess.Root)

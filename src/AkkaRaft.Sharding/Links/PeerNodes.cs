@@ -23,9 +23,9 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
     : KnownNodes(setup.Self, setup.Settings.Protocol)
 {
     /// <summary>Limits the nodes that are not in the placement, because a sender can claim any id.</summary>
-    private const int MaxStrangers = 256;
+    private const int MaxUnknownNodes = 256;
 
-    private static readonly TimeSpan ForgetStrangerAfter = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ForgetUnknownNodeAfter = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ComplaintInterval = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<NodeId, Peer> _peers = [];
@@ -83,7 +83,7 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
     /// <summary>Whether a node of the placement has this address.</summary>
     public bool IsPlacedAt(Address address) => All.Any(peer => peer.Address == address && _map?.Find(peer.Id) is not null);
 
-    /// <summary>Lets a proxy follow another history. The former nodes become strangers, and are forgotten in time.</summary>
+    /// <summary>Lets a proxy follow another history. The former nodes become unknown nodes, and are forgotten in time.</summary>
     public void ForgetMap() => _map = null;
 
     public void OnMap(PlacementMap map)
@@ -148,7 +148,7 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
     public IReadOnlyList<GroupInput> OnHeartbeat(Proto.Envelope envelope, IActorRef sender)
     {
         var id = new NodeId(envelope.From);
-        if (Find(id) is null && _peers.Count >= MaxStrangers + (_map?.Nodes.Length ?? 0))
+        if (Find(id) is null && _peers.Count >= MaxUnknownNodes + (_map?.Nodes.Length ?? 0))
         {
             return [];
         }
@@ -197,7 +197,7 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
         foreach (var peer in All)
         {
             var isPlaced = _map?.Find(peer.Id) is not null;
-            if (!isPlaced && !peer.IsUp && Now - peer.Since >= ForgetStrangerAfter)
+            if (!isPlaced && !peer.IsUp && Now - peer.Since >= ForgetUnknownNodeAfter)
             {
                 _peers.Remove(peer.Id);
                 StartCheck.Forget(peer.Id);

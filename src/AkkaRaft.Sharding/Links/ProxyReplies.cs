@@ -5,7 +5,7 @@ namespace AkkaRaft.Sharding.Links;
 
 /// <summary>
 /// A node's end of its links to the proxies. It answers each heartbeat, and remembers nothing. So no proxy can hold up a formation, get a
-/// replica, or take the place of a new node among the strangers.
+/// replica, or take the place of a new node among the unknown nodes.
 /// </summary>
 internal sealed class ProxyReplies(PeerNodes peers)
 {

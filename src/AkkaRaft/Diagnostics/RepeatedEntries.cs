@@ -46,7 +46,8 @@ internal sealed class RepeatedEntries
     public static RepeatedEntries Of(ActorSystem system) => BySystem.GetOrCreateValue(system);
 
     /// <summary>
-    /// Whether Akka.Remote has reported this kind of bad input often enough. It would log each connection or message of a stranger.
+    /// Whether Akka.Remote has reported this kind of bad input often enough. It would log each connection or message of an unauthenticated
+    /// caller.
     /// </summary>
     public bool IsRepeatedBadInput(LogEvent log)
     {

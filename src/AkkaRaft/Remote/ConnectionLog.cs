@@ -3,7 +3,9 @@ using Akka.Event;
 
 namespace AkkaRaft.Remote;
 
-/// <summary>Logs each kind of line ten times in five minutes. A stranger could otherwise cause one with each connection.</summary>
+/// <summary>
+/// Logs each kind of line ten times in five minutes. An unauthenticated caller could otherwise cause one with each connection.
+/// </summary>
 internal sealed class ConnectionLog(ILoggingAdapter target) : LoggingAdapterBase(target.Formatter)
 {
     private const int LinesPerWindow = 10;

@@ -3,7 +3,7 @@ namespace AkkaRaft.Security;
 /// <summary>
 /// Limits the connections of one listener. A connection is pending until its listener admits it, usually because it has shown a
 /// certificate or a token. Each address gets only a few pending connections, for a few seconds, and they give way when the listener is
-/// full. So strangers cannot keep out a caller from another address. Thread-safe.
+/// full. So unauthenticated callers cannot keep out a caller from another address. Thread-safe.
 /// </summary>
 /// <param name="limits">The listener's limits.</param>
 /// <param name="log">Returns where refusals go. It may return null while the actor system does not exist yet.</param>

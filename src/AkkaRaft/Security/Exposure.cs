@@ -10,7 +10,7 @@ namespace AkkaRaft.Security;
 
 /// <summary>
 /// Knows who can reach each listener of an actor system's servers. It says so once at the start, and reports a listener that is open to
-/// strangers as a problem. The program, a host and a region all use it. Thread-safe.
+/// unauthenticated callers as a problem. The program, a host and a region all use it. Thread-safe.
 /// </summary>
 internal sealed class Exposure(ActorSystem system)
 {
@@ -52,7 +52,7 @@ internal sealed class Exposure(ActorSystem system)
     /// Checks the port of Akka.Remote, and logs the listeners. Each server and each region calls this at its start, but only the first call
     /// has an effect.
     /// </summary>
-    /// <exception cref="RaftConfigurationException">The port of Akka.Remote is open to strangers without consent.</exception>
+    /// <exception cref="RaftConfigurationException">The port of Akka.Remote is open to unauthenticated callers without consent.</exception>
     public void Check()
     {
         using var scope = _gate.EnterScope();

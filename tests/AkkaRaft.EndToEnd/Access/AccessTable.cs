@@ -10,7 +10,7 @@ namespace AkkaRaft.EndToEnd.Access;
 public enum Caller
 {
     /// <summary>It has no certificate.</summary>
-    Stranger,
+    Anonymous,
 
     /// <summary>It has a certificate, but no login.</summary>
     Certified,
@@ -151,11 +151,11 @@ internal static class AccessTable
     [
         (ListenerKind.Etcd, "/health", Certified),
         (ListenerKind.Etcd, "/metrics", Certified),
-        (ListenerKind.Http, "/livez", Stranger),
-        (ListenerKind.Http, "/metrics", Stranger),
+        (ListenerKind.Http, "/livez", Anonymous),
+        (ListenerKind.Http, "/metrics", Anonymous),
         (ListenerKind.Http, "/v3/auth/status", Nobody),
-        (ListenerKind.Own, "/hello", Stranger),
-        (ListenerKind.Own, "/v3/docs/index", Stranger),
+        (ListenerKind.Own, "/hello", Anonymous),
+        (ListenerKind.Own, "/v3/docs/index", Anonymous),
         (ListenerKind.Own, "/raft", Nobody),
         (ListenerKind.Own, "/metrics", Nobody),
         (ListenerKind.Own, "/v3/auth/status", Nobody),

@@ -49,7 +49,7 @@ public sealed class AccessTableTests
         List<string> wrong = [];
         List<string> secrets = [ClosedNodes.Password];
 
-        foreach (var caller in (Caller[])[Caller.Stranger, Caller.Certified, Caller.User, Caller.Root])
+        foreach (var caller in (Caller[])[Caller.Anonymous, Caller.Certified, Caller.User, Caller.Root])
         {
             using var web = new WebCaller(nodes, caller);
             await web.LoginAsync();
@@ -152,7 +152,7 @@ public sealed class AccessTableTests
 
     private static async IAsyncEnumerable<Attempt> TryAkkaAsync(ClosedNodes nodes, Caller caller, Role role, string token, int? port = null)
     {
-        if (caller == Caller.Stranger)
+        if (caller == Caller.Anonymous)
         {
             // No request gets past the handshake, so the most harmless one stands for all.
             var contact = $"{nodes.Address.Replace("akka.ssl.tcp", "akka.tcp")}/user/raft";

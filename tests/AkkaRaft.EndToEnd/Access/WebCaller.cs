@@ -18,7 +18,7 @@ internal sealed class WebCaller(ClosedNodes nodes, Caller caller, string certifi
         SslOptions =
         {
             CertificateChainPolicy = Trusting(nodes.Tls),
-            ClientCertificates = caller == Caller.Stranger ? null : [nodes.Tls.Certificate(certificate)],
+            ClientCertificates = caller == Caller.Anonymous ? null : [nodes.Tls.Certificate(certificate)],
         },
     });
 

@@ -134,7 +134,7 @@ public sealed class HostDashboardTests : IAsyncLifetime, IDisposable
         Assert.Equal(HttpStatusCode.Forbidden, await StatusAsync(HttpMethod.Get, "/raft", "X-Forwarded-For", "192.0.2.1"));
         Assert.Equal(HttpStatusCode.Forbidden, await StatusAsync(HttpMethod.Get, "/raft", "Host", "example.com"));
 
-        // The cookie scheme sends a stranger to its login page.
+        // The cookie scheme sends an unauthenticated caller to its login page.
         Assert.Equal(HttpStatusCode.Redirect, await StatusAsync(HttpMethod.Get, "/guarded"));
         Assert.Equal(HttpStatusCode.Redirect, await StatusAsync(HttpMethod.Get, "/guarded/dashboard.js"));
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(HttpMethod.Get, "/guarded", "Host", "operators.example.com"));

@@ -24,7 +24,7 @@ namespace AkkaRaft.EndToEnd.Etcd;
 public sealed class EtcdGateTests
 {
     [Fact]
-    public async Task A_watch_with_a_token_that_its_follower_does_not_know_yet_outlasts_the_deadline_for_strangers()
+    public async Task A_watch_with_a_token_that_its_follower_does_not_know_yet_outlasts_the_deadline_for_unauthenticated_callers()
     {
         await using var cluster = await TestCluster.StartWithEtcdAsync();
         var leader = await ClusterChecks.LeaderAsync(cluster);
@@ -41,8 +41,8 @@ public sealed class EtcdGateTests
         Assert.False((await created).Canceled);
 
         // This connection is younger, so the watch's own deadline has passed once the node closes it.
-        using var stranger = new TcpClient("127.0.0.1", new Uri(cluster.EtcdUrls[follower]).Port);
-        await Eventually.IsTrueAsync("the stranger's deadline", () => stranger.Client.Poll(0, SelectMode.SelectRead));
+        using var anonymous = new TcpClient("127.0.0.1", new Uri(cluster.EtcdUrls[follower]).Port);
+        await Eventually.IsTrueAsync("the anonymous caller's deadline", () => anonymous.Client.Poll(0, SelectMode.SelectRead));
         await atLeader.Kv.PutAsync(PutOf("key"), root);
 
         Assert.Single((await watch.NextAsync()).Events);

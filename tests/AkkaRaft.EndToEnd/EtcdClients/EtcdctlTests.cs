@@ -54,7 +54,7 @@ public sealed class EtcdctlTests(ITestOutputHelper output)
         using var authority = new TestAuthority("ours");
         using var other = new TestAuthority("theirs");
         using var tls = new TestTls(authority);
-        other.Issue(tls.Folder, "stranger");
+        other.Issue(tls.Folder, "untrusted");
         authority.Issue(tls.Folder, "expired", expired: true);
         var overrides = NoElections + $"""
             akkaraft.etcd.cert-file = "{tls.FileOf("node1.pem")}"
@@ -73,7 +73,7 @@ public sealed class EtcdctlTests(ITestOutputHelper output)
         var refused = await Task.WhenAll(
             TryEtcdctlAsync(cluster.EtcdUrls[0], put),
             TryEtcdctlAsync(url, [.. anonymous, .. put]),
-            TryEtcdctlAsync(url, [.. As("stranger"), .. put]),
+            TryEtcdctlAsync(url, [.. As("untrusted"), .. put]),
             TryEtcdctlAsync(url, [.. As("expired"), .. put]));
 
         Assert.All(refused, run => Assert.Equal(1, run.ExitCode));

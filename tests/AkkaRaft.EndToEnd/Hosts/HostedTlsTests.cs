@@ -35,7 +35,7 @@ public sealed class HostedTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Hosts_refuse_strangers_and_keep_serving_their_clients()
+    public async Task Hosts_refuse_unauthenticated_callers_and_keep_serving_their_clients()
     {
         using var foreign = new TestTls(_otherAuthority, _authority);
         using var first = StartBank(1, _tls);
@@ -49,7 +49,7 @@ public sealed class HostedTlsTests : IDisposable
         using var third = StartBank(3, _tls);
         await first.PrintsAsync("Bob has");
 
-        // The foreign host may have used up the lines that the first one logs about another CA, so strangers call the third.
+        // The foreign host may have used up the lines that the first one logs about another CA, so unauthenticated callers call the third.
         string[] status = ["status", "--contact", $"bank@127.0.0.1:{_port + 2}", "--name", "bank"];
         await IsRefusedAsync("does not speak TLS");
         await IsRefusedAsync("presents no certificate", "--tls-ca", _tls.FileOf("ca.pem"));

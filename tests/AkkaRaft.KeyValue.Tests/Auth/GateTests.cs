@@ -37,17 +37,17 @@ public sealed class GateTests : IAsyncLifetime
     {
         var guest = _root.WithUser("guest", Password);
         await guest.LoginAsync();
-        using var stranger = KeyValueClient.Create(_system, Contact);
+        using var anonymous = KeyValueClient.Create(_system, Contact);
         var before = await LastIndexAsync();
 
-        await AssertRefusedAsync(StoreErrors.NoUser, stranger.SetAsync("k", "v"));
-        await AssertRefusedAsync(StoreErrors.WrongPassword, stranger.WithUser("root", "wrong").SetAsync("k", "v"));
-        await AssertRefusedAsync(StoreErrors.WrongPassword, stranger.WithUser("my password", "wrong").LoginAsync());
+        await AssertRefusedAsync(StoreErrors.NoUser, anonymous.SetAsync("k", "v"));
+        await AssertRefusedAsync(StoreErrors.WrongPassword, anonymous.WithUser("root", "wrong").SetAsync("k", "v"));
+        await AssertRefusedAsync(StoreErrors.WrongPassword, anonymous.WithUser("my password", "wrong").LoginAsync());
         await AssertRefusedAsync(StoreErrors.Denied, guest.SetAsync("k", "v"));
         var forged = new SetKey("k", "v") { Login = new KeyValueLogin(Passwords.NewToken()) };
-        await AssertRefusedAsync(StoreErrors.InvalidToken, stranger.RaftClient.ProposeAsync(forged));
+        await AssertRefusedAsync(StoreErrors.InvalidToken, anonymous.RaftClient.ProposeAsync(forged));
         var reply = await _raft.Ask<Raft.Reply>(new Raft.Propose(new SetKey("k", "v")));
-        await stranger.RaftClient.CallAsync(new ProposeRequest(new CloseSession(new SessionId(1))), default);
+        await anonymous.RaftClient.CallAsync(new ProposeRequest(new CloseSession(new SessionId(1))), default);
 
         Assert.IsType<KeyValueRefusedException>(Assert.IsType<Raft.Rejected>(reply).Cause);
         Assert.Equal(before, await LastIndexAsync());
@@ -57,13 +57,13 @@ public sealed class GateTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_stranger_does_not_keep_a_user_of_the_same_client_from_opening_its_session()
+    public async Task An_unauthenticated_caller_does_not_keep_a_user_of_the_same_client_from_opening_its_session()
     {
-        using var stranger = KeyValueClient.Create(_system, Contact);
-        var root = stranger.WithUser("root", Password);
+        using var anonymous = KeyValueClient.Create(_system, Contact);
+        var root = anonymous.WithUser("root", Password);
         await root.LoginAsync();
 
-        var refused = stranger.SetAsync("k", "stranger");
+        var refused = anonymous.SetAsync("k", "untrusted");
         var written = root.SetAsync("k", "root");
 
         await AssertRefusedAsync(StoreErrors.NoUser, refused);

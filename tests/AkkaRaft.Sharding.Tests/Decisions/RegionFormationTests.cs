@@ -57,7 +57,7 @@ public sealed class RegionFormationTests
     [InlineData(0, false, false, false)]
     [InlineData(History - 1, true, false, false)]
     [InlineData(History - 1, false, true, false)]
-    public void Only_an_older_stranger_stops_a_region_that_was_not_restored(long other, bool isRestored, bool isOwnAddress, bool stops)
+    public void Only_an_older_unknown_node_stops_a_region_that_was_not_restored(long other, bool isRestored, bool isOwnAddress, bool stops)
     {
         var map = new PlacementMap(History, Version: 1, [], []) { IsRestored = isRestored };
 

@@ -43,10 +43,10 @@ internal sealed class SimulatedPeers(GroupWorld world, SimulatedNode owner) : Kn
             SendHeartbeat(peer);
         }
 
-        foreach (var stranger in world.Nodes.Where(node => node != owner && _peers.Values.All(peer => peer.Machine != node)))
+        foreach (var unknown in world.Nodes.Where(node => node != owner && _peers.Values.All(peer => peer.Machine != node)))
         {
             var from = Stamp();
-            world.Send(owner, stranger, () => stranger.OnHeartbeat(from, to: default, new Proto.Heartbeat()));
+            world.Send(owner, unknown, () => unknown.OnHeartbeat(from, to: default, new Proto.Heartbeat()));
         }
     }
 

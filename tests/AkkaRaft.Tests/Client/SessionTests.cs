@@ -120,7 +120,7 @@ public sealed class SessionTests() : RaftTestKit(stateMachine: () => new Counter
         Assert.All(Servers, server => Assert.Single(Applied(server)));
     }
 
-    /// <summary>An index comes again when a cluster is restored: a session of before would be a stranger's.</summary>
+    /// <summary>An index comes again when a cluster is restored: a session of before would be another client's.</summary>
     [Fact]
     public async Task A_session_is_known_by_an_id_that_was_drawn_and_not_by_its_place_in_the_log()
     {

@@ -16,7 +16,7 @@ public sealed class FairWorkerTests
     {
         using var release = new ManualResetEventSlim();
         List<string> served = [];
-        string[] addresses = ["first", "stranger", "stranger", "stranger", "member"];
+        string[] addresses = ["first", "untrusted", "untrusted", "untrusted", "member"];
         var all = Task.WhenAll(Array.ConvertAll(addresses, address => _worker.RunAsync(address, () =>
         {
             Assert.True(release.Wait(Patience));
@@ -28,7 +28,7 @@ public sealed class FairWorkerTests
         release.Set();
 
         await all.WaitAsync(Patience);
-        Assert.Equal(["first", "stranger", "member", "stranger", "stranger"], served);
+        Assert.Equal(["first", "untrusted", "member", "untrusted", "untrusted"], served);
     }
 
     [Fact]

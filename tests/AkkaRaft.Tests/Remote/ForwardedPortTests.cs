@@ -76,23 +76,23 @@ public sealed class ForwardedPortTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_client_cannot_choose_its_role_or_make_the_gateway_dial_a_stranger()
+    public async Task A_client_cannot_choose_its_role_or_make_the_gateway_dial_an_unknown_node()
     {
         await StartAsync();
         using var client = Connect(TestTls.App);
-        using var stranger = new TcpListener(IPAddress.Loopback, Ports.Free(1)[0]);
-        stranger.Start();
+        using var unknown = new TcpListener(IPAddress.Loopback, Ports.Free(1)[0]);
+        unknown.Start();
         await client.ProposeAsync(1L);
         var relay = Relay.At(Alias, client.System);
         var request = new Relayed($"{Leader}/user/raft", new ReadLogRequest(new LogIndex(1), new LogIndex(1)));
 
         var forged = relay.Ask(request with { Caller = $"{Leader}/user/anyone" }, Eventually.Patience);
-        relay.Tell(request with { Server = $"{Leader.WithPort(((IPEndPoint)stranger.LocalEndpoint).Port)}/user/raft" });
+        relay.Tell(request with { Server = $"{Leader.WithPort(((IPEndPoint)unknown.LocalEndpoint).Port)}/user/raft" });
         var answer = await relay.Ask<Relayed>(request, Eventually.Patience);
 
         Assert.Equal(ClientRights.Denied, Assert.IsType<StatusAnswer>(answer.Message).Refusal);
         await _systems.WarnsAsync("refused", "with the certificate CN=app, through 127.0.0.1");
-        Assert.False(forged.IsCompleted || stranger.Pending());
+        Assert.False(forged.IsCompleted || unknown.Pending());
     }
 
     [Fact]

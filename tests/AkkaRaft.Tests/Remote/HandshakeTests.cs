@@ -73,14 +73,14 @@ public sealed class HandshakeTests : IAsyncLifetime, IDisposable
     public async Task Both_sides_say_why_a_caller_is_refused(Io io)
     {
         using var other = new TestAuthority("another CA");
-        other.Issue(_systems.Tls.Folder, "stranger");
+        other.Issue(_systems.Tls.Folder, "untrusted");
         var node = TestSystems.AddressOf(_systems.Start("node", io, "node1"));
-        var caller = _systems.Start("caller", io, "stranger");
+        var caller = _systems.Start("caller", io, "untrusted");
 
         caller.ActorSelection($"{node}/user").Tell("hello");
 
-        await _systems.WarnsAsync("caller: ", $"127.0.0.1:{node.Port}", "refuses the caller with this certificate (CN=stranger");
-        await _systems.WarnsAsync("node: Refused a TLS connection from 127.0.0.1:", "from another CA (CN=stranger");
+        await _systems.WarnsAsync("caller: ", $"127.0.0.1:{node.Port}", "refuses the caller with this certificate (CN=untrusted");
+        await _systems.WarnsAsync("node: Refused a TLS connection from 127.0.0.1:", "from another CA (CN=untrusted");
         Assert.Null(CoordinatedShutdown.Get(caller).ShutdownReason);
     }
 

@@ -114,13 +114,13 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
         var echo = EchoOf(one, two);
         await echo.Ask<string>("before", Patience);
 
-        using var stranger = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        await stranger.ConnectAsync(IPAddress.Loopback, AddressOf(two).Port!.Value);
+        using var anonymous = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        await anonymous.ConnectAsync(IPAddress.Loopback, AddressOf(two).Port!.Value);
         var length = new byte[4];
         BinaryPrimitives.WriteInt32LittleEndian(length, FrameBytes + 1);
-        await stranger.SendAsync(length);
+        await anonymous.SendAsync(length);
 
-        Assert.Equal(0, await ReadToEndAsync(stranger));
+        Assert.Equal(0, await ReadToEndAsync(anonymous));
         Assert.Equal("after", await echo.Ask<string>("after", Patience));
     }
 
@@ -132,9 +132,9 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
         using var log = Inbox.Create(system);
         system.EventStream.Subscribe(log.Receiver, typeof(LogEvent));
 
-        using var stranger = new TcpClient();
-        await stranger.ConnectAsync(IPAddress.Loopback, AddressOf(system).Port!.Value);
-        await using var tls = new SslStream(stranger.GetStream());
+        using var anonymous = new TcpClient();
+        await anonymous.ConnectAsync(IPAddress.Loopback, AddressOf(system).Port!.Value);
+        await using var tls = new SslStream(anonymous.GetStream());
         await Assert.ThrowsAnyAsync<IOException>(() => tls.AuthenticateAsClientAsync("localhost"));
 
         var line = Assert.IsType<Info>(log.ReceiveWhere(logged => logged is not Debug, Patience));

@@ -11,7 +11,7 @@ internal sealed class MessageFilter(RaftSettings settings, ServerContext server,
 {
     public long Dropped { get; private set; }
 
-    public bool AcceptsFrom(PeerMessage received, IActorRef sender, bool mayBeStranger)
+    public bool AcceptsFrom(PeerMessage received, IActorRef sender, bool mayBeUnknownNode)
     {
         var message = received.Message;
         if (received.Version > ProtocolVersion.Current)
@@ -28,7 +28,7 @@ internal sealed class MessageFilter(RaftSettings settings, ServerContext server,
                 + $" this server needs at least version {ProtocolVersion.Oldest}; upgrade {message.From}");
         }
 
-        if (!Accepts(WhyDropped(received.ClusterId, message.From, message.To, mayBeStranger)))
+        if (!Accepts(WhyDropped(received.ClusterId, message.From, message.To, mayBeUnknownNode)))
         {
             return false;
         }
@@ -43,7 +43,7 @@ internal sealed class MessageFilter(RaftSettings settings, ServerContext server,
     }
 
     public bool Accepts(Forwarding forwarding) => Accepts(
-        WhyDropped(forwarding.ClusterId, forwarding.From, forwarding.To, mayBeStranger: false));
+        WhyDropped(forwarding.ClusterId, forwarding.From, forwarding.To, mayBeUnknownNode: false));
 
     private bool Accepts(string? whyDropped)
     {
@@ -62,7 +62,7 @@ internal sealed class MessageFilter(RaftSettings settings, ServerContext server,
         return false;
     }
 
-    private string? WhyDropped(string clusterId, ServerId from, ServerId to, bool mayBeStranger)
+    private string? WhyDropped(string clusterId, ServerId from, ServerId to, bool mayBeUnknownNode)
     {
         if (clusterId != settings.ClusterId)
         {
@@ -74,7 +74,7 @@ internal sealed class MessageFilter(RaftSettings settings, ServerContext server,
             return $"for {to}";
         }
 
-        var isPeer = from != to && (mayBeStranger || server.Configuration.IsMember(from));
+        var isPeer = from != to && (mayBeUnknownNode || server.Configuration.IsMember(from));
         return isPeer ? null : $"from {from}, which is not a peer";
     }
 }

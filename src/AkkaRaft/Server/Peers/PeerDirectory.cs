@@ -24,7 +24,7 @@ internal sealed class PeerDirectory(
     private static readonly TimeSpan LostAfter = TimeSpan.FromMinutes(1);
 
     /// <summary>Limits the number of tracked non-members, because a sender can claim any name.</summary>
-    private const int MaxStrangers = 64;
+    private const int MaxUnknownNodes = 64;
 
     private readonly Dictionary<ServerId, Peer> _peers = [];
     private readonly AddressChoice _addresses = new();
@@ -132,7 +132,7 @@ internal sealed class PeerDirectory(
     /// <summary>Records a message from a peer, even a non-member: the entry that adds the peer may still be in flight.</summary>
     public void RecordContact(ServerId id, IActorRef sender, bool reportsNoReplies)
     {
-        var peer = PeerOf(id) ?? AddStranger(id);
+        var peer = PeerOf(id) ?? AddUnknownNode(id);
         if (peer.Watch.KeepsReporting(reportsNoReplies, server.Now))
         {
             _associations.RenewUnanswered(sender.Path.Address, settings.ReconnectAfter);
@@ -190,17 +190,17 @@ internal sealed class PeerDirectory(
         return peer;
     }
 
-    private Peer AddStranger(ServerId id)
+    private Peer AddUnknownNode(ServerId id)
     {
-        var strangers = _peers.Where(pair => !server.Configuration.IsMember(pair.Key)).ToList();
-        if (strangers.Count >= MaxStrangers)
+        var unknownNodes = _peers.Where(pair => !server.Configuration.IsMember(pair.Key)).ToList();
+        if (unknownNodes.Count >= MaxUnknownNodes)
         {
-            _peers.Remove(strangers.MinBy(pair => pair.Value.LastContact).Key);
+            _peers.Remove(unknownNodes.MinBy(pair => pair.Value.LastContact).Key);
         }
 
-        var stranger = new Peer(where: null, path: null, selection: null, settings.ReconnectAfter);
-        _peers[id] = stranger;
-        return stranger;
+        var unknown = new Peer(where: null, path: null, selection: null, settings.ReconnectAfter);
+        _peers[id] = unknown;
+        return unknown;
     }
 
     private sealed class Peer(string? where, ActorPath? path, ActorSelection? selection, TimeSpan patience)

@@ -97,7 +97,7 @@ internal sealed class PeerTransport(RaftSettings settings, ServerContext server,
     public bool AcceptsFrom(PeerMessage peerMessage, IActorRef sender)
     {
         var message = peerMessage.Message;
-        if (!Filter.AcceptsFrom(peerMessage, sender, MayComeFromStranger(message)))
+        if (!Filter.AcceptsFrom(peerMessage, sender, MayComeFromUnknownNode(message)))
         {
             return false;
         }
@@ -112,7 +112,7 @@ internal sealed class PeerTransport(RaftSettings settings, ServerContext server,
     /// election may depend on it (dissertation, section 4.2.3). StartAcknowledged must be accepted too: until a peer sends it, that peer's
     /// other messages are ignored.
     /// </summary>
-    private static bool MayComeFromStranger(RaftMessage message) =>
+    private static bool MayComeFromUnknownNode(RaftMessage message) =>
         message is AppendEntries or InstallSnapshot or PreVote or RequestVote or TimeoutNow
             or StartAnnounced or StartAcknowledged or JoinRequest or JoinReply;
 

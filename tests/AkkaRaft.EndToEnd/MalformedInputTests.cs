@@ -14,23 +14,23 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>What strangers send to a node's port ends their connection and nothing else.</summary>
+/// <summary>What unauthenticated callers send to a node's port ends their connection and nothing else.</summary>
 [Trait("Lane", "nightly-network")]
-public sealed class StrangerTests
+public sealed class MalformedInputTests
 {
     private const string ShortHandshake = "akka.remote.dot-netty.tcp.connection-timeout = 2 s";
 
     internal static readonly Dictionary<string, byte[]> Nonsense = new()
     {
         ["garbage"] = [.. Enumerable.Range(0, 4096).Select(i => (byte)((i * 31) + 7))],
-        ["a stranger's protocol"] = "GET / HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n"u8.ToArray(),
+        ["another protocol"] = "GET / HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n"u8.ToArray(),
         ["a megabyte of zeros"] = new byte[1024 * 1024],
         ["half a frame"] = HalfAFrame(),
     };
 
     [Theory]
     [InlineData("garbage")]
-    [InlineData("a stranger's protocol")]
+    [InlineData("another protocol")]
     [InlineData("a megabyte of zeros")]
     [InlineData("half a frame")]
     public async Task Garbage_bytes_close_the_connection_and_the_node_survives(string what)
@@ -47,10 +47,10 @@ public sealed class StrangerTests
     public void A_payload_in_json_that_names_a_type_is_refused_and_nothing_is_built()
     {
         using var folder = new TemporaryFolder();
-        var node = ClusterFiles.Write(folder.Path, Ports.Free(1), folder.Path, "strangers")[0];
+        var node = ClusterFiles.Write(folder.Path, Ports.Free(1), folder.Path, "untrusted")[0];
         var config = ConfigurationFactory.ParseString("akka.actor.provider = local")
             .WithFallback(NodeSettings.Load(NodeConfiguration.Load(node.ConfigFile)).Config);
-        using var system = ActorSystem.Create("strangers", config);
+        using var system = ActorSystem.Create("untrusted", config);
         var json = Encoding.UTF8.GetBytes($$"""{"$type":"{{typeof(Tripwire).AssemblyQualifiedName}}"}""");
 
         foreach (var manifest in new[] { "", typeof(Tripwire).AssemblyQualifiedName! })
@@ -65,10 +65,10 @@ public sealed class StrangerTests
     public void A_type_that_nobody_has_bound_gets_no_serializer_and_is_not_sent()
     {
         using var folder = new TemporaryFolder();
-        var node = ClusterFiles.Write(folder.Path, Ports.Free(1), folder.Path, "strangers")[0];
+        var node = ClusterFiles.Write(folder.Path, Ports.Free(1), folder.Path, "untrusted")[0];
         var config = NodeSettings.Load(NodeConfiguration.Load(node.ConfigFile)).Config;
         using var system = ActorSystem.Create(
-            "strangers", ConfigurationFactory.ParseString("akka.actor.provider = local").WithFallback(config));
+            "untrusted", ConfigurationFactory.ParseString("akka.actor.provider = local").WithFallback(config));
 
         Assert.Throws<SerializationException>(() => system.Serialization.FindSerializerForType(typeof(Tripwire)));
         Assert.Equal(typeof(KeyValueSerializer), system.Serialization.FindSerializerForType(typeof(StoreRequest)).GetType());
@@ -81,7 +81,7 @@ public sealed class StrangerTests
         await using var cluster = TestCluster.Start(nodes: 1);
         await ClusterChecks.LeaderAsync(cluster);
         var before = await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact);
-        var stranger = ActorSystem.Create("stranger", ConfigurationFactory.ParseString(
+        var anonymous = ActorSystem.Create("untrusted", ConfigurationFactory.ParseString(
             """
             akka { loglevel = OFF, stdout-loglevel = OFF, actor.provider = remote }
             akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
@@ -91,18 +91,18 @@ public sealed class StrangerTests
             var root = cluster.Nodes[0].Contact[..^"/user/raft".Length];
             foreach (var path in new[] { "/user/raft", "/user/raft/server", "/user/raft/server/state-machine", "/user" })
             {
-                stranger.ActorSelection(root + path).Tell(PoisonPill.Instance);
-                stranger.ActorSelection(root + path).Tell(Kill.Instance);
+                anonymous.ActorSelection(root + path).Tell(PoisonPill.Instance);
+                anonymous.ActorSelection(root + path).Tell(Kill.Instance);
             }
 
-            ((ExtendedActorSystem)stranger).Provider.ResolveActorRef(root + "/user/raft").Tell(new Version(1, 2));
+            ((ExtendedActorSystem)anonymous).Provider.ResolveActorRef(root + "/user/raft").Tell(new Version(1, 2));
 
             // What was sent first has arrived first when this is answered.
-            await stranger.ActorSelection(root + "/user/raft").ResolveOne(TimeSpan.FromSeconds(30));
+            await anonymous.ActorSelection(root + "/user/raft").ResolveOne(TimeSpan.FromSeconds(30));
         }
         finally
         {
-            await stranger.Terminate();
+            await anonymous.Terminate();
         }
 
         await AssertLivesAsync(cluster);

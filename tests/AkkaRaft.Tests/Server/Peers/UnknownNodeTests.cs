@@ -10,10 +10,10 @@ using AkkaRaft.Tests.Client;
 namespace AkkaRaft.Tests.Server.Peers;
 
 /// <summary>Messages that a server must not heed.</summary>
-public sealed class StrangersTests : RaftTestKit
+public sealed class UnknownNodeTests : RaftTestKit
 {
     [Fact]
-    public async Task Messages_from_another_cluster_from_strangers_and_for_others_are_dropped_and_counted()
+    public async Task Messages_from_another_cluster_from_unknown_nodes_and_for_others_are_dropped_and_counted()
     {
         var leader = await AwaitLeader();
         var follower = Servers.First(server => server != leader);
@@ -22,7 +22,7 @@ public sealed class StrangersTests : RaftTestKit
         PeerMessage[] strange =
         [
             PeerMessage.Of("another", Vote(leader, follower, high)),
-            PeerMessage.Of("spec", new RequestVoteReply(new ServerId("stranger"), follower, high, true)),
+            PeerMessage.Of("spec", new RequestVoteReply(new ServerId("unknown"), follower, high, true)),
             PeerMessage.Of("spec", Vote(follower, follower, high)),
             PeerMessage.Of("spec", Vote(leader, leader, high)),
         ];
