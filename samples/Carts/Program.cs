@@ -87,17 +87,17 @@ static async Task ImportAsync(IServiceProvider services)
 static async Task ShopAsync(IServiceProvider services)
 {
     var actors = services.GetRequiredService<ActorRegistry>();
-    var patience = TimeSpan.FromMinutes(1);
+    var timeout = TimeSpan.FromMinutes(1);
     var items = 0;
     foreach (var owner in (string[])["ann", "bob"])
     {
-        await actors.Get<Cart>().Ask<int>(new ShardingEnvelope(owner, new AddItem("tea")), patience);
-        items += await actors.Get<Cart>().Ask<int>(new ShardingEnvelope(owner, new AddItem("milk")), patience);
+        await actors.Get<Cart>().Ask<int>(new ShardingEnvelope(owner, new AddItem("tea")), timeout);
+        items += await actors.Get<Cart>().Ask<int>(new ShardingEnvelope(owner, new AddItem("milk")), timeout);
     }
 
     // The projection follows a moment later.
     int sold;
-    while ((sold = await actors.Get<Sales>().Ask<int>(new GetSales(), patience)) < items)
+    while ((sold = await actors.Get<Sales>().Ask<int>(new GetSales(), timeout)) < items)
     {
         await Task.Delay(TimeSpan.FromMilliseconds(100));
     }
@@ -109,14 +109,14 @@ static async Task ServeAsync(IServiceProvider services)
 {
     var actors = services.GetRequiredService<ActorRegistry>();
     var stopping = Task.Delay(Timeout.Infinite, services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping);
-    var patience = TimeSpan.FromSeconds(5);
+    var timeout = TimeSpan.FromSeconds(5);
     Console.WriteLine("Type a name to add an item to that cart.");
     while (await Task.WhenAny(Task.Run(Console.ReadLine), stopping) is Task<string?> { Result: { Length: > 0 } owner })
     {
         try
         {
-            var items = await actors.Get<Cart>().Ask<int>(new ShardingEnvelope(owner, new AddItem("tea")), patience);
-            var sold = await actors.Get<Sales>().Ask<int>(new GetSales(), patience);
+            var items = await actors.Get<Cart>().Ask<int>(new ShardingEnvelope(owner, new AddItem("tea")), timeout);
+            var sold = await actors.Get<Sales>().Ask<int>(new GetSales(), timeout);
             Console.WriteLine($"{owner}: {items} items. The projection has counted {sold} in all carts so far.");
         }
         catch (AskTimeoutException)

@@ -15,7 +15,7 @@ internal sealed class ClusterReader(ActorSystem system)
     private const int MaxReads = 10;
 
     /// <summary>How long a member has to answer. One that is down delays the page by this much.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private readonly List<Source> _sources = [.. HostedServers.Of(system).All.Select(server => SourceOf(system, server))];
@@ -34,7 +34,7 @@ internal sealed class ClusterReader(ActorSystem system)
 
     private static Source SourceOf(ActorSystem system, HostedServer server)
     {
-        var client = HostedClients.Create(system, server.Name, settings => settings with { Timeout = Patience });
+        var client = HostedClients.Create(system, server.Name, settings => settings with { Timeout = MaxWait });
         return new Source(server.Name, client, ((ExtendedActorSystem)system).Provider.DefaultAddress + server.ActorPath);
     }
 

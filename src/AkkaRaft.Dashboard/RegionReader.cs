@@ -8,7 +8,7 @@ namespace AkkaRaft.Dashboard;
 internal sealed class RegionReader(ActorSystem system)
 {
     // A region itself waits two seconds for a node that has just gone silent.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
     private readonly Lock _gate = new();
     private Task<RegionStatus[]>? _round;
@@ -29,7 +29,7 @@ internal sealed class RegionReader(ActorSystem system)
         try
         {
             var region = system.ActorSelection($"/user/{RegionRequest.ActorNameOf(name)}");
-            return (await region.Ask<RegionAnswer>(new RegionRequest(), Patience).ConfigureAwait(false)).Status;
+            return (await region.Ask<RegionAnswer>(new RegionRequest(), Timeout).ConfigureAwait(false)).Status;
         }
         catch (AskTimeoutException)
         {

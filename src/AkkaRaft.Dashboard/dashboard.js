@@ -1,10 +1,10 @@
 // Reloads the page's content once a second. It pauses while the tab is hidden or text is selected.
 const interval = 1000;
-const patience = 10000;
+const timeout = 10000;
 const connection = document.getElementById('connection');
 
 async function refresh() {
-  const response = await fetch(location.href, { signal: AbortSignal.timeout(patience), redirect: 'error' });
+  const response = await fetch(location.href, { signal: AbortSignal.timeout(timeout), redirect: 'error' });
   if (!response.ok) {
     throw new Error(`status ${response.status}`);
   }

@@ -17,7 +17,7 @@ internal sealed class ClientHealth(string? name) : IAkkaHealthCheck
     /// <summary>
     /// How long the check waits for its read. This outlasts an election, and ends before the 3 seconds of the recommended probe.
     /// </summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
 
     private readonly Lock _gate = new();
 
@@ -40,7 +40,7 @@ internal sealed class ClientHealth(string? name) : IAkkaHealthCheck
 
         try
         {
-            var read = new Call(new QueryRequest(Query: null)) { Timeout = Patience };
+            var read = new Call(new QueryRequest(Query: null)) { Timeout = MaxWait };
             await ClientIn(context.ActorSystem).CallAsync(read, cancellationToken).ConfigureAwait(false);
             var problem = CertificateProblem(context.ActorSystem);
             return problem is null ? HealthCheckResult.Healthy() : HealthCheckResult.Degraded(problem);

@@ -549,7 +549,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     /// <remarks>The spec's actors keep running meanwhile, because the other actor may be waiting for one of them.</remarks>
     private void AwaitMailbox(IActorRef actor)
     {
-        var answer = actor.Ask<ActorIdentity>(new Identify(null!), Scheduler.Thread.Patience);
+        var answer = actor.Ask<ActorIdentity>(new Identify(null!), Scheduler.Thread.Timeout);
         while (Task.WaitAny([answer], TimeSpan.FromMilliseconds(1)) < 0)
         {
             Scheduler.Thread.RunUntilIdle();

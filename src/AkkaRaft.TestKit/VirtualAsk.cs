@@ -59,8 +59,8 @@ public static class VirtualAsk
             _timeout = Context.System.Scheduler.ScheduleTellOnceCancelable(timeout, Self, timedOut, Self);
             _cancellation = cancellation.Register(() => reply.TrySetCanceled(cancellation));
             _lastSeen = scheduler.MonotonicClock;
-            var patience = scheduler.Thread.Patience;
-            _watchdog = TimeProvider.System.CreateTimer(_ => FailIfStuck(), state: null, patience, patience);
+            var maxWait = scheduler.Thread.Timeout;
+            _watchdog = TimeProvider.System.CreateTimer(_ => FailIfStuck(), state: null, maxWait, maxWait);
         }
 
         protected override void OnReceive(object message)

@@ -8,7 +8,7 @@ namespace AkkaRaft.Benchmarks;
 internal sealed class Worker : IDisposable
 {
     /// <summary>The longest work without a set duration is a build, or filling a large state.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(15);
+    public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(15);
 
     // Each order gets only a few lines, which are read before the next order.
     private readonly Channel<string?> _answers = Channel.CreateUnbounded<string?>();
@@ -32,7 +32,7 @@ internal sealed class Worker : IDisposable
     /// <summary>Returns the next line. <c>seconds</c> is how long the process was told to work.</summary>
     public async Task<string> ReadAsync(double seconds, CancellationToken cancellation)
     {
-        var limit = Patience + TimeSpan.FromSeconds(seconds);
+        var limit = Timeout + TimeSpan.FromSeconds(seconds);
         try
         {
             if (await _answers.Reader.ReadAsync(cancellation).AsTask().WaitAsync(limit, cancellation) is { } line)

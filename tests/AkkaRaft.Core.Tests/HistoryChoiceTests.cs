@@ -9,7 +9,7 @@ public class HistoryChoiceTests
     private const long Own = 400;
     private const long Newer = 500;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
     private TimeSpan _now;
 
@@ -42,9 +42,9 @@ public class HistoryChoiceTests
     /// <summary>Returns the client's history after it has received these reports again and again.</summary>
     private long After(ServerId? home, params HistoryReport[] reports)
     {
-        var choice = new HistoryChoice(Patience, home);
+        var choice = new HistoryChoice(Timeout, home);
         choice.Observe(Report(home ?? S3, Own), _now);
-        for (; _now < 5 * Patience; _now += Patience / 10)
+        for (; _now < 5 * Timeout; _now += Timeout / 10)
         {
             Array.ForEach(reports, report => choice.Observe(report, _now));
         }

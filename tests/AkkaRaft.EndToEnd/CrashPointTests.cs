@@ -10,7 +10,7 @@ namespace AkkaRaft.EndToEnd;
 [Trait("Lane", "nightly-kills")]
 public sealed class CrashPointTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
     [Theory]
     [InlineData("sqlite", 10)]
@@ -83,7 +83,7 @@ public sealed class CrashPointTests
     private static async Task StartAndCrashAsync(TestCluster cluster, int node, string point)
     {
         cluster.StartNode(node, point);
-        Assert.True(await cluster.HasEndedAsync(node, Patience), $"The node did not come to {point}. It says: {cluster.LastLines(node)}");
+        Assert.True(await cluster.HasEndedAsync(node, Timeout), $"The node did not come to {point}. It says: {cluster.LastLines(node)}");
     }
 
     private static async Task FinishAsync(TestCluster cluster, Writers writers)

@@ -9,7 +9,7 @@ namespace AkkaRaft.EndToEnd;
 [Trait("Lane", "nightly-packages")]
 public sealed partial class EmbeddingTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     [Fact]
     public async Task The_guides_programs_build_as_printed_and_commit_and_a_missing_package_is_named()
@@ -58,7 +58,7 @@ public sealed partial class EmbeddingTests
         while (true)
         {
             var run = await CommandLineRun.RunInAsync(folder.Path, "dotnet", asker);
-            if (!run.Output.Contains("It is safe to send it again.", StringComparison.Ordinal) || waited.Elapsed > Patience)
+            if (!run.Output.Contains("It is safe to send it again.", StringComparison.Ordinal) || waited.Elapsed > Timeout)
             {
                 return run;
             }

@@ -61,7 +61,7 @@ public sealed class NodeLogTests
         {
             using var anonymous = new TcpClient("127.0.0.1", new Uri(cluster.Contacts[0]).Port);
             await anonymous.GetStream().WriteAsync(bytes);
-            await anonymous.GetStream().CopyToAsync(Stream.Null).WaitAsync(Eventually.Patience);
+            await anonymous.GetStream().CopyToAsync(Stream.Null).WaitAsync(Eventually.Timeout);
         }
 
         await cluster.StopAsync(0);

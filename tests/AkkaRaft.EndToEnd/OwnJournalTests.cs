@@ -16,7 +16,7 @@ namespace AkkaRaft.EndToEnd;
 [Trait("Lane", "nightly-hosts")]
 public sealed class OwnJournalTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
     [Fact]
     public async Task The_failures_of_the_programs_own_actors_do_not_cut_the_server_off_from_its_journal()
@@ -26,7 +26,7 @@ public sealed class OwnJournalTests
         try
         {
             var raft = Raft.Start(system, () => new Counter());
-            await Raft.WhenStarted(raft).WaitAsync(Patience);
+            await Raft.WhenStarted(raft).WaitAsync(Timeout);
             using var client = RaftClient.Create(system, "akka://app");
             Assert.Equal(5, (await client.ProposeAsync<long>(5L)).Result);
 
@@ -34,12 +34,12 @@ public sealed class OwnJournalTests
             var first = await StartAsync(system, "twin");
             var second = await StartAsync(system, "twin");
             var innocent = await StartAsync(system, "innocent");
-            Assert.Equal("written", await first.Ask("one", Patience));
-            Assert.IsType<SqliteException>(await second.Ask("other", Patience));
-            Assert.IsType<OpenCircuitException>(await innocent.Ask("third", Patience));
+            Assert.Equal("written", await first.Ask("one", Timeout));
+            Assert.IsType<SqliteException>(await second.Ask("other", Timeout));
+            Assert.IsType<OpenCircuitException>(await innocent.Ask("third", Timeout));
 
             Assert.Equal(7, (await client.ProposeAsync<long>(2L)).Result);
-            await Raft.StopAsync(raft).WaitAsync(Patience);
+            await Raft.StopAsync(raft).WaitAsync(Timeout);
         }
         finally
         {
@@ -52,7 +52,7 @@ public sealed class OwnJournalTests
     {
         var recovered = new TaskCompletionSource();
         var writer = system.ActorOf(Props.Create(() => new Writer(persistenceId, recovered)));
-        await recovered.Task.WaitAsync(Patience);
+        await recovered.Task.WaitAsync(Timeout);
         return writer;
     }
 

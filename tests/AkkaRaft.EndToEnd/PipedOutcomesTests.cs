@@ -38,7 +38,7 @@ public sealed class PipedOutcomesTests
         using var client = RaftClient.Create(front, "akka.tcp://app@127.0.0.1:1");
         front.ActorOf(Props.Create(() => new Front(client)), "front");
 
-        var asked = caller.ActorSelection($"{front.Provider.DefaultAddress}/user/front").Ask(1_000_000, Eventually.Patience);
+        var asked = caller.ActorSelection($"{front.Provider.DefaultAddress}/user/front").Ask(1_000_000, Eventually.Timeout);
 
         Assert.Equal(RejectionReason.TooLarge, (await Assert.ThrowsAsync<ProposalRejectedException>(() => asked)).Reason);
     }

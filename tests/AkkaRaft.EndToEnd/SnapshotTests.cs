@@ -14,7 +14,7 @@ public sealed class SnapshotTests
 {
     private const int SnapshotEntries = 25;
     private const int Away = 2;
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
     private static readonly string Often = $"akka-raft.snapshot-entries = {SnapshotEntries}";
 
@@ -116,7 +116,7 @@ public sealed class SnapshotTests
     private static async Task StartAndCrashAsync(TestCluster cluster, int node, string point)
     {
         cluster.StartNode(node, point);
-        Assert.True(await cluster.HasEndedAsync(node, Patience), $"The node did not come to {point}. It says: {cluster.LastLines(node)}");
+        Assert.True(await cluster.HasEndedAsync(node, Timeout), $"The node did not come to {point}. It says: {cluster.LastLines(node)}");
     }
 #endif
 

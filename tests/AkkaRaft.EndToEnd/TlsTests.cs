@@ -56,7 +56,7 @@ public sealed class TlsCluster : IAsyncLifetime, IDisposable
 /// <summary>Who may speak to nodes with certificates, and what those who may not are told.</summary>
 public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
 {
-    private const string Patience = "5";
+    private const string Timeout = "5";
     private const string AtEase = "50";
     private readonly TlsCluster _fixture = fixture;
 
@@ -115,7 +115,7 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
     {
         using var impostor = new TlsListener(Tls.Certificate(name));
         var run = await CommandLineRun.RunAsync(
-            ["get", "colour", "--contact", impostor.Contact, "--timeout", Patience, "--tls-validate-host-name", .. Tls.Options()]);
+            ["get", "colour", "--contact", impostor.Contact, "--timeout", Timeout, "--tls-validate-host-name", .. Tls.Options()]);
         run.AssertRefused(ExitCodes.Failure, $"connect to {impostor.Contact}: it {why}");
 
         var line = $"Refused a TLS connection to ssl.tcp://akkaraft@{impostor.Contact}: it {why}";
@@ -190,7 +190,7 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
         await using var plain = TestCluster.Start(nodes: 1);
         await ClusterChecks.LeaderAsync(plain);
         var contact = ContactPoint.ShortName(plain.Nodes[0].Contact);
-        (await CommandLineRun.RunAsync(["get", "colour", "--contact", contact, "--timeout", Patience, .. Tls.Options()]))
+        (await CommandLineRun.RunAsync(["get", "colour", "--contact", contact, "--timeout", Timeout, .. Tls.Options()]))
             .AssertRefused(ExitCodes.Failure, contact, "not use TLS", "leave out --tls-ca");
         Assert.True(plain.IsRunning(0), plain.LastLines(0));
     }
@@ -209,6 +209,6 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
             "node1 to answer", async () => await ClusterChecks.TryStatusAsync(Cluster, Cluster.Nodes[0].Contact) is { Down: null });
     }
 
-    private Task<CommandLineRun> RunAsync(string[] words, string[] options, string timeout = Patience) =>
+    private Task<CommandLineRun> RunAsync(string[] words, string[] options, string timeout = Timeout) =>
         CommandLineRun.RunAsync([.. words, "--contact", Contact, "--timeout", timeout, .. options]);
 }

@@ -21,7 +21,7 @@ public sealed class ActorMessagesTests : IAsyncLifetime
     private const string Quiet = "akka { stdout-loglevel = OFF, loggers = [] }\n";
     private const string Remoting = "akka { actor.provider = remote, remote.dot-netty.tcp { hostname = \"127.0.0.1\", port = 0 } }\n";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly List<ActorSystem> _systems = [];
     private readonly ActorSystem _serverSystem;
@@ -185,7 +185,7 @@ public sealed class ActorMessagesTests : IAsyncLifetime
         _localServer.Tell(new Raft.Rejected(RejectionReason.InvalidCommand, "", RequestFacts.None), probe);
         _localServer.Tell(new Raft.Status(), probe);
 
-        await probe.ExpectMsgAsync<Raft.StatusReply>(Patience);
+        await probe.ExpectMsgAsync<Raft.StatusReply>(Timeout);
     }
 
     [Fact]
@@ -228,19 +228,19 @@ public sealed class ActorMessagesTests : IAsyncLifetime
         var probe = ProbeIn(_clientSystem);
         Assert.True(_store.Subscribe(probe, "a/"));
         Assert.False(_store.Subscribe(probe, "a/"));
-        await probe.ExpectMsgAsync(new KeysSubscribed("a/", FromRevision: 2), Patience);
+        await probe.ExpectMsgAsync(new KeysSubscribed("a/", FromRevision: 2), Timeout);
 
         await _store.SetAsync("b/1", "other");
         await _store.SetAsync("a/1", "x");
         await _store.DeleteAsync("a/1");
-        await probe.ExpectMsgAsync<KeyEvent>(change => change is { Kind: KeyEventKind.Set, Key: "a/1" }, Patience);
-        await probe.ExpectMsgAsync<KeyEvent>(change => change is { Kind: KeyEventKind.Deleted, Key: "a/1" }, Patience);
+        await probe.ExpectMsgAsync<KeyEvent>(change => change is { Kind: KeyEventKind.Set, Key: "a/1" }, Timeout);
+        await probe.ExpectMsgAsync<KeyEvent>(change => change is { Kind: KeyEventKind.Deleted, Key: "a/1" }, Timeout);
 
         Assert.True(_store.Unsubscribe(probe, "a/"));
         await _store.SetAsync("a/2", "unseen");
         _store.Subscribe(probe, "b/", fromRevision: 2);
-        await probe.ExpectMsgAsync(new KeysSubscribed("b/", FromRevision: 2), Patience);
-        await probe.ExpectMsgAsync<KeyEvent>(change => change.Key == "b/1", Patience);
+        await probe.ExpectMsgAsync(new KeysSubscribed("b/", FromRevision: 2), Timeout);
+        await probe.ExpectMsgAsync<KeyEvent>(change => change.Key == "b/1", Timeout);
     }
 
     [Fact]
@@ -263,13 +263,13 @@ public sealed class ActorMessagesTests : IAsyncLifetime
         await _store.CompactAsync((await _store.SetAsync("k", "2")).Revision);
 
         _store.Subscribe(probe, "k", fromRevision: 1);
-        await probe.ExpectMsgAsync<KeysSubscribed>(Patience);
-        await probe.ExpectMsgAsync<KeySubscriptionFailed>(failed => failed.Cause is WatchCompactedException, Patience);
+        await probe.ExpectMsgAsync<KeysSubscribed>(Timeout);
+        await probe.ExpectMsgAsync<KeySubscriptionFailed>(failed => failed.Cause is WatchCompactedException, Timeout);
 
         Assert.True(_store.Subscribe(probe, "k"));
-        await probe.ExpectMsgAsync<KeysSubscribed>(Patience);
+        await probe.ExpectMsgAsync<KeysSubscribed>(Timeout);
         _store.Dispose();
-        await probe.ExpectMsgAsync<KeySubscriptionFailed>(failed => failed.Cause is ObjectDisposedException, Patience);
+        await probe.ExpectMsgAsync<KeySubscriptionFailed>(failed => failed.Cause is ObjectDisposedException, Timeout);
     }
 
     private static TestProbe ProbeIn(ActorSystem system) => new(system, new XunitAssertions());
@@ -285,7 +285,7 @@ public sealed class ActorMessagesTests : IAsyncLifetime
         Eventually.IsTrueAsync($"a log line with '{text}'", () => Task.FromResult(log.Any(line => line.Contains(text))));
 
     private async Task<TReply> AskAsync<TReply>(object request, ICanTell? server = null) =>
-        Assert.IsType<TReply>(await (server ?? _server).Ask(request, Patience));
+        Assert.IsType<TReply>(await (server ?? _server).Ask(request, Timeout));
 
     private async Task EnableAuthAsync()
     {

@@ -56,7 +56,7 @@ public sealed class SmokeTests(ITestOutputHelper output) : IAsyncLifetime, IDisp
     private static Task KillAsync(NodeProcess process)
     {
         process.Kill();
-        return process.WaitForExitAsync(Eventually.Patience);
+        return process.WaitForExitAsync(Eventually.Timeout);
     }
 
     private void Start(LocalNode node) =>

@@ -12,7 +12,7 @@ namespace AkkaRaft.RegionHost;
 internal sealed class OrderRunner(ActorSystem system, HostSettings settings)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan ShardingPatience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan ShardingTimeout = TimeSpan.FromMinutes(2);
 
     private RaftRegion Region => field ??= RaftRegion.Get(system);
 
@@ -179,7 +179,7 @@ internal sealed class OrderRunner(ActorSystem system, HostSettings settings)
     private async Task<string> FindShardedAsync(int port)
     {
         var number = 0;
-        while (await AskShardAsync($"{number}", PersistentCounter.Where, ShardingPatience) != port)
+        while (await AskShardAsync($"{number}", PersistentCounter.Where, ShardingTimeout) != port)
         {
             number++;
         }
@@ -191,9 +191,9 @@ internal sealed class OrderRunner(ActorSystem system, HostSettings settings)
     private async Task AskUntilAnsweredAsync(string entity)
     {
         var answered = new TaskCompletionSource();
-        for (var waited = Stopwatch.StartNew(); !answered.Task.IsCompleted && waited.Elapsed < ShardingPatience;)
+        for (var waited = Stopwatch.StartNew(); !answered.Task.IsCompleted && waited.Elapsed < ShardingTimeout;)
         {
-            _ = AskShardAsync(entity, 1L, ShardingPatience)
+            _ = AskShardAsync(entity, 1L, ShardingTimeout)
                 .ContinueWith(_ => answered.TrySetResult(), default, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
             await Task.WhenAny(answered.Task, Task.Delay(10 * Interval));
         }

@@ -49,9 +49,9 @@ public sealed class DamageTests
         cluster.Joins = false;
         await cluster.LaunchAsync(3);
         Assert.False(cluster[3].HasStarted);
-        using var patience = new CancellationTokenSource(2 * Eventually.Patience);
+        using var timeout = new CancellationTokenSource(2 * Eventually.Timeout);
 
-        var first = await cluster[3].SubscribeAsync<Deposited>("ann", after: 0, patience.Token).FirstAsync(patience.Token);
+        var first = await cluster[3].SubscribeAsync<Deposited>("ann", after: 0, timeout.Token).FirstAsync(timeout.Token);
 
         Assert.Equal(new Deposited(5m), first.Event);
     }

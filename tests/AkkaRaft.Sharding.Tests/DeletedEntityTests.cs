@@ -25,7 +25,7 @@ public sealed class DeletedEntityTests
         var region = cluster[1];
         await Task.WhenAll(Survivors.Select(id => region.ProposeAsync(id, new Place("tea"))));
         await region.ProposeAsync("looked-at", new Look());
-        await region.Actor.Ask<Raft.Committed>(new ShardingEnvelope("asked", new Look()), Eventually.Patience);
+        await region.Actor.Ask<Raft.Committed>(new ShardingEnvelope("asked", new Look()), Eventually.Timeout);
 
         await ForAllOrdersAsync(id => region.ProposeAsync(id, new Place("tea")));
 

@@ -83,7 +83,7 @@ internal sealed class DowningCluster : IAsyncDisposable
     {
         await LaunchAsync(nodes);
         await AwaitMembersAsync([.. Hosts.Running]);
-        await Task.WhenAll(nodes.Except([FrontEnd]).Select(node => this[node].WhenReadyAsync())).WaitAsync(Eventually.Patience);
+        await Task.WhenAll(nodes.Except([FrontEnd]).Select(node => this[node].WhenReadyAsync())).WaitAsync(Eventually.Timeout);
     }
 
     /// <summary>Waits until these nodes see each other as up, and no other member.</summary>
@@ -103,8 +103,8 @@ internal sealed class DowningCluster : IAsyncDisposable
     public async Task AssertOutlivesDowningAsync(int node)
     {
         await AwaitDownedAsync(node);
-        var patience = 2 * DowningSettings.StableAfter(_systems[node]);
-        await Assert.ThrowsAsync<TimeoutException>(() => _systems[node].WhenTerminated.WaitAsync(patience));
+        var maxWait = 2 * DowningSettings.StableAfter(_systems[node]);
+        await Assert.ThrowsAsync<TimeoutException>(() => _systems[node].WhenTerminated.WaitAsync(maxWait));
     }
 
     public Task AwaitHealthAsync(int node, HealthStatus status, string words = "")

@@ -178,11 +178,11 @@ public sealed class DowningTests : IAsyncLifetime
         await Nodes.LaunchAsync(3);
 
         // The planner must be the node that is waiting to join.
-        await Nodes[3].WhenReadyAsync().WaitAsync(Eventually.Patience);
+        await Nodes[3].WhenReadyAsync().WaitAsync(Eventually.Timeout);
         await Nodes[3].CreateClient(RegionGroup.Placement).TransferLeadershipAsync(await PlacementReplicaOfAsync(3));
         await Nodes.LaunchAsync(2);
 
-        await Nodes[2].WhenReadyAsync().WaitAsync(Eventually.Patience);
+        await Nodes[2].WhenReadyAsync().WaitAsync(Eventually.Timeout);
         Assert.Empty(Nodes.ClusterOf(2).State.Members);
         await Nodes.DepositEverywhereAsync(2);
     }

@@ -13,7 +13,7 @@ namespace AkkaRaft.Sharding.Tests;
 [Trait("Lane", "ci")]
 public sealed class EntityTests(EntityTests.Shared shared) : IClassFixture<EntityTests.Shared>
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private RegionCluster Cluster => shared.Cluster;
 
@@ -89,7 +89,7 @@ public sealed class EntityTests(EntityTests.Shared shared) : IClassFixture<Entit
         await Cluster[1].ProposeAsync(ann, new Deposit(2m));
         await Cluster[1].ProposeAsync(ann, new Deposit(3m));
 
-        var events = await Cluster[3].SubscribeAsync<Deposited>(ann, after: 0).Take(2).ToListAsync().AsTask().WaitAsync(Patience);
+        var events = await Cluster[3].SubscribeAsync<Deposited>(ann, after: 0).Take(2).ToListAsync().AsTask().WaitAsync(Timeout);
 
         Assert.Equal([(ann, 2m), (ann, 3m)], events.Select(published => (published.Entity, published.Event.Amount)));
         await Eventually.IsTrueAsync("the handler", () => Task.FromResult(events.TrueForAll(each => Handler.Seen.ContainsKey(each.Id))));
@@ -139,12 +139,12 @@ public sealed class EntityTests(EntityTests.Shared shared) : IClassFixture<Entit
     {
         var region = ActorRegistry.For(Cluster.SystemOf(1)).Get<IStateMachine>();
 
-        Assert.Equal(4m, (await region.Ask<Raft.Committed>(new ShardingEnvelope("asked", new Deposit(4m)), Patience)).Result);
-        Assert.Equal(5m, (await region.Ask<Raft.Committed>(new ForWallet("asked", new Deposit(1m)), Patience)).Result);
+        Assert.Equal(4m, (await region.Ask<Raft.Committed>(new ShardingEnvelope("asked", new Deposit(4m)), Timeout)).Result);
+        Assert.Equal(5m, (await region.Ask<Raft.Committed>(new ForWallet("asked", new Deposit(1m)), Timeout)).Result);
 
         // As in Sharding, the id comes from the envelope, and the extractor unwraps its content once more.
         var wrapped = new ShardingEnvelope("asked", new ForWallet("other", new Balance()));
-        Assert.Equal(5m, (await region.Ask<Raft.Answered>(wrapped, Patience)).Result);
+        Assert.Equal(5m, (await region.Ask<Raft.Answered>(wrapped, Timeout)).Result);
     }
 
     [Fact]
@@ -152,7 +152,7 @@ public sealed class EntityTests(EntityTests.Shared shared) : IClassFixture<Entit
     {
         var region = Cluster.SystemOf(2).ActorSelection($"akka.tcp://app@127.0.0.1:{Cluster.Hosts.PortOf(1)}/user/raft-region-wallets");
 
-        var reply = await region.Ask<Raft.Committed>(new ShardingEnvelope("remote", new Deposit(4m)), Patience);
+        var reply = await region.Ask<Raft.Committed>(new ShardingEnvelope("remote", new Deposit(4m)), Timeout);
 
         Assert.Equal(4m, reply.Result);
     }
@@ -179,7 +179,7 @@ public sealed class EntityTests(EntityTests.Shared shared) : IClassFixture<Entit
 
         async Task<T> Ask<T>(Raft.Request request, long id)
         {
-            var reply = await region.Ask<Raft.Reply>(request with { CorrelationId = id }, Patience);
+            var reply = await region.Ask<Raft.Reply>(request with { CorrelationId = id }, Timeout);
             Assert.True(reply is T, $"{reply}");
             Assert.Equal(id, reply.CorrelationId);
             return Assert.IsType<T>(reply);
@@ -191,14 +191,14 @@ public sealed class EntityTests(EntityTests.Shared shared) : IClassFixture<Entit
     {
         var region = Cluster[1].Actor;
 
-        var thrown = await region.Ask<Raft.Rejected>("throw", Patience);
-        var unknown = await region.Ask<Raft.Rejected>(new Deposit(1m), Patience);
-        var foreign = await region.Ask<Raft.Rejected>(new ShardingEnvelope("x", new Uri("https://example.org")), Patience);
+        var thrown = await region.Ask<Raft.Rejected>("throw", Timeout);
+        var unknown = await region.Ask<Raft.Rejected>(new Deposit(1m), Timeout);
+        var foreign = await region.Ask<Raft.Rejected>(new ShardingEnvelope("x", new Uri("https://example.org")), Timeout);
 
         Assert.Contains("cannot extract", thrown.Message);
         Assert.Contains("no entity id in Deposit", unknown.Message);
         Assert.Equal(RejectionReason.Unreadable, foreign.Reason);
-        await region.Ask<Raft.Committed>(new ShardingEnvelope("after", new Deposit(1m)), Patience);
+        await region.Ask<Raft.Committed>(new ShardingEnvelope("after", new Deposit(1m)), Timeout);
     }
 
     [Fact]
@@ -209,7 +209,7 @@ public sealed class EntityTests(EntityTests.Shared shared) : IClassFixture<Entit
             Cluster[2].Actor.Tell(new ShardingEnvelope("told", new Deposit(amount)), ActorRefs.NoSender);
         }
 
-        var events = await Cluster[1].SubscribeAsync<Deposited>("told", after: 0).Take(50).ToListAsync().AsTask().WaitAsync(Patience);
+        var events = await Cluster[1].SubscribeAsync<Deposited>("told", after: 0).Take(50).ToListAsync().AsTask().WaitAsync(Timeout);
 
         Assert.Equal(Enumerable.Range(1, 50), events.Select(published => (int)published.Event.Amount));
     }

@@ -39,7 +39,7 @@ public sealed class ExtractorTests
 
         Assert.Contains(refusal, await cluster.RefusalAsync(3));
         await cluster.LaunchAsync(4);
-        Assert.Equal(1, await cluster.ExitCode.Task.WaitAsync(Eventually.Patience));
+        Assert.Equal(1, await cluster.ExitCode.Task.WaitAsync(Eventually.Timeout));
         Assert.Equal(3, (await cluster[1].StatusAsync()).Nodes.Count);
         cluster.Configure += (region, _) => region.RestoreFrom = backup;
         Assert.Contains("it was taken with another extractor", await cluster.RefusalAsync(5));

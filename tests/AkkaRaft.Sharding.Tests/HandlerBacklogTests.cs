@@ -76,7 +76,7 @@ public sealed class HandlerBacklogTests : IAsyncLifetime
         await Eventually.IsTrueAsync("room for a command", async () => await DepositByActorAsync() is Raft.Committed);
 
         Task<Raft.Reply> DepositByActorAsync() =>
-            Cluster[1].Actor.Ask<Raft.Reply>(new ShardingEnvelope(Stuck, new Deposit(1m)), Eventually.Patience);
+            Cluster[1].Actor.Ask<Raft.Reply>(new ShardingEnvelope(Stuck, new Deposit(1m)), Eventually.Timeout);
     }
 
     /// <summary>Answers each event with a command that publishes none.</summary>

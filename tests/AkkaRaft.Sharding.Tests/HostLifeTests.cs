@@ -48,7 +48,7 @@ public sealed class HostLifeTests
         var region = RegionFromOutside(cluster, config);
         var envelope = new ShardingEnvelope("ann", new AddItem("tea"));
 
-        var reply = await region.Ask<Raft.Committed>(hasShardingConfig ? envelope : new Raft.Propose(envelope), Eventually.Patience);
+        var reply = await region.Ask<Raft.Committed>(hasShardingConfig ? envelope : new Raft.Propose(envelope), Eventually.Timeout);
 
         Assert.Equal([new Item("tea")], Assert.IsAssignableFrom<IReadOnlyList<Item>>(reply.Result));
         var unnamed = await region.Ask<Raft.Rejected>(new Raft.Propose(new ShardingEnvelope("\ud800", new AddItem("tea"))));
@@ -84,7 +84,7 @@ public sealed class HostLifeTests
         }
 
         // This is rejected at once, so the actor has all earlier messages by then.
-        await region.Ask<Raft.Rejected>(new Raft.Status(), Eventually.Patience);
+        await region.Ask<Raft.Rejected>(new Raft.Status(), Eventually.Timeout);
         await cluster.StopAsync(1);
 
         await Eventually.IsTrueAsync(() => $"all replies, and not {replies.Count}", () => Task.FromResult(replies.Count == messages));
@@ -108,7 +108,7 @@ public sealed class HostLifeTests
 
         await cluster.StopAsync(1);
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => subscription.WaitAsync(Eventually.Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => subscription.WaitAsync(Eventually.Timeout));
         var rejected = await Assert.ThrowsAsync<ProposalRejectedException>(() => wallets.ProposeAsync("ann", new Deposit(1m)));
         Assert.Equal(RejectionReason.ShuttingDown, rejected.Reason);
         await Assert.ThrowsAsync<QueryFailedException>(() => wallets.QueryAsync("ann", new Balance()));

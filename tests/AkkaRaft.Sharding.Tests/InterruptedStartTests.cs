@@ -25,7 +25,7 @@ public sealed class InterruptedStartTests
         await using var cluster = new RegionCluster();
         cluster.Configure = (region, node) => region.UseJournal(new BrokenJournal(isDown: false), cluster.DirectoryOf(node));
 
-        Assert.Contains(Stopped, await cluster.RefusalAsync(1).WaitAsync(Eventually.Patience));
+        Assert.Contains(Stopped, await cluster.RefusalAsync(1).WaitAsync(Eventually.Timeout));
         AssertUnlocked(cluster.DirectoryOf(1));
     }
 
@@ -35,7 +35,7 @@ public sealed class InterruptedStartTests
         using var folder = new TemporaryFolder();
         await using var host = HostOf(new BrokenJournal(isDown: false), folder.Path, _ => new Wallet());
 
-        var failure = await Assert.ThrowsAsync<RaftStartException>(() => host.StartAsync().WaitAsync(Eventually.Patience));
+        var failure = await Assert.ThrowsAsync<RaftStartException>(() => host.StartAsync().WaitAsync(Eventually.Timeout));
 
         Assert.Contains(Stopped, failure.Message);
         AssertUnlocked(folder.Path);
@@ -47,14 +47,14 @@ public sealed class InterruptedStartTests
         using var folder = new TemporaryFolder();
         await using var host = HostOf(new BrokenJournal(isDown: false), folder.Path, CreateAfterTermination);
 
-        var failure = await Assert.ThrowsAsync<RaftStartException>(() => Task.Run(host.StartAsync).WaitAsync(Eventually.Patience));
+        var failure = await Assert.ThrowsAsync<RaftStartException>(() => Task.Run(host.StartAsync).WaitAsync(Eventually.Timeout));
 
         Assert.Contains(Stopped, failure.Message);
         AssertUnlocked(folder.Path);
 
         static Wallet CreateAfterTermination(IServiceProvider services)
         {
-            services.GetRequiredService<ActorSystem>().Terminate().Wait(Eventually.Patience);
+            services.GetRequiredService<ActorSystem>().Terminate().Wait(Eventually.Timeout);
             return new Wallet();
         }
     }
@@ -86,9 +86,9 @@ public sealed class InterruptedStartTests
         var query = await Assert.ThrowsAsync<QueryFailedException>(() => cluster[1].QueryAsync("ann", new Balance()));
         var count = await Assert.ThrowsAsync<QueryFailedException>(() => cluster[1].CountAsync());
         var status = await cluster[1].StatusAsync();
-        var dashboard = await actor.Ask<RegionAnswer>(new RegionRequest(), Eventually.Patience);
-        var bare = await actor.Ask<Raft.Rejected>(request.Command, Eventually.Patience);
-        var wrapped = await actor.Ask<Raft.Rejected>(request, Eventually.Patience);
+        var dashboard = await actor.Ask<RegionAnswer>(new RegionRequest(), Eventually.Timeout);
+        var bare = await actor.Ask<Raft.Rejected>(request.Command, Eventually.Timeout);
+        var wrapped = await actor.Ask<Raft.Rejected>(request, Eventually.Timeout);
 
         Assert.All([command.Message, query.Message, count.Message, bare.Message, wrapped.Message], text => Assert.Contains(why, text));
         Assert.All([status, dashboard.Status], each => Assert.Contains(why, each.WhyWaiting));
@@ -100,7 +100,7 @@ public sealed class InterruptedStartTests
         akka => akka.AddHocon("akka.stdout-loglevel = OFF", HoconAddMode.Prepend).WithRaft(wallet, raft =>
         {
             raft.ServerId = "a";
-            raft.StartTimeout = 2 * Eventually.Patience;
+            raft.StartTimeout = 2 * Eventually.Timeout;
             raft.AddMembers("a=akka://app").UseJournal(journal, directory);
         }));
 

@@ -19,7 +19,7 @@ public sealed class LocalFaultTests
             await cluster.LaunchAsync(node);
         }
 
-        await cluster[1].WhenReadyAsync().WaitAsync(Eventually.Patience);
+        await cluster[1].WhenReadyAsync().WaitAsync(Eventually.Timeout);
         var faulty = await cluster.IdOfAsync(3);
         await cluster.AwaitAsync(
             1, "node 3 to lead its group", status => status.EntityGroups.Any(each => each.Nodes[0] == faulty && each.Leader == faulty));

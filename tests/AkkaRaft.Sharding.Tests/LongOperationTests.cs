@@ -31,7 +31,7 @@ public sealed class LongOperationTests
         await cluster.KillAsync(3);
         await cluster[1].ProposeAsync("quiet", new Deposit(7m));
 
-        Assert.Equal(7m, (await next.WaitAsync(Eventually.Patience)).Event.Amount);
+        Assert.Equal(7m, (await next.WaitAsync(Eventually.Timeout)).Event.Amount);
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class LongOperationTests
         await using var target = new GZipStream(Stream.Null, CompressionMode.Compress);
 
         // Node 1 cannot capture its group while its only thread for state machines is taken.
-        cluster.SystemOf(1).Dispatchers.Lookup("akka-raft-regions.wallets.state-machines").Schedule(() => gate.Wait(Eventually.Patience));
+        cluster.SystemOf(1).Dispatchers.Lookup("akka-raft-regions.wallets.state-machines").Schedule(() => gate.Wait(Eventually.Timeout));
         var backup = cluster[1].BackupAsync(target);
         await Eventually.IsTrueAsync("node 3 to pause its handlers", () => !cluster[3].Hosted.Handlers.WaitAsync(default).IsCompleted);
         await cluster.KillAsync(3);
@@ -86,7 +86,7 @@ public sealed class LongOperationTests
         await cluster.LaunchAsync(3);
         gate.Set();
 
-        Assert.Equal(2, (await backup.WaitAsync(Eventually.Patience)).Groups);
+        Assert.Equal(2, (await backup.WaitAsync(Eventually.Timeout)).Groups);
         await cluster.AwaitLogAsync("the backup begins again");
     }
 
@@ -106,7 +106,7 @@ public sealed class LongOperationTests
         await cluster.StartAsync(3);
         await cluster[1].ProposeAsync("ann", new Deposit(7m));
 
-        Assert.Equal(7m, (await next.WaitAsync(Eventually.Patience)).Event.Amount);
+        Assert.Equal(7m, (await next.WaitAsync(Eventually.Timeout)).Event.Amount);
     }
 
     [Fact]
@@ -136,7 +136,7 @@ public sealed class LongOperationTests
         await cluster.AwaitAsync(1, "the moves", status => status.Groups.All(group => !group.IsMoving && !group.Nodes.Contains(removed)));
         await cluster.DepositEverywhereAsync(1, amount: 4);
 
-        var received = await Task.WhenAll(subscriptions).WaitAsync(Eventually.Patience);
+        var received = await Task.WhenAll(subscriptions).WaitAsync(Eventually.Timeout);
         Assert.All(received, events => Assert.Equal([1m, 2m, 3m, 4m], events.Select(published => published.Event.Amount)));
         await Eventually.IsTrueAsync("the handler", () => received.SelectMany(events => events).All(each => Audit.Seen.Contains(each.Id)));
     }

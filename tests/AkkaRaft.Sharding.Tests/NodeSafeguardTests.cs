@@ -35,7 +35,7 @@ public sealed class NodeSafeguardTests
 
         await cluster.LaunchAsync(3);
 
-        Assert.Equal(1, await cluster.ExitCode.Task.WaitAsync(Eventually.Patience));
+        Assert.Equal(1, await cluster.ExitCode.Task.WaitAsync(Eventually.Timeout));
         await cluster.AwaitLogAsync("it is an outdated copy");
         await cluster.KillAsync(2, 3);
 
@@ -116,7 +116,7 @@ public sealed class NodeSafeguardTests
         await cluster.LaunchAsync(4);
 
         await cluster.AwaitLogAsync("it is left over from another region");
-        Assert.Equal(1, await cluster.ExitCode.Task.WaitAsync(Eventually.Patience));
+        Assert.Equal(1, await cluster.ExitCode.Task.WaitAsync(Eventually.Timeout));
         Assert.All(await cluster.DepositEverywhereAsync(1), balance => Assert.Equal(2m, balance));
 
         // This is what the error advises.
@@ -164,7 +164,7 @@ public sealed class NodeSafeguardTests
         Assert.All(await cluster.DepositEverywhereAsync(2), balance => Assert.Equal(3m, balance));
 
         await cluster.LaunchAsync(1);
-        Assert.Equal(1, await cluster.ExitCode.Task.WaitAsync(Eventually.Patience));
+        Assert.Equal(1, await cluster.ExitCode.Task.WaitAsync(Eventually.Timeout));
 
         // These are the steps of the guide.
         await cluster.KillAsync(1);

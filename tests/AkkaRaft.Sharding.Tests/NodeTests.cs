@@ -8,7 +8,7 @@ namespace AkkaRaft.Sharding.Tests;
 /// <summary>Nodes come and go. The end-to-end tests do the same with processes, more groups and load.</summary>
 public sealed class NodeTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
     [Trait("Lane", "nightly-repairs")]
@@ -96,7 +96,7 @@ public sealed class NodeTests
         var group = cluster[1].ClientOf(0);
         var replica = (await group.StatusAsync(stopping)).Server;
 
-        await cluster.SystemOf(3).ActorSelection("/user/raft-region-wallets/node").Ask<Akka.Done>(new HandOver(), Patience);
+        await cluster.SystemOf(3).ActorSelection("/user/raft-region-wallets/node").Ask<Akka.Done>(new HandOver(), Timeout);
 
         await Assert.ThrowsAnyAsync<RaftRequestException>(() => group.TransferLeadershipAsync(replica));
         Assert.Equal(0, (await cluster[3].StatusAsync()).LeadersOn(stopping));

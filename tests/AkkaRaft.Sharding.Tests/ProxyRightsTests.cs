@@ -36,7 +36,7 @@ public sealed class ProxyRightsTests : IAsyncLifetime, IDisposable
         await Cluster.StartAsync(1, 2, 3);
         Cluster.ConfigureAkka = akka => akka.WithRaftTls(_tls.FileOf("ca.pem"), _tls.FileOf("app.pem"), _tls.FileOf("app.key"));
         await Cluster.LaunchProxyAsync(Proxy, 1);
-        await Cluster[Proxy].WhenReadyAsync().WaitAsync(Eventually.Patience);
+        await Cluster[Proxy].WhenReadyAsync().WaitAsync(Eventually.Timeout);
     }
 
     public Task DisposeAsync() => Cluster.DisposeAsync().AsTask();
@@ -107,7 +107,7 @@ public sealed class ProxyRightsTests : IAsyncLifetime, IDisposable
             node.Tell(Stamped(new Proto.Envelope { Items = new Proto.Items { All = { item } } }));
         }
 
-        await node.Ask<LinkMessage>(Stamped(new Proto.Envelope { ReportRequest = new Proto.ReportRequest() }), Eventually.Patience);
+        await node.Ask<LinkMessage>(Stamped(new Proto.Envelope { ReportRequest = new Proto.ReportRequest() }), Eventually.Timeout);
         await Cluster.DepositEverywhereAsync(1);
         await Cluster.AwaitAsync(1, "healthy groups", status => !status.Troubled.Any());
         Assert.False(Cluster.ExitCode.Task.IsCompleted);
@@ -128,17 +128,17 @@ public sealed class ProxyRightsTests : IAsyncLifetime, IDisposable
         var region = Cluster.SystemOf(Proxy).ActorSelection(path);
         using var thawed = new ManualResetEventSlim();
         Cluster.Freeze(1, thawed);
-        var asked = Enumerable.Range(0, 33).Select(_ => region.Ask<RegionAnswer>(new RegionRequest(), Eventually.Patience)).ToList();
+        var asked = Enumerable.Range(0, 33).Select(_ => region.Ask<RegionAnswer>(new RegionRequest(), Eventually.Timeout)).ToList();
 
         var first = await await Task.WhenAny(asked);
-        var ofOperator = Cluster.SystemOf(2).ActorSelection(path).Ask<RegionAnswer>(new RegionRequest(), Eventually.Patience);
+        var ofOperator = Cluster.SystemOf(2).ActorSelection(path).Ask<RegionAnswer>(new RegionRequest(), Eventually.Timeout);
         thawed.Set();
 
         Assert.Contains("clients have 32 requests", first.Refusal);
         Assert.Equal(32, (await Task.WhenAll(asked)).Count(answer => answer.Refusal is null));
         Assert.Null((await ofOperator).Refusal);
         await Eventually.IsTrueAsync(
-            "room again", async () => (await region.Ask<RegionAnswer>(new RegionRequest(), Eventually.Patience)).Refusal is null);
+            "room again", async () => (await region.Ask<RegionAnswer>(new RegionRequest(), Eventually.Timeout)).Refusal is null);
     }
 
     [Fact]
@@ -159,7 +159,7 @@ public sealed class ProxyRightsTests : IAsyncLifetime, IDisposable
         node.Tell(AsNode(new Proto.Envelope { Map = MapFormat.Write(map with { Version = map.Version + 100 }) }));
         node.Tell(AsNode(new Proto.Envelope { Heartbeat = new Proto.Heartbeat { OlderNode = "somewhere" } }));
         var pause = new Proto.ReportRequest { Pause = Proto.PauseStep.Begin, Backup = 1 };
-        var answer = await node.Ask<LinkMessage>(AsNode(new Proto.Envelope { ReportRequest = pause }), Eventually.Patience);
+        var answer = await node.Ask<LinkMessage>(AsNode(new Proto.Envelope { ReportRequest = pause }), Eventually.Timeout);
 
         Assert.False(answer.Envelope.Report.IsPaused);
         Assert.True(HostedRegions.Of(Cluster.SystemOf(1))["wallets"].Handlers.WaitAsync(CancellationToken.None).IsCompleted);

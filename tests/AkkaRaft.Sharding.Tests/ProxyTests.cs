@@ -29,7 +29,7 @@ public sealed class ProxyTests
         await cluster.StartAsync(1, 2, 3);
         await cluster.LaunchProxyAsync(Proxy, 2);
         var wallets = cluster[Proxy];
-        await wallets.WhenReadyAsync().WaitAsync(Eventually.Patience);
+        await wallets.WhenReadyAsync().WaitAsync(Eventually.Timeout);
 
         Assert.Equal(5m, await wallets.ProposeAsync("ann", new Deposit(5m)));
         await wallets.ProposeAsync("bob", new Deposit(1m));
@@ -65,7 +65,7 @@ public sealed class ProxyTests
         var system = cluster.SystemOf(Proxy);
         var listener = system.ActorOf(actor => actor.Receive<AssociationErrorEvent>((_, _) => refused.TrySetResult()));
         system.EventStream.Subscribe(listener, typeof(AssociationErrorEvent));
-        await refused.Task.WaitAsync(Eventually.Patience);
+        await refused.Task.WaitAsync(Eventually.Timeout);
 
         await cluster.StartAsync(1, 2, 3);
 
@@ -95,7 +95,7 @@ public sealed class ProxyTests
         }
 
         await killed;
-        Assert.Equal(deposits, (await events.WaitAsync(Eventually.Patience)).DistinctBy(each => each.Position).Count());
+        Assert.Equal(deposits, (await events.WaitAsync(Eventually.Timeout)).DistinctBy(each => each.Position).Count());
         await cluster.AwaitHealthAsync(Proxy, HealthStatus.Degraded, $"there is no answer from {ofFirst}");
         await cluster.KillAsync(2);
         await cluster.AwaitHealthAsync(Proxy, HealthStatus.Unhealthy, "most nodes of group 0 are unreachable");
@@ -175,7 +175,7 @@ public sealed class ProxyTests
         await cluster[5].ProposeAsync("ann", new Deposit(100m));
         await cluster[5].ProposeAsync("ann", new Deposit(200m));
 
-        var next = events.MoveNextAsync().AsTask().WaitAsync(Eventually.Patience);
+        var next = events.MoveNextAsync().AsTask().WaitAsync(Eventually.Timeout);
         Assert.Contains("formed again", (await Assert.ThrowsAsync<EventsNotKeptException>(() => next)).Message);
     }
 
@@ -262,7 +262,7 @@ public sealed class ProxyTests
 
         await cluster.LaunchProxyAsync(Proxy, 1);
 
-        Assert.Equal(1, await cluster.ExitCode.Task.WaitAsync(Eventually.Patience));
+        Assert.Equal(1, await cluster.ExitCode.Task.WaitAsync(Eventually.Timeout));
         await cluster.AwaitLogAsync("the region was formed with 8");
     }
 

@@ -111,7 +111,7 @@ public sealed class RecoveryTests
         }
 
         await cluster.LaunchAsync(gone[0]);
-        Assert.Equal(1, await cluster.ExitCode.Task.WaitAsync(Eventually.Patience));
+        Assert.Equal(1, await cluster.ExitCode.Task.WaitAsync(Eventually.Timeout));
         await cluster.KillAsync(gone[0]);
         Assert.Contains("an operator has declared its node lost", await cluster.RefusalAsync(gone[0]));
         Assert.NotEmpty((await RaftRegionData.InspectAsync(new RaftRegionOptions().UseSqlite(cluster.DirectoryOf(gone[0])))).Replicas);

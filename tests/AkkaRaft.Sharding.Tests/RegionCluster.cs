@@ -127,7 +127,7 @@ internal sealed class RegionCluster(int groups = 8) : IAsyncDisposable
 
     /// <summary>Stops the thread of a node's groups and links until the event is set, as a frozen process would.</summary>
     public void Freeze(int node, ManualResetEventSlim until) =>
-        SystemOf(node).Dispatchers.Lookup("akka-raft-regions.wallets.servers").Schedule(() => until.Wait(2 * Eventually.Patience));
+        SystemOf(node).Dispatchers.Lookup("akka-raft-regions.wallets.servers").Schedule(() => until.Wait(2 * Eventually.Timeout));
 
     public Task AwaitLogAsync(string words) => Eventually.IsTrueAsync(
         () => $"the log to say '{words}'. It ends with: {string.Join('\n', Log.TakeLast(20))}",

@@ -263,7 +263,7 @@ public sealed class RepairTests
             gate.Set();
         }
 
-        await ready.WaitAsync(Eventually.Patience);
+        await ready.WaitAsync(Eventually.Timeout);
         Assert.Equal(1m, await cluster[3].QueryAsync("ann", new Balance(), Consistency.Local));
     }
 

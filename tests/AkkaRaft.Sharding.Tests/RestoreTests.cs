@@ -175,7 +175,7 @@ public sealed class RestoreTests
             await cluster.LaunchAsync(node);
         }
 
-        await RaftRegion.Get(cluster.SystemOf(1), "stock").WhenReadyAsync().WaitAsync(Eventually.Patience);
+        await RaftRegion.Get(cluster.SystemOf(1), "stock").WhenReadyAsync().WaitAsync(Eventually.Timeout);
         await cluster.DepositEverywhereAsync(1);
         var monday = await BackUpAllAsync("monday.zip");
         await cluster.DepositEverywhereAsync(1);

@@ -109,7 +109,7 @@ public sealed class SagaBackupTests
             blocked.Set();
         }
 
-        await Task.WhenAll(command, backup, handlers.WaitAsync(CancellationToken.None)).WaitAsync(Eventually.Patience);
+        await Task.WhenAll(command, backup, handlers.WaitAsync(CancellationToken.None)).WaitAsync(Eventually.Timeout);
     }
 
     [Fact]

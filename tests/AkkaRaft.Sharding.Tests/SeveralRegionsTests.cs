@@ -23,7 +23,7 @@ public sealed class SeveralRegionsTests
 
         await UpgradeAsync(3);
         await cluster.AwaitHealthAsync(3, HealthStatus.Degraded, $"'{added}' takes no commands on this host yet");
-        var backup = await RaftRegion.BackupAllAsync(cluster.SystemOf(3), Stream.Null).WaitAsync(Eventually.Patience);
+        var backup = await RaftRegion.BackupAllAsync(cluster.SystemOf(3), Stream.Null).WaitAsync(Eventually.Timeout);
         Assert.Equal(["wallets"], backup.Select(saved => saved.Region));
         await AwaitBackupAsync("wallets");
         var alone = RaftRegion.Get(cluster.SystemOf(3), added);
@@ -32,7 +32,7 @@ public sealed class SeveralRegionsTests
 
         // The formation must not take this node out of service either.
         await UpgradeAsync(2);
-        await cluster.StopAsync(1).WaitAsync(Eventually.Patience);
+        await cluster.StopAsync(1).WaitAsync(Eventually.Timeout);
         (HealthStatus Status, string Words) health = default;
         var last = LaunchAsync(cluster, 1, added);
         await Eventually.IsTrueAsync(
@@ -50,7 +50,7 @@ public sealed class SeveralRegionsTests
 
         async Task UpgradeAsync(int node)
         {
-            await cluster.StopAsync(node).WaitAsync(Eventually.Patience);
+            await cluster.StopAsync(node).WaitAsync(Eventually.Timeout);
             await LaunchAsync(cluster, node, added);
             await cluster.AwaitHealthAsync(node, HealthStatus.Degraded, "takes no commands on this host yet");
 

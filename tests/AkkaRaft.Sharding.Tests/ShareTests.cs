@@ -158,10 +158,10 @@ public sealed class ShareTests
     }
 
     private static Task<Raft.Reply> DepositByActorAsync(RegionCluster cluster, string entity) =>
-        cluster[1].Actor.Ask<Raft.Reply>(new ShardingEnvelope(entity, new Deposit(1m)), Eventually.Patience);
+        cluster[1].Actor.Ask<Raft.Reply>(new ShardingEnvelope(entity, new Deposit(1m)), Eventually.Timeout);
 
     private static Task<Published<Deposited>> FirstEventAsync(RegionCluster cluster, string entity) =>
-        cluster[1].SubscribeAsync<Deposited>(entity, after: 0).FirstAsync().AsTask().WaitAsync(Eventually.Patience);
+        cluster[1].SubscribeAsync<Deposited>(entity, after: 0).FirstAsync().AsTask().WaitAsync(Eventually.Timeout);
 
     /// <summary>Starts as many periodic timers as the amount says, and counts their firings.</summary>
     private sealed class Ticker() : StateMachine<decimal, WalletCommand, WalletQuery>(0m)

@@ -22,7 +22,7 @@ public sealed class SingleNodeTests
             var wallets = RaftRegion.Get(first.System);
             Assert.Equal(5m, await wallets.ProposeAsync("ann", new Deposit(5m)));
             await wallets.ProposeAsync("ann", new DepositLater(1m, TimeSpan.FromMilliseconds(1)));
-            await wallets.SubscribeAsync<Deposited>("ann", after: 0).ElementAtAsync(1).AsTask().WaitAsync(Eventually.Patience);
+            await wallets.SubscribeAsync<Deposited>("ann", after: 0).ElementAtAsync(1).AsTask().WaitAsync(Eventually.Timeout);
 
             var status = await wallets.StatusAsync();
             Assert.Empty(status.Troubled);
@@ -48,7 +48,7 @@ public sealed class SingleNodeTests
                 }),
                 services => services.AddHealthChecks().AddRaft());
             await host.StartAsync();
-            await RaftRegion.Get(host.System).WhenReadyAsync().WaitAsync(Eventually.Patience);
+            await RaftRegion.Get(host.System).WhenReadyAsync().WaitAsync(Eventually.Timeout);
             return host;
         }
     }
@@ -102,7 +102,7 @@ public sealed class SingleNodeTests
         await cluster.StartAsync(9);
         Cluster.Get(cluster.SystemOf(9)).Join(Address.Parse(cluster.AddressOf(1)));
 
-        Assert.Equal(1, await cluster.ExitCode.Task.WaitAsync(Eventually.Patience));
+        Assert.Equal(1, await cluster.ExitCode.Task.WaitAsync(Eventually.Timeout));
         await cluster.AwaitLogAsync("SingleNode is set, but akka.tcp://");
         await cluster.DepositEverywhereAsync(1);
         Assert.Null((await cluster[1].StatusAsync()).WhyWaiting);

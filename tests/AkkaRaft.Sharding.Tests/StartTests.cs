@@ -99,7 +99,7 @@ public sealed class StartTests
         await using var cluster = new RegionCluster();
         cluster.Hocon = "akka.actor.deployment { /raft-region-wallets/node { dispatcher = missing } }";
 
-        Assert.Contains("has stopped during the start", await cluster.RefusalAsync(1).WaitAsync(Eventually.Patience));
+        Assert.Contains("has stopped during the start", await cluster.RefusalAsync(1).WaitAsync(Eventually.Timeout));
     }
 
     [Fact]

@@ -7,12 +7,12 @@ namespace AkkaRaft.Testing;
 public static class Eventually
 {
     /// <summary>Only a failing test waits this long, so it can allow for a very busy machine.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
 
     public static Task<T> GetAsync<T>(string what, Func<Task<T?>> probe, TimeSpan? within = null)
-        where T : class => PollAsync(() => what, probe, within ?? Patience);
+        where T : class => PollAsync(() => what, probe, within ?? Timeout);
 
     public static Task IsTrueAsync(string what, Func<bool> condition) => IsTrueAsync(what, () => Task.FromResult(condition()));
 
@@ -21,9 +21,9 @@ public static class Eventually
 
     /// <summary>Describes the condition only on timeout, so that the text can include what the last try has seen.</summary>
     public static Task IsTrueAsync(Func<string> what, Func<Task<bool>> condition, TimeSpan? within = null) =>
-        PollAsync(what, async () => await condition() ? "so" : null, within ?? Patience);
+        PollAsync(what, async () => await condition() ? "so" : null, within ?? Timeout);
 
-    private static async Task<T> PollAsync<T>(Func<string> what, Func<Task<T?>> probe, TimeSpan patience)
+    private static async Task<T> PollAsync<T>(Func<string> what, Func<Task<T?>> probe, TimeSpan timeout)
         where T : class
     {
         var waited = Stopwatch.StartNew();
@@ -31,15 +31,15 @@ public static class Eventually
         for (var tries = 1; ; tries++)
         {
             var begun = waited.Elapsed;
-            if (await ProbeAsync(what, probe, patience > Patience ? patience : Patience) is { } found)
+            if (await ProbeAsync(what, probe, timeout > Timeout ? timeout : Timeout) is { } found)
             {
                 return found;
             }
 
             longest = TimeSpan.FromTicks(Math.Max(longest.Ticks, (waited.Elapsed - begun).Ticks));
-            if (waited.Elapsed >= patience)
+            if (waited.Elapsed >= timeout)
             {
-                Assert.Fail($"Waited {patience.TotalSeconds:0} s in vain for: {what()}."
+                Assert.Fail($"Waited {timeout.TotalSeconds:0} s in vain for: {what()}."
                     + $" Tried {tries} times; the longest try took {longest.TotalSeconds:0.0} s.");
             }
 

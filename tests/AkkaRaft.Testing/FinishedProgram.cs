@@ -7,7 +7,7 @@ namespace AkkaRaft.Testing;
 public sealed record FinishedProgram(int ExitCode, byte[] OutputBytes, string Error)
 {
     /// <summary>Enough for a build on a busy machine.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
     public string Output => Encoding.UTF8.GetString(OutputBytes);
 
@@ -28,7 +28,7 @@ public sealed record FinishedProgram(int ExitCode, byte[] OutputBytes, string Er
             process.StandardInput.Close();
         }
 
-        var limit = within ?? Patience;
+        var limit = within ?? Timeout;
         try
         {
             await Task.WhenAll(process.WaitForExitAsync(), copied, error).WaitAsync(limit);

@@ -40,10 +40,10 @@ public sealed class HandshakeProxy : IDisposable
     public TimeSpan Latency { get; init; }
 
     /// <summary>Completes when the first connection is waiting.</summary>
-    public Task Held => _held.Task.WaitAsync(Eventually.Patience);
+    public Task Held => _held.Task.WaitAsync(Eventually.Timeout);
 
     /// <summary>Completes when the first connection has been released, and the node has closed it.</summary>
-    public Task Delivered => _delivered.Task.WaitAsync(Eventually.Patience);
+    public Task Delivered => _delivered.Task.WaitAsync(Eventually.Timeout);
 
     public void Release() => _released.SetResult();
 

@@ -9,7 +9,7 @@ public sealed class RunningProgram : IDisposable
     /// <summary>How much of the output an error shows.</summary>
     private const int ShownLines = 40;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     private readonly ConcurrentQueue<string> _lines = new();
     private readonly Process _process;
@@ -77,7 +77,7 @@ public sealed class RunningProgram : IDisposable
     public Task UntilAsync(string what, Func<Task<bool>> condition, TimeSpan? within = null) => Eventually.IsTrueAsync(
         () => $"{what}. The process printed:\n{LastLines}",
         () => HasExited ? throw new InvalidOperationException($"The process exited before {what}:\n{LastLines}") : condition(),
-        within ?? Patience);
+        within ?? Timeout);
 
     /// <summary>Sends SIGTERM, and returns the exit code.</summary>
     public Task<int> TerminateAsync()
@@ -89,7 +89,7 @@ public sealed class RunningProgram : IDisposable
     /// <summary>Waits for the end of the process and of its output.</summary>
     public async Task<int> ExitCodeAsync(TimeSpan? within = null)
     {
-        await _process.WaitForExitAsync().WaitAsync(within ?? Patience);
+        await _process.WaitForExitAsync().WaitAsync(within ?? Timeout);
         return _process.ExitCode;
     }
 

@@ -49,7 +49,7 @@ public sealed class TestHost : IAsyncDisposable
     /// <summary>The warnings and errors of all categories.</summary>
     public IReadOnlyList<string> Warnings => [.. _log.Warnings];
 
-    public Task<int> ExitCode => _exitCode.Task.WaitAsync(Eventually.Patience);
+    public Task<int> ExitCode => _exitCode.Task.WaitAsync(Eventually.Timeout);
 
     /// <summary>The outcome of <see cref="Launch"/>.</summary>
     public Task Started { get; private set; } = Task.CompletedTask;
@@ -85,7 +85,7 @@ public sealed class TestHost : IAsyncDisposable
     public async Task<RaftStatus> StatusAsync()
     {
         var raft = await Services.GetRequiredService<IRequiredActor<Raft>>().GetAsync();
-        return (await raft.Ask<Raft.StatusReply>(new Raft.Status(), Eventually.Patience)).Status;
+        return (await raft.Ask<Raft.StatusReply>(new Raft.Status(), Eventually.Timeout)).Status;
     }
 
     /// <summary>Ends the actor system without stopping the host first. Its peers are not told.</summary>

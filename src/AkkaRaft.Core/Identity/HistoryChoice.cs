@@ -24,9 +24,9 @@ internal sealed record HistoryReport(ServerId Server, long History, IReadOnlyLis
 /// Decides which history a client uses when servers report different ones. The newest is not always the right one: a server that has lost
 /// its disk may have formed an empty cluster by mistake. So a client keeps its history until that is gone. Not thread-safe.
 /// </summary>
-/// <param name="patience">How long the client looks for a leader of its history before it leaves; at least an election timeout.</param>
+/// <param name="timeout">How long the client looks for a leader of its history before it leaves; at least an election timeout.</param>
 /// <param name="home">The server in the client's own process, if there is one. The client always uses that server's history.</param>
-internal sealed class HistoryChoice(TimeSpan patience, ServerId? home = null)
+internal sealed class HistoryChoice(TimeSpan timeout, ServerId? home = null)
 {
     /// <summary>The voters of the current history that now report another.</summary>
     private readonly HashSet<ServerId> _departed = [];
@@ -123,13 +123,13 @@ internal sealed class HistoryChoice(TimeSpan patience, ServerId? home = null)
     private bool HasDoubtedLongEnough(TimeSpan now)
     {
         // A client that was idle has not been asking, so it starts over.
-        if (_doubtedSince is null || now - _doubtedAt > patience)
+        if (_doubtedSince is null || now - _doubtedAt > timeout)
         {
             _doubtedSince = now;
         }
 
         _doubtedAt = now;
-        return now - _doubtedSince >= patience;
+        return now - _doubtedSince >= timeout;
     }
 
     private void MoveTo(long history)

@@ -10,7 +10,7 @@ namespace AkkaRaft.KeyValue.Store;
 internal sealed class StoreImport(StoreState state)
 {
     /// <summary>How long an import may be silent, in replicated time.</summary>
-    private const long Patience = 30 * TimeSpan.TicksPerSecond;
+    private const long Timeout = 30 * TimeSpan.TicksPerSecond;
 
     // An imported version has no entry in the undo log.
     private const long NoChange = -1;
@@ -112,7 +112,7 @@ internal sealed class StoreImport(StoreState state)
         var running = state.Metadata.RunningImport;
         if (running.Until == 0)
         {
-            running.Until = now + Patience;
+            running.Until = now + Timeout;
         }
         else if (running.Until <= now)
         {

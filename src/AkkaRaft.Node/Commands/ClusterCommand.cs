@@ -19,8 +19,8 @@ internal static class ClusterCommand
     private const int UsualNodes = 3;
     private const int MostNodes = 9;
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan ClientPatience = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ClientTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(10);
 
     public static Command Create()
     {
@@ -73,7 +73,7 @@ internal static class ClusterCommand
         var address = dashboard is null ? "" : $"Dashboard: {dashboard.Address}\n";
         var hints = new LocalHints(nodes, certificates);
         await using var session = ClusterConnection.Start(
-            [.. nodes.Select(node => node.Contact)], ClientPatience, certificates?.LoadOperator());
+            [.. nodes.Select(node => node.Contact)], ClientTimeout, certificates?.LoadOperator());
         try
         {
             dashboard?.Watch(cluster);
@@ -87,7 +87,7 @@ internal static class ClusterCommand
                 await dashboard.ReleaseAsync();
             }
 
-            await cluster.StopAsync(StopPatience);
+            await cluster.StopAsync(StopTimeout);
         }
 
         if (!stop.Token.IsCancellationRequested)

@@ -8,7 +8,7 @@ using AkkaRaft.Node.Terminal;
 namespace AkkaRaft.Node.Connection;
 
 /// <summary>Polls the status of the contacts, and of the members that they list, until a condition holds.</summary>
-internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> contacts, TimeSpan patience)
+internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> contacts, TimeSpan timeout)
 {
     public static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
@@ -24,7 +24,7 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
     {
         var tried = string.Join(", ", contacts.Select(ContactPoint.ShortName));
         return await PollAsync<NodeReport>(Best, Stopwatch.StartNew(), CancellationToken.None)
-            ?? throw _reports.Failure($"No server with a leader responded within {patience.TotalSeconds:0.#} s. Tried: {tried}.");
+            ?? throw _reports.Failure($"No server with a leader responded within {timeout.TotalSeconds:0.#} s. Tried: {tried}.");
 
         NodeReport? Best() => _reports
             .Where(report => contacts.Contains(report.Contact) && report.Status is { Down: null, Leader: not null })
@@ -36,7 +36,7 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
     {
         var tried = string.Join(", ", contacts.Select(ContactPoint.ShortName));
         return await PollAsync<NodeReport>(Best, Stopwatch.StartNew(), CancellationToken.None)
-            ?? throw _reports.Failure($"No running server responded within {patience.TotalSeconds:0.#} s. Tried: {tried}.");
+            ?? throw _reports.Failure($"No running server responded within {timeout.TotalSeconds:0.#} s. Tried: {tried}.");
 
         NodeReport? Best() => _reports
             .Where(report => contacts.Contains(report.Contact) && report.Status is { Down: null })
@@ -65,7 +65,7 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
                 return;
             }
             catch (RaftRequestException failure)
-                when (waited.Elapsed < patience && (mayBeDone || failure is AdministrationIndeterminateException))
+                when (waited.Elapsed < timeout && (mayBeDone || failure is AdministrationIndeterminateException))
             {
                 mayBeDone = true;
                 if (IsDone(change, await SettledStatusAsync(waited, cancellation)))
@@ -104,10 +104,10 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
                 sinceChange.Restart();
             }
 
-            if (sinceChange.Elapsed > patience)
+            if (sinceChange.Elapsed > timeout)
             {
                 throw new NodeException(
-                    $"{words}, and has made no progress for {patience.TotalSeconds:0.#} seconds. It stays a learner, and becomes a voter"
+                    $"{words}, and has made no progress for {timeout.TotalSeconds:0.#} seconds. It stays a learner, and becomes a voter"
                     + " automatically once it has caught up.",
                     ExitCodes.Failure);
             }
@@ -119,7 +119,7 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
     private async Task<RaftStatus> SettledStatusAsync(Stopwatch waited, CancellationToken cancellation) =>
         await PollAsync(() => _reports.LatestLeader()?.Status is { IsChangingMembers: false } status ? status : null, waited, cancellation)
             ?? throw _reports.Failure(
-                $"No leader confirmed the change within {patience.TotalSeconds:0.#} seconds. It may still take effect."
+                $"No leader confirmed the change within {timeout.TotalSeconds:0.#} seconds. It may still take effect."
                     + $" Check with {OperatorCommands.At(contacts).Quote("member list")}.",
                 ExitCodes.InDoubt);
 
@@ -157,7 +157,7 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
             _reports = await StatusReport.AskAllAsync(client, contacts.Union(_members), cancellation);
             _members.UnionWith(_reports.MemberContacts());
             var found = find();
-            if (found is not null || waited.Elapsed + PollInterval > patience)
+            if (found is not null || waited.Elapsed + PollInterval > timeout)
             {
                 return found;
             }

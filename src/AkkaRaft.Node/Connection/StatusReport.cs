@@ -25,16 +25,16 @@ internal static class StatusReport
     private const int NotableBacklog = 4096;
     private const double Mebibyte = 1024 * 1024;
 
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
     public static Task<NodeReport[]> AskAllAsync(RaftClient client, IEnumerable<string> contacts, CancellationToken cancellation) =>
         Task.WhenAll(contacts.Select(async contact =>
             new NodeReport(contact, ContactPoint.ShortName(contact), await AskAsync(client, contact, withDigest: false, cancellation))));
 
     /// <summary>
-    /// Asks a node for its status again and again for <paramref name="patience"/>, which includes the time to open the connection.
+    /// Asks a node for its status again and again for <paramref name="timeout"/>, which includes the time to open the connection.
     /// </summary>
-    public static async Task<RaftStatus?> ReachAsync(RaftClient client, string contact, TimeSpan patience, bool withDigest = false)
+    public static async Task<RaftStatus?> ReachAsync(RaftClient client, string contact, TimeSpan timeout, bool withDigest = false)
     {
         var waited = Stopwatch.StartNew();
         RaftStatus? status;
@@ -42,7 +42,7 @@ internal static class StatusReport
         {
             status = await AskAsync(client, contact, withDigest);
         }
-        while (status is null && waited.Elapsed + Patience <= patience);
+        while (status is null && waited.Elapsed + Timeout <= timeout);
 
         return status;
     }
@@ -51,7 +51,7 @@ internal static class StatusReport
         RaftClient client, string contact, bool withDigest = false, CancellationToken cancellation = default)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        deadline.CancelAfter(Patience);
+        deadline.CancelAfter(Timeout);
         try
         {
             return await client.StatusAsync(contact, withDigest, deadline.Token);

@@ -41,8 +41,8 @@ internal sealed class HttpHost(WebApplication application) : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         // A slow reader must not delay shutdown.
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(1));
-        await application.StopAsync(patience.Token);
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(1));
+        await application.StopAsync(timeout.Token);
         await application.DisposeAsync();
     }
 }

@@ -20,11 +20,11 @@ internal sealed class LocalCluster(IReadOnlyList<LocalNode> nodes, Action<string
         _processes[node] = new NodeProcess(_processes[node].Node, output);
     }
 
-    public Task StopAsync(TimeSpan patience) => Task.WhenAll(_processes.Select(process =>
+    public Task StopAsync(TimeSpan timeout) => Task.WhenAll(_processes.Select(process =>
     {
         process.Resume();
         process.AskToStop();
-        return process.WaitForExitAsync(patience);
+        return process.WaitForExitAsync(timeout);
     }));
 
     public void Dispose()

@@ -77,9 +77,9 @@ internal sealed class NodeProcess : IDisposable
         IsPaused = false;
     }
 
-    public async Task WaitForExitAsync(TimeSpan patience)
+    public async Task WaitForExitAsync(TimeSpan timeout)
     {
-        using var deadline = new CancellationTokenSource(patience);
+        using var deadline = new CancellationTokenSource(timeout);
         if (!await HasEndedAsync(deadline.Token))
         {
             _process.Kill();

@@ -21,7 +21,7 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
     public const string PipeKey = $"akkaraft.{NodeSettings.DashboardKey}.pipe";
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan ConnectPatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
 
     private readonly LocalStore _store = LocalStore.Of(system);
     private readonly SlowNetwork _network = new(system, settings.Protocol);
@@ -46,7 +46,7 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
         var pipe = new NamedPipeClientStream(".", name, PipeDirection.InOut, PipeOptions.Asynchronous | PipeOptions.CurrentUserOnly);
         try
         {
-            await pipe.ConnectAsync(ConnectPatience, CancellationToken.None);
+            await pipe.ConnectAsync(ConnectTimeout, CancellationToken.None);
             return pipe;
         }
         catch (Exception failure) when (failure is TimeoutException or IOException or UnauthorizedAccessException)

@@ -20,7 +20,7 @@ internal sealed class ServerViewer(ActorSystem system, RaftSettings settings)
 
     private const int MaxCharacters = 60;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
     private readonly ActorSelection _server = system.ActorSelection("/user/raft/server");
     private readonly PayloadCodec _codec = new(system, settings.AllowJsonPayloads);
@@ -32,7 +32,7 @@ internal sealed class ServerViewer(ActorSystem system, RaftSettings settings)
         try
         {
             var request = new ReadCore(server => Read(server, network));
-            var (view, entries) = await _server.Ask<(ServerView, List<LogEntry>)>(request, Patience, cancellation);
+            var (view, entries) = await _server.Ask<(ServerView, List<LogEntry>)>(request, Timeout, cancellation);
             return (view, entries.ConvertAll(entry => _views.GetValue(entry, ViewOf)));
         }
         catch (AskTimeoutException)

@@ -16,7 +16,7 @@ internal sealed class QueuedOutput : TextWriter
     private const int StandardError = 2;
 
     /// <summary>How long the process waits for the last lines before it exits.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
     private static readonly int WouldBlock = OperatingSystem.IsLinux() ? 11 : 35;
 
     private readonly int _descriptor;
@@ -80,7 +80,7 @@ internal sealed class QueuedOutput : TextWriter
         }
 
         // If the pipe is still full, stay in place, so that a late line cannot block the exit.
-        if (_thread.Join(Patience))
+        if (_thread.Join(Timeout))
         {
             _install(_original);
         }

@@ -44,8 +44,8 @@ internal sealed class SnapshotDownloads
     /// <summary>Akka does not cancel a load when its recovery times out. A late one would only waste the link.</summary>
     private async Task AwaitTurnAsync(StoreClient store, CancellationToken cancellation)
     {
-        var patience = store.ImportId.Length > 0 ? Timeout.InfiniteTimeSpan : store.Settings.Timeout;
-        using var timeout = new CancellationTokenSource(patience, store.Raft.TimeProvider);
+        var maxWait = store.ImportId.Length > 0 ? Timeout.InfiniteTimeSpan : store.Settings.Timeout;
+        using var timeout = new CancellationTokenSource(maxWait, store.Raft.TimeProvider);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
         try
         {
@@ -54,7 +54,7 @@ internal sealed class SnapshotDownloads
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
             throw new TimeoutException(
-                $"The snapshot has waited {patience.TotalSeconds} seconds for the downloads of others. Start the actor again."
+                $"The snapshot has waited {maxWait.TotalSeconds} seconds for the downloads of others. Start the actor again."
                 + " To avoid this, lower akka.persistence.max-concurrent-recoveries.");
         }
     }

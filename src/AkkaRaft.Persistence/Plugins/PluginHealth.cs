@@ -11,14 +11,14 @@ namespace AkkaRaft.Persistence.Plugins;
 internal static class PluginHealth
 {
     /// <summary>This outlasts an election, and ends before the 3 seconds of the recommended probe.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     public static async Task<PersistenceHealthCheckResult> CheckAsync(ActorSystem system, string pluginId, CancellationToken cancellation)
     {
         try
         {
             var client = RaftPersistence.Get(system).For(pluginId);
-            using var timeout = new CancellationTokenSource(Patience, client.Store.Raft.TimeProvider);
+            using var timeout = new CancellationTokenSource(Timeout, client.Store.Raft.TimeProvider);
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
             await client.Store.ReadAsync(new Proto.Read { Stream = Streams.AllEvents }, deadline.Token).ConfigureAwait(false);
 
@@ -29,7 +29,7 @@ internal static class PluginHealth
         }
         catch (OperationCanceledException)
         {
-            var why = $"The store has not answered within {Patience.TotalSeconds} seconds. Check that a majority of its servers runs.";
+            var why = $"The store has not answered within {Timeout.TotalSeconds} seconds. Check that a majority of its servers runs.";
             return new PersistenceHealthCheckResult(PersistenceHealthStatus.Unhealthy, why);
         }
         catch (Exception failure) when (failure is RaftRequestException or RaftConfigurationException or InvalidOperationException)

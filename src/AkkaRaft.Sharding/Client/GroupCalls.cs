@@ -202,7 +202,7 @@ internal sealed class GroupCalls : IServerView
         };
     }
 
-    private static KnownLeader NoLeader() => new(new HistoryChoice(patience: TimeSpan.Zero));
+    private static KnownLeader NoLeader() => new(new HistoryChoice(timeout: TimeSpan.Zero));
 
     private static bool IsFromSubscriber(Call call) => call.Request is QueryRequest
     {

@@ -8,9 +8,9 @@ namespace AkkaRaft.Sharding.Decisions;
 /// waits for a change of the links, and takes no turn from the others.
 /// </summary>
 /// <param name="isUp">Whether a node is reachable.</param>
-/// <param name="patience">How long a campaign keeps its turn if no leader comes of it.</param>
+/// <param name="timeout">How long a campaign keeps its turn if no leader comes of it.</param>
 /// <param name="emit">Receives the effects.</param>
-internal sealed class ElectionTurns(Func<NodeId, bool> isUp, TimeSpan patience, Action<NodeEffect> emit)
+internal sealed class ElectionTurns(Func<NodeId, bool> isUp, TimeSpan timeout, Action<NodeEffect> emit)
 {
     /// <summary>How many replicas may campaign at once.</summary>
     /// <remarks>
@@ -69,7 +69,7 @@ internal sealed class ElectionTurns(Func<NodeId, bool> isUp, TimeSpan patience, 
 
     public void OnTick(TimeSpan now)
     {
-        foreach (var (replica, _) in _campaigning.Where(pair => now - pair.Value >= patience))
+        foreach (var (replica, _) in _campaigning.Where(pair => now - pair.Value >= timeout))
         {
             _campaigning.Remove(replica);
         }

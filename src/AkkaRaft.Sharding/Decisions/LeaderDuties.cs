@@ -28,7 +28,7 @@ internal sealed class LeaderDuties(NodeContext node)
     public bool IsStopping => _stoppingSince is not null;
 
     /// <summary>The time after which a transfer has either ended or failed.</summary>
-    private TimeSpan TransferPatience => 2 * node.Protocol.ElectionTimeoutMax;
+    private TimeSpan TransferTimeout => 2 * node.Protocol.ElectionTimeoutMax;
 
     public void BeginStop() => _stoppingSince = node.Now;
 
@@ -89,7 +89,7 @@ internal sealed class LeaderDuties(NodeContext node)
 
     public void OnTick()
     {
-        foreach (var (replica, _) in _transfers.Where(pair => node.Now - pair.Value >= TransferPatience))
+        foreach (var (replica, _) in _transfers.Where(pair => node.Now - pair.Value >= TransferTimeout))
         {
             _transfers.Remove(replica);
         }
@@ -105,7 +105,7 @@ internal sealed class LeaderDuties(NodeContext node)
     {
         if (IsStopping)
         {
-            Transfer(replica, duty, SuccessorOf(replica), TransferPatience);
+            Transfer(replica, duty, SuccessorOf(replica), TransferTimeout);
         }
         else if (duty.IsPlaced)
         {
@@ -118,7 +118,7 @@ internal sealed class LeaderDuties(NodeContext node)
             if (first is RemoveMember && first.Id == replica.Id.Name)
             {
                 // The next leader removes this replica. That is quicker than an election after the removal.
-                Transfer(replica, duty, SuccessorOf(replica), TransferPatience);
+                Transfer(replica, duty, SuccessorOf(replica), TransferTimeout);
             }
             else if (duty.ChangedAt is not { } last || node.Now - last >= node.Protocol.HeartbeatInterval)
             {

@@ -37,10 +37,10 @@ internal sealed class HostedRegion(
         + " keep the directories of all of them.";
 
     /// <summary>Akka gives the phase ten seconds, and does not cancel a late task.</summary>
-    private static readonly TimeSpan HandOverPatience = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan HandOverTimeout = TimeSpan.FromSeconds(8);
 
     /// <summary>What is left of that phase. It outlasts an election.</summary>
-    private static readonly TimeSpan DrainPatience = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1.5);
 
     private volatile IActorRef? _actor;
     private volatile RunningRegion? _running;
@@ -272,14 +272,14 @@ internal sealed class HostedRegion(
     private async Task<Done> DrainAsync()
     {
         // After a timeout, the actor answers the rest when it stops.
-        Task drained = Actor.Ask<Done>(new Drain(), DrainPatience);
+        Task drained = Actor.Ask<Done>(new Drain(), DrainTimeout);
         await drained.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return Done.Instance;
     }
 
     private async Task<Done> AskAsync(object request)
     {
-        using var over = new CancellationTokenSource(HandOverPatience);
+        using var over = new CancellationTokenSource(HandOverTimeout);
         var node = Running.Node;
 
         // A node that has failed is gone already.

@@ -25,7 +25,7 @@ internal sealed class RegionHealth(HostedRegion region) : HostHealth
         return new HostCondition([]) { Notice = notice, Warnings = condition.Warnings };
     }
 
-    private static Task<HostCondition> ConditionOfAsync(IActorRef node) => node.Ask<HostCondition>(new GetCondition(), Patience);
+    private static Task<HostCondition> ConditionOfAsync(IActorRef node) => node.Ask<HostCondition>(new GetCondition(), Timeout);
 
     /// <summary>Whether the host has a single group, or a region that is not new. One that is still starting fails its own check.</summary>
     private async Task<bool> HasOlderAsync(ActorSystem system)

@@ -112,12 +112,12 @@ internal sealed class RegionRecovery(RaftRegion region, ActorSystem system)
     private async Task<RegionRecoverySummary> ForwardAsync(string address, IReadOnlyList<string> lostNodes, CancellationToken cancellation)
     {
         // The other node may itself wait for a few calls.
-        var patience = 4 * region.Timeout;
+        var timeout = 4 * region.Timeout;
         var target = system.ActorSelection($"{address}/user/{RegionRequest.ActorNameOf(region.Name)}");
         try
         {
             var request = new RegionRequest { LostNodes = lostNodes };
-            var answer = await target.Ask<RegionAnswer>(request, patience, cancellation).ConfigureAwait(false);
+            var answer = await target.Ask<RegionAnswer>(request, timeout, cancellation).ConfigureAwait(false);
             return answer.Refusal is { } refusal
                 ? throw new InvalidOperationException(refusal)
                 : new RegionRecoverySummary(answer.Recovered, answer.StillDown);

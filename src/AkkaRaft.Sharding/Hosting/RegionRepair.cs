@@ -19,7 +19,7 @@ internal sealed class RegionRepair(ActorSystem system, NodeSetup setup)
     : DataRepair(setup.Data, setup.Options is { Repair: true, SingleNode: false })
 {
     // A node that is asked waits two seconds for the slowest of the others.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
 
     private readonly ClusterMembers _cluster = new(system, setup.Options.Role);
     private readonly PlacementMap? _map = TryLoadMap(setup.Directory);
@@ -92,7 +92,7 @@ internal sealed class RegionRepair(ActorSystem system, NodeSetup setup)
         try
         {
             var region = system.ActorSelection($"{node}/user/{RegionRequest.ActorNameOf(setup.Name)}");
-            var answer = await region.Ask<RegionAnswer>(new RegionRequest(), Patience, cancellation).ConfigureAwait(false);
+            var answer = await region.Ask<RegionAnswer>(new RegionRequest(), MaxWait, cancellation).ConfigureAwait(false);
             return answer.Status;
         }
         catch (AskTimeoutException)

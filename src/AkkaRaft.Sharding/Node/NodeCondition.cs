@@ -140,8 +140,8 @@ internal sealed class NodeCondition(NodeSetup setup, NodeCore core, PeerNodes pe
             return false;
         }
 
-        var patience = ElectionsToWait * setup.Settings.Protocol.ElectionTimeoutMax;
-        var mayElect = replica.Linked.Count > 0 && peers.Now - replica.StartedAt < patience;
+        var timeout = ElectionsToWait * setup.Settings.Protocol.ElectionTimeoutMax;
+        var mayElect = replica.Linked.Count > 0 && peers.Now - replica.StartedAt < timeout;
         return state.Leader is null ? mayElect : !replica.IsStuck(peers.Now, setup.Options);
     }
 

@@ -168,8 +168,8 @@ internal sealed class ProxyActor : LinkActor
             return;
         }
 
-        var patience = 2 * _setup.Settings.ReconnectAfter;
-        if (map.Nodes.All(node => Peers.Find(node.Id) is { IsUp: false } peer && Peers.Now - peer.Since >= patience))
+        var timeout = 2 * _setup.Settings.ReconnectAfter;
+        if (map.Nodes.All(node => Peers.Find(node.Id) is { IsUp: false } peer && Peers.Now - peer.Since >= timeout))
         {
             Log.Warning("{Region}: the region was restored or formed again. This proxy follows {Node}", _setup.Name, Sender.Path.Address);
             Client.OnMap(null);

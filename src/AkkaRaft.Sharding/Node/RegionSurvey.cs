@@ -25,7 +25,7 @@ internal static class RegionSurvey
         + " Otherwise restore a backup: an earlier one, or a new one with WithoutMajority.LeaveOut";
 
     /// <summary>How long a node has to answer before it is shown as unreachable.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     public static Proto.Report ReportOf(NodeCore node, string? journalFailure, string build)
     {
@@ -137,7 +137,7 @@ internal static class RegionSurvey
     {
         try
         {
-            return (await peer.Target.Ask<LinkMessage>(peer.Request, Patience, cancellationToken).ConfigureAwait(false)).Envelope;
+            return (await peer.Target.Ask<LinkMessage>(peer.Request, Timeout, cancellationToken).ConfigureAwait(false)).Envelope;
         }
         catch (AskTimeoutException)
         {

@@ -7,7 +7,7 @@ namespace AkkaRaft.Sharding.Replicas;
 /// Limits the snapshots that a node sends at once. Nobody waits for a permit: the protocol asks again. A permit also expires, so a transfer
 /// to a dead node cannot keep it. Thread-safe.
 /// </summary>
-internal sealed class SnapshotPermits(int limit, TimeSpan patience)
+internal sealed class SnapshotPermits(int limit, TimeSpan timeout)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<(int Group, ServerId To), Permit> _held = [];
@@ -15,7 +15,7 @@ internal sealed class SnapshotPermits(int limit, TimeSpan patience)
     public bool TryUse(int group, SendSnapshotChunk chunk, TimeSpan now)
     {
         using var scope = _gate.EnterScope();
-        foreach (var (transfer, _) in _held.Where(pair => now - pair.Value.AdvancedAt >= patience))
+        foreach (var (transfer, _) in _held.Where(pair => now - pair.Value.AdvancedAt >= timeout))
         {
             _held.Remove(transfer);
         }

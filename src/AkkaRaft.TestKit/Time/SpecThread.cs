@@ -39,7 +39,7 @@ internal sealed class SpecThread
     public SeededQueue Queue { get; } = new();
 
     /// <summary>How long one message or task may take, in real time.</summary>
-    public TimeSpan Patience { get; set; } = TimeSpan.FromSeconds(30);
+    public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>How many messages and tasks may run before the actors are idle. A command takes about thirty.</summary>
     public long MaxSteps { get; set; } = 20_000_000;
@@ -66,11 +66,11 @@ internal sealed class SpecThread
 
         T result = default!;
         var job = Submit(() => result = function(), out _);
-        var ticksUntilStuck = Debugger.IsAttached ? int.MaxValue : (int)(Patience / Tick);
+        var ticksUntilStuck = Debugger.IsAttached ? int.MaxValue : (int)(Timeout / Tick);
         if (!Await(job, ticksUntilStuck, isStuck: () => true))
         {
             throw new RaftTestException(
-                $"{NameOf(_running)} has blocked the spec for {Patience.TotalSeconds} s. All actors of a spec share one thread, so none may"
+                $"{NameOf(_running)} has blocked the spec for {Timeout.TotalSeconds} s. All actors of a spec share one thread, so none may"
                 + " wait for another. Use await or PipeTo, or give the actor a dispatcher with type = PinnedDispatcher.");
         }
 

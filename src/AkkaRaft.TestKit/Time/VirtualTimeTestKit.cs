@@ -391,7 +391,7 @@ public abstract class VirtualTimeTestKit : TestKitBase, IDisposable
     protected void AddLogger(Props logger)
     {
         var actor = ((ExtendedActorSystem)Sys).SystemActorOf(logger.WithDispatcher(Sys.Settings.LoggersDispatcher));
-        actor.Ask<LoggerInitialized>(new InitializeLogger(Sys.EventStream), Scheduler.Thread.Patience).Block();
+        actor.Ask<LoggerInitialized>(new InitializeLogger(Sys.EventStream), Scheduler.Thread.Timeout).Block();
     }
 
     /// <summary>Advances virtual time.</summary>

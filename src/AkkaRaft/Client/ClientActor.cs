@@ -17,7 +17,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private const int FastProbeFactor = 4;
 
     /// <summary>How long a server may be silent before local reads go elsewhere, and how often waiting queries probe.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
     /// <summary>How often each client asks for the members. All of them can be replaced while it is idle, or reads only locally.</summary>
     private static readonly TimeSpan IdleMembersInterval = TimeSpan.FromSeconds(10);
@@ -351,7 +351,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         SendWaiting();
 
         // Blocking queries cause no traffic, so a change of leader would go unnoticed without probes.
-        var isProbeOld = HasPassed(Patience, since: _lastProbe);
+        var isProbeOld = HasPassed(Timeout, since: _lastProbe);
         if (IsLeaderUnresponsive(now) || Leader.IsInDoubt
             || _calls.Sent.Values.Any(call => (!KnowsLeader && IsCutOff(call)) || (isProbeOld && call.WaitsAtServer)))
         {
@@ -364,7 +364,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private void CheckOverdue(TimeSpan now)
     {
         // A living server has answered a check by now. It keeps the reads that it has, but later ones try another server.
-        _calls.Abandon(call => IsSlowLocalRead(call, now) && HasPassed(Patience, since: _contacts.HeardAt(call.Attempt.SentTo!)));
+        _calls.Abandon(call => IsSlowLocalRead(call, now) && HasPassed(Timeout, since: _contacts.HeardAt(call.Attempt.SentTo!)));
         if (_calls.Sent.Values.FirstOrDefault(call => IsSlowLocalRead(call, now)) is { } slow)
         {
             _contacts.StopReadingFrom(slow.Attempt.SentTo!);
@@ -419,7 +419,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     /// <summary>Whether a read that any server could answer has been at one of them for long.</summary>
     private static bool IsSlowLocalRead(Call call, TimeSpan now) =>
         call is { ContactPath: null, WaitsAtServer: false, CheckedAt: not null, Attempt.SentTo: not null }
-        && now - call.Attempt.SentAt >= Patience;
+        && now - call.Attempt.SentAt >= Timeout;
 
     private bool IsLostWithFormerLeader(Call call, TimeSpan now)
     {

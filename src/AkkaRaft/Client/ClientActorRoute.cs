@@ -21,8 +21,8 @@ internal sealed class ClientActorRoute : ICallRoute
         _stateMachine = settings.StateMachine;
 
         // A history counts as gone only after a reconnect and several probes have had their chance.
-        var patience = TimeSpan.FromTicks(Math.Max(settings.ReconnectAfter.Ticks, 3 * settings.ProbeInterval.Ticks));
-        _leader = new KnownLeader(new HistoryChoice(patience, settings.Home));
+        var timeout = TimeSpan.FromTicks(Math.Max(settings.ReconnectAfter.Ticks, 3 * settings.ProbeInterval.Ticks));
+        _leader = new KnownLeader(new HistoryChoice(timeout, settings.Home));
         var props = Props.Create(() => new ClientActor(settings, contactPaths, nodes, _leader, _calls)).WithDispatcher(settings.Dispatcher);
         Actor = system.ActorOf(props, $"raft-client-{Interlocked.Increment(ref _clients)}");
     }

@@ -10,10 +10,10 @@ namespace AkkaRaft.Client;
 internal sealed class Routes(Gateway? given)
 {
     /// <summary>How long a member's own address gets before a gateway is used. Behind an alias, it is unlikely to work at all.</summary>
-    private static readonly TimeSpan DirectPatience = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan DirectTimeout = TimeSpan.FromMilliseconds(500);
 
     /// <summary>How long a member may be silent before the next gateway is tried, and its own address too.</summary>
-    private static readonly TimeSpan GatewayPatience = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan GatewayTimeout = TimeSpan.FromSeconds(1.5);
 
     private readonly List<Address> _gateways = given is null ? [] : [given.Dialed];
 
@@ -36,7 +36,7 @@ internal sealed class Routes(Gateway? given)
         route.SilentSince ??= now;
         route.TriedSince ??= now;
         var tried = now - route.TriedSince;
-        if (route.Gateway is null ? UsesAlias || tried >= DirectPatience : tried >= GatewayPatience)
+        if (route.Gateway is null ? UsesAlias || tried >= DirectTimeout : tried >= GatewayTimeout)
         {
             route.Gateway = NextGateway(member, route.Gateway);
             route.TriedSince = route.Gateway is null ? route.TriedSince : now;
@@ -47,11 +47,11 @@ internal sealed class Routes(Gateway? given)
     }
 
     /// <summary>Whether a probe that goes through a gateway should also try the member's own address.</summary>
-    public bool IsWorthDialing(Address member, TimeSpan now) => !UsesAlias || now - _routes[member].SilentSince >= GatewayPatience;
+    public bool IsWorthDialing(Address member, TimeSpan now) => !UsesAlias || now - _routes[member].SilentSince >= GatewayTimeout;
 
     /// <summary>Whether a member is reached through a gateway, so that a failure at its own address explains nothing.</summary>
     public bool IsRelayed(Address member, TimeSpan now) => _routes.TryGetValue(member, out var route)
-        && (UsesAlias || (route.Link is not null && now - (route.SilentSince ?? now) < GatewayPatience));
+        && (UsesAlias || (route.Link is not null && now - (route.SilentSince ?? now) < GatewayTimeout));
 
     /// <summary>Records which node has answered a probe that was sent directly to an address.</summary>
     public void OnReached(Address dialed, Address node)

@@ -11,7 +11,7 @@ namespace AkkaRaft.Data;
 internal sealed class ServerRepair(DataDirectory directory, RaftSettings settings, bool isEnabled) : DataRepair(directory, isEnabled)
 {
     /// <summary>How long a member may take to report its status.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
 
     /// <summary>The other members. The settings may be outdated, so this also holds those that the log and the others name.</summary>
     private readonly HashSet<RaftMember> _others = [.. settings.Members.Where(member => member.Id != settings.ServerId)];
@@ -70,7 +70,7 @@ internal sealed class ServerRepair(DataDirectory directory, RaftSettings setting
         {
             ClusterId = settings.ClusterId,
             Home = settings.ServerId,
-            Timeout = Patience,
+            Timeout = MaxWait,
             Session = false,
         };
 

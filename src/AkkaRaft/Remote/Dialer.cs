@@ -19,7 +19,7 @@ internal sealed class Dialer(HostNames names, DialResults results, Func<IPEndPoi
     /// How long a look-up or an address may be silent. Then the name is looked up again, because its node may have moved. That allows for
     /// one lost SYN, and is short enough for a client to know the cause when its request times out.
     /// </summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     /// <exception cref="InvalidAssociationException">No address accepts a connection. The message says why.</exception>
     public async Task<Socket> ConnectAsync(Address remote, CancellationToken deadline)
@@ -29,7 +29,7 @@ internal sealed class Dialer(HostNames names, DialResults results, Func<IPEndPoi
             IPAddress[]? addresses = null;
             try
             {
-                using var lookup = WithPatience(deadline);
+                using var lookup = WithTimeout(deadline);
                 addresses = await names.ResolveAsync(remote.Host, lookup.Token).ConfigureAwait(false);
                 return await ConnectToAnyAsync(addresses, remote.Port!.Value, deadline).ConfigureAwait(false);
             }
@@ -54,21 +54,21 @@ internal sealed class Dialer(HostNames names, DialResults results, Func<IPEndPoi
         _ => DialResults.Describe(cause),
     };
 
-    private static CancellationTokenSource WithPatience(CancellationToken deadline)
+    private static CancellationTokenSource WithTimeout(CancellationToken deadline)
     {
         var source = CancellationTokenSource.CreateLinkedTokenSource(deadline);
-        source.CancelAfter(Patience);
+        source.CancelAfter(Timeout);
         return source;
     }
 
     private async Task<Socket> ConnectToAnyAsync(IPAddress[] addresses, int port, CancellationToken deadline)
     {
-        using var race = WithPatience(deadline);
+        using var race = WithTimeout(deadline);
         var winner = new TaskCompletionSource<Socket>(TaskCreationOptions.RunContinuationsAsynchronously);
         List<Task> attempts = [];
         foreach (var address in addresses.TakeWhile(_ => !winner.Task.IsCompleted))
         {
-            race.CancelAfter(Patience);
+            race.CancelAfter(Timeout);
             attempts.Add(AttemptAsync(new IPEndPoint(address, port), winner, race.Token));
             await Task.WhenAny(winner.Task, attempts[^1], Task.Delay(AttemptDelay, race.Token)).ConfigureAwait(false);
         }

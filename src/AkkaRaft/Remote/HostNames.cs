@@ -12,7 +12,7 @@ internal sealed class HostNames(Func<string, Task<IPAddress[]>> lookUp)
     private const int MaxNames = 1024;
 
     /// <summary>How long a fresh answer is awaited if there is an earlier one.</summary>
-    private static readonly TimeSpan FreshAnswerPatience = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan FreshAnswerTimeout = TimeSpan.FromMilliseconds(250);
 
     private readonly Dictionary<string, Lookups> _names = [];
 
@@ -26,7 +26,7 @@ internal sealed class HostNames(Func<string, Task<IPAddress[]>> lookUp)
         }
 
         var (current, earlier) = Refresh(host);
-        await ((Task)current).WaitAsync(FreshAnswerPatience, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)current).WaitAsync(FreshAnswerTimeout, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (earlier is not null && !IsAnswer(current))
         {
             return await earlier.ConfigureAwait(false);

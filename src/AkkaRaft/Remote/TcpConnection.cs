@@ -37,7 +37,7 @@ internal sealed class TcpConnection : AssociationHandle
     private static readonly TimeSpan Linger = TimeSpan.FromSeconds(2);
 
     /// <summary>How long Akka may take to register its listener. It never does if its own handshake timer has already fired.</summary>
-    private static readonly TimeSpan ListenerPatience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ListenerTimeout = TimeSpan.FromMinutes(1);
 
     private readonly Socket _socket;
     private readonly LoopStream? _onLoop;
@@ -128,7 +128,7 @@ internal sealed class TcpConnection : AssociationHandle
     public void Open()
     {
         _onLoop?.ContinuesOnLoop = true;
-        CloseAfter(ListenerPatience);
+        CloseAfter(ListenerTimeout);
         _ = ReadAsync();
     }
 

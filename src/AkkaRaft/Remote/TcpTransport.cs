@@ -248,7 +248,7 @@ internal sealed class TcpTransport : Transport
     /// <summary>Reports a node that hangs, without waiting for the handshake's timeout. A client's request would end before that.</summary>
     private async Task ReportSilenceAsync(TcpConnection connection)
     {
-        await Task.Delay(Dialer.Patience).ConfigureAwait(false);
+        await Task.Delay(Dialer.Timeout).ConfigureAwait(false);
         if (!connection.HasReceived && !connection.WhenClosed.IsCompleted)
         {
             _results.OnFailed(connection.RemoteAddress, SilentHandshake);

@@ -149,9 +149,9 @@ internal sealed class Associations : IExtension
     /// Closes a one-way association: the node's messages arrive, but it reports that it receives no replies. Reports that arrive just after
     /// connecting are ignored, because they describe the previous connection.
     /// </summary>
-    public bool RenewUnanswered(Address node, TimeSpan patience)
+    public bool RenewUnanswered(Address node, TimeSpan timeout)
     {
-        if (IsWithin(_associatedAt, node, patience / 4) || IsWithin(_renewedFor, node, 2 * patience) || !Renew(node))
+        if (IsWithin(_associatedAt, node, timeout / 4) || IsWithin(_renewedFor, node, 2 * timeout) || !Renew(node))
         {
             return false;
         }

@@ -16,7 +16,7 @@ internal enum ContactGap
 /// Decides when to check or replace an association. Akka.Remote can keep an association that the peer no longer reads from, without an
 /// error on either side. Only incoming messages prove that the association works.
 /// </summary>
-internal sealed class ContactGapWatch(TimeSpan patience)
+internal sealed class ContactGapWatch(TimeSpan timeout)
 {
     private const int MaxFactor = 4;
 
@@ -31,7 +31,7 @@ internal sealed class ContactGapWatch(TimeSpan patience)
     /// <summary>
     /// Whether the peer is still silent after a reconnect. Requests carry this flag to tell the peer that its replies are not arriving.
     /// </summary>
-    public bool IsUnheard => _factor > 1 && _lastAsked - _since >= patience / 2;
+    public bool IsUnheard => _factor > 1 && _lastAsked - _since >= timeout / 2;
 
     public TimeSpan UnresponsiveFor => _unresponsiveSince is { } since ? _lastAsked - since : TimeSpan.Zero;
 
@@ -42,7 +42,7 @@ internal sealed class ContactGapWatch(TimeSpan patience)
     public bool KeepsReporting(bool reportsNoReplies, TimeSpan now)
     {
         _reportedSince = reportsNoReplies ? _reportedSince ?? now : null;
-        return now - _reportedSince >= patience / 2;
+        return now - _reportedSince >= timeout / 2;
     }
 
     public void RecordContact()
@@ -57,7 +57,7 @@ internal sealed class ContactGapWatch(TimeSpan patience)
     /// </summary>
     public ContactGap Asked(TimeSpan now, int echoes)
     {
-        if (now - _lastAsked > patience)
+        if (now - _lastAsked > timeout)
         {
             // Nothing was sent for a while, so the peer's silence does not count.
             RecordContact();
@@ -73,7 +73,7 @@ internal sealed class ContactGapWatch(TimeSpan patience)
         _since ??= now;
 
         // Checks are sent only along with requests, which may be far apart. Allow time for the check's reply before reconnecting.
-        if (now - _since >= patience * _factor && now - _checkedAt >= patience / 4)
+        if (now - _since >= timeout * _factor && now - _checkedAt >= timeout / 4)
         {
             _factor = Math.Min(_factor * 2, MaxFactor);
             _since = now;
@@ -81,7 +81,7 @@ internal sealed class ContactGapWatch(TimeSpan patience)
             return ContactGap.Long;
         }
 
-        if (_checkedAt is not null || now - _since < patience / 2)
+        if (_checkedAt is not null || now - _since < timeout / 2)
         {
             return ContactGap.None;
         }

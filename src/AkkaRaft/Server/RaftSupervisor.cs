@@ -506,8 +506,8 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
 
         // This timeout is for a server that is still replaying and cannot respond. A running server has its own, shorter timeouts.
         var protocol = _settings.Protocol;
-        var patience = (2 * protocol.ElectionTimeoutMax) + (hasStarted ? 2 * protocol.MaxWriteStall : TimeSpan.Zero);
-        Timers.StartSingleTimer(nameof(ReadyToStop), new ReadyToStop(), patience);
+        var timeout = (2 * protocol.ElectionTimeoutMax) + (hasStarted ? 2 * protocol.MaxWriteStall : TimeSpan.Zero);
+        Timers.StartSingleTimer(nameof(ReadyToStop), new ReadyToStop(), timeout);
         Become(message => Stopping(server, hasStarted, message));
     }
 

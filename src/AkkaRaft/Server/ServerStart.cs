@@ -321,10 +321,10 @@ internal sealed class ServerStart(
         MaxEventBacklogBytes = settings.MaxEventBacklogBytes,
     };
 
-    private void Ask(TimeSpan patience)
+    private void Ask(TimeSpan timeout)
     {
         Announce(OtherVoters);
-        server.StartTimer(nameof(StartCheckTimeout), new StartCheckTimeout(), patience);
+        server.StartTimer(nameof(StartCheckTimeout), new StartCheckTimeout(), timeout);
     }
 
     private void Announce(IEnumerable<ServerId> voters)

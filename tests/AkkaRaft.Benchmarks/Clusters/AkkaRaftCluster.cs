@@ -8,7 +8,7 @@ namespace AkkaRaft.Benchmarks.Clusters;
 /// <summary>Nodes of <c>akkaraft</c>, with the settings of the <c>hocon/cluster.conf</c> that lies beside their program.</summary>
 internal class AkkaRaftCluster : BenchmarkCluster
 {
-    private static readonly TimeSpan StatusPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(2);
     private readonly List<string> _files = [];
     private readonly Lazy<ClusterConnection> _session;
     private readonly Scraper? _scraper;
@@ -51,7 +51,7 @@ internal class AkkaRaftCluster : BenchmarkCluster
         }
 
         _scraper = system.IsScraped ? new Scraper(httpPorts) : null;
-        _session = new Lazy<ClusterConnection>(() => AkkaRaftStore.Connect(Contacts, StatusPatience, Certificates));
+        _session = new Lazy<ClusterConnection>(() => AkkaRaftStore.Connect(Contacts, StatusTimeout, Certificates));
     }
 
     public override IReadOnlyList<string> Contacts { get; }
@@ -80,7 +80,7 @@ internal class AkkaRaftCluster : BenchmarkCluster
     public override async Task<NodeState> StateAsync(int node, CancellationToken cancellation)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        deadline.CancelAfter(StatusPatience);
+        deadline.CancelAfter(StatusTimeout);
         var status = await _session.Value.Client.StatusAsync(Contacts[node], cancellationToken: deadline.Token);
         return new NodeState(status.Role == RaftRole.Leader, (ulong)status.LastApplied.Value, (ulong)status.Term.Value);
     }

@@ -17,7 +17,7 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
     public const string FirstKey = "first";
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan ReadyPatience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromMinutes(10);
     private readonly RunningProgram?[] _processes = new RunningProgram?[ClusterSettings.Nodes];
 
     protected BenchmarkCluster(SystemUnderTest system, ClusterSettings settings)
@@ -134,7 +134,7 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
     public async Task WaitAsync(string what, Func<Task<bool>> condition, CancellationToken cancellation)
     {
         var (watch, last) = (Stopwatch.StartNew(), default(Exception));
-        while (watch.Elapsed < ReadyPatience)
+        while (watch.Elapsed < ReadyTimeout)
         {
             cancellation.ThrowIfCancellationRequested();
             if (_processes.FirstOrDefault(process => process is { HasExited: true }) is { } ended)
@@ -157,7 +157,7 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
             await Task.Delay(Interval, cancellation);
         }
 
-        throw new BenchmarkException($"Waited {ReadyPatience.TotalSeconds:0} s in vain for {what}: {last?.Message}", last);
+        throw new BenchmarkException($"Waited {ReadyTimeout.TotalSeconds:0} s in vain for {what}: {last?.Message}", last);
     }
 
     /// <summary>The leader's place among the nodes.</summary>

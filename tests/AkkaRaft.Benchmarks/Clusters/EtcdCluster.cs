@@ -10,7 +10,7 @@ namespace AkkaRaft.Benchmarks.Clusters;
 internal sealed class EtcdCluster : BenchmarkCluster
 {
     private const string WalSyncs = "etcd_disk_wal_fsync_duration_seconds_count ";
-    private static readonly TimeSpan StatusPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(2);
     private readonly IReadOnlyList<int> _ports;
     private readonly IReadOnlyList<EtcdClient> _clients;
 
@@ -34,7 +34,7 @@ internal sealed class EtcdCluster : BenchmarkCluster
     public override async Task<NodeState> StateAsync(int node, CancellationToken cancellation)
     {
         var status = await _clients[node].StatusAsync(
-            new StatusRequest(), deadline: DateTime.UtcNow + StatusPatience, cancellationToken: cancellation);
+            new StatusRequest(), deadline: DateTime.UtcNow + StatusTimeout, cancellationToken: cancellation);
         return new NodeState(status.Leader != 0 && status.Leader == status.Header.MemberId, status.RaftAppliedIndex, status.RaftTerm);
     }
 

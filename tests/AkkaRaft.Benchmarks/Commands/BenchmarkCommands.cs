@@ -10,7 +10,7 @@ internal static class BenchmarkCommands
     private const int WrongUse = 2;
 
     // Killed nodes and removed data directories take a moment.
-    private static readonly TimeSpan TerminationPatience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TerminationTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Runs the program.</summary>
     /// <returns>The exit code.</returns>
@@ -49,7 +49,7 @@ internal static class BenchmarkCommands
             return await parsed.InvokeAsync(new InvocationConfiguration
             {
                 EnableDefaultExceptionHandler = false,
-                ProcessTerminationTimeout = TerminationPatience,
+                ProcessTerminationTimeout = TerminationTimeout,
             });
         }
         catch (BenchmarkException failure)

@@ -58,7 +58,7 @@ internal sealed class Build(string label, string source, string output, bool reu
     /// <summary>Runs a program to its end, and returns its standard output.</summary>
     public static string Run(string program, string directory, IEnumerable<string> arguments)
     {
-        var run = FinishedProgram.Run(new ProcessStartInfo(program, arguments) { WorkingDirectory = directory }, Worker.Patience);
+        var run = FinishedProgram.Run(new ProcessStartInfo(program, arguments) { WorkingDirectory = directory }, Worker.Timeout);
         return run.ExitCode == 0
             ? run.Output
             : throw new BenchmarkException(

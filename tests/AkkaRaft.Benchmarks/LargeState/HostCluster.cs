@@ -133,7 +133,7 @@ internal sealed class HostCluster(string program, int records, StateKind kind = 
     private async Task<Worker> LeaderAsync(CancellationToken cancellation)
     {
         var waited = Stopwatch.StartNew();
-        while (waited.Elapsed < Eventually.Patience)
+        while (waited.Elapsed < Eventually.Timeout)
         {
             foreach (var host in _hosts)
             {

@@ -8,7 +8,7 @@ namespace AkkaRaft.Benchmarks.Load;
 /// </summary>
 internal sealed class SteadyRequests : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
     private readonly Func<CancellationToken, Task> _request;
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _lock = new();
@@ -76,7 +76,7 @@ internal sealed class SteadyRequests : IAsyncDisposable
     {
         var begun = Stopwatch.GetTimestamp();
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        deadline.CancelAfter(Patience);
+        deadline.CancelAfter(Timeout);
         try
         {
             await _request(deadline.Token);

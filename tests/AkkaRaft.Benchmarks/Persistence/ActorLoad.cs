@@ -51,7 +51,7 @@ internal sealed class ActorLoad(ActorSystem system, PersistenceHostOptions optio
     private static IEnumerable<string> NewIds(int count) => Enumerable.Range(0, count).Select(_ => $"{Guid.NewGuid()}");
 
     private static Task<OrderResult[]> AskAllAsync(List<IActorRef> actors, Run run) =>
-        Task.WhenAll(actors.Select(actor => actor.Ask<OrderResult>(run, Worker.Patience)));
+        Task.WhenAll(actors.Select(actor => actor.Ask<OrderResult>(run, Worker.Timeout)));
 
     private List<IActorRef> Start(IEnumerable<string> ids) => [.. ids.Select(id => system.ActorOf(Props.Create(() => new Appender(id))))];
 

@@ -12,7 +12,7 @@ internal sealed record TrioLoad(long Commands, double PerSecond, double P99Milli
 /// <summary>Three processes with a region, or with Sharding.</summary>
 internal sealed class HostTrio(string label, int groups, Func<HostSettings, HostSettings>? change = null) : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
     private readonly TemporaryFolder _folder = new();
 
@@ -40,7 +40,7 @@ internal sealed class HostTrio(string label, int groups, Func<HostSettings, Host
         // A command waits for the region until it times out, which can be before a slow start has ended.
         while (await Hosts[0].SendAsync(new AddOne("first")) is { Error: { } error })
         {
-            if (Hosts[0].Process.HasExited || watch.Elapsed > Patience)
+            if (Hosts[0].Process.HasExited || watch.Elapsed > Timeout)
             {
                 throw new BenchmarkException($"The first write has failed: {error}");
             }
@@ -49,14 +49,14 @@ internal sealed class HostTrio(string label, int groups, Func<HostSettings, Host
         return watch.Elapsed.TotalSeconds;
     }
 
-    public Task AllAsync(Order order) => Task.WhenAll(Hosts.Select(host => host.RunAsync(order))).WaitAsync(Patience);
+    public Task AllAsync(Order order) => Task.WhenAll(Hosts.Select(host => host.RunAsync(order))).WaitAsync(Timeout);
 
     public Task<RegionStatus> StatusAsync(int host = 0) => Hosts[host].AskAsync<RegionStatus>(new GetStatus());
 
     /// <summary>Waits until each group is led by its preferred node, and returns that status.</summary>
     public async Task<RegionStatus> AwaitEvenLeadersAsync()
     {
-        for (var waited = Stopwatch.StartNew(); waited.Elapsed < Patience; await Task.Delay(TimeSpan.FromMilliseconds(500)))
+        for (var waited = Stopwatch.StartNew(); waited.Elapsed < Timeout; await Task.Delay(TimeSpan.FromMilliseconds(500)))
         {
             var status = await StatusAsync();
             if (status.Groups.All(group => group.Leader == group.Nodes[0]))

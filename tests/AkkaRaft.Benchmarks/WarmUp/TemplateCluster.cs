@@ -134,7 +134,7 @@ internal sealed class TemplateCluster(string program) : IDisposable
                 await AddAsync(node, cancellation);
                 return;
             }
-            catch (HttpRequestException failure) when (_hosts[node].HasExited || waited.Elapsed > Eventually.Patience)
+            catch (HttpRequestException failure) when (_hosts[node].HasExited || waited.Elapsed > Eventually.Timeout)
             {
                 throw new BenchmarkException($"Host {ServerIds[node]} takes no write: {failure.Message}\n{_hosts[node].LastLines}");
             }

@@ -39,7 +39,7 @@ internal sealed class AkkaCaller : IAsyncDisposable
         _gateway = new Gateway(node.WithPort(forwardedPort ?? node.Port), node);
         _nodes = nodes;
         _contact = $"{_gateway.Dialed}/user/raft";
-        _first = ClusterConnection.Start([_contact], Eventually.Patience, nodes.Tls.Identity(certificate));
+        _first = ClusterConnection.Start([_contact], Eventually.Timeout, nodes.Tls.Identity(certificate));
         _servers = _first;
     }
 
@@ -136,13 +136,13 @@ internal sealed class AkkaCaller : IAsyncDisposable
             case AskForTransfer:
                 var transfer = new AskMessage("", new TransferRequest(new ServerId("unknown")) { Token = Client.Token }, Refusal: null);
                 var server = Client.System.ActorSelection(_gateway.Dialed + ActorPath.Parse(_contact).ToStringWithoutAddress());
-                var reply = await server.Ask<Raft.Rejected>(transfer, Eventually.Patience);
+                var reply = await server.Ask<Raft.Rejected>(transfer, Eventually.Timeout);
                 return !IsDenial(reply.Message);
             case Backup:
                 await Client.BackupAsync(Stream.Null, _contact);
                 return true;
             case ListServers:
-                return await AnswersAsync(StateMachineList.AnyHostPaths[IsRegion ? 1 : 0], new ListStateMachines(), Eventually.Patience);
+                return await AnswersAsync(StateMachineList.AnyHostPaths[IsRegion ? 1 : 0], new ListStateMachines(), Eventually.Timeout);
             case SelectInnerActor:
                 return await IsSelectableAsync($"{ActorPath.Parse(_contact).ToStringWithoutAddress()}/server/state-machine");
             default:
@@ -153,6 +153,6 @@ internal sealed class AkkaCaller : IAsyncDisposable
     /// <summary>Without the guards, even a path that has no actor gets an answer.</summary>
     private Task<bool> IsSelectableAsync(string path) => AnswersAsync(path, new Identify(null), TimeSpan.FromSeconds(1));
 
-    private async Task<bool> AnswersAsync(string path, object message, TimeSpan patience) =>
-        await Record.ExceptionAsync(() => Client.System.ActorSelection(_gateway.Dialed + path).Ask(message, patience)) is null;
+    private async Task<bool> AnswersAsync(string path, object message, TimeSpan timeout) =>
+        await Record.ExceptionAsync(() => Client.System.ActorSelection(_gateway.Dialed + path).Ask(message, timeout)) is null;
 }

@@ -104,23 +104,23 @@ public sealed class ClientRoleTests
         var region = joining.System.ActorSelection($"{nodes.Address}/user/{RegionRequest.ActorNameOf(ClosedNodes.Region)}");
         foreach (var change in new[] { new RegionRequest(nodes.Address), new RegionRequest { LostNodes = [nodes.Address] } })
         {
-            Assert.Equal(ClientRights.Denied, (await region.Ask<RegionAnswer>(change, Eventually.Patience)).Refusal);
+            Assert.Equal(ClientRights.Denied, (await region.Ask<RegionAnswer>(change, Eventually.Timeout)).Refusal);
         }
 
-        var placement = await region.Ask<RegionAnswer>(new RegionRequest { Group = RegionGroup.Placement }, Eventually.Patience);
-        await using var ofPlacement = ClusterConnection.Start(placement.Replicas, Eventually.Patience, nodes.Tls.Identity(TestTls.App));
+        var placement = await region.Ask<RegionAnswer>(new RegionRequest { Group = RegionGroup.Placement }, Eventually.Timeout);
+        await using var ofPlacement = ClusterConnection.Start(placement.Replicas, Eventually.Timeout, nodes.Tls.Identity(TestTls.App));
         var map = new ProposeRequest(new Command(JournalRecord.RegionSerializerId, "m", default));
         var refusal = await Assert.ThrowsAnyAsync<RaftRequestException>(() => ofPlacement.Client.CallAsync(map, CancellationToken.None));
         Assert.Contains(ClientRights.Denied, refusal.Message);
 
         // An envelope gets to the entity's checks, unless its content could be of any type.
-        var plain = await region.Ask<Raft.Rejected>(new ShardingEnvelope(RegionNodes.Entity, "text"), Eventually.Patience);
+        var plain = await region.Ask<Raft.Rejected>(new ShardingEnvelope(RegionNodes.Entity, "text"), Eventually.Timeout);
         Assert.Contains("System.String", plain.Message);
         var withJson = new ShardingEnvelope(RegionNodes.Entity, new Uri("https://example.org"));
         var inAkkasFormat = new Command(ClientPayloads.ShardingSerializerId, "a", joining.System.Serialization.Serialize(withJson));
         foreach (var request in new object[] { new Raft.Propose(withJson), new AskMessage("", new ProposeRequest(inAkkasFormat), null) })
         {
-            Assert.Contains("lets the sender choose the type", (await region.Ask<Raft.Rejected>(request, Eventually.Patience)).Message);
+            Assert.Contains("lets the sender choose the type", (await region.Ask<Raft.Rejected>(request, Eventually.Timeout)).Message);
         }
     }
 

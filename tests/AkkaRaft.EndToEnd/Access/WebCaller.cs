@@ -97,7 +97,7 @@ internal sealed class WebCaller(ClosedNodes nodes, Caller caller, string certifi
         try
         {
             using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
-            return await gotIn(response).WaitAsync(Eventually.Patience);
+            return await gotIn(response).WaitAsync(Eventually.Timeout);
         }
         catch (HttpRequestException)
         {

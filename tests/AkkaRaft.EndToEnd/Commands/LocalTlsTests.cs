@@ -112,7 +112,7 @@ public sealed class LocalTlsTests
     private static async Task AssertDashboardShowsALeaderAsync(ClusterProcess cluster)
     {
         using var http = new HttpClient();
-        using var deadline = new CancellationTokenSource(Eventually.Patience);
+        using var deadline = new CancellationTokenSource(Eventually.Timeout);
         using var events = new StreamReader(await http.GetStreamAsync(new Uri(cluster.Dashboard, "/events"), deadline.Token));
         while (await events.ReadLineAsync(deadline.Token) is { } line)
         {

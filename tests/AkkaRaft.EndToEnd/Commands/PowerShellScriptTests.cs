@@ -11,7 +11,7 @@ namespace AkkaRaft.EndToEnd.Commands;
 public sealed class PowerShellScriptTests : IDisposable
 {
     private const int Nodes = 3;
-    private static readonly TimeSpan BuildPatience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan BuildTimeout = TimeSpan.FromMinutes(10);
 
     private readonly CheckoutCopy _checkout = new();
     private RunningProgram? _script;
@@ -22,7 +22,7 @@ public sealed class PowerShellScriptTests : IDisposable
         var port = Ports.Row(Nodes);
         var data = Path.Combine(_checkout.Root, "my data");
         var script = StartScript("--port", $"{port}", "--etcd-port", "0", "--no-dashboard", "--data", data);
-        await script.UntilAsync("a leader", () => Task.FromResult(script.Output.Contains(" leads in term ")), BuildPatience);
+        await script.UntilAsync("a leader", () => Task.FromResult(script.Output.Contains(" leads in term ")), BuildTimeout);
         Assert.Contains("Building akkaraft", script.Output);
         Assert.False(Directory.Exists(Path.Combine(_checkout.Root, "src/AkkaRaft.Node/obj/ahead")), "The script has precompiled.");
 

@@ -41,7 +41,7 @@ internal sealed class RowsHost : IAsyncDisposable
             .AddHocon("akka.stdout-loglevel = OFF, akka-raft.client.timeout = 20s", HoconAddMode.Prepend)
             .WithRaft<Hotel>(Tables, raft => Configure(raft.UseStateOnDisk(), Tables))
             .WithRaftPersistence(raft => Configure(raft, RaftPersistence.Name)));
-        await Task.WhenAll(TableClient.WhenReadyAsync(), StoreClient.WhenReadyAsync()).WaitAsync(Eventually.Patience);
+        await Task.WhenAll(TableClient.WhenReadyAsync(), StoreClient.WhenReadyAsync()).WaitAsync(Eventually.Timeout);
 
         void Configure(RaftServerOptions raft, string name)
         {
@@ -88,7 +88,7 @@ internal sealed class RowsHost : IAsyncDisposable
 
     /// <summary>Each message gets a new actor, which has to recover first.</summary>
     private Task<string> AskActorAsync(object message) =>
-        System.ActorOf(Props.Create<GuestBook>()).Ask<string>(message, Eventually.Patience);
+        System.ActorOf(Props.Create<GuestBook>()).Ask<string>(message, Eventually.Timeout);
 
     [JsonDerivedType(typeof(CheckIn), "check-in")]
     internal record CheckIn(string Name);

@@ -13,7 +13,7 @@ namespace AkkaRaft.EndToEnd.Dashboard;
 [Trait("Lane", "nightly-dashboard")]
 public sealed class DashboardAuthenticationTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
     private static readonly string Root = ClusterProcess.LoginOf("root");
 
     [Fact]
@@ -27,7 +27,7 @@ public sealed class DashboardAuthenticationTests
 
         await cluster.EnableAuthAsync();
 
-        await early.ReadToEndAsync().WaitAsync(Patience);
+        await early.ReadToEndAsync().WaitAsync(Timeout);
         foreach (var login in (string?[])[null, Root])
         {
             Assert.Equal(Forbidden, await StatusAsync(cluster, login, "events"));

@@ -192,7 +192,7 @@ public sealed class FailedSyncTests
         {
             await cluster.SetAsync("first", value);
             await cluster.SetAsync("second", value);
-            await deleted.Task.WaitAsync(Eventually.Patience);
+            await deleted.Task.WaitAsync(Eventually.Timeout);
         }
 
         await cluster.SetAsync("third", value);
@@ -216,7 +216,7 @@ public sealed class FailedSyncTests
             Assert.False(File.Exists(Path.Combine(directory, "placement")));
         }
 
-        await first.RunAsync(new AwaitReady()).WaitAsync(Eventually.Patience);
+        await first.RunAsync(new AwaitReady()).WaitAsync(Eventually.Timeout);
 
         HostProcess HostAt(int port) => new(new HostSettings(port, ports, folder.Path, Groups: 2) { Hocon = RegionNodes.QuickCluster });
     }

@@ -86,11 +86,11 @@ internal sealed class KilledNode(TestCluster cluster, LogIndex acknowledged) : I
 
     private async Task<LogIndex> LastIndexAsync(ActorSystem system)
     {
-        var patience = TimeSpan.FromSeconds(30);
+        var timeout = TimeSpan.FromSeconds(30);
         var raft = Raft.Start(system, () => new KeyValueStore(), new SingleServerHost(_node.Server));
-        await Raft.WhenStarted(raft).WaitAsync(patience);
+        await Raft.WhenStarted(raft).WaitAsync(timeout);
         var status = await Eventually.GetAsync("the server's status", async () =>
-            (await raft.Ask<Raft.StatusReply>(new Raft.Status(), patience)).Status is { Down: null } up ? up : null);
+            (await raft.Ask<Raft.StatusReply>(new Raft.Status(), timeout)).Status is { Down: null } up ? up : null);
         return status.LastLogIndex;
     }
 }

@@ -17,7 +17,7 @@ public sealed class KilledLeadersTests : IAsyncLifetime, IDisposable
 
     private static readonly TimeSpan KillInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan FiringTime = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(4);
 
     private readonly TemporaryFolder _folder = new();
     private readonly int _firstPort = Ports.Row(3);
@@ -53,7 +53,7 @@ public sealed class KilledLeadersTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Every_timer_fires_once_and_every_event_arrives_while_leaders_die_and_commands_throw()
     {
-        using var deadline = new CancellationTokenSource(Patience);
+        using var deadline = new CancellationTokenSource(Timeout);
         using var killsEnded = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token);
         await Client.WhenReadyAsync(deadline.Token);
 
@@ -134,14 +134,14 @@ public sealed class KilledLeadersTests : IAsyncLifetime, IDisposable
         {
             // On a slow machine, the last victim may still be starting. Killing another host then would take the majority away.
             var failedBefore = Volatile.Read(ref _failedCommands);
-            await Eventually.GetAsync("three hosts and a leader", LeaderOfAllAsync, Patience);
+            await Eventually.GetAsync("three hosts and a leader", LeaderOfAllAsync, Timeout);
             await Eventually.IsTrueAsync(
                 "the new leader to fail a command",
                 () => Task.FromResult(thrower.IsCompleted || Volatile.Read(ref _failedCommands) > failedBefore + 1),
-                Patience);
+                Timeout);
             await timer.WaitForNextTickAsync();
 
-            var leader = Array.IndexOf(_contacts, await Eventually.GetAsync("a leader", LeaderOfAllAsync, Patience));
+            var leader = Array.IndexOf(_contacts, await Eventually.GetAsync("a leader", LeaderOfAllAsync, Timeout));
             Kill(_hosts[leader]);
             _hosts[leader] = Start(leader);
             kills++;

@@ -25,13 +25,13 @@ public sealed class ConnectionLimitTests
             for (var i = 0; i < OpenFiles; i++)
             {
                 sockets.Add(new Socket(SocketType.Stream, ProtocolType.Tcp));
-                await sockets[i].ConnectAsync(IPAddress.Loopback, new Uri(cluster.EtcdUrls[0]).Port).WaitAsync(Stubs.Patience);
+                await sockets[i].ConnectAsync(IPAddress.Loopback, new Uri(cluster.EtcdUrls[0]).Port).WaitAsync(Stubs.CallTimeout);
 
                 // The start of a request keeps the connection open. The write lets the node keep up, so that the count below is stable.
                 await sockets[i].SendAsync("GET /"u8.ToArray());
                 if (i % 50 == 0)
                 {
-                    await etcd.PutAsync("during").WaitAsync(Stubs.Patience);
+                    await etcd.PutAsync("during").WaitAsync(Stubs.CallTimeout);
                     Assert.InRange(Directory.GetFileSystemEntries($"/proc/{node.Id}/fd").Length, 0, OpenFiles - 50);
                 }
             }

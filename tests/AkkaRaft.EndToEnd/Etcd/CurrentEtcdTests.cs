@@ -73,7 +73,7 @@ public sealed class CurrentEtcdTests : IDisposable
         Assert.Equal(HttpStatusCode.ServiceUnavailable, notReady.StatusCode);
         cluster.StartNode(1);
 
-        await read.WaitAsync(Patience);
+        await read.WaitAsync(CallTimeout);
         await cluster.WaitForEtcdAsync(0);
         Assert.Equal("ok\n", await _http.GetStringAsync("/readyz"));
     }

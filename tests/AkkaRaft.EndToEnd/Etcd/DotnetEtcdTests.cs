@@ -18,7 +18,7 @@ public sealed class DotnetEtcdTests
         await using var cluster = await TestCluster.StartWithEtcdAsync(nodes: 1, "akkaraft.limits.history-size = 1MiB");
         using var etcd = new EtcdClient(cluster.EtcdUrls[0]);
         var responses = Channel.CreateUnbounded<WatchResponse>();
-        using var deadline = new CancellationTokenSource(Eventually.Patience);
+        using var deadline = new CancellationTokenSource(Eventually.Timeout);
         await ReadAndWatchAsync();
         for (var write = 0; write < 40; write++)
         {
@@ -57,6 +57,6 @@ public sealed class DotnetEtcdTests
 
         await etcd.LeaseRevokeAsync(new LeaseRevokeRequest { ID = lease.ID });
 
-        await renewing.WaitAsync(Eventually.Patience);
+        await renewing.WaitAsync(Eventually.Timeout);
     }
 }

@@ -159,7 +159,7 @@ public sealed class EtcdGateTests
         List<string> replayed = [];
         while (replayed.Count < written.Count)
         {
-            var line = await lines.ReadLineAsync().WaitAsync(Eventually.Patience);
+            var line = await lines.ReadLineAsync().WaitAsync(Eventually.Timeout);
             var events = JsonNode.Parse(line!)!["result"]!["events"]?.AsArray() ?? [];
             replayed.AddRange(events.Select(change => $"{change!["kv"]!["mod_revision"]}"));
         }
@@ -182,7 +182,7 @@ public sealed class EtcdGateTests
             {
                 if (Thread.CurrentThread.Name == "etcd-json")
                 {
-                    release.Wait(Eventually.Patience);
+                    release.Wait(Eventually.Timeout);
                 }
 
                 return Task.CompletedTask;

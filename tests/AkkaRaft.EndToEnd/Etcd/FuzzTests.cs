@@ -18,7 +18,7 @@ public sealed class FuzzTests(ITestOutputHelper output) : IDisposable
     private const int MaxGrowthMegabytes = 100;
     private static readonly int Inputs = Environment.GetEnvironmentVariable("AKKARAFT_LONG") == "1" ? 1_000_000 : 20_000;
     private static readonly ParallelOptions Concurrency = new() { MaxDegreeOfParallelism = 48 };
-    private readonly HttpClient _http = new() { Timeout = Patience };
+    private readonly HttpClient _http = new() { Timeout = CallTimeout };
     private readonly ConcurrentDictionary<string, int> _outcomes = new();
     private readonly ConcurrentDictionary<string, string> _faults = new();
 

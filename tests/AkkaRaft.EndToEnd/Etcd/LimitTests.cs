@@ -109,7 +109,7 @@ public sealed class LimitTests(LimitedNode node) : IDisposable
     public async Task A_call_beyond_the_streams_of_a_connection_waits_for_a_free_one_and_other_connections_do_not()
     {
         var streams = Enumerable.Range(0, LimitedNode.MaxStreams).Select(_ => _etcd.Watch()).ToList();
-        await Task.WhenAll(streams.Select(stream => stream.CreateAsync("unused/"))).WaitAsync(Patience);
+        await Task.WhenAll(streams.Select(stream => stream.CreateAsync("unused/"))).WaitAsync(CallTimeout);
         using var other = node.Connect();
 
         var waiting = _etcd.PutAsync("streams");
@@ -117,7 +117,7 @@ public sealed class LimitTests(LimitedNode node) : IDisposable
         var overtaking = await other.PutAsync("streams");
         streams[0].Dispose();
 
-        Assert.Equal(overtaking + 1, await waiting.WaitAsync(Patience));
+        Assert.Equal(overtaking + 1, await waiting.WaitAsync(CallTimeout));
     }
 
     [Fact]

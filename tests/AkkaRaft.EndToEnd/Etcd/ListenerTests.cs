@@ -47,7 +47,7 @@ public sealed class ListenerTests
 
         await AssertFailsAsync(StatusCode.Unavailable, "etcdserver: server stopped", idle.NextAsync());
         await AssertFailsAsync(StatusCode.Unavailable, "etcdserver: server stopped", waiter);
-        Assert.True(await cluster.HasEndedAsync(0, Patience));
+        Assert.True(await cluster.HasEndedAsync(0, CallTimeout));
         cluster.StartNode(0);
         await cluster.WaitForEtcdAsync(0);
         Assert.Single((await etcd.ListAsync("lock/")).Kvs);

@@ -78,7 +78,7 @@ public sealed class LockServiceTests(LimitedNode node) : IDisposable
         Assert.Equal("mixed/abcdef", (await node.Cluster.Session.KeyValue.HolderAsync("mixed"))?.Key);
 
         await _etcd.Locks.UnlockAsync(new() { Key = first.Key });
-        var held = await second.WaitAsync(Patience);
+        var held = await second.WaitAsync(CallTimeout);
         var third = LockAsync(_etcd, "mixed");
         await AssertWaitsAsync(third, "mixed/");
 
@@ -104,17 +104,17 @@ public sealed class LockServiceTests(LimitedNode node) : IDisposable
         await _etcd.Elections.ResignAsync(new() { Leader = first.Leader });
 
         Assert.Equal("second", await ObserveAsync());
-        Assert.Equal((await second.WaitAsync(Patience)).Leader.Key, observer.ResponseStream.Current.Kv.Key);
+        Assert.Equal((await second.WaitAsync(CallTimeout)).Leader.Key, observer.ResponseStream.Current.Kv.Key);
 
         static async Task<CampaignResponse> CampaignAsync(Stubs etcd, string value) =>
             await etcd.Elections.CampaignAsync(new() { Name = Bytes("office"), Lease = await etcd.GrantAsync(), Value = Bytes(value) });
 
         async Task<string?> ObserveAsync() =>
-            await observer.ResponseStream.MoveNext().WaitAsync(Patience) ? observer.ResponseStream.Current.Kv.Value.ToStringUtf8() : null;
+            await observer.ResponseStream.MoveNext().WaitAsync(CallTimeout) ? observer.ResponseStream.Current.Kv.Value.ToStringUtf8() : null;
     }
 
     private static async Task<LockResponse> LockAsync(Stubs etcd, string name, long? lease = null) => await etcd.Locks
-        .LockAsync(new() { Name = Bytes(name), Lease = lease ?? await etcd.GrantAsync() }).ResponseAsync.WaitAsync(Patience);
+        .LockAsync(new() { Name = Bytes(name), Lease = lease ?? await etcd.GrantAsync() }).ResponseAsync.WaitAsync(CallTimeout);
 
     /// <summary>Asserts that the second contender still waits after an unrelated lock, requested later, was granted.</summary>
     private async Task AssertWaitsAsync(Task contender, string queue)

@@ -108,7 +108,7 @@ public sealed class OwnHostTests : IAsyncLifetime, IDisposable
 
         await socket.GetStream().WriteAsync("POST /v3/kv/put HTTP/1.1\r\nHost: a\r\nContent-Length: 100\r\n\r\n"u8.ToArray());
 
-        Assert.Equal("HTTP/1.1 400 Bad Request", await reader.ReadLineAsync().WaitAsync(Patience));
+        Assert.Equal("HTTP/1.1 400 Bad Request", await reader.ReadLineAsync().WaitAsync(CallTimeout));
         var large = _remote.Auth.AuthenticateAsync(new() { Name = "root", Password = new string('x', 20_000) });
         Assert.Contains("too large", (await Assert.ThrowsAsync<RpcException>(() => large.ResponseAsync)).Status.Detail);
     }

@@ -10,7 +10,7 @@ namespace AkkaRaft.EndToEnd.Etcd;
 /// <summary>One connection to one member, with the stubs of dotnet-etcd. Unlike its <c>EtcdClient</c>, they never retry.</summary>
 internal sealed class Stubs(string url) : IDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan CallTimeout = TimeSpan.FromMinutes(1);
 
     // With an HttpClient, gRPC connects for each call if necessary, without a backoff.
     private readonly GrpcChannel _channel = GrpcChannel.ForAddress(url, new GrpcChannelOptions
@@ -40,7 +40,7 @@ internal sealed class Stubs(string url) : IDisposable
 
     public static async Task AssertFailsAsync(StatusCode code, string text, Task call)
     {
-        var failure = await Assert.ThrowsAsync<RpcException>(() => call.WaitAsync(Patience));
+        var failure = await Assert.ThrowsAsync<RpcException>(() => call.WaitAsync(CallTimeout));
         Assert.Equal((code, text), (failure.StatusCode, failure.Status.Detail));
     }
 
@@ -93,7 +93,7 @@ internal sealed class WatchCall(AsyncDuplexStreamingCall<WatchRequest, WatchResp
 
     public async Task<WatchResponse> NextAsync()
     {
-        Assert.True(await call.ResponseStream.MoveNext().WaitAsync(Stubs.Patience), "The stream has ended without an error.");
+        Assert.True(await call.ResponseStream.MoveNext().WaitAsync(Stubs.CallTimeout), "The stream has ended without an error.");
         return call.ResponseStream.Current;
     }
 

@@ -48,7 +48,7 @@ public sealed class PatroniTests(ITestOutputHelper output)
 
     private sealed class Scenario(TestCluster store, PatroniMember[] members, PostgresClients clients)
     {
-        private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+        private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
 
         public async Task RunAsync()
         {
@@ -128,7 +128,7 @@ public sealed class PatroniTests(ITestOutputHelper output)
                 "a synchronous standby",
                 async () => JsonNode.Parse(await PatronictlAsync("list", "--format", "json"))!.AsArray()
                     .FirstOrDefault(row => (string?)row!["Role"] == "Sync Standby" && (string?)row["State"] == "running"),
-                Patience);
+                Timeout);
             return members.Single(member => member.Name == (string?)standby["Member"]);
         }
 
@@ -143,6 +143,6 @@ public sealed class PatroniTests(ITestOutputHelper output)
                 await Task.Delay(250);
                 return await condition();
             },
-            Patience);
+            Timeout);
     }
 }

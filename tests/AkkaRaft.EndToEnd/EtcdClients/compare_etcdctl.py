@@ -18,7 +18,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from etcdctl_commands import KNOWN_DIFFERENCES, SECTIONS
 
-PATIENCE = 60
+TIMEOUT = 60
 
 # What differs between two runs of etcd itself, and the version. A zero or a missing number still counts as a difference.
 NOISE = [
@@ -37,7 +37,7 @@ NOISE = [
 
 
 def wait_for(what, condition):
-    deadline = time.monotonic() + PATIENCE
+    deadline = time.monotonic() + TIMEOUT
     while not condition():
         if time.monotonic() > deadline:
             raise TimeoutError(what())
@@ -66,11 +66,11 @@ class Command:
 
     def wait(self):
         self.process.stdin.close()
-        return self.process.wait(PATIENCE)
+        return self.process.wait(TIMEOUT)
 
     def interrupt(self):
         self.process.terminate()
-        self.process.wait(PATIENCE)
+        self.process.wait(TIMEOUT)
         self.record()
 
     def record(self, unordered=False, ignore=None):

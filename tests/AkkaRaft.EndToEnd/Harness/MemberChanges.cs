@@ -10,7 +10,7 @@ namespace AkkaRaft.EndToEnd.Harness;
 /// <summary>Changes the members of a <see cref="TestCluster"/>.</summary>
 internal static class MemberChanges
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     /// <summary>Waits until a server that was started to be added runs.</summary>
     public static Task AwaitWaitingAsync(TestCluster cluster, int node) =>
@@ -37,5 +37,5 @@ internal static class MemberChanges
         ViewOf(cluster).UntilVoterAsync(id, WorkProgress.None, CancellationToken.None);
 
     private static ClusterView ViewOf(TestCluster cluster) =>
-        new(cluster.Client, [.. cluster.Nodes.Select(node => node.Contact)], Patience);
+        new(cluster.Client, [.. cluster.Nodes.Select(node => node.Contact)], Timeout);
 }

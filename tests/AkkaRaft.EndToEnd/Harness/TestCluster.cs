@@ -44,7 +44,7 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Small enough that tests fill many of them.</summary>
     private const string SmallSegments = "akka.persistence.journal.file-journal.segment-size = 256KiB\n";
 
-    private static readonly TimeSpan ExitPatience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(30);
     private readonly TestClusterOptions _options;
     private readonly TemporaryFolder? _temporaryFolder;
     private readonly TestNetwork? _network;
@@ -227,7 +227,7 @@ internal sealed class TestCluster : IAsyncDisposable
     public async Task StopAsync(int node)
     {
         _processes[node]!.AskToStop();
-        await _processes[node]!.WaitForExitAsync(ExitPatience);
+        await _processes[node]!.WaitForExitAsync(ExitTimeout);
     }
 
     /// <summary>Starts a node's process.</summary>
@@ -249,7 +249,7 @@ internal sealed class TestCluster : IAsyncDisposable
     {
         var process = _processes[node]!;
         process.Kill();
-        await process.WaitForExitAsync(ExitPatience);
+        await process.WaitForExitAsync(ExitTimeout);
     }
 
     /// <summary>Ends all processes with SIGKILL at once.</summary>
@@ -260,7 +260,7 @@ internal sealed class TestCluster : IAsyncDisposable
             process!.Kill();
         }
 
-        await Task.WhenAll(_processes.Select(process => process!.WaitForExitAsync(ExitPatience)));
+        await Task.WhenAll(_processes.Select(process => process!.WaitForExitAsync(ExitTimeout)));
     }
 
     /// <summary>Stops a node's process where it stands.</summary>
@@ -301,7 +301,7 @@ internal sealed class TestCluster : IAsyncDisposable
             if (process is { IsRunning: true })
             {
                 process.Kill();
-                await process.WaitForExitAsync(ExitPatience);
+                await process.WaitForExitAsync(ExitTimeout);
             }
 
             process?.Dispose();

@@ -60,12 +60,12 @@ public sealed class LeaseDeploymentTests
     {
         using var folder = new TemporaryFolder();
         var port = Ports.Free(1)[0];
-        var patience = TimeSpan.FromMinutes(1);
+        var timeout = TimeSpan.FromMinutes(1);
         await using var server = new TestHost(akka => akka
-            .WithRaftLease(new RaftLeaseOptions { OperationTimeout = patience })
+            .WithRaftLease(new RaftLeaseOptions { OperationTimeout = timeout })
             .WithRaft<GuestList>(raft => raft.AddMembers($"a=127.0.0.1:{port}").UseFileJournal($"{folder.Path}/guests").ServerId = "a")
             .WithRaft<KeyValueStore>("leases", raft => raft.UseFileJournal($"{folder.Path}/leases")));
-        var elsewhere = new RaftLeaseOptions { StateMachine = "leases", OperationTimeout = patience };
+        var elsewhere = new RaftLeaseOptions { StateMachine = "leases", OperationTimeout = timeout };
         elsewhere.ContactPoints.Add($"akka.tcp://app@127.0.0.1:{port}");
         await using var other = new TestHost(akka => akka.WithRaftLease(elsewhere).AddHocon(Raft.ClientConfig, HoconAddMode.Append));
         await server.StartAsync();

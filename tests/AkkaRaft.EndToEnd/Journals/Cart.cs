@@ -22,8 +22,8 @@ internal static class Cart
     public static async Task<int> AddAsync(ActorSystem system, int count)
     {
         var cart = system.ActorOf(Props.Create(() => new CartActor()));
-        var events = await cart.Ask<int>(count, Eventually.Patience);
-        await cart.GracefulStop(Eventually.Patience);
+        var events = await cart.Ask<int>(count, Eventually.Timeout);
+        await cart.GracefulStop(Eventually.Timeout);
         return events;
     }
 

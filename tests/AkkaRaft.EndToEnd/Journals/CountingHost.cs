@@ -73,12 +73,12 @@ internal sealed class CountingHost(Action<RaftServerOptions, string> useJournal)
         Before(akka);
         akka.AddHocon("akka.stdout-loglevel = OFF", HoconAddMode.Prepend)
             .WithRaftLogging()
-            .WithRaftClient(client => client.Timeout = Eventually.Patience)
+            .WithRaftClient(client => client.Timeout = Eventually.Timeout)
             .WithRaft<Total>(raft =>
             {
                 raft.ServerId = "only";
                 raft.Members["only"] = "akka://app";
-                raft.StartTimeout = Eventually.Patience;
+                raft.StartTimeout = Eventually.Timeout;
                 useJournal(raft, Directory);
             });
         After(akka);

@@ -86,7 +86,7 @@ public sealed class ActorSelectionTests
         var firstWatch = await WatchAsync(system, server);
 
         cluster.Pause(0);
-        await firstWatch.WaitAsync(Eventually.Patience);
+        await firstWatch.WaitAsync(Eventually.Timeout);
         cluster.Resume(0);
 
         await Eventually.IsTrueAsync("an answer", async () =>
@@ -98,7 +98,7 @@ public sealed class ActorSelectionTests
         var secondWatch = await WatchAsync(system, server);
         Assert.False(secondWatch.IsCompleted);
         await cluster.StopAsync(0);
-        await secondWatch.WaitAsync(Eventually.Patience);
+        await secondWatch.WaitAsync(Eventually.Timeout);
     }
 
     [Theory]
@@ -132,11 +132,11 @@ public sealed class ActorSelectionTests
     /// <summary>Returns a task that ends with <c>Terminated</c>. Akka quarantines only a node that has answered a heartbeat.</summary>
     private static async Task<Task> WatchAsync(ActorSystem system, ActorSelection server)
     {
-        var raft = await server.ResolveOne(Eventually.Patience);
+        var raft = await server.ResolveOne(Eventually.Timeout);
         var terminated = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await system.ActorOf(Props.Create(() => new Watcher(raft, terminated))).Ask<ActorIdentity>(new Identify(null));
         var heartbeats = system.ActorSelection($"{raft.Path.Address}/system/remote-watcher");
-        var answer = await heartbeats.Ask<RemoteWatcher.HeartbeatRsp>(RemoteWatcher.Heartbeat.Instance, Eventually.Patience);
+        var answer = await heartbeats.Ask<RemoteWatcher.HeartbeatRsp>(RemoteWatcher.Heartbeat.Instance, Eventually.Timeout);
         system.ActorSelection("/system/remote-watcher").Tell(answer, raft);
         return terminated.Task;
     }

@@ -25,7 +25,7 @@ public sealed class SecretsTests(SecretsTests.Fixture fixture) : IClassFixture<S
     [Fact]
     public async Task Nothing_in_a_journal_or_a_backup_is_enough_to_log_in()
     {
-        await using var session = Cluster.StartSession(Stubs.Patience);
+        await using var session = Cluster.StartSession(Stubs.CallTimeout);
         var root = session.KeyValue.WithUser("root", Password);
         var login = await root.LoginAsync();
         await root.SetAsync("written", "with a token");
@@ -119,7 +119,7 @@ public sealed class SecretsTests(SecretsTests.Fixture fixture) : IClassFixture<S
     [Fact]
     public async Task The_log_shows_keys_and_users_but_no_secret()
     {
-        await using var session = Cluster.StartSession(Stubs.Patience);
+        await using var session = Cluster.StartSession(Stubs.CallTimeout);
         await session.KeyValue.WithUser("root", Password).SetAsync("colour", "grün\u001b[2J");
         string[] ofServer = ["--user", "root:" + Password, "--timeout", "40", "--contact", new Uri(Cluster.Contacts[0]).Authority];
         await Eventually.IsTrueAsync("the entry to reach the node", async () =>
@@ -142,7 +142,7 @@ public sealed class SecretsTests(SecretsTests.Fixture fixture) : IClassFixture<S
     [Fact]
     public async Task Root_can_take_a_snapshot()
     {
-        await using var session = Cluster.StartSession(Stubs.Patience);
+        await using var session = Cluster.StartSession(Stubs.CallTimeout);
         await session.KeyValue.WithUser("root", Password).LoginAsync();
 
         // The other test needs the old snapshot of the first node.

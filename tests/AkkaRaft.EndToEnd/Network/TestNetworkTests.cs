@@ -10,7 +10,7 @@ namespace AkkaRaft.EndToEnd.Network;
 [Trait("Lane", "nightly-network")]
 public sealed class TestNetworkTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(200);
     private readonly IReadOnlyList<int> _ports = Ports.Free(4);
     private readonly TcpListener _listener;
@@ -104,9 +104,9 @@ public sealed class TestNetworkTests : IDisposable
         await near.ConnectAsync(IPAddress.Loopback, _ports[2]);
         var hello = Associate(originPort);
         await near.GetStream().WriteAsync(hello);
-        var far = await _listener.AcceptTcpClientAsync().WaitAsync(Patience);
+        var far = await _listener.AcceptTcpClientAsync().WaitAsync(Timeout);
         var arrived = new byte[hello.Length];
-        await far.GetStream().ReadExactlyAsync(arrived).AsTask().WaitAsync(Patience);
+        await far.GetStream().ReadExactlyAsync(arrived).AsTask().WaitAsync(Timeout);
         Assert.Equal(hello, arrived);
         await Eventually.IsTrueAsync("the network to know the connection", () => Task.FromResult(_network.Connections.Any()));
         return new Ends(near, far);
@@ -139,7 +139,7 @@ public sealed class TestNetworkTests : IDisposable
     private static async Task<int> ReadByteAsync(NetworkStream stream)
     {
         var one = new byte[1];
-        await stream.ReadExactlyAsync(one).AsTask().WaitAsync(Patience);
+        await stream.ReadExactlyAsync(one).AsTask().WaitAsync(Timeout);
         return one[0];
     }
 

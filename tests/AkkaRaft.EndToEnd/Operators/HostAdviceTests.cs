@@ -98,7 +98,7 @@ public sealed class HostAdviceTests : IDisposable
 
         await Advice.FollowAsync(problem, "groups");
 
-        await shops.RegionOn(2).WhenReadyAsync().WaitAsync(Eventually.Patience);
+        await shops.RegionOn(2).WhenReadyAsync().WaitAsync(Eventually.Timeout);
         Assert.Equal(2, await shops.RegionOn(2).QueryAsync(Shops.Order, new CountItems()));
     }
 
@@ -135,11 +135,11 @@ public sealed class HostAdviceTests : IDisposable
             }
 
             isCommitted.TrySetResult();
-            isAlone.Wait(Eventually.Patience);
+            isAlone.Wait(Eventually.Timeout);
         };
         using var over = new CancellationTokenSource();
         _ = shops.ClientOn(leader).ProposeAsync(new Explode(), over.Token);
-        await isCommitted.Task.WaitAsync(Eventually.Patience);
+        await isCommitted.Task.WaitAsync(Eventually.Timeout);
         await over.CancelAsync();
         await shops.KillAsync(followers);
         isAlone.Set();

@@ -9,7 +9,7 @@ namespace AkkaRaft.EndToEnd.Packages;
 internal sealed class NewUser : IDisposable
 {
     /// <summary>The longest command builds all packages.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(7);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(7);
 
     private readonly TemporaryFolder _folder = new();
 
@@ -48,7 +48,7 @@ internal sealed class NewUser : IDisposable
     public async Task<string> RunAsync(string folder, string commands)
     {
         using var shell = Start(folder, $"exec 2>&1\n{commands}");
-        var exitCode = await shell.ExitCodeAsync(Patience);
+        var exitCode = await shell.ExitCodeAsync(Timeout);
         Assert.True(exitCode == 0, $"These commands ended with {exitCode}:\n{commands}\n{shell.Output}");
         return shell.Output;
     }

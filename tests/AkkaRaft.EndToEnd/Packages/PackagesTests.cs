@@ -17,7 +17,7 @@ namespace AkkaRaft.EndToEnd.Packages;
 [Trait("Lane", "nightly-packages")]
 public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<PackageFeed>
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     private string UserHost => feed.Sample(PackageFeed.UserHost);
 
@@ -308,8 +308,8 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
             await Task.WhenAll(nodes.Select(node => node.PrintsAsync("This node is up.")));
             nodes[2].Kill();
 
-            await using var session = ClusterConnection.Start([$"akka.tcp://app@127.0.0.1:{feed.LeaseMajorityPort}/user/raft"], Patience);
-            using var deadline = new CancellationTokenSource(Patience);
+            await using var session = ClusterConnection.Start([$"akka.tcp://app@127.0.0.1:{feed.LeaseMajorityPort}/user/raft"], Timeout);
+            using var deadline = new CancellationTokenSource(Timeout);
             await foreach (var acquired in session.KeyValue.WatchAsync("akka-lease/", fromRevision: 1, deadline.Token))
             {
                 Assert.Equal(KeyEventKind.Set, acquired.Kind);

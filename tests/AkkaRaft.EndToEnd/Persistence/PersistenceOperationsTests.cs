@@ -26,7 +26,7 @@ public sealed class PersistenceOperationsTests
     {
         await using var hosts = new TestHosts();
         var system = hasHost ? await StartHostAsync(hosts) : StartPlain(hosts);
-        await RaftPersistence.Get(system).Client.WhenReadyAsync().WaitAsync(Eventually.Patience);
+        await RaftPersistence.Get(system).Client.WhenReadyAsync().WaitAsync(Eventually.Timeout);
         Assert.Equal(1, await AddAsync(system));
         string[] store = ["--contact", $"app@127.0.0.1:{hosts.PortOf(0)}", "--name", "persistence", "--timeout", "40"];
 
@@ -66,7 +66,7 @@ public sealed class PersistenceOperationsTests
         Assert.Equal([2, 3], tagged.Select(envelope => envelope.SequenceNr));
     }
 
-    private static Task<int> AddAsync(ActorSystem system) => system.ActorOf(Props.Create<Counter>()).Ask<int>("add", Eventually.Patience);
+    private static Task<int> AddAsync(ActorSystem system) => system.ActorOf(Props.Create<Counter>()).Ask<int>("add", Eventually.Timeout);
 
     private static async Task<ActorSystem> StartHostAsync(TestHosts hosts, string hocon = "")
     {

@@ -17,7 +17,7 @@ internal sealed class RegionProcesses(int groups) : IDisposable
         akka.coordinated-shutdown.phases.cluster-exiting.timeout = 2s
         """;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(4);
     private static readonly Dictionary<string, string?> Options = new() { ["BalanceLeadersAfter"] = "00:00:02" };
 
     private readonly TemporaryFolder _folder = new();
@@ -34,7 +34,7 @@ internal sealed class RegionProcesses(int groups) : IDisposable
             _running[node] = new HostProcess(settings);
         }
 
-        await Task.WhenAll(nodes.Select(node => this[node].RunAsync(new AwaitReady()))).WaitAsync(Patience);
+        await Task.WhenAll(nodes.Select(node => this[node].RunAsync(new AwaitReady()))).WaitAsync(Timeout);
     }
 
     /// <summary>Starts a proxy that contacts one node, under the number of a node that does not run.</summary>
@@ -44,14 +44,14 @@ internal sealed class RegionProcesses(int groups) : IDisposable
 
         // No call may fail because this machine is busy.
         _running[host] = new HostProcess(settings with { Hocon = "akka-raft.client.timeout = 60s" });
-        return this[host].RunAsync(new AwaitReady()).WaitAsync(Patience);
+        return this[host].RunAsync(new AwaitReady()).WaitAsync(Timeout);
     }
 
     /// <summary>Returns the exit code.</summary>
     public async Task<int> AwaitExitAsync(int node)
     {
         var host = this[node];
-        var exitCode = await host.Process.ExitCodeAsync(Patience);
+        var exitCode = await host.Process.ExitCodeAsync(Timeout);
         _running.TryRemove(node, out _);
         return exitCode;
     }
@@ -78,7 +78,7 @@ internal sealed class RegionProcesses(int groups) : IDisposable
             var status = await StatusAsync(_running.Keys.Min());
             return condition(status) ? status : null;
         },
-        Patience);
+        Timeout);
 
     public void Dispose()
     {

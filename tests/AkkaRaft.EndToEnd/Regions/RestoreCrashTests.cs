@@ -62,7 +62,7 @@ public sealed class RestoreCrashTests
         });
         nodes.Launch(1);
         nodes.Launch(2);
-        if ((await host.SendAsync(new AwaitReady()).WaitAsync(Eventually.Patience)).Error is null)
+        if ((await host.SendAsync(new AwaitReady()).WaitAsync(Eventually.Timeout)).Error is null)
         {
             return false;
         }

@@ -41,7 +41,7 @@ internal class HostNodes : ThreeNodes
     public override async Task<string> RefusalAsync(int node)
     {
         Launch(node);
-        LastRefusal = await Assert.ThrowsAsync<RaftStartException>(() => Hosts[node].Started.WaitAsync(Eventually.Patience));
+        LastRefusal = await Assert.ThrowsAsync<RaftStartException>(() => Hosts[node].Started.WaitAsync(Eventually.Timeout));
         await KillAsync(node);
         return LastRefusal.Message;
     }

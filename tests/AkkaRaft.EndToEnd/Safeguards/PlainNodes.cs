@@ -54,7 +54,7 @@ internal sealed class PlainNodes : ThreeNodes
     public override async Task<string> RefusalAsync(int node)
     {
         Launch(node);
-        var refusal = await Assert.ThrowsAnyAsync<Exception>(() => _running[node].Started.WaitAsync(Eventually.Patience));
+        var refusal = await Assert.ThrowsAnyAsync<Exception>(() => _running[node].Started.WaitAsync(Eventually.Timeout));
         await KillAsync(node);
         return refusal.Message;
     }

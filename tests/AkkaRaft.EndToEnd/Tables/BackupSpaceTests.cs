@@ -15,7 +15,7 @@ public sealed class BackupSpaceTests
         await cluster.StepAsync(40, new Warehouse.Step(NewRows: 1000));
         var pipe = new Pipe();
         var stalled = cluster.Client.BackupAsync(pipe.Writer.AsStream(), cluster.ContactOf(0));
-        var first = await pipe.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Patience);
+        var first = await pipe.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
 
         Assert.DoesNotContain(new DirectoryInfo(cluster.SnapshotsOf(0)).GetFiles(), file => file.Length > 1 << 20);
         await cluster.StepAsync(5);

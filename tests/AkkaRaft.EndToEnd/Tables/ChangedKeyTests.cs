@@ -32,7 +32,7 @@ public sealed class ChangedKeyTests
             await hosts.StopAsync(0);
             return await hosts.StartAsync(0, akka => akka
                 .WithRaftLogging()
-                .WithRaftClient(client => client.Timeout = Eventually.Patience)
+                .WithRaftClient(client => client.Timeout = Eventually.Timeout)
                 .WithRaft<Hall<TKey>>(raft =>
                 {
                     raft.ServerId = "a";

@@ -68,7 +68,7 @@ public sealed class LargeTablesTests
         using var giveUp = new CancellationTokenSource();
         var unread = new Pipe();
         var interrupted = cluster.Client.BackupAsync(unread.Writer.AsStream(), cluster.ContactOf(1), giveUp.Token);
-        await unread.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Patience);
+        await unread.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
         Assert.Equal(0, await cluster[1].TerminateAsync());
         Assert.Empty(Directory.GetDirectories(cluster.SnapshotsOf(1), "*.work"));
         await giveUp.CancelAsync();

@@ -11,7 +11,7 @@ internal sealed class WarehouseCluster : IAsyncDisposable
 {
     public static readonly Warehouse.Step SmallStep = new(NewRows: 3);
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
     private readonly TestHosts _local = new();
     private readonly TestAuthority _authority = new("warehouse");
@@ -119,15 +119,15 @@ internal sealed class WarehouseCluster : IAsyncDisposable
             await StepAsync(5);
             return await condition();
         },
-        Patience);
+        Timeout);
 
     /// <summary>Returns a member's status, or null if it does not answer soon.</summary>
     public async Task<RaftStatus?> StatusAsync(int node)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(3));
+        using var maxWait = new CancellationTokenSource(TimeSpan.FromSeconds(3));
         try
         {
-            return await Client.StatusAsync(ContactOf(node), cancellationToken: patience.Token);
+            return await Client.StatusAsync(ContactOf(node), cancellationToken: maxWait.Token);
         }
         catch (Exception failure) when (failure is OperationCanceledException or ContactUnreachableException)
         {
@@ -136,7 +136,7 @@ internal sealed class WarehouseCluster : IAsyncDisposable
     }
 
     public Task UntilAsync(int node, string what, Func<RaftStatus, bool> condition) =>
-        this[node].UntilAsync($"{IdOf(node)} {what}", async () => await StatusAsync(node) is { } status && condition(status), Patience);
+        this[node].UntilAsync($"{IdOf(node)} {what}", async () => await StatusAsync(node) is { } status && condition(status), Timeout);
 
     /// <summary>Checks that each of these members has the rows that tables in memory have after all steps.</summary>
     public async Task AssertRowsAsync(params int[] nodes)
@@ -161,7 +161,7 @@ internal sealed class WarehouseCluster : IAsyncDisposable
         var host = await recovered.StartAsync(0, akka => akka
             .AddHocon("akka.stdout-loglevel = OFF, akka-raft.listen-before-forming = 1ms", HoconAddMode.Prepend)
             .WithRaftLogging()
-            .WithRaftClient(client => client.Timeout = Eventually.Patience)
+            .WithRaftClient(client => client.Timeout = Eventually.Timeout)
             .WithRaft<Warehouse>(raft =>
             {
                 raft.ServerId = "recovered";

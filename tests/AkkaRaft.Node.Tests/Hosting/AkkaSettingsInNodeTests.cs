@@ -20,7 +20,7 @@ public sealed class AkkaSettingsInNodeTests
 
         if (row.Node is { } key)
         {
-            var refusal = await Assert.ThrowsAsync<RaftConfigurationException>(() => running.WaitAsync(Eventually.Patience));
+            var refusal = await Assert.ThrowsAsync<RaftConfigurationException>(() => running.WaitAsync(Eventually.Timeout));
             Assert.Contains($"{nodes.ExtraFileOf(0)}, line 1, ", refusal.Message);
             Assert.Contains($" {key} is ", refusal.Message);
             return;

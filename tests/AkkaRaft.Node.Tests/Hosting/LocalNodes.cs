@@ -34,7 +34,7 @@ internal sealed class LocalNodes(int count) : IAsyncDisposable
         return _running[node].Ended;
     }
 
-    public ClusterConnection Connect() => ClusterConnection.Start(Contacts, Eventually.Patience);
+    public ClusterConnection Connect() => ClusterConnection.Start(Contacts, Eventually.Timeout);
 
     public async Task StopAsync(int node)
     {
@@ -46,7 +46,7 @@ internal sealed class LocalNodes(int count) : IAsyncDisposable
             if (!ended.IsFaulted)
             {
                 await stop.CancelAsync();
-                await ended.WaitAsync(Eventually.Patience);
+                await ended.WaitAsync(Eventually.Timeout);
             }
         }
     }

@@ -58,7 +58,7 @@ public sealed class MismatchedNodesTests
 
         var running = nodes.Run(0, "akka.actor.deployment.\"/workers\".router = round-robbin");
 
-        var refusal = await Assert.ThrowsAsync<RaftConfigurationException>(() => running.WaitAsync(Eventually.Patience));
+        var refusal = await Assert.ThrowsAsync<RaftConfigurationException>(() => running.WaitAsync(Eventually.Timeout));
         Assert.Contains("node1.conf: Akka cannot start with these settings", refusal.Message);
         Assert.Contains("round-robbin", refusal.Message);
     }

@@ -133,7 +133,7 @@ public abstract class JournalContract(PluginHost host)
     {
         await Writer.WithAsync(_system, _id, Events.Numbered(3));
         var save = new SaveSnapshot(new SnapshotMetadata(_id, 10, DateTime.UtcNow), "state");
-        await _system.SnapshotStore().Ask<SaveSnapshotSuccess>(save, Eventually.Patience);
+        await _system.SnapshotStore().Ask<SaveSnapshotSuccess>(save, Eventually.Timeout);
 
         Assert.Equal(11, await (await Writer.StartAsync(_system, _id)).PersistAsync("eleven"));
 

@@ -37,7 +37,7 @@ public abstract class NamespaceContract(PluginHost host)
         await second.PersistAsync("a");
         await second.SaveAsync("second");
 
-        await _system.SnapshotStore().Ask(new DeleteSnapshots(_id, SnapshotSelectionCriteria.Latest), Eventually.Patience);
+        await _system.SnapshotStore().Ask(new DeleteSnapshots(_id, SnapshotSelectionCriteria.Latest), Eventually.Timeout);
 
         Assert.Equal("second", (await Writer.StartAsync(_system, _id, host.Second)).Offered?.Snapshot);
     }

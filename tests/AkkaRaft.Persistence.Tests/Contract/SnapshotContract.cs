@@ -111,7 +111,7 @@ public abstract class SnapshotContract(PluginHost host)
 
     private SnapshotMetadata MetadataOf(long number) => new(_id, number, At(number));
 
-    private Task<T> AskAsync<T>(object request) => _system.SnapshotStore().Ask<T>(request, Eventually.Patience);
+    private Task<T> AskAsync<T>(object request) => _system.SnapshotStore().Ask<T>(request, Eventually.Timeout);
 
     private async Task SaveAsync(params long[] numbers)
     {

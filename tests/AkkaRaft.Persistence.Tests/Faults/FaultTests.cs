@@ -89,7 +89,7 @@ public sealed class FaultTests : IAsyncLifetime
         _store.Kill(followers);
         await load.FailsAsync();
         followers.ForEach(node => _store.Start(node));
-        await _store.Client.WhenReadyAsync().WaitAsync(Eventually.Patience);
+        await _store.Client.WhenReadyAsync().WaitAsync(Eventually.Timeout);
 
         Assert.All(load.Failures.Values, failure => Assert.Contains("no answer from", ((RaftRequestException)failure).Message));
         await load.AssertRecoveriesAsync(_store.System);

@@ -107,7 +107,7 @@ public sealed class ShardingTests : IAsyncLifetime
             .AddHocon("akka.reliable-delivery.producer-controller.event-sourced-durable-queue.snapshot-every = 4", HoconAddMode.Prepend)
             .AddHocon(Akka.Persistence.Persistence.DefaultConfig(), HoconAddMode.Append);
         await Task.WhenAll(StartAsync(0, after: Configure), StartAsync(1), StartAsync(2));
-        await RaftPersistence.Get(_hosts[0].System).Client.WhenReadyAsync().WaitAsync(Eventually.Patience);
+        await RaftPersistence.Get(_hosts[0].System).Client.WhenReadyAsync().WaitAsync(Eventually.Timeout);
         var (producer, consumer) = StartDelivery();
         for (var number = 1; number <= 10; number++)
         {
@@ -160,7 +160,7 @@ public sealed class ShardingTests : IAsyncLifetime
         return (producer, consumer);
     }
 
-    private Task<int> AddAsync(string entity) => Region.Ask<int>(new ShardingEnvelope(entity, "add"), Eventually.Patience);
+    private Task<int> AddAsync(string entity) => Region.Ask<int>(new ShardingEnvelope(entity, "add"), Eventually.Timeout);
 
     private void WithCounters(AkkaConfigurationBuilder akka, StateStoreMode mode, string? plugins = null) => akka
         .AddHocon("akka.cluster.sharding.updating-state-timeout = 30s", HoconAddMode.Prepend)

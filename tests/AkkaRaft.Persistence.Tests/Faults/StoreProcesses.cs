@@ -99,10 +99,10 @@ internal sealed class StoreProcesses : IAsyncDisposable
     /// <summary>Returns a server's status, or null if it does not answer soon.</summary>
     public async Task<RaftStatus?> StatusAsync(int node)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(3));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(3));
         try
         {
-            return await Client.StatusAsync(ContactOf(node), cancellationToken: patience.Token);
+            return await Client.StatusAsync(ContactOf(node), cancellationToken: timeout.Token);
         }
         catch (Exception failure) when (failure is OperationCanceledException or ContactUnreachableException)
         {

@@ -36,12 +36,12 @@ internal sealed class Workload
     }
 
     /// <summary>Waits until all actors have failed.</summary>
-    public Task FailsAsync() => _running.WaitAsync(Eventually.Patience);
+    public Task FailsAsync() => _running.WaitAsync(Eventually.Timeout);
 
     public Task EndAsync()
     {
         _isEnding = true;
-        return _running.WaitAsync(Eventually.Patience);
+        return _running.WaitAsync(Eventually.Timeout);
     }
 
     /// <summary>Checks that each actor recovers exactly what was confirmed to it. A write that has failed is in doubt.</summary>

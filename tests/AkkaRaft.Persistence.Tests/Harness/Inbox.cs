@@ -15,7 +15,7 @@ public sealed class Inbox
 
     public IActorRef Actor { get; }
 
-    public Task<object> NextAsync() => _messages.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Patience);
+    public Task<object> NextAsync() => _messages.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
 
     public async Task<T> NextAsync<T>()
     {

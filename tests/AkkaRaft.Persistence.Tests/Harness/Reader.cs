@@ -14,7 +14,7 @@ public static class Reader
     public static RaftReadJournal Queries(this ActorSystem system) => system.ReadJournalFor<RaftReadJournal>(RaftReadJournal.Identifier);
 
     public static async Task<List<T>> ToListAsync<T>(this Source<T, NotUsed> source, ActorSystem system) =>
-        [.. await source.RunWith(Sink.Seq<T>(), system).WaitAsync(Eventually.Patience)];
+        [.. await source.RunWith(Sink.Seq<T>(), system).WaitAsync(Eventually.Timeout)];
 
     public static async Task<List<object>> EventsAsync(this Source<EventEnvelope, NotUsed> source, ActorSystem system) =>
         await source.Select(envelope => envelope.Event).ToListAsync(system);
@@ -24,7 +24,7 @@ public static class Reader
 
     public static async Task<T> NextAsync<T>(this ISinkQueue<T> stream)
     {
-        var next = await stream.PullAsync().WaitAsync(Eventually.Patience);
+        var next = await stream.PullAsync().WaitAsync(Eventually.Timeout);
         Assert.True(next.HasValue, "The stream has completed.");
         return next.Value;
     }
@@ -32,7 +32,7 @@ public static class Reader
     public static async Task<List<T>> RestAsync<T>(this ISinkQueue<T> stream)
     {
         List<T> rest = [];
-        while (await stream.PullAsync().WaitAsync(Eventually.Patience) is { HasValue: true } next)
+        while (await stream.PullAsync().WaitAsync(Eventually.Timeout) is { HasValue: true } next)
         {
             rest.Add(next.Value);
         }
@@ -45,7 +45,7 @@ public static class Reader
     {
         var subscriber = new FixedDemand<T>(count);
         source.RunWith(Sink.FromSubscriber(subscriber), system);
-        Assert.Equal(count, await subscriber.Completion.Task.WaitAsync(Eventually.Patience));
+        Assert.Equal(count, await subscriber.Completion.Task.WaitAsync(Eventually.Timeout));
     }
 
     private sealed class FixedDemand<T>(int demand) : ISubscriber<T>

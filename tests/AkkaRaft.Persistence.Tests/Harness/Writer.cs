@@ -27,7 +27,7 @@ public sealed class Writer
     public static async Task<Writer> StartAsync(ActorSystem system, string id, string? plugins = null)
     {
         var writer = new Writer(system, id, plugins);
-        await writer._recovered.Task.WaitAsync(Eventually.Patience);
+        await writer._recovered.Task.WaitAsync(Eventually.Timeout);
         return writer;
     }
 
@@ -58,13 +58,13 @@ public sealed class Writer
 
     public async Task DeleteAsync(long to) => Assert.IsType<DeleteMessagesSuccess>(await SendAsync<object>(done => new Delete(to, done)));
 
-    public Task StopsAsync() => Actor.WatchAsync().WaitAsync(Eventually.Patience);
+    public Task StopsAsync() => Actor.WatchAsync().WaitAsync(Eventually.Timeout);
 
     private Task<T> SendAsync<T>(Func<TaskCompletionSource<T>, object> message)
     {
         var done = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         Actor.Tell(message(done));
-        return done.Task.WaitAsync(Eventually.Patience);
+        return done.Task.WaitAsync(Eventually.Timeout);
     }
 
     private sealed record Write(object[] Events, bool IsAtomic, TaskCompletionSource<long> Done);

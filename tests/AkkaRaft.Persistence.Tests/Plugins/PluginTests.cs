@@ -146,10 +146,10 @@ public sealed class PluginTests(OnRaft host)
     public async Task A_failed_save_does_not_delete_the_earlier_snapshot_with_its_number_and_time()
     {
         var metadata = new SnapshotMetadata(_id, 1, DateTime.UtcNow);
-        await _system.SnapshotStore().Ask<SaveSnapshotSuccess>(new SaveSnapshot(metadata, "good"), Eventually.Patience);
+        await _system.SnapshotStore().Ask<SaveSnapshotSuccess>(new SaveSnapshot(metadata, "good"), Eventually.Timeout);
 
         var tooLarge = new SaveSnapshot(metadata, new byte[StoreLimits.MaxSnapshotBytes + 1]);
-        var failure = await _system.SnapshotStore().Ask<SaveSnapshotFailure>(tooLarge, Eventually.Patience);
+        var failure = await _system.SnapshotStore().Ask<SaveSnapshotFailure>(tooLarge, Eventually.Timeout);
 
         Assert.Contains("the limit is 67108864", failure.Cause.Message);
         Assert.Equal("good", (await Writer.StartAsync(_system, _id)).Offered?.Snapshot);
@@ -163,11 +163,11 @@ public sealed class PluginTests(OnRaft host)
         foreach (var number in (long[])[10, 20])
         {
             var save = new SaveSnapshot(new SnapshotMetadata(_id, number, DateTime.UtcNow), $"state {number}");
-            await snapshots.Ask<SaveSnapshotSuccess>(save, Eventually.Patience);
+            await snapshots.Ask<SaveSnapshotSuccess>(save, Eventually.Timeout);
         }
 
         var criteria = new SnapshotSelectionCriteria(maxSequenceNr: 25, DateTime.MaxValue, minSequenceNr: 15);
-        await snapshots.Ask<DeleteSnapshotsSuccess>(new DeleteSnapshots(_id, criteria), Eventually.Patience);
+        await snapshots.Ask<DeleteSnapshotsSuccess>(new DeleteSnapshots(_id, criteria), Eventually.Timeout);
 
         Assert.Equal("state 10", (await Writer.StartAsync(_system, _id)).Offered?.Snapshot);
     }
@@ -226,7 +226,7 @@ public sealed class PluginTests(OnRaft host)
         var other = await Writer.WithAsync(_system, _id, Events.Numbered(5));
         await other.SaveAsync("five");
         var load = new LoadSnapshot(_id, SnapshotSelectionCriteria.Latest, long.MaxValue);
-        await _system.SnapshotStore().Ask<LoadSnapshotResult>(load, Eventually.Patience);
+        await _system.SnapshotStore().Ask<LoadSnapshotResult>(load, Eventually.Timeout);
         await other.PersistEachAsync(Events.Numbered(5, from: 6));
         await other.SaveAsync("ten");
         await other.DeleteAsync(10);
@@ -238,7 +238,7 @@ public sealed class PluginTests(OnRaft host)
         Assert.Contains("were deleted during its recovery", (await inbox.NextAsync<ReplayMessagesFailure>()).Cause.Message);
 
         // An application may choose the older snapshot although it has deleted the later events.
-        await _system.SnapshotStore().Ask<LoadSnapshotResult>(new LoadSnapshot(_id, new(5), long.MaxValue), Eventually.Patience);
+        await _system.SnapshotStore().Ask<LoadSnapshotResult>(new LoadSnapshot(_id, new(5), long.MaxValue), Eventually.Timeout);
         _system.Journal().Tell(replay);
         await inbox.NextAsync<RecoverySuccess>();
     }
@@ -247,7 +247,7 @@ public sealed class PluginTests(OnRaft host)
     public async Task A_recovery_continues_if_the_actor_before_it_has_just_deleted_events_without_a_snapshot()
     {
         var earlier = await Writer.WithAsync(_system, _id, Events.Numbered(5));
-        await _system.SnapshotStore().Ask(new LoadSnapshot(_id, SnapshotSelectionCriteria.Latest, long.MaxValue), Eventually.Patience);
+        await _system.SnapshotStore().Ask(new LoadSnapshot(_id, SnapshotSelectionCriteria.Latest, long.MaxValue), Eventually.Timeout);
         await earlier.DeleteAsync(4);
         var inbox = new Inbox(_system);
 
@@ -368,7 +368,7 @@ public sealed class PluginTests(OnRaft host)
         List<object> emitted = [];
         var query = _system.Queries().CurrentEventsByPersistenceId(_id, 0, 9).RunForeach(each => emitted.Add(each.Event), _system);
 
-        var ofQuery = await Assert.ThrowsAsync<SerializationException>(() => query.WaitAsync(Eventually.Patience));
+        var ofQuery = await Assert.ThrowsAsync<SerializationException>(() => query.WaitAsync(Eventually.Timeout));
         var ofEvent = await Assert.ThrowsAsync<SerializationException>(() => Writer.StartAsync(_system, _id));
         await writer.SaveAsync(new Note("unreadable"));
         var ofSnapshot = await Assert.ThrowsAsync<SerializationException>(() => Writer.StartAsync(_system, _id));

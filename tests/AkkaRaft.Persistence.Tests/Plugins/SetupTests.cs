@@ -76,14 +76,14 @@ public sealed class SetupTests : IAsyncLifetime
                 .WithRaftPersistenceClient(_ => { }, journal => journal.WithHealthCheck())
                 .WithTestSettings(RaftPersistence.JournalId, hocon),
             Stores.AddHealthChecks);
-        await RaftPersistence.Get(client.System).Client.WhenReadyAsync().WaitAsync(Eventually.Patience);
+        await RaftPersistence.Get(client.System).Client.WhenReadyAsync().WaitAsync(Eventually.Timeout);
         var writer = await Writer.WithAsync(client.System, "ann", "one");
         Assert.Equal(HealthStatus.Healthy, (await client.HealthAsync("ready")).Status);
 
         await _hosts.StopAsync(0);
         await Assert.ThrowsAnyAsync<RaftRequestException>(() => writer.PersistAsync("two"));
         await _hosts.StartAsync(0, akka => akka.WithOwnStore(_hosts));
-        await RaftPersistence.Get(client.System).Client.WhenReadyAsync().WaitAsync(Eventually.Patience);
+        await RaftPersistence.Get(client.System).Client.WhenReadyAsync().WaitAsync(Eventually.Timeout);
 
         var (status, words) = await client.HealthAsync("journal");
         Assert.Equal(HealthStatus.Degraded, status);
@@ -154,12 +154,12 @@ public sealed class SetupTests : IAsyncLifetime
             .AddHocon("akka.persistence.snapshot-store.plugin = akka.persistence.snapshot-store.inmem", HoconAddMode.Prepend));
         await Writer.WithAsync(host.System, "ann", "one");
         var later = new SnapshotMetadata("ann", 10, DateTime.UtcNow);
-        await host.System.SnapshotStore().Ask(new SaveSnapshot(later, "state"), Eventually.Patience);
+        await host.System.SnapshotStore().Ask(new SaveSnapshot(later, "state"), Eventually.Timeout);
 
         var conflict = await Assert.ThrowsAsync<WriteConflictException>(() => Writer.WithAsync(host.System, "ann", "eleven"));
 
         Assert.Contains("first delete those above number 1 there", conflict.Message);
-        await host.System.SnapshotStore().Ask(new DeleteSnapshot(later), Eventually.Patience);
+        await host.System.SnapshotStore().Ask(new DeleteSnapshot(later), Eventually.Timeout);
         await Writer.WithAsync(host.System, "ann", "two");
     }
 

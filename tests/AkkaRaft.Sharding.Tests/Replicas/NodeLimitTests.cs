@@ -28,7 +28,7 @@ public sealed class NodeLimitTests() : Akka.TestKit.Xunit2.TestKit(
     public void The_campaigns_are_limited_and_one_with_a_request_is_next()
     {
         List<NodeEffect> effects = [];
-        var turns = new ElectionTurns(_ => true, patience: Second, effects.Add);
+        var turns = new ElectionTurns(_ => true, timeout: Second, effects.Add);
         var replicas = Enumerable.Range(0, ElectionTurns.MaxCampaigns + 10).Select(ReplicaOf).ToList();
         replicas.ForEach(replica => turns.OnWanted(replica, TimeSpan.Zero));
         Assert.Equal(ElectionTurns.MaxCampaigns, effects.Count);
@@ -49,7 +49,7 @@ public sealed class NodeLimitTests() : Akka.TestKit.Xunit2.TestKit(
     {
         var isConnected = false;
         List<NodeEffect> effects = [];
-        var turns = new ElectionTurns(node => isConnected || node.Value == 1, patience: Second, effects.Add);
+        var turns = new ElectionTurns(node => isConnected || node.Value == 1, timeout: Second, effects.Add);
         var replica = ReplicaOf(0);
 
         turns.OnWanted(replica, TimeSpan.Zero);
@@ -82,7 +82,7 @@ public sealed class NodeLimitTests() : Akka.TestKit.Xunit2.TestKit(
     [Fact]
     public void A_snapshot_waits_until_another_has_ended_or_has_stopped_making_progress()
     {
-        var permits = new SnapshotPermits(limit: 1, patience: Second);
+        var permits = new SnapshotPermits(limit: 1, timeout: Second);
 
         Assert.True(permits.TryUse(0, ChunkAt(0), TimeSpan.Zero));
         Assert.False(permits.TryUse(1, ChunkAt(0), TimeSpan.Zero));

@@ -14,7 +14,7 @@ namespace AkkaRaft.Simulation;
 /// <param name="host">The server in whose process it runs and with which it dies, or null.</param>
 internal sealed class ActingClient(World world, SimulationRandom random, bool usesSession, SimulatedServer? host = null)
 {
-    private const long Patience = 500 * Duration.Millisecond;
+    private const long Timeout = 500 * Duration.Millisecond;
     private const int MaxTries = 12;
 
     private readonly List<Attempt> _pending = [];
@@ -55,7 +55,7 @@ internal sealed class ActingClient(World world, SimulationRandom random, bool us
 
     private void RetryIfDue()
     {
-        if (_sentIn == _term && world.Now - _sentAt < Patience)
+        if (_sentIn == _term && world.Now - _sentAt < Timeout)
         {
             return;
         }

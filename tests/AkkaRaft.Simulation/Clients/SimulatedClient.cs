@@ -28,7 +28,7 @@ internal sealed class SimulatedClient(World world, int number, SimulationRandom 
     /// <summary>How long it thinks between two operations.</summary>
     public long MeanThinkTime { get; set; } = 100 * Duration.Millisecond;
 
-    public long Patience { get; set; } = 600 * Duration.Millisecond;
+    public long Timeout { get; set; } = 600 * Duration.Millisecond;
 
     /// <summary>The share of reads among the operations.</summary>
     public double Reads { get; set; } = 0.4;
@@ -96,7 +96,7 @@ internal sealed class SimulatedClient(World world, int number, SimulationRandom 
 
         world.Trace?.Note($"{_name} asks {world.Servers[server].Id}: {attempt}");
         world.Network.Request(attempt, server);
-        world.Schedule(world.Now + Patience, new SimulatedEvent(EventKind.ClientTimeout, number, 0, null, attempt.Number));
+        world.Schedule(world.Now + Timeout, new SimulatedEvent(EventKind.ClientTimeout, number, 0, null, attempt.Number));
     }
 
     public void Receive(Answer answer, long attemptNumber)

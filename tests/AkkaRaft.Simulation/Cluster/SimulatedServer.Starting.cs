@@ -49,14 +49,14 @@ internal sealed partial class SimulatedServer
         Ask(Options.ElectionTimeoutMin);
     }
 
-    private void Ask(TimeSpan patience)
+    private void Ask(TimeSpan timeout)
     {
         foreach (var announcement in _startCheck!.AnnouncementsTo(OtherVoters).ToList())
         {
             SendOutsideTheProtocol(announcement);
         }
 
-        _world.Schedule(_world.Now + Clock.RealTime(patience), new SimulatedEvent(EventKind.StartCheckTimeout, Index, Life));
+        _world.Schedule(_world.Now + Clock.RealTime(timeout), new SimulatedEvent(EventKind.StartCheckTimeout, Index, Life));
     }
 
     private void AskAgain()

@@ -253,9 +253,9 @@ internal sealed partial class SimulatedServer
 
         _world.Statistics.OrderlyStops++;
         _downTimeAfterStop = restartAfter;
-        if (killedAfter is { } patience)
+        if (killedAfter is { } timeout)
         {
-            _world.Schedule(_world.Now + patience, new SimulatedEvent(EventKind.StopEnds, Index, Life, null, restartAfter));
+            _world.Schedule(_world.Now + timeout, new SimulatedEvent(EventKind.StopEnds, Index, Life, null, restartAfter));
         }
 
         Step(new Stopping(LocalTime));

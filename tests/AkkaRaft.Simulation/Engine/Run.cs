@@ -205,7 +205,7 @@ internal sealed class Run
         var think = isEager
             ? random.Between(5 * Duration.Millisecond, 50 * Duration.Millisecond)
             : random.Between(20 * Duration.Millisecond, 300 * Duration.Millisecond);
-        var patience = isEager && random.Chance(0.7) ? 80 * Duration.Millisecond : 600 * Duration.Millisecond;
+        var timeout = isEager && random.Chance(0.7) ? 80 * Duration.Millisecond : 600 * Duration.Millisecond;
         var reads = 0.15 + (0.5 * random.Fraction());
         var padding = random.Chance(0.3) ? 400 : 0;
         var otherReads = random.Pick([0, 0.3]);
@@ -214,7 +214,7 @@ internal sealed class Run
         {
             client.Finder = new HistoryFinder(_world, $"client{client.Number}", random.Fork());
             client.MeanThinkTime = think;
-            client.Patience = patience;
+            client.Timeout = timeout;
             client.IsStubborn = isEager && random.Chance(0.6);
             client.Reads = reads;
             client.MaxPadding = padding;

@@ -63,7 +63,7 @@ internal static class Floods
             bySecond.Add(requests.Count(request => request is { IsCompletedSuccessfully: true, Result: true }) - bySecond.Sum());
         }
 
-        var outcomes = await Task.WhenAll(requests).WaitAsync(Cluster.Patience);
+        var outcomes = await Task.WhenAll(requests).WaitAsync(Cluster.Timeout);
         strike.Cluster.Log.Print($"the flood had {outcomes.Length} requests, and these successes per second: {string.Join(' ', bySecond)}");
         return new Flood(outcomes.Length, outcomes.Count(succeeded => succeeded), bySecond.TakeLast(Seconds / 3).Sum());
     }

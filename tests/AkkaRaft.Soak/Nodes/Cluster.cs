@@ -15,7 +15,7 @@ internal sealed record Probe(bool Passes, string Text);
 internal sealed class Cluster : IDisposable
 {
     /// <summary>Only a failing run waits this long, so it can allow for a busy machine.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
+    public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(4);
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(300);
 
@@ -112,7 +112,7 @@ internal sealed class Cluster : IDisposable
     public async Task UntilAsync(string what, Func<Task<string?>> obstacle)
     {
         var waited = Stopwatch.StartNew();
-        var nextReport = Patience / 8;
+        var nextReport = Timeout / 8;
         while (true)
         {
             await SuperviseAsync();
@@ -122,9 +122,9 @@ internal sealed class Cluster : IDisposable
                 return;
             }
 
-            if (waited.Elapsed > Patience)
+            if (waited.Elapsed > Timeout)
             {
-                throw new SoakFailure($"Waited {Patience.TotalMinutes} minutes for {what}, but {found}");
+                throw new SoakFailure($"Waited {Timeout.TotalMinutes} minutes for {what}, but {found}");
             }
 
             if (waited.Elapsed > nextReport)

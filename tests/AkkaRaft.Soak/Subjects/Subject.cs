@@ -74,14 +74,14 @@ internal abstract class Subject(Cluster cluster) : IAsyncDisposable
     public async Task<Reply> SendAsync(Request request)
     {
         var reply = ExecuteAsync(request);
-        await ((Task)reply).WaitAsync(Cluster.Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return reply.IsCompleted ? await reply : throw new SoakFailure($"'{request}' has had no reply for {Cluster.Patience}.");
+        await ((Task)reply).WaitAsync(Cluster.Timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return reply.IsCompleted ? await reply : throw new SoakFailure($"'{request}' has had no reply for {Cluster.Timeout}.");
     }
 
     /// <summary>Sends a request until it is answered.</summary>
     public async Task<Content> RepeatAsync(Request request)
     {
-        var deadline = cluster.Log.Now + Cluster.Patience;
+        var deadline = cluster.Log.Now + Cluster.Timeout;
         while (true)
         {
             var reply = await SendAsync(request);

@@ -24,7 +24,7 @@ public sealed class DownloadStallTests : IServerView
         _calls.OnAnswer(new Answers(new ServerId("a"), Term.Zero, [first]), first, _now);
     }
 
-    KnownLeader IServerView.Leader { get; } = new(new HistoryChoice(patience: TimeSpan.Zero));
+    KnownLeader IServerView.Leader { get; } = new(new HistoryChoice(timeout: TimeSpan.Zero));
 
     string? IServerView.WhyNobody => null;
 

@@ -22,7 +22,7 @@ public sealed class KnownFrameSizeTests : IServerView
         _calls = new PendingCalls(settings, this, () => TimeSpan.Zero);
     }
 
-    KnownLeader IServerView.Leader { get; } = new(new HistoryChoice(patience: TimeSpan.Zero));
+    KnownLeader IServerView.Leader { get; } = new(new HistoryChoice(timeout: TimeSpan.Zero));
 
     string? IServerView.WhyNobody => null;
 

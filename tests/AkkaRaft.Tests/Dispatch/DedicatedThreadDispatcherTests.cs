@@ -6,7 +6,7 @@ namespace AkkaRaft.Tests.Dispatch;
 /// <summary>The dispatcher that servers, state machines and journals have by default.</summary>
 public sealed class DedicatedThreadDispatcherTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
     private readonly ActorSystem _system = ActorSystem.Create(
         "own",
@@ -27,13 +27,13 @@ public sealed class DedicatedThreadDispatcherTests : IAsyncLifetime
     {
         var (first, second) = (Start(), Start());
 
-        var ofFirst = await first.Ask<Thread>("thread", Patience);
-        var ofSecond = await second.Ask<Thread>("thread", Patience);
+        var ofFirst = await first.Ask<Thread>("thread", Timeout);
+        var ofSecond = await second.Ask<Thread>("thread", Timeout);
 
         Assert.NotSame(ofFirst, ofSecond);
         Assert.False(ofFirst.IsThreadPoolThread);
         Assert.Equal("own-thread", ofFirst.Name);
-        Assert.Same(ofFirst, await first.Ask<Thread>("thread", Patience));
+        Assert.Same(ofFirst, await first.Ask<Thread>("thread", Timeout));
     }
 
     [Fact]
@@ -43,10 +43,10 @@ public sealed class DedicatedThreadDispatcherTests : IAsyncLifetime
         var (blocked, other) = (Start(), Start());
         blocked.Tell(release);
 
-        Assert.NotNull(await other.Ask<Thread>("thread", Patience));
+        Assert.NotNull(await other.Ask<Thread>("thread", Timeout));
 
         release.Set();
-        Assert.NotNull(await blocked.Ask<Thread>("thread", Patience));
+        Assert.NotNull(await blocked.Ask<Thread>("thread", Timeout));
     }
 
     [Fact]
@@ -60,23 +60,23 @@ public sealed class DedicatedThreadDispatcherTests : IAsyncLifetime
                 actor.Tell(1);
                 if (i % 100 == 0)
                 {
-                    await actor.Ask<Thread>("thread", Patience, stop);
+                    await actor.Ask<Thread>("thread", Timeout, stop);
                 }
             }
         });
 
-        Assert.Equal(16_000, await actor.Ask<int>("sum", Patience));
+        Assert.Equal(16_000, await actor.Ask<int>("sum", Timeout));
     }
 
     [Fact]
     public async Task The_thread_ends_with_its_actor()
     {
         var actor = Start();
-        var thread = await actor.Ask<Thread>("thread", Patience);
+        var thread = await actor.Ask<Thread>("thread", Timeout);
 
-        await actor.GracefulStop(Patience);
+        await actor.GracefulStop(Timeout);
 
-        Assert.True(thread.Join(Patience), "The thread of an actor that has stopped still runs.");
+        Assert.True(thread.Join(Timeout), "The thread of an actor that has stopped still runs.");
     }
 
     private IActorRef Start() => _system.ActorOf(Props.Create(() => new Worker()).WithDispatcher("own-thread"));
@@ -88,7 +88,7 @@ public sealed class DedicatedThreadDispatcherTests : IAsyncLifetime
         public Worker()
         {
             Receive<int>(number => _sum += number);
-            Receive<ManualResetEventSlim>(release => release.Wait(Patience));
+            Receive<ManualResetEventSlim>(release => release.Wait(Timeout));
             Receive<string>(what => what == "sum", _ => Sender.Tell(_sum));
             Receive<string>(_ => Sender.Tell(Thread.CurrentThread));
         }

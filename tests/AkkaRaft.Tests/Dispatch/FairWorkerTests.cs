@@ -7,7 +7,7 @@ namespace AkkaRaft.Tests.Dispatch;
 /// <summary>The worker of TLS handshakes and large JSON responses.</summary>
 public sealed class FairWorkerTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
     private readonly FairWorker _worker = new("worker");
 
@@ -19,7 +19,7 @@ public sealed class FairWorkerTests
         string[] addresses = ["first", "untrusted", "untrusted", "untrusted", "member"];
         var all = Task.WhenAll(Array.ConvertAll(addresses, address => _worker.RunAsync(address, () =>
         {
-            Assert.True(release.Wait(Patience));
+            Assert.True(release.Wait(Timeout));
             Assert.False(Thread.CurrentThread.IsThreadPoolThread);
             served.Add(address);
             return Task.CompletedTask;
@@ -27,7 +27,7 @@ public sealed class FairWorkerTests
 
         release.Set();
 
-        await all.WaitAsync(Patience);
+        await all.WaitAsync(Timeout);
         Assert.Equal(["first", "untrusted", "member", "untrusted", "untrusted"], served);
     }
 
@@ -37,12 +37,12 @@ public sealed class FairWorkerTests
         var reply = new TaskCompletionSource();
         var waiting = _worker.RunAsync("slow", () => reply.Task);
 
-        await Assert.ThrowsAsync<IOException>(() => _worker.RunAsync("slow", () => throw new IOException()).WaitAsync(Patience));
-        await _worker.RunAsync("slow", () => Task.CompletedTask).WaitAsync(Patience);
+        await Assert.ThrowsAsync<IOException>(() => _worker.RunAsync("slow", () => throw new IOException()).WaitAsync(Timeout));
+        await _worker.RunAsync("slow", () => Task.CompletedTask).WaitAsync(Timeout);
 
         Assert.False(waiting.IsCompleted);
         reply.SetResult();
-        await waiting.WaitAsync(Patience);
+        await waiting.WaitAsync(Timeout);
     }
 
     [Fact]
@@ -57,22 +57,22 @@ public sealed class FairWorkerTests
         });
 
         // This turn comes after the handshake's first one, in which it has begun to wait.
-        await _worker.RunAsync("caller", () => Task.CompletedTask).WaitAsync(Patience);
+        await _worker.RunAsync("caller", () => Task.CompletedTask).WaitAsync(Timeout);
         await wire.Writer.WriteAsync(new byte[1]);
 
-        await handshake.WaitAsync(Patience);
+        await handshake.WaitAsync(Timeout);
     }
 
     [Fact]
     public async Task A_caller_does_not_continue_on_the_thread_of_the_worker()
     {
         using var release = new ManualResetEventSlim();
-        var work = _worker.RunAsync("caller", () => Task.FromResult(release.Wait(Patience)));
+        var work = _worker.RunAsync("caller", () => Task.FromResult(release.Wait(Timeout)));
         var thread = work.ContinueWith(
             _ => Thread.CurrentThread, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 
         release.Set();
 
-        Assert.True((await thread.WaitAsync(Patience)).IsThreadPoolThread);
+        Assert.True((await thread.WaitAsync(Timeout)).IsThreadPoolThread);
     }
 }

@@ -17,7 +17,7 @@ public sealed class TerminationTests
 
         await system.Terminate();
 
-        Assert.False(await hadEnded.Task.WaitAsync(Eventually.Patience));
+        Assert.False(await hadEnded.Task.WaitAsync(Eventually.Timeout));
     }
 
     [Fact]
@@ -30,6 +30,6 @@ public sealed class TerminationTests
 
         await Assert.ThrowsAsync<IOException>(system.Terminate);
 
-        await closed.Task.WaitAsync(Eventually.Patience);
+        await closed.Task.WaitAsync(Eventually.Timeout);
     }
 }

@@ -31,7 +31,7 @@ public sealed class AkkaSettingsInHostTests
                 raft.ServerId = "only";
                 raft.Members["only"] = $"127.0.0.1:{hosts.PortOf(0)}";
                 raft.UseSqlite(hosts.PathOf("data"));
-            }))).WaitAsync(Eventually.Patience);
+            }))).WaitAsync(Eventually.Timeout);
 
         if (row.Host is { } key)
         {
@@ -44,12 +44,12 @@ public sealed class AkkaSettingsInHostTests
         using var remote = ClientOf(hosts.StartSystem(ClientConfigFor(host.System)), hosts.PortOf(0));
         Assert.Equal(2, (await own.ProposeAsync<long>(2L)).Result);
         Assert.Equal(5, (await remote.ProposeAsync<long>(3L)).Result);
-        await hosts.StopAsync(0).WaitAsync(Eventually.Patience);
+        await hosts.StopAsync(0).WaitAsync(Eventually.Timeout);
     }
 
     private static RaftClient ClientOf(ActorSystem system, int port) => RaftClient.Create(
         system,
-        RaftClientSettings.From(system.Settings.Config) with { Timeout = Eventually.Patience },
+        RaftClientSettings.From(system.Settings.Config) with { Timeout = Eventually.Timeout },
         [$"akka.tcp://app@127.0.0.1:{port}"]);
 
     /// <summary>Both ends of a connection need the same byte order.</summary>

@@ -26,7 +26,7 @@ public sealed class HostLogTests : IAsyncLifetime
         var first = await StartAsync(0);
         await first.PrintsAsync("is waiting for node1, node2 to start");
         await Task.WhenAll(StartAsync(1), StartAsync(2));
-        await Task.WhenAll(_hosts.Running.Select(node => _hosts[node].Client.WhenReadyAsync())).WaitAsync(Eventually.Patience);
+        await Task.WhenAll(_hosts.Running.Select(node => _hosts[node].Client.WhenReadyAsync())).WaitAsync(Eventually.Timeout);
         await first.Client.TransferLeadershipAsync(new("node0"));
         Assert.DoesNotContain(_hosts.Running.SelectMany(node => _hosts[node].Warnings), warning => !IsCausedByLoad(warning));
 
@@ -51,7 +51,7 @@ public sealed class HostLogTests : IAsyncLifetime
     public async Task The_dead_letters_of_a_closed_connection_are_left_out_and_those_of_the_application_are_not()
     {
         var host = await StartAsync(0);
-        var ofRemoting = await host.System.ActorSelection("/system/endpointManager").ResolveOne(Eventually.Patience);
+        var ofRemoting = await host.System.ActorSelection("/system/endpointManager").ResolveOne(Eventually.Timeout);
         var ofApplication = host.System.ActorOf(Props.Empty, "mine");
 
         host.System.EventStream.Publish(new DeadLetter("a timer", ActorRefs.Nobody, ofRemoting));

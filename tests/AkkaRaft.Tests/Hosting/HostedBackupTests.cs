@@ -138,9 +138,9 @@ public sealed class HostedBackupTests : IDisposable
         var first = new HeldBackup();
         var second = new HeldBackup();
         host.System.ActorOf(BackupScheduler.PropsOf(settings with { ServerId = new ServerId("first") }, first));
-        await first.Begun.Task.WaitAsync(Eventually.Patience);
+        await first.Begun.Task.WaitAsync(Eventually.Timeout);
         host.System.ActorOf(BackupScheduler.PropsOf(settings with { ServerId = new ServerId("second") }, second));
-        await second.Begun.Task.WaitAsync(Eventually.Patience);
+        await second.Begun.Task.WaitAsync(Eventually.Timeout);
 
         first.Released.SetResult();
         await Eventually.IsTrueAsync("the first backup", () => Directory.GetFiles(Backups, "*.backup").Length == 1);
@@ -180,7 +180,7 @@ public sealed class HostedBackupTests : IDisposable
         {
             capture.Holds = true;
             var backup = node.Client.BackupAsync(Stream.Null, Contact, cancellation.Token);
-            await capture.Begun.Task.WaitAsync(Eventually.Patience);
+            await capture.Begun.Task.WaitAsync(Eventually.Timeout);
             await cancellation.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => backup);
 

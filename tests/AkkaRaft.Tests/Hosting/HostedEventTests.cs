@@ -15,7 +15,7 @@ namespace AkkaRaft.Tests.Hosting;
 [Trait("Lane", "ci")]
 public sealed class HostedEventTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("akkaraft-events-").FullName;
     private readonly int _port = Ports.Free(1)[0];
@@ -61,9 +61,9 @@ public sealed class HostedEventTests : IDisposable
         await node.Client.ProposeAsync(new Announce("a"));
         await node.Client.ProposeAsync(new Announce("b"));
 
-        Assert.Equal(["a", "b"], await firstTwo.WaitAsync(Patience));
+        Assert.Equal(["a", "b"], await firstTwo.WaitAsync(Timeout));
         stop.Shutdown();
-        await idle.WaitAsync(Patience);
+        await idle.WaitAsync(Timeout);
         await node.StopAsync();
         Assert.DoesNotContain(node.Printed, line => line.Contains("Exception"));
     }
@@ -108,7 +108,7 @@ public sealed class HostedEventTests : IDisposable
 
     private static async Task<T> FirstAsync<T>(IAsyncEnumerable<T> events)
     {
-        using var deadline = new CancellationTokenSource(Patience);
+        using var deadline = new CancellationTokenSource(Timeout);
         await using var reader = events.GetAsyncEnumerator(deadline.Token);
         Assert.True(await reader.MoveNextAsync());
         return reader.Current;
@@ -143,7 +143,7 @@ public sealed class HostedEventTests : IDisposable
 
         public void CountDisposal() => Interlocked.Increment(ref _disposed);
 
-        public Task<Published<Rang>> NextAsync() => Sent.Reader.ReadAsync().AsTask().WaitAsync(Patience);
+        public Task<Published<Rang>> NextAsync() => Sent.Reader.ReadAsync().AsTask().WaitAsync(Timeout);
     }
 
     private sealed class SendMail(Outbox outbox, RaftClient raft) : IRaftEventHandler<Rang>, IDisposable

@@ -22,7 +22,7 @@ public sealed class JournalClosingTests : IDisposable
         journal.DuringCheck = () =>
         {
             stop.Start();
-            Assert.True(SpinWait.SpinUntil(() => !stop.IsAlive || IsWaiting(stop), Eventually.Patience));
+            Assert.True(SpinWait.SpinUntil(() => !stop.IsAlive || IsWaiting(stop), Eventually.Timeout));
             Assert.Contains("is in use", Assert.Throws<RaftJournalException>(() => Lock(journal)).Message);
         };
 
@@ -42,7 +42,7 @@ public sealed class JournalClosingTests : IDisposable
         directory.WhileLocked(() =>
         {
             stop.Start();
-            Assert.True(SpinWait.SpinUntil(() => !stop.IsAlive || IsWaiting(stop), Eventually.Patience));
+            Assert.True(SpinWait.SpinUntil(() => !stop.IsAlive || IsWaiting(stop), Eventually.Timeout));
             Assert.Contains("is in use", Assert.Throws<RaftJournalException>(() => Lock(journal)).Message);
         });
         stop.Join();

@@ -45,10 +45,10 @@ public sealed class ClientConnectionTests : IAsyncLifetime, IDisposable
         StartNode(ofNode);
         var selection = _systems.Start("app", ofClient, TestTls.App).ActorSelection($"{Node}/user/raft");
 
-        var server = await selection.ResolveOne(Eventually.Patience);
+        var server = await selection.ResolveOne(Eventually.Timeout);
 
-        Assert.Equal(1, (await selection.Ask<GetStatus>(new GetStatus { Id = 1 }, Eventually.Patience)).Id);
-        Assert.Equal(2, (await server.Ask<GetStatus>(new GetStatus { Id = 2 }, Eventually.Patience)).Id);
+        Assert.Equal(1, (await selection.Ask<GetStatus>(new GetStatus { Id = 1 }, Eventually.Timeout)).Id);
+        Assert.Equal(2, (await server.Ask<GetStatus>(new GetStatus { Id = 2 }, Eventually.Timeout)).Id);
         Assert.All(_received, each => Assert.True(ClientAddress.IsClient(each.Sender)));
         Assert.Empty(_systems.Warnings);
     }
@@ -70,7 +70,7 @@ public sealed class ClientConnectionTests : IAsyncLifetime, IDisposable
         app.Provider.ResolveActorRef($"{Node}{path}").Tell(new GetStatus());
 
         // The connection keeps the order, so the node has handled both when it answers this.
-        await app.ActorSelection($"{Node}/user/raft").Ask<GetStatus>(new GetStatus { Id = 7 }, Eventually.Patience);
+        await app.ActorSelection($"{Node}/user/raft").Ask<GetStatus>(new GetStatus { Id = 7 }, Eventually.Timeout);
         Assert.Equal(("raft", 7L), Assert.Single(_received.Select(each => (each.Actor, ((GetStatus)each.Message).Id))));
     }
 
@@ -94,7 +94,7 @@ public sealed class ClientConnectionTests : IAsyncLifetime, IDisposable
 
         Array.ForEach(others, message => server.Tell(message));
 
-        await server.Ask<GetStatus>(new GetStatus(), Eventually.Patience);
+        await server.Ask<GetStatus>(new GetStatus(), Eventually.Timeout);
         Assert.IsType<GetStatus>(Assert.Single(_received).Message);
         await Eventually.IsTrueAsync(
             "a line for each",
@@ -120,8 +120,8 @@ public sealed class ClientConnectionTests : IAsyncLifetime, IDisposable
             "raft"));
         var server = _systems.Start("app", Io.Sockets, certificate).ActorSelection($"{Node}/user/raft");
 
-        Assert.Equal(passed, await server.Ask<int>(new GetStatus(), Eventually.Patience));
-        Assert.InRange(await server.Ask<int>(new GetStatus(), Eventually.Patience), 2, passed);
+        Assert.Equal(passed, await server.Ask<int>(new GetStatus(), Eventually.Timeout));
+        Assert.InRange(await server.Ask<int>(new GetStatus(), Eventually.Timeout), 2, passed);
         Assert.Empty(_systems.Warnings);
     }
 
@@ -133,20 +133,20 @@ public sealed class ClientConnectionTests : IAsyncLifetime, IDisposable
         var address = TestSystems.AddressOf(member);
         member.ActorOf(actor => actor.ReceiveAny((message, context) => context.Sender.Tell(message)), "echo");
         var echo = _node.ActorSelection($"{address}/user/echo");
-        await echo.Ask<string>("before", Eventually.Patience);
+        await echo.Ask<string>("before", Eventually.Timeout);
         var events = Subscribe(typeof(DisassociatedEvent), typeof(QuarantinedEvent));
 
         foreach (var uid in new[] { AddressUidExtension.Uid(member), 1 })
         {
             using var impostor = await RawCaller.ConnectAsync(_systems.Tls, TestTls.App, Node);
             Assert.True(await impostor.AssociateAsync(address, uid));
-            Assert.Equal("for the member", await echo.Ask<string>("for the member", Eventually.Patience));
+            Assert.Equal("for the member", await echo.Ask<string>("for the member", Eventually.Timeout));
 
             await impostor.SendAsync($"{Node}/user/raft", Serialize(new GetStatus()), sender: $"{address}/user/me");
             Assert.Equal($"{address}/user/me", (await impostor.ReadContainerAsync()).Envelope.Recipient.Path);
         }
 
-        Assert.Equal("after", await echo.Ask<string>("after", Eventually.Patience));
+        Assert.Equal("after", await echo.Ask<string>("after", Eventually.Timeout));
         Assert.All(_received, each => Assert.True(ClientAddress.IsClient(each.Sender)));
         Assert.All(events, each => Assert.True(ClientAddress.IsAssigned(Assert.IsType<DisassociatedEvent>(each).RemoteAddress)));
     }
@@ -249,7 +249,7 @@ public sealed class ClientConnectionTests : IAsyncLifetime, IDisposable
         await _systems.WarnsAsync("clients have 3 connections, and the rest is kept for members");
 
         var server = _systems.Start("member", Io.Loop, "node2").ActorSelection($"{Node}/user/raft");
-        await server.Ask<GetStatus>(new GetStatus(), Eventually.Patience);
+        await server.Ask<GetStatus>(new GetStatus(), Eventually.Timeout);
         clients.ForEach(client => client.Dispose());
     }
 

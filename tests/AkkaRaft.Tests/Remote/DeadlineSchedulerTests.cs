@@ -10,7 +10,7 @@ namespace AkkaRaft.Tests.Remote;
 [Trait("Lane", "ci")]
 public sealed class DeadlineSchedulerTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(30);
 
     private readonly DeadlineScheduler _scheduler = new(Config.Empty, NoLogger.Instance);
@@ -91,8 +91,8 @@ public sealed class DeadlineSchedulerTests : IDisposable
         system.Scheduler.ScheduleTellOnce(Soon, inbox.Receiver, "due", ActorRefs.NoSender);
 
         Assert.IsType<DeadlineScheduler>(system.Scheduler);
-        Assert.Equal("due", await inbox.ReceiveAsync(Patience));
-        await system.Terminate().WaitAsync(Patience);
+        Assert.Equal("due", await inbox.ReceiveAsync(Timeout));
+        await system.Terminate().WaitAsync(Timeout);
     }
 
     [Fact]
@@ -115,7 +115,7 @@ public sealed class DeadlineSchedulerTests : IDisposable
         return new WeakReference(message);
     }
 
-    private string Next() => _ran.TryTake(out var ran, Patience) ? ran : throw new TimeoutException("No timer came.");
+    private string Next() => _ran.TryTake(out var ran, Timeout) ? ran : throw new TimeoutException("No timer came.");
 
     private List<string> RestUpTo(string last)
     {

@@ -16,7 +16,7 @@ public sealed class DialerTests : IDisposable
     private static readonly IPAddress Alive = IPAddress.Parse("2001:db8::1");
 
     private readonly ActorSystem _system = ActorSystem.Create("app", "akka { loglevel = OFF, stdout-loglevel = OFF }");
-    private readonly CancellationTokenSource _deadline = new(Eventually.Patience);
+    private readonly CancellationTokenSource _deadline = new(Eventually.Timeout);
     private readonly Socket _connected = new(SocketType.Stream, ProtocolType.Tcp);
     private readonly Queue<Task<IPAddress[]>> _answers = [];
     private readonly Dialer _dialer;

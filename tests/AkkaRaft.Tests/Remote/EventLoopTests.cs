@@ -14,7 +14,7 @@ namespace AkkaRaft.Tests.Remote;
 public sealed class EventLoopTests : IDisposable
 {
     private const int MaxFrameBytes = 1000;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly EventLoop _loop = new("loop-of-a-spec");
 
@@ -50,12 +50,12 @@ public sealed class EventLoopTests : IDisposable
     {
         var ran = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var release = new ManualResetEventSlim();
-        _loop.Execute(new ActionRunnable(() => release.Wait(Patience)));
+        _loop.Execute(new ActionRunnable(() => release.Wait(Timeout)));
         _loop.Execute(new ActionRunnable(ran.SetResult));
         _loop.Shutdown();
         release.Set();
 
-        await ran.Task.WaitAsync(Patience);
+        await ran.Task.WaitAsync(Timeout);
         Assert.Throws<RejectedExecutionException>(() => _loop.Execute(new ActionRunnable(() => { })));
     }
 
@@ -99,10 +99,10 @@ public sealed class EventLoopTests : IDisposable
         }
 
         await using var stream = new NetworkStream(far, ownsSocket: true);
-        await stream.WriteAsync(flood).AsTask().WaitAsync(Patience);
+        await stream.WriteAsync(flood).AsTask().WaitAsync(Timeout);
 
         // A read may also complete the frame that the previous one has begun.
-        Assert.InRange(await busy.LongestBacklog.WaitAsync(Patience), 1, (LoopStream.BytesPerPoll / frameBytes) + 1);
+        Assert.InRange(await busy.LongestBacklog.WaitAsync(Timeout), 1, (LoopStream.BytesPerPoll / frameBytes) + 1);
     }
 
     [Fact]
@@ -142,12 +142,12 @@ public sealed class EventLoopTests : IDisposable
         var left = written * (sizeof(int) + (1L << 20));
         for (var buffer = new byte[1 << 20]; left > 0;)
         {
-            left -= await far.ReceiveAsync(buffer).WaitAsync(Patience);
+            left -= await far.ReceiveAsync(buffer).WaitAsync(Timeout);
         }
 
         Assert.Equal(0, left);
         Assert.True(connection.Write(ByteString.CopyFromUtf8("more")));
-        Assert.Equal(sizeof(int) + 4, await far.ReceiveAsync(new byte[100]).WaitAsync(Patience));
+        Assert.Equal(sizeof(int) + 4, await far.ReceiveAsync(new byte[100]).WaitAsync(Timeout));
     }
 
     [Fact]
@@ -174,7 +174,7 @@ public sealed class EventLoopTests : IDisposable
         Assert.True(near.Available > 0);
         for (var buffer = new byte[1 << 20]; left > 0;)
         {
-            left -= await far.ReceiveAsync(buffer).WaitAsync(Patience);
+            left -= await far.ReceiveAsync(buffer).WaitAsync(Timeout);
         }
 
         await received.FramesAsync(20);
@@ -188,7 +188,7 @@ public sealed class EventLoopTests : IDisposable
         var connection = Connected(near, received);
         far.Dispose();
 
-        await received.End.WaitAsync(Patience);
+        await received.End.WaitAsync(Timeout);
         Assert.True(connection.Write(ByteString.CopyFromUtf8("handshake")));
         Assert.False(connection.Write(ByteString.CopyFromUtf8("late")));
     }
@@ -202,8 +202,8 @@ public sealed class EventLoopTests : IDisposable
         connection.Disassociate("the spec ends", NoLogger.Instance);
 
         var bytes = new byte[100];
-        Assert.Equal(8, await far.ReceiveAsync(bytes).WaitAsync(Patience));
-        Assert.Equal(0, await far.ReceiveAsync(bytes).WaitAsync(Patience));
+        Assert.Equal(8, await far.ReceiveAsync(bytes).WaitAsync(Timeout));
+        Assert.Equal(0, await far.ReceiveAsync(bytes).WaitAsync(Timeout));
     }
 
     [Fact]
@@ -256,7 +256,7 @@ public sealed class EventLoopTests : IDisposable
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _loop.Execute(new ActionRunnable(done.SetResult));
-        return done.Task.WaitAsync(Patience);
+        return done.Task.WaitAsync(Timeout);
     }
 
     private sealed class Received : IHandleEventListener
@@ -283,7 +283,7 @@ public sealed class EventLoopTests : IDisposable
             var frames = new List<ByteString>();
             while (frames.Count < count)
             {
-                frames.Add(await _frames.Reader.ReadAsync().AsTask().WaitAsync(Patience));
+                frames.Add(await _frames.Reader.ReadAsync().AsTask().WaitAsync(Timeout));
             }
 
             return frames;

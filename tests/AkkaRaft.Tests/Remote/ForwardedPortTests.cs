@@ -49,13 +49,13 @@ public sealed class ForwardedPortTests : IAsyncLifetime, IDisposable
         var selection = client.System.ActorSelection($"{Alias}/user/raft");
 
         Assert.Equal(1, (await client.ProposeAsync<long>(1L)).Result);
-        Assert.Equal(2L, (await selection.Ask<Raft.Committed>(new Raft.Propose(1L), Eventually.Patience)).Result);
-        var server = await selection.ResolveOne(Eventually.Patience);
+        Assert.Equal(2L, (await selection.Ask<Raft.Committed>(new Raft.Propose(1L), Eventually.Timeout)).Result);
+        var server = await selection.ResolveOne(Eventually.Timeout);
         Assert.Equal(Alias, server.Path.Address);
 
         // Akka stops reading a system's first connection if it sees a second one.
-        await client.System.ActorSelection($"{Leader.WithPort(_ports[1])}/user/raft").ResolveOne(Eventually.Patience);
-        Assert.Equal(3L, (await server.Ask<Raft.Committed>(new Raft.Propose(1L), Eventually.Patience)).Result);
+        await client.System.ActorSelection($"{Leader.WithPort(_ports[1])}/user/raft").ResolveOne(Eventually.Timeout);
+        Assert.Equal(3L, (await server.Ask<Raft.Committed>(new Raft.Propose(1L), Eventually.Timeout)).Result);
     }
 
     [Fact]
@@ -86,9 +86,9 @@ public sealed class ForwardedPortTests : IAsyncLifetime, IDisposable
         var relay = Relay.At(Alias, client.System);
         var request = new Relayed($"{Leader}/user/raft", new ReadLogRequest(new LogIndex(1), new LogIndex(1)));
 
-        var forged = relay.Ask(request with { Caller = $"{Leader}/user/anyone" }, Eventually.Patience);
+        var forged = relay.Ask(request with { Caller = $"{Leader}/user/anyone" }, Eventually.Timeout);
         relay.Tell(request with { Server = $"{Leader.WithPort(((IPEndPoint)unknown.LocalEndpoint).Port)}/user/raft" });
-        var answer = await relay.Ask<Relayed>(request, Eventually.Patience);
+        var answer = await relay.Ask<Relayed>(request, Eventually.Timeout);
 
         Assert.Equal(ClientRights.Denied, Assert.IsType<StatusAnswer>(answer.Message).Refusal);
         await _systems.WarnsAsync("refused", "with the certificate CN=app, through 127.0.0.1");
@@ -104,12 +104,12 @@ public sealed class ForwardedPortTests : IAsyncLifetime, IDisposable
         var relay = Relay.At(Alias, client.System);
         var region = _nodes[1].ActorOf(Parent("node", Parent("1", Props.Create(() => new Replica()))), "raft-region");
         ClientRights.Of(_nodes[1]).Open(region);
-        await region.Ask("wait for the children", Eventually.Patience);
+        await region.Ask("wait for the children", Eventually.Timeout);
         var path = $"{TestSystems.AddressOf(_nodes[1])}/user/raft-region/node/1";
 
         relay.Tell(new Relayed($"{Leader}/user/raft", new SaltRequest(new string('a', TestSystems.FrameBytes - 1000))));
-        var expanded = relay.Ask(new Relayed($"{path}*", new GetStatus()), Eventually.Patience);
-        await relay.Ask<Relayed>(new Relayed(path, new GetStatus()), Eventually.Patience);
+        var expanded = relay.Ask(new Relayed($"{path}*", new GetStatus()), Eventually.Timeout);
+        await relay.Ask<Relayed>(new Relayed(path, new GetStatus()), Eventually.Timeout);
 
         await _systems.WarnsAsync("Dropped a client's message");
         Assert.False(expanded.IsCompleted);
@@ -124,14 +124,14 @@ public sealed class ForwardedPortTests : IAsyncLifetime, IDisposable
         await StartAsync();
         using var client = Connect(TestTls.App);
         var waiting = client.QueryAsync<long>(1L);
-        await _waits.Task.WaitAsync(Eventually.Patience);
+        await _waits.Task.WaitAsync(Eventually.Timeout);
         await client.QueryAsync<long>(0L);
 
         // The leader drops its messages for the gateway until it may connect again.
         var gateway = TestSystems.AddressOf(_nodes[1]);
         var endpoints = new Endpoints((ExtendedActorSystem)_nodes[0]);
         endpoints.Close(gateway, endpoints.ReaderFor(gateway)!);
-        await _nodes[0].ActorSelection("/user/raft").Ask<Raft.Committed>(new Raft.Propose(1L), Eventually.Patience);
+        await _nodes[0].ActorSelection("/user/raft").Ask<Raft.Committed>(new Raft.Propose(1L), Eventually.Timeout);
 
         Assert.Equal(1, await waiting);
     }

@@ -90,7 +90,7 @@ public sealed class HandshakeTests : IAsyncLifetime, IDisposable
 
         await _systems.WarnsAsync("caller: ", $"127.0.0.1:{port}", why);
         var working = TestSystems.AddressOf(_systems.Start("working", Io.Sockets, "node3"));
-        await caller.ActorSelection($"{working}/user").ResolveOne(Eventually.Patience);
+        await caller.ActorSelection($"{working}/user").ResolveOne(Eventually.Timeout);
         Assert.Null(CoordinatedShutdown.Get(caller).ShutdownReason);
     }
 }

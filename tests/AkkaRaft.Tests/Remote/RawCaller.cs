@@ -57,15 +57,15 @@ internal sealed class RawCaller : IDisposable
     /// <summary>Returns the next frame that is not a heartbeat, or null if the node has closed the connection.</summary>
     public async Task<Frame?> ReadAsync()
     {
-        using var patience = new CancellationTokenSource(Eventually.Patience);
+        using var timeout = new CancellationTokenSource(Eventually.Timeout);
         try
         {
             while (true)
             {
                 var length = new byte[sizeof(int)];
-                await _stream.ReadExactlyAsync(length, patience.Token);
+                await _stream.ReadExactlyAsync(length, timeout.Token);
                 var bytes = new byte[BinaryPrimitives.ReadInt32LittleEndian(length)];
-                await _stream.ReadExactlyAsync(bytes, patience.Token);
+                await _stream.ReadExactlyAsync(bytes, timeout.Token);
                 if (Frame.Parser.ParseFrom(bytes) is { Control: null or { Kind: not ControlKind.Heartbeat } } frame)
                 {
                     return frame;

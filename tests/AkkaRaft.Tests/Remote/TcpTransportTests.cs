@@ -13,7 +13,7 @@ namespace AkkaRaft.Tests.Remote;
 public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
 {
     private const int FrameBytes = TestSystems.FrameBytes;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly TestSystems _systems = new();
 
@@ -47,10 +47,10 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
         foreach (var length in new[] { 0, 1, 100, 4095, 70_000, 1_500_000 })
         {
             var sent = new string((char)('a' + (length % 26)), length);
-            Assert.Equal(sent, await echo.Ask<string>(sent, Patience));
+            Assert.Equal(sent, await echo.Ask<string>(sent, Timeout));
         }
 
-        var answers = await Task.WhenAll(Enumerable.Range(0, 5000).Select(number => echo.Ask<int>(number, Patience)));
+        var answers = await Task.WhenAll(Enumerable.Range(0, 5000).Select(number => echo.Ask<int>(number, Timeout)));
         Assert.Equal(Enumerable.Range(0, 5000), answers);
     }
 
@@ -63,7 +63,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
         var echo = EchoOf(_systems.Start("one", here, hasTls ? "node1" : null), _systems.Start("two", there, hasTls ? "node2" : null));
 
         var answers = await Task.WhenAll(
-            Enumerable.Range(0, 60).Select(number => echo.Ask<string>(new string((char)('A' + number), 1_000_000), Patience)));
+            Enumerable.Range(0, 60).Select(number => echo.Ask<string>(new string((char)('A' + number), 1_000_000), Timeout)));
 
         Assert.Equal(Enumerable.Range(0, 60).Select(number => (char)('A' + number)), answers.Select(answer => answer[0]));
         Assert.All(answers, answer => Assert.Equal(1_000_000, answer.Length));
@@ -92,12 +92,12 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
         var two = Started("two");
         var address = AddressOf(two);
         var echo = EchoOf(one, two);
-        Assert.Equal("here", await echo.Ask<string>("here", Patience));
+        Assert.Equal("here", await echo.Ask<string>("here", Timeout));
         using var ended = Inbox.Create(one);
         one.EventStream.Subscribe(ended.Receiver, typeof(Akka.Remote.DisassociatedEvent));
 
         await two.Terminate();
-        Assert.Equal(address, Assert.IsType<Akka.Remote.DisassociatedEvent>(ended.Receive(Patience)).RemoteAddress);
+        Assert.Equal(address, Assert.IsType<Akka.Remote.DisassociatedEvent>(ended.Receive(Timeout)).RemoteAddress);
 
         var successor = Started("two", port: address.Port!.Value);
         successor.ActorOf(Props.Create(() => new Echo()), "echo");
@@ -112,7 +112,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
         var one = Started("one");
         var two = Started("two");
         var echo = EchoOf(one, two);
-        await echo.Ask<string>("before", Patience);
+        await echo.Ask<string>("before", Timeout);
 
         using var anonymous = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await anonymous.ConnectAsync(IPAddress.Loopback, AddressOf(two).Port!.Value);
@@ -121,7 +121,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
         await anonymous.SendAsync(length);
 
         Assert.Equal(0, await ReadToEndAsync(anonymous));
-        Assert.Equal("after", await echo.Ask<string>("after", Patience));
+        Assert.Equal("after", await echo.Ask<string>("after", Timeout));
     }
 
     [Fact]
@@ -137,7 +137,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
         await using var tls = new SslStream(anonymous.GetStream());
         await Assert.ThrowsAnyAsync<IOException>(() => tls.AuthenticateAsClientAsync("localhost"));
 
-        var line = Assert.IsType<Info>(log.ReceiveWhere(logged => logged is not Debug, Patience));
+        var line = Assert.IsType<Info>(log.ReceiveWhere(logged => logged is not Debug, Timeout));
         Assert.Contains("uses TLS, but akka.remote.dot-netty.tcp.enable-ssl is off", line.ToString());
     }
 
@@ -157,7 +157,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
 
         var echo = EchoOf(one, Started("two"));
 
-        Assert.Equal("hears", await echo.Ask<string>("hears", Patience));
+        Assert.Equal("hears", await echo.Ask<string>("hears", Timeout));
     }
 
     [Fact]
@@ -183,9 +183,9 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
         using var failed = Inbox.Create(one);
         one.EventStream.Subscribe(failed.Receiver, typeof(Akka.Remote.AssociationErrorEvent));
 
-        await Assert.ThrowsAsync<ActorNotFoundException>(() => nobody.ResolveOne(Patience));
+        await Assert.ThrowsAsync<ActorNotFoundException>(() => nobody.ResolveOne(Timeout));
 
-        var cause = Assert.IsType<Akka.Remote.AssociationErrorEvent>(failed.Receive(Patience)).Cause;
+        var cause = Assert.IsType<Akka.Remote.AssociationErrorEvent>(failed.Receive(Timeout)).Cause;
         Assert.Contains(Causes(cause), each => each.Message.EndsWith("the connection was refused"));
         Assert.DoesNotContain(Causes(cause), each => each is SocketException);
     }
@@ -197,7 +197,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
         var two = Started("two", more: "akka.remote.dot-netty.tcp { hostname = \"127.0.0.1\", public-hostname = localhost }");
         Assert.Equal("localhost", AddressOf(two).Host);
 
-        Assert.Equal("named", await EchoOf(Started("one"), two).Ask<string>("named", Patience));
+        Assert.Equal("named", await EchoOf(Started("one"), two).Ask<string>("named", Timeout));
     }
 
     [Fact]
@@ -207,7 +207,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
         var one = Started("one", more: "akka.remote.default-remote-dispatcher { type = Dispatcher, executor = fork-join-executor }");
 
         Assert.Null(EventLoopDispatcher.LoopOf(one));
-        Assert.Equal("hears", await EchoOf(Started("two"), one).Ask<string>("hears", Patience));
+        Assert.Equal("hears", await EchoOf(Started("two"), one).Ask<string>("hears", Timeout));
     }
 
     [Theory]
@@ -237,7 +237,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
     {
         var one = Started("one");
         var loop = EventLoopDispatcher.LoopOf(one)!;
-        await EchoOf(one, Started("two")).Ask<string>("hears", Patience);
+        await EchoOf(one, Started("two")).Ask<string>("hears", Timeout);
 
         await one.Terminate();
 
@@ -255,10 +255,10 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
 
     private static async Task<int> ReadToEndAsync(Socket socket)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(Timeout);
         try
         {
-            return await socket.ReceiveAsync(new byte[100], patience.Token);
+            return await socket.ReceiveAsync(new byte[100], timeout.Token);
         }
         catch (SocketException reset) when (reset.SocketErrorCode == SocketError.ConnectionReset)
         {
@@ -268,7 +268,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
 
     private static async Task<T> RetryTimeoutsAsync<T>(Func<Task<T>> attempt)
     {
-        for (var end = DateTime.UtcNow + Patience; ; await Task.Delay(50))
+        for (var end = DateTime.UtcNow + Timeout; ; await Task.Delay(50))
         {
             try
             {

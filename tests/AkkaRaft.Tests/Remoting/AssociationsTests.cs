@@ -16,7 +16,7 @@ namespace AkkaRaft.Tests.Remoting;
 [Trait("Lane", "ci")]
 public sealed class AssociationsTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private readonly ActorSystem _here = ActorSystem.Create("app", Remoting);
     private readonly ActorSystem _there = ActorSystem.Create("app", Remoting);
 
@@ -50,7 +50,7 @@ public sealed class AssociationsTests : IAsyncLifetime
 
         await RenewAsync();
 
-        await EchoAsync(Patience);
+        await EchoAsync(Timeout);
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class AssociationsTests : IAsyncLifetime
         {
             await CheckAsync();
             await RenewAsync();
-            await EchoAsync(Patience);
+            await EchoAsync(Timeout);
         }
     }
 
@@ -71,12 +71,12 @@ public sealed class AssociationsTests : IAsyncLifetime
         _here.EventStream.Subscribe(_here.ActorOf(Props.Create(() => new Listener(ended))), typeof(ConnectionEnded));
         await CheckAsync();
         await RenewAsync();
-        await EchoAsync(Patience);
+        await EchoAsync(Timeout);
         Assert.Empty(ended);
 
         await _there.Terminate();
 
-        Assert.True(ended.TryTake(out var node, Patience), "The end of the association was not told.");
+        Assert.True(ended.TryTake(out var node, Timeout), "The end of the association was not told.");
         Assert.Equal(There, node);
     }
 
@@ -91,14 +91,14 @@ public sealed class AssociationsTests : IAsyncLifetime
     public async Task A_living_node_that_is_banned_comes_back_when_it_is_asked_and_silent()
     {
         var associations = Associations.Of(_here);
-        await EchoAsync(Patience);
+        await EchoAsync(Timeout);
         ((IRemoteActorRefProvider)((ExtendedActorSystem)_here).Provider).Quarantine(There, UidOf(_there));
         await AwaitSilenceAsync();
         Assert.False(await TryEchoAsync(TimeSpan.FromSeconds(2)), "The ban ended by itself: is Associations.LiftBan still needed?");
 
         associations.Renew(There);
 
-        await EchoAsync(Patience);
+        await EchoAsync(Timeout);
     }
 
     [Fact]
@@ -120,13 +120,13 @@ public sealed class AssociationsTests : IAsyncLifetime
     [Fact]
     public async Task What_a_node_says_of_the_time_before_an_association_does_not_end_that()
     {
-        var (associations, patience) = (Associations.Of(_here), TimeSpan.FromHours(1));
+        var (associations, timeout) = (Associations.Of(_here), TimeSpan.FromHours(1));
         await CheckAsync();
 
-        Assert.False(associations.RenewUnanswered(There, patience));
+        Assert.False(associations.RenewUnanswered(There, timeout));
         await Task.Delay(10);
         Assert.True(associations.RenewUnanswered(There, TimeSpan.FromMilliseconds(4)));
-        Assert.False(associations.RenewUnanswered(There, patience));
+        Assert.False(associations.RenewUnanswered(There, timeout));
     }
 
     /// <summary>The first deployment of AkkaRaft once closed these connections, and so lost the messages of the user's actors.</summary>
@@ -134,15 +134,15 @@ public sealed class AssociationsTests : IAsyncLifetime
     public async Task The_connection_to_a_node_that_does_not_run_AkkaRaft_yet_stays_open()
     {
         var associations = Associations.Of(_here);
-        var watch = new ContactGapWatch(patience: TimeSpan.FromSeconds(2));
-        await EchoAsync(Patience);
+        var watch = new ContactGapWatch(timeout: TimeSpan.FromSeconds(2));
+        await EchoAsync(Timeout);
 
         associations.NoteRequest(watch, There, now: TimeSpan.Zero);
         associations.NoteRequest(watch, There, now: TimeSpan.FromSeconds(1));
         var began = Stopwatch.GetTimestamp();
         while (associations.EchoesOf(There) == 0)
         {
-            Assert.True(Stopwatch.GetElapsedTime(began) < Patience, "The connection check was not answered.");
+            Assert.True(Stopwatch.GetElapsedTime(began) < Timeout, "The connection check was not answered.");
             await Task.Delay(10);
         }
 
@@ -162,7 +162,7 @@ public sealed class AssociationsTests : IAsyncLifetime
             context.Sender.Tell(Associations.Of(_here).EchoesOf(node));
         }));
 
-        Assert.Equal(1, await client.Ask<int>(There, Patience));
+        Assert.Equal(1, await client.Ask<int>(There, Timeout));
     }
 
     /// <summary>The test reports a connection that has no actors. That is what AkkaRaft would see if Akka renamed them.</summary>
@@ -201,7 +201,7 @@ public sealed class AssociationsTests : IAsyncLifetime
         var warnings = ListenForWarnings();
         var ofCaller = new Endpoints((ExtendedActorSystem)_here);
         var ofCallee = new Endpoints((ExtendedActorSystem)_there);
-        await EchoAsync(Patience);
+        await EchoAsync(Timeout);
 
         ofCaller.Verify([There]);
         ofCallee.Verify([Here]);
@@ -248,7 +248,7 @@ public sealed class AssociationsTests : IAsyncLifetime
     private async Task CheckAsync()
     {
         var associations = Associations.Of(_here);
-        await EchoAsync(Patience);
+        await EchoAsync(Timeout);
         var before = associations.EchoesOf(There);
         associations.Check(There);
         await Eventually.IsTrueAsync("an answer to the check", () => associations.EchoesOf(There) > before);
@@ -267,7 +267,7 @@ public sealed class AssociationsTests : IAsyncLifetime
         var began = Stopwatch.GetTimestamp();
         while (await TryEchoAsync(TimeSpan.FromMilliseconds(500)))
         {
-            Assert.True(Stopwatch.GetElapsedTime(began) < Patience, "The association was not silenced: is Associations.Renew still needed?");
+            Assert.True(Stopwatch.GetElapsedTime(began) < Timeout, "The association was not silenced: is Associations.Renew still needed?");
         }
     }
 

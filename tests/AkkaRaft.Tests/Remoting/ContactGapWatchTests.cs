@@ -7,7 +7,7 @@ public sealed class ContactGapWatchTests
     private readonly ContactGapWatch _watch = new(TimeSpan.FromMilliseconds(1000));
 
     [Fact]
-    public void A_node_that_is_asked_and_never_answers_is_due_after_the_patience_and_then_twice_and_four_times_as_late()
+    public void A_node_that_is_asked_and_never_answers_is_due_after_the_timeout_and_then_twice_and_four_times_as_late()
     {
         var due = Enumerable.Range(0, 200).Select(tick => tick * 100).Where(at => Asked(at) == ContactGap.Long);
 

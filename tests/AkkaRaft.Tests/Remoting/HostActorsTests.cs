@@ -7,7 +7,7 @@ namespace AkkaRaft.Tests.Remoting;
 /// <summary>The other actors of a host must not notice that its Raft server is down.</summary>
 public sealed class HostActorsTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     [Trait("Lane", "ci")]
@@ -21,7 +21,7 @@ public sealed class HostActorsTests
         await StopOthersAsync(cluster);
 
         // Long enough for the association to be replaced, if the silence of the server counted.
-        var remote = await here.ActorSelection($"{cluster.Address(1)}/user/echo").ResolveOne(Patience);
+        var remote = await here.ActorSelection($"{cluster.Address(1)}/user/echo").ResolveOne(Timeout);
         var told = new BlockingCollection<int>();
         var watcher = here.ActorOf(Props.Create(() => new Watcher(remote, told)), "watcher");
         for (var ping = 0; ping < 160; ping++)
@@ -32,12 +32,12 @@ public sealed class HostActorsTests
 
         for (var ping = 0; ping < 160; ping++)
         {
-            Assert.True(told.TryTake(out var answer, Patience), $"Ping {ping} was lost.");
+            Assert.True(told.TryTake(out var answer, Timeout), $"Ping {ping} was lost.");
             Assert.Equal(ping, answer);
         }
 
         there.Stop(echo);
-        Assert.True(told.TryTake(out var end, Patience), "The end of the actor was not told.");
+        Assert.True(told.TryTake(out var end, Timeout), "The end of the actor was not told.");
         Assert.Equal(Watcher.Terminated, end);
     }
 
@@ -65,7 +65,7 @@ public sealed class HostActorsTests
     {
         foreach (var system in cluster.Systems.Skip(1))
         {
-            await Raft.StopAsync(await system.ActorSelection("/user/raft").ResolveOne(Patience));
+            await Raft.StopAsync(await system.ActorSelection("/user/raft").ResolveOne(Timeout));
         }
     }
 

@@ -56,7 +56,7 @@ public sealed class LateHandshakeTests
         using var proxy = new HandshakeProxy(hosts.PortOf(2)) { HoldsFirst = true };
         var caller = Start(hosts, 1, LongHandshake);
         var callee = Start(hosts, 2, $"{LongHandshake}\n{proxy.Hocon}");
-        var answer = caller.ActorSelection($"{AddressOf(callee)}/user").ResolveOne(Eventually.Patience);
+        var answer = caller.ActorSelection($"{AddressOf(callee)}/user").ResolveOne(Eventually.Timeout);
         await proxy.Held;
 
         Associations.Of(caller).Renew(AddressOf(callee));
@@ -76,7 +76,7 @@ public sealed class LateHandshakeTests
         var associations = Associations.Of(quick);
         slow.ActorSelection($"{AddressOf(quick)}/user").Tell(new Identify(null));
         await proxy.Held;
-        var answer = quick.ActorSelection($"{AddressOf(slow)}/user").ResolveOne(Eventually.Patience);
+        var answer = quick.ActorSelection($"{AddressOf(slow)}/user").ResolveOne(Eventually.Timeout);
         await Eventually.IsTrueAsync("a connection", () => associations.IsEstablished(AddressOf(slow)));
 
         Assert.False(associations.Renew(AddressOf(slow)));
@@ -114,7 +114,7 @@ public sealed class LateHandshakeTests
     {
         await AwaitAnswerAsync(watching, watched);
         var path = watched.ActorOf(Props.Empty).Path.ToStringWithAddress(AddressOf(watched));
-        var subject = await watching.ActorSelection(path).ResolveOne(Eventually.Patience);
+        var subject = await watching.ActorSelection(path).ResolveOne(Eventually.Timeout);
         var seen = new ConcurrentQueue<Terminated>();
 
         watching.ActorOf(Props.Create(() => new Stopper(subject, seen)));

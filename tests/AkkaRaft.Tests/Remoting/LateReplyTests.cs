@@ -16,7 +16,7 @@ public sealed class LateReplyTests : IAsyncLifetime
 {
     private const int Server = 0;
     private const int Client = 1;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly TestHosts _hosts = new();
 
@@ -37,7 +37,7 @@ public sealed class LateReplyTests : IAsyncLifetime
         var formerAsker = await server.NextSenderAsync();
         await predecessor.Terminate();
 
-        var asked = Start(Client).ActorSelection(server.Path).Ask<object>(request, Patience);
+        var asked = Start(Client).ActorSelection(server.Path).Ask<object>(request, Timeout);
         var asker = await server.NextSenderAsync();
         formerAsker.Tell(new Raft.Committed(new LogIndex(1), "you have it"));
         formerAsker.Tell(new Raft.Rejected(RejectionReason.Overloaded, "too many", RequestFacts.None));
@@ -97,7 +97,7 @@ public sealed class LateReplyTests : IAsyncLifetime
 
         public string Path { get; }
 
-        public Task<Envelope> NextAsync() => _received.Reader.ReadAsync().AsTask().WaitAsync(Patience);
+        public Task<Envelope> NextAsync() => _received.Reader.ReadAsync().AsTask().WaitAsync(Timeout);
 
         public async Task<IActorRef> NextSenderAsync() => (await NextAsync()).Sender;
     }

@@ -40,8 +40,8 @@ public sealed class QuarantineTests : IAsyncLifetime
     public async Task ClientConfig_is_enough_to_reach_a_quarantined_server_again_even_if_it_started_after_the_connection()
     {
         var client = StartClient("", Raft.ClientConfig);
-        await client.ActorSelection($"{Node}/user").ResolveOne(Eventually.Patience);
-        await Assert.ThrowsAsync<ActorNotFoundException>(() => client.ActorSelection($"{Node}/user/raft").ResolveOne(Eventually.Patience));
+        await client.ActorSelection($"{Node}/user").ResolveOne(Eventually.Timeout);
+        await Assert.ThrowsAsync<ActorNotFoundException>(() => client.ActorSelection($"{Node}/user/raft").ResolveOne(Eventually.Timeout));
         await StartServerAsync();
         await AwaitDetectionAsync(client);
 
@@ -71,7 +71,7 @@ public sealed class QuarantineTests : IAsyncLifetime
         var actor = hasServer ? await StartServerAsync() : _node.ActorOf(Props.Empty, "other");
         var client = StartClient($"akka.actor.provider = {provider}", Raft.ClientConfig);
         var selection = client.ActorSelection(actor.Path.ToStringWithAddress(Node));
-        await selection.ResolveOne(Eventually.Patience);
+        await selection.ResolveOne(Eventually.Timeout);
         await QuarantineAsync(client);
 
         var errors = Listen<AssociationErrorEvent>(client);
@@ -120,7 +120,7 @@ public sealed class QuarantineTests : IAsyncLifetime
     {
         var quarantines = Listen<QuarantinedEvent>(client);
         ((IRemoteActorRefProvider)((ExtendedActorSystem)client).Provider).Quarantine(Node, AddressUidExtension.Uid(_node));
-        await quarantines.ReadAsync().AsTask().WaitAsync(Eventually.Patience);
+        await quarantines.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
     }
 
     private Task AwaitStatusAsync(ActorSystem client) => Eventually.IsTrueAsync("the server's status", async () =>

@@ -18,7 +18,7 @@ public sealed class RemoteRequestTests : IAsyncLifetime
         akka.remote { untrusted-mode = on, trusted-selection-paths = ["/user/raft", "/user/raft/server"] }
         """;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly ActorSystem _client = ActorSystem.Create("client", ConfigurationFactory.ParseString(
         """
@@ -68,12 +68,12 @@ public sealed class RemoteRequestTests : IAsyncLifetime
 
     private ActorSelection RaftAt(int node) => _client.ActorSelection(_cluster.Address(node % 3) + "/user/raft");
 
-    private static Task<Raft.Reply> Ask(ActorSelection raft, Raft.Request request) => raft.Ask<Raft.Reply>(request, Patience);
+    private static Task<Raft.Reply> Ask(ActorSelection raft, Raft.Request request) => raft.Ask<Raft.Reply>(request, Timeout);
 
     /// <summary>Waits until all nodes know who leads.</summary>
     private async Task Leader()
     {
-        var deadline = DateTime.UtcNow + Patience;
+        var deadline = DateTime.UtcNow + Timeout;
         while (true)
         {
             var replies = await Task.WhenAll(Enumerable.Range(0, 3).Select(node => Ask(RaftAt(node), new Raft.Status())));

@@ -22,7 +22,7 @@ public sealed class WatchTests : IAsyncLifetime
         }
         """;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly TestHosts _hosts = new();
     private readonly ActorSystem _node;
@@ -47,13 +47,13 @@ public sealed class WatchTests : IAsyncLifetime
     [Fact]
     public async Task A_watcher_gets_Terminated_only_when_the_node_is_gone()
     {
-        var raft = await At("/user/raft").ResolveOne(Patience);
+        var raft = await At("/user/raft").ResolveOne(Timeout);
         var received = Channel.CreateUnbounded<object>();
         var watcher = _client.ActorOf(Props.Create(() => new Recorder(received.Writer, raft)));
         _client.EventStream.Subscribe(watcher, typeof(Debug));
 
         // Akka's watcher shows its heartbeats only in the log. Count them until a silent node would long have been given up.
-        using var deadline = new CancellationTokenSource(Patience);
+        using var deadline = new CancellationTokenSource(Timeout);
         for (var heartbeats = 0; heartbeats < 50;)
         {
             var message = await received.Reader.ReadAsync(deadline.Token);
@@ -85,10 +85,10 @@ public sealed class WatchTests : IAsyncLifetime
         // Every actor answers Identify. A heartbeat may overtake queued messages, so send it only after a later message has arrived.
         At("/system/remote-watcher").Tell(new Identify("closed"), recorder);
         At("/system/remote-w*").Tell(new Identify("closed"), recorder);
-        await At("/user/raft").ResolveOne(Patience);
+        await At("/user/raft").ResolveOne(Timeout);
         At("/system/remote-watcher").Tell(RemoteWatcher.Heartbeat.Instance, recorder);
 
-        Assert.IsType<RemoteWatcher.HeartbeatRsp>(await received.Reader.ReadAsync().AsTask().WaitAsync(Patience));
+        Assert.IsType<RemoteWatcher.HeartbeatRsp>(await received.Reader.ReadAsync().AsTask().WaitAsync(Timeout));
     }
 
     private ActorSelection At(string path) => _client.ActorSelection($"akka.tcp://app@127.0.0.1:{_hosts.PortOf(0)}{path}");

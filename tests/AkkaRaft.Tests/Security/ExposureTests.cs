@@ -155,7 +155,7 @@ public sealed class ExposureTests : IDisposable
         Assert.False(payments.IsCompleted);
 
         Task<ActorIdentity> Identify(string name) => caller.ActorSelection($"akka.tcp://app@127.0.0.1:{_port}/user/{name}")
-            .Ask<ActorIdentity>(new Identify(null), Eventually.Patience);
+            .Ask<ActorIdentity>(new Identify(null), Eventually.Timeout);
     }
 
     private AkkaConfigurationBuilder WithTls(AkkaConfigurationBuilder akka) =>

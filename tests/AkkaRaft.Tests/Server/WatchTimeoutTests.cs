@@ -38,8 +38,8 @@ public sealed class WatchTimeoutTests : IAsyncLifetime
     {
         using var client = KeyValueClient.Create(_system);
         await client.SetAsync("other", "value");
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        var watching = KeysOfThreeEvents(client, patience.Token);
+        using var maxWait = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        var watching = KeysOfThreeEvents(client, maxWait.Token);
         for (var i = 0; i < 3; i++)
         {
             await Task.Delay(WaitMax / 3);

@@ -20,7 +20,7 @@ public sealed class ApplicationLimitsTests() : Akka.TestKit.Xunit2.TestKit(Confi
     {
         var raft = CreateTestProbe();
         var started = Raft.WhenStarted(raft);
-        await raft.ExpectMsgAsync<AwaitStarted>(Eventually.Patience);
+        await raft.ExpectMsgAsync<AwaitStarted>(Eventually.Timeout);
 
         // This later question shows that the timeout has passed.
         await Assert.ThrowsAsync<AskTimeoutException>(() => CreateTestProbe().Ask("anybody?", TimeSpan.FromMilliseconds(50)));
@@ -38,7 +38,7 @@ public sealed class ApplicationLimitsTests() : Akka.TestKit.Xunit2.TestKit(Confi
         actor.Tell(2);
         actor.Tell("how many?");
 
-        Assert.Equal(2, await ExpectMsgAsync<int>(Eventually.Patience));
+        Assert.Equal(2, await ExpectMsgAsync<int>(Eventually.Timeout));
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class ApplicationLimitsTests() : Akka.TestKit.Xunit2.TestKit(Confi
         var settings = RaftClientSettings.From(system.Settings.Config) with { Timeout = TimeSpan.FromMilliseconds(100) };
         using var client = RaftClient.Create(system, settings, ["akka://client/user/nobody"]);
 
-        await Assert.ThrowsAsync<ProposalRejectedException>(() => client.ProposeAsync("command").WaitAsync(Eventually.Patience));
+        await Assert.ThrowsAsync<ProposalRejectedException>(() => client.ProposeAsync("command").WaitAsync(Eventually.Timeout));
     }
 
     /// <summary>The server is a persistent actor too.</summary>

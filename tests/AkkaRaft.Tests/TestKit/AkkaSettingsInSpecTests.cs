@@ -17,7 +17,7 @@ public sealed class AkkaSettingsInSpecTests
         {
             using var spec = new Spec(row.Hocon);
             return await spec.CommitAsync("command");
-        }).WaitAsync(Eventually.Patience);
+        }).WaitAsync(Eventually.Timeout);
 
         if (row.Spec is { } key)
         {

@@ -54,10 +54,10 @@ public sealed class ClientRuleTests() : RaftTestKit(stateMachine: () => new Ledg
     {
         var raft = RaftOf(await AwaitLeader());
         Network.DelayReplies(Second / 100);
-        var patience = Scheduler.Thread.Patience;
-        Scheduler.Thread.Patience = Second / 4;
+        var timeout = Scheduler.Thread.Timeout;
+        Scheduler.Thread.Timeout = Second / 4;
         var asked = raft.Ask(new Raft.Propose(new Deposit("a", 5)), Second);
-        Scheduler.Thread.Patience = patience;
+        Scheduler.Thread.Timeout = timeout;
 
         Assert.Contains("Pass it to Await", (await Assert.ThrowsAsync<RaftTestException>(() => asked)).Message);
     }

@@ -71,13 +71,13 @@ public sealed class SpecThreadTests() : RaftTestKit(config: "own-thread.type = P
     {
         await AwaitLeader();
         using var gate = new ManualResetEventSlim();
-        var patience = Scheduler.Thread.Patience;
-        Scheduler.Thread.Patience = TimeSpan.FromSeconds(1);
+        var timeout = Scheduler.Thread.Timeout;
+        Scheduler.Thread.Timeout = TimeSpan.FromSeconds(1);
 
         var failure = await Assert.ThrowsAsync<RaftTestException>(() => Await(() => gate.Wait(Long), "the gate"));
 
         gate.Set();
-        Scheduler.Thread.Patience = patience;
+        Scheduler.Thread.Timeout = timeout;
         Assert.StartsWith("A condition or a scheduled action has blocked the spec", failure.Message);
     }
 
@@ -161,13 +161,13 @@ public sealed class SpecThreadTests() : RaftTestKit(config: "own-thread.type = P
         using var gate = new ManualResetEventSlim();
         var blocker = Actor(_ => gate.Wait());
         Sys.Scheduler.ScheduleTellOnce(TimeSpan.Zero, blocker, "block", TestActor);
-        var patience = Scheduler.Thread.Patience;
-        Scheduler.Thread.Patience = TimeSpan.FromSeconds(1);
+        var timeout = Scheduler.Thread.Timeout;
+        Scheduler.Thread.Timeout = TimeSpan.FromSeconds(1);
 
         var failure = await Assert.ThrowsAsync<RaftTestException>(() => Advance(TimeSpan.Zero));
 
         gate.Set();
-        Scheduler.Thread.Patience = patience;
+        Scheduler.Thread.Timeout = timeout;
         Assert.StartsWith($"{blocker.Path} has blocked the spec", failure.Message);
     }
 

@@ -54,7 +54,7 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
     public TimeSpan Timeout => TimeoutOr(seconds: 10);
 
     /// <summary>How long a silent node gets. The first TLS handshake of a process can take seconds on a busy machine.</summary>
-    public TimeSpan ConnectPatience => UsesTls ? TimeSpan.FromSeconds(Math.Min(8, Timeout.TotalSeconds)) : StatusReport.Patience;
+    public TimeSpan ConnectTimeout => UsesTls ? TimeSpan.FromSeconds(Math.Min(8, Timeout.TotalSeconds)) : StatusReport.Timeout;
 
     public bool Json => parsed.GetValue<bool>(JsonOption);
 

@@ -20,11 +20,11 @@ internal static class EndpointCommand
         var client = call.Client;
 
         // Under load, a connection can take seconds, and TLS handshakes can go unanswered. A verdict on health is worth the whole timeout.
-        var patience = call.Timeout;
+        var timeout = call.Timeout;
         var endpoints = await Task.WhenAll(call.Contacts.Select(async path =>
         {
             var asked = Stopwatch.GetTimestamp();
-            var status = await StatusReport.ReachAsync(client, path, patience);
+            var status = await StatusReport.ReachAsync(client, path, timeout);
 
             // The status request also opens the connection. Leave that out of the time of a node that answers.
             var start = status is null ? asked : Stopwatch.GetTimestamp();

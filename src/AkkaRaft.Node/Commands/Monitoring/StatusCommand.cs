@@ -18,7 +18,7 @@ internal static class StatusCommand
         {
             reports = await AskAsync(call, call.Contacts);
         }
-        while (reports.All(report => report.Status is null) && waited.Elapsed + StatusReport.Patience < call.TimeoutOr(seconds: 4));
+        while (reports.All(report => report.Status is null) && waited.Elapsed + StatusReport.Timeout < call.TimeoutOr(seconds: 4));
 
         reports = await AddOtherMembersAsync(call, reports);
         if (call.Json)
@@ -55,7 +55,7 @@ internal static class StatusCommand
 
     private static Task<NodeReport[]> AskAsync(ClientCall call, IEnumerable<string> paths) => Task.WhenAll(paths.Select(async contact =>
     {
-        var status = await StatusReport.ReachAsync(call.Client, contact, call.ConnectPatience, withDigest: true);
+        var status = await StatusReport.ReachAsync(call.Client, contact, call.ConnectTimeout, withDigest: true);
         var why = status is null ? StatusReport.WhyUnreachable(call.Client, contact) : null;
         return new NodeReport(contact, ContactPoint.ShortName(contact), status, WhyUnreachable: why);
     }));

@@ -9,13 +9,13 @@ namespace AkkaRaft.Server.Applying;
 /// </summary>
 internal sealed class HangDetector(RaftSettings settings, ServerContext server, ReportTransport reports, StateMachineQueue queue)
 {
-    private readonly TimeSpan _patience = 10 * settings.Protocol.MaxApplyDelay;
+    private readonly TimeSpan _timeout = 10 * settings.Protocol.MaxApplyDelay;
     private TimeSpan _progressAt = server.Now;
 
     public bool Hangs =>
         HasStopped && reports.OtherMembers.Any(member => server.Protocol.ReportOf(member)?.LastApplied >= queue.LastSent);
 
-    private bool HasStopped => server.Now - _progressAt >= _patience;
+    private bool HasStopped => server.Now - _progressAt >= _timeout;
 
     public void OnApplied() => _progressAt = server.Now;
 

@@ -16,14 +16,14 @@ internal abstract class HostHealth
     /// <summary>Why a server is down until it has started for the first time.</summary>
     public const string Starting = "it is starting";
 
-    protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    protected static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
     private const string ServerCheck = "server";
 
     /// <summary>The most failures or warnings that one check lists. An outage gives hundreds of servers the same failure.</summary>
     private const int MaxListed = 3;
 
-    private static readonly string NoAnswer = $"it has not answered within {Patience.TotalSeconds:0} s";
+    private static readonly string NoAnswer = $"it has not answered within {Timeout.TotalSeconds:0} s";
 
     private volatile IActorRef? _actor;
     private volatile string _whyAbsent = Starting;
@@ -79,7 +79,7 @@ internal abstract class HostHealth
         return [.. checks, .. warnings.GroupBy(problem => problem.Kind).Select(WarningOf)];
     }
 
-    /// <exception cref="AskTimeoutException">There was no answer within <see cref="Patience"/>.</exception>
+    /// <exception cref="AskTimeoutException">There was no answer within <see cref="Timeout"/>.</exception>
     protected abstract Task<HostCondition> AskAsync(IActorRef actor);
 
     /// <summary>

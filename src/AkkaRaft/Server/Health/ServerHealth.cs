@@ -12,7 +12,7 @@ internal sealed class ServerHealth : HostHealth
 {
     protected override async Task<HostCondition> AskAsync(IActorRef raft)
     {
-        var status = (await raft.Ask<StatusAnswer>(new GetHealth(), Patience).ConfigureAwait(false)).Status;
+        var status = (await raft.Ask<StatusAnswer>(new GetHealth(), Timeout).ConfigureAwait(false)).Status;
         var server = new ServerCondition(status.Problems)
         {
             Down = status.Down is null or Starting ? status.Down : $"{status.Server} is down: {status.Down}",
@@ -42,7 +42,7 @@ internal sealed class ServerHealth : HostHealth
         try
         {
             var read = new ClientMessage(new QueryRequest(Query: null, Consistency.LinearizableLocal));
-            var answer = (await raft.Ask<Answers>(read, Patience).ConfigureAwait(false)).Items[0];
+            var answer = (await raft.Ask<Answers>(read, Timeout).ConfigureAwait(false)).Items[0];
             return answer switch
             {
                 ResultAnswer => null,
@@ -52,7 +52,7 @@ internal sealed class ServerHealth : HostHealth
         }
         catch (AskTimeoutException)
         {
-            return $"a linearizable read timed out after {Patience.TotalSeconds:0} s; the applied index is {status.LastApplied}";
+            return $"a linearizable read timed out after {Timeout.TotalSeconds:0} s; the applied index is {status.LastApplied}";
         }
     }
 }

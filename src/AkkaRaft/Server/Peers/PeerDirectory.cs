@@ -203,7 +203,7 @@ internal sealed class PeerDirectory(
         return unknown;
     }
 
-    private sealed class Peer(string? where, ActorPath? path, ActorSelection? selection, TimeSpan patience)
+    private sealed class Peer(string? where, ActorPath? path, ActorSelection? selection, TimeSpan timeout)
     {
         private IActorRef? _speaker;
 
@@ -214,7 +214,7 @@ internal sealed class PeerDirectory(
         /// <summary>The address from which the peer last spoke as the leader.</summary>
         public Address? LeadsFrom { get; set; }
 
-        public ContactGapWatch Watch { get; } = new(patience);
+        public ContactGapWatch Watch { get; } = new(timeout);
 
         public TimeSpan LastContact { get; private set; } = TimeSpan.MinValue;
 

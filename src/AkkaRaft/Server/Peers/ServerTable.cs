@@ -6,7 +6,7 @@ using AkkaRaft.Remoting;
 namespace AkkaRaft.Server.Peers;
 
 /// <summary>Maps servers to nodes. A server moves only when it is found elsewhere and its old node is gone or unresponsive.</summary>
-internal sealed class ServerTable(RaftMember self, string clusterId, TimeSpan reconnectAfter, TimeSpan patience)
+internal sealed class ServerTable(RaftMember self, string clusterId, TimeSpan reconnectAfter, TimeSpan timeout)
 {
     private const int MaxServers = 256;
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
@@ -76,7 +76,7 @@ internal sealed class ServerTable(RaftMember self, string clusterId, TimeSpan re
         else if (answer.Server == self.Id)
         {
             node.DoubtedAt = node.Seen.IsSettled ? node.DoubtedAt ?? now : null;
-            if (now - node.DoubtedAt >= patience)
+            if (now - node.DoubtedAt >= timeout)
             {
                 Double = node.Seen;
             }

@@ -28,7 +28,7 @@ internal sealed class ClientRequestHandler(
     private const int SmallBatch = 8;
 
     /// <summary>How long the first commands of a new cluster wait for the activation of the latest version.</summary>
-    private static readonly TimeSpan ActivationPatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ActivationTimeout = TimeSpan.FromSeconds(1);
 
     private readonly RaftSettings _settings = host.Settings;
     private readonly List<ProposeRequest> _proposals = [];
@@ -430,7 +430,7 @@ internal sealed class ClientRequestHandler(
         var required = stateMachines.VersionFor(command);
         var active = server.State.StateMachineVersion;
         var isActivating = server.Protocol.IsActivatingVersion;
-        var isNew = server.State.LastCommand == LogIndex.Zero && (isActivating || server.Now - server.RoleSince < ActivationPatience);
+        var isNew = server.State.LastCommand == LogIndex.Zero && (isActivating || server.Now - server.RoleSince < ActivationTimeout);
         var awaitsActivation = isNew && _settings.AutoActivateVersion && stateMachines.LatestVersion > active;
         if (awaitsActivation || (required > active && (isActivating || !server.Protocol.IsStateCurrent)))
         {

@@ -148,9 +148,9 @@ public sealed class FairnessTests() : OverloadKit($"akka-raft.cluster-id = {Clus
 
         var flood = Offer(60, seconds: 10, _ =>
         {
-            var patience = new CancellationTokenSource();
-            Sys.Scheduler.Advanced.ScheduleOnce(Seconds(2), patience.Cancel);
-            return Start(client, 50, isQuery: false, patience.Token);
+            var timeout = new CancellationTokenSource();
+            Sys.Scheduler.Advanced.ScheduleOnce(Seconds(2), timeout.Cancel);
+            return Start(client, 50, isQuery: false, timeout.Token);
         });
         await Advance(Seconds(12));
 

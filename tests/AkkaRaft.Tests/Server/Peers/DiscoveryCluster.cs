@@ -93,7 +93,7 @@ internal sealed class DiscoveryCluster : IAsyncDisposable
     /// <summary>Asks within the server's own node, because Akka.Cluster makes the client quarantine a node that it has removed.</summary>
     public async Task<IEnumerable<ProblemKind>> ProblemsOfAsync(int node)
     {
-        var reply = await _nodes[node].ActorSelection("/user/raft").Ask<Raft.StatusReply>(new Raft.Status(), Eventually.Patience);
+        var reply = await _nodes[node].ActorSelection("/user/raft").Ask<Raft.StatusReply>(new Raft.Status(), Eventually.Timeout);
         return reply.Status.Problems.Select(problem => problem.Kind);
     }
 
