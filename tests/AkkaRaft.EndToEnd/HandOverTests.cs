@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>An orderly stop of the leader, while clients write.</summary>
+/// <summary>A graceful shutdown of the leader, while clients write.</summary>
 [Trait("Lane", "nightly-membership")]
 public sealed class HandOverTests(ITestOutputHelper output)
 {

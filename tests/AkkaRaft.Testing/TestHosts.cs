@@ -71,7 +71,7 @@ public sealed class TestHosts : IAsyncDisposable
         return system;
     }
 
-    /// <summary>Stops hosts in order. A node that is not running is left out.</summary>
+    /// <summary>Stops hosts gracefully. A node that is not running is left out.</summary>
     public Task StopAsync(params IEnumerable<int> nodes) => Task.WhenAll(Take(nodes).Select(host => host.DisposeAsync().AsTask()));
 
     /// <inheritdoc cref="TestHost.KillAsync" />

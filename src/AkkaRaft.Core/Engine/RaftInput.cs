@@ -60,7 +60,7 @@ internal sealed record RebuildWanted(TimeSpan Now, long Number, LogIndex UpTo, L
 /// <summary>A member's report on its state machine has arrived.</summary>
 internal sealed record ReportReceived(TimeSpan Now, StateReport Report) : RaftInput(Now);
 
-/// <summary>Begins an orderly stop. Watch <see cref="RaftServer.StopPhase"/>, and pass on no further requests.</summary>
+/// <summary>Begins a graceful shutdown. Watch <see cref="RaftServer.StopPhase"/>, and pass on no further requests.</summary>
 internal sealed record Stopping(TimeSpan Now) : RaftInput(Now);
 
 /// <summary>A client requests a read (dissertation, section 6.4). Each attempt has its own id and is forwarded at most once.</summary>

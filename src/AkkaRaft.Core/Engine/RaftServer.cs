@@ -217,7 +217,7 @@ internal sealed class RaftServer
     /// <summary>How far this server's wall clock was behind the replicated time at the last input; zero if it was not.</summary>
     public TimeSpan ClockLag => _state.Machine.EntryTime - _state.Machine.UtcNow;
 
-    /// <summary>How far an orderly stop has come.</summary>
+    /// <summary>How far a graceful shutdown has come.</summary>
     public StopPhase StopPhase => _state.Stop.Phase;
 
     internal ProtocolRules Rules
@@ -238,7 +238,9 @@ internal sealed class RaftServer
     /// <summary>Returns this server's report on its state machine, for a shell that asks the members on its own account.</summary>
     public StateReport ReportTo(ServerId member, bool wantsReply) => _state.Reports.To(member, wantsReply);
 
-    /// <summary>Returns the reports to send at the end of an orderly stop. The state machine must have ended with the given mark.</summary>
+    /// <summary>
+    /// Returns the reports to send at the end of a graceful shutdown. The state machine must have ended with the given mark.
+    /// </summary>
     public IEnumerable<StateReport> LastReports(AppliedMark mark) => _state.Reports.Last(mark);
 
     /// <summary>Returns a member's latest report, or null.</summary>

@@ -34,7 +34,7 @@ internal sealed class ServerState
         Machine = new StateMachineView(this, stateMachine);
         Reports = new StateReports(this);
         Failures = new FailedEntry(this);
-        Stop = new OrderlyStop(this);
+        Stop = new GracefulShutdown(this);
         foreach (var entry in entries)
         {
             Track(entry);
@@ -79,7 +79,7 @@ internal sealed class ServerState
 
     public FailedEntry Failures { get; }
 
-    public OrderlyStop Stop { get; }
+    public GracefulShutdown Stop { get; }
 
     /// <summary>
     /// The highest <see cref="LogEntry.LeaderApplied"/> that this server has seen. It stays true if its entry is truncated.

@@ -16,7 +16,7 @@ using AkkaRaft.Server.Host;
 
 namespace AkkaRaft.Node.Hosting;
 
-/// <summary>Runs one node: starts its server with the <see cref="StartSequence"/>, adds its listeners, and stops them in order.</summary>
+/// <summary>Runs one node: starts its server with the <see cref="StartSequence"/>, adds its listeners, and stops them gracefully.</summary>
 internal sealed class NodeHost(NodeConfiguration file, NodeSettings node, TlsIdentity? identity, NodeServices services) : IAsyncDisposable
 {
     /// <summary>The option that makes a node stop when <c>akkaraft cluster</c> exits or is killed.</summary>
@@ -139,7 +139,7 @@ internal sealed class NodeHost(NodeConfiguration file, NodeSettings node, TlsIde
             await StopAsync(system, raft);
         }
 
-        // Report a failure of the listener only now that the server has stopped in order.
+        // Report a failure of the listener only now that the server has shut down gracefully.
         if (serving.IsFaulted)
         {
             await serving;

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace AkkaRaft.Node.Terminal;
 
-/// <summary>Turns Ctrl-C and SIGTERM into a cancellation, so that a command can end in order.</summary>
+/// <summary>Turns Ctrl-C and SIGTERM into a cancellation, so that a command can shut down gracefully.</summary>
 internal sealed class Interrupts : IDisposable
 {
     // Never disposed, because a second signal may arrive while the command ends.

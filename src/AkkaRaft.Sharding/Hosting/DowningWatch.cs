@@ -83,7 +83,9 @@ internal sealed class DowningWatch : ReceiveActor, IWithTimers
     }
 
     /// <summary>Downs a host without a region, once no member has had the regions' role for a while.</summary>
-    /// <remarks>If all hosts with a region leave in order, they form a new Akka.Cluster when they return, without the front ends.</remarks>
+    /// <remarks>
+    /// If all hosts with a region leave gracefully, they form a new Akka.Cluster when they return, without the front ends.
+    /// </remarks>
     private void DownIfLeftBehind()
     {
         if (_runsRegion || _cluster.State.Members.Any(member => member.HasRole(_role)))

@@ -122,7 +122,7 @@ internal sealed class StartSequence(HostHealth health, Config config, Cancellati
 
     private void EndWait()
     {
-        // The owner has been running during the wait. If it has begun to stop, nothing would stop the actor in order.
+        // The owner has been running during the wait. If it has begun to stop, nothing would stop the actor gracefully.
         stopping.ThrowIfCancellationRequested();
         health.Wait(HostHealth.Starting);
     }

@@ -10,8 +10,8 @@ internal enum CodeChanges
     /// <summary>All servers run one deterministic build. Its bugs stay, and no operator helps.</summary>
     Never,
 
-    /// <summary>New builds fix bugs, and are deployed with orderly stops. There are only mild faults, and no operator helps.</summary>
-    InOrder,
+    /// <summary>New builds fix bugs, and are deployed with graceful shutdowns. There are only mild faults, and no operator helps.</summary>
+    RollingUpgrade,
 
     /// <summary>Servers get new builds when they start. Each build is deterministic.</summary>
     WithBuilds,
@@ -66,7 +66,7 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
 
     private Bug[] Kinds => code switch
     {
-        CodeChanges.Never or CodeChanges.InOrder => [Bug.Everywhere],
+        CodeChanges.Never or CodeChanges.RollingUpgrade => [Bug.Everywhere],
         CodeChanges.WithBuilds => [Bug.Everywhere, Bug.InSomeBuilds, Bug.InLaterBuilds],
         CodeChanges.AtRandom => [Bug.Everywhere, Bug.InSomeRuns, Bug.InSomeRuns, Bug.AtTimes],
         _ => [Bug.Everywhere, Bug.InSomeBuilds, Bug.InLaterBuilds, Bug.InSomeRuns],
@@ -82,7 +82,7 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
         TakeTurn();
     }
 
-    /// <summary>An orderly deployment runs to its end. Where an operator helps, all servers now get a build without bugs.</summary>
+    /// <summary>A rolling deployment runs to its end. Where an operator helps, all servers now get a build without bugs.</summary>
     public void End()
     {
         IsOver = true;
@@ -91,7 +91,7 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
             return;
         }
 
-        if (code == CodeChanges.InOrder)
+        if (code == CodeChanges.RollingUpgrade)
         {
             Await(() => _rollout.IsDone, "the deployment has not ended");
             var committed = world.Ledger.LastIndex;
@@ -145,7 +145,7 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
     /// <summary>The worst moment for a leader to die is when only it knows of a success at which others may throw.</summary>
     public void OnSucceeded(SimulatedServer server, Act act)
     {
-        var mayDie = code > CodeChanges.InOrder && act.Bug != Bug.None && !IsOver && !IsQuiet;
+        var mayDie = code > CodeChanges.RollingUpgrade && act.Bug != Bug.None && !IsOver && !IsQuiet;
         if (mayDie && random.Chance(act.Bug == Bug.InSomeRuns ? 0.8 : 0.2))
         {
             // A leader that lives a little longer records the success with its next entry.
@@ -206,7 +206,7 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
             Release([]);
         }
 
-        if (code == CodeChanges.InOrder && _rollout.IsDone && random.Chance(0.03))
+        if (code == CodeChanges.RollingUpgrade && _rollout.IsDone && random.Chance(0.03))
         {
             Release(_buggy.Where(_ => random.Chance(0.3)));
             _rollout.Begin();
@@ -217,7 +217,7 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
             RepeatLastDecision(server);
         }
 
-        if (code != CodeChanges.InOrder && server.Core is { Halt: { } halt } && world.Now - server.HaltedAt > _operatorDelay)
+        if (code != CodeChanges.RollingUpgrade && server.Core is { Halt: { } halt } && world.Now - server.HaltedAt > _operatorDelay)
         {
             Fix(server.History.Ledger.EntryAt(halt.Failure.Index.Value), server);
             server.Stop("it gets fixed code", restartAfter: Duration.Millisecond);

@@ -1,6 +1,6 @@
 namespace AkkaRaft.Simulation;
 
-/// <summary>Deploys builds with orderly stops: to all servers at once, or to one at a time in any order.</summary>
+/// <summary>Deploys builds with graceful shutdowns: to all servers at once, or to one at a time in any order.</summary>
 internal sealed class Rollout(World world, SimulationRandom random)
 {
     private readonly List<SimulatedServer> _waiting = [];

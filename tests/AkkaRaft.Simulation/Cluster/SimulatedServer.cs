@@ -36,7 +36,7 @@ internal sealed partial class SimulatedServer
     /// <summary>Rises when the fsync under way gets another time, which makes its first event void.</summary>
     private long _sync;
 
-    /// <summary>How long it will be down after the orderly stop that is under way; null if there is none.</summary>
+    /// <summary>How long it will be down after the graceful shutdown that is under way; null if there is none.</summary>
     private long? _downTimeAfterStop;
 
     /// <param name="world">Where it is.</param>
@@ -241,7 +241,7 @@ internal sealed partial class SimulatedServer
         Log.Clear();
     }
 
-    /// <summary>Begins an orderly stop. The process ends when the protocol says so.</summary>
+    /// <summary>Begins a graceful shutdown. The process ends when the protocol says so.</summary>
     /// <param name="restartAfter">How long it is down then.</param>
     /// <param name="killedAfter">When an impatient supervisor kills it, or null.</param>
     public void BeginStop(long restartAfter, long? killedAfter = null)
@@ -251,7 +251,7 @@ internal sealed partial class SimulatedServer
             return;
         }
 
-        _world.Statistics.OrderlyStops++;
+        _world.Statistics.GracefulShutdowns++;
         _downTimeAfterStop = restartAfter;
         if (killedAfter is { } timeout)
         {

@@ -31,7 +31,7 @@ internal sealed class Run
         var planned = FaultPlan.Draw(_random.Fork(), settings.SafetyTime);
         var drawnServers = _random.Pick([3, 3, 3, 3, 3, 4, 4, 5, 5, 5, 7]);
         var acts = ActsOf(settings);
-        var mayGrow = settings is { Servers: null, CoreFaults: RaftFault.None } && acts != CodeChanges.InOrder;
+        var mayGrow = settings is { Servers: null, CoreFaults: RaftFault.None } && acts != CodeChanges.RollingUpgrade;
         var grows = IsOfGrowth(settings.CoreFaults) || (mayGrow && _random.Chance(0.25));
         var servers = settings.Servers ?? (grows ? _random.Pick([1, 1, 2, 3]) : drawnServers);
         if (grows)
@@ -50,7 +50,7 @@ internal sealed class Run
             planned = FaultPlan.WithTransfers(planned, _random.Fork(), settings.SafetyTime);
         }
 
-        if (acts == CodeChanges.InOrder)
+        if (acts == CodeChanges.RollingUpgrade)
         {
             planned = FaultPlan.DrawMild(_random.Fork(), settings.SafetyTime);
         }
@@ -182,7 +182,7 @@ internal sealed class Run
     private static CodeChanges? ActsOf(RunSettings settings) => settings.CoreFaults switch
     {
         RaftFault.IgnoreKnownSuccess or RaftFault.IgnoreFormerLeaders or RaftFault.ForgetMarkAtRestart => CodeChanges.WithBuilds,
-        RaftFault.ApplyBeforeTheLeader => CodeChanges.InOrder,
+        RaftFault.ApplyBeforeTheLeader => CodeChanges.RollingUpgrade,
         RaftFault.ForgetPresumedFailures or RaftFault.IgnoreLeadersProgress => CodeChanges.AtRandom,
         >= RaftFault.TimeGoesBack => CodeChanges.Never,
         RaftFault.None when settings.Seed % 3 == 1 => CodeOf(settings.Seed),
@@ -191,7 +191,7 @@ internal sealed class Run
 
     private static CodeChanges CodeOf(ulong seed) => (seed % 8) switch
     {
-        1 or 5 => CodeChanges.InOrder,
+        1 or 5 => CodeChanges.RollingUpgrade,
         2 or 6 => CodeChanges.WithBuilds,
         3 => CodeChanges.AtRandomWithBuilds,
         7 => CodeChanges.AtRandom,

@@ -33,7 +33,7 @@ internal enum EventKind : byte
     /// <summary>To a server, in one life: look how much room the disk has.</summary>
     DiskCheck,
 
-    /// <summary>To a server, in one life: its orderly stop ends. The number is the time until it starts again.</summary>
+    /// <summary>To a server, in one life: its graceful shutdown ends. The number is the time until it starts again.</summary>
     StopEnds,
 
     /// <summary>To a server, in one life: the snapshot's file is there.</summary>

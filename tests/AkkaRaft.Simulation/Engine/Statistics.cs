@@ -39,7 +39,7 @@ internal sealed class Statistics
     public long Skipped;
     public long RepeatedDecisions;
     public long BatchesRetried;
-    public long OrderlyStops;
+    public long GracefulShutdowns;
     public long Rebuilds;
     public long EntriesRetried;
     public long MayHaveSucceeded;
@@ -94,7 +94,7 @@ internal sealed class Statistics
         Skipped += other.Skipped;
         RepeatedDecisions += other.RepeatedDecisions;
         BatchesRetried += other.BatchesRetried;
-        OrderlyStops += other.OrderlyStops;
+        GracefulShutdowns += other.GracefulShutdowns;
         Rebuilds += other.Rebuilds;
         EntriesRetried += other.EntriesRetried;
         MayHaveSucceeded += other.MayHaveSucceeded;
@@ -122,9 +122,9 @@ internal sealed class Statistics
         + $"{ClockJumps} jumps of clocks, {StampedAheadOfClock} commands under a clock that was behind; "
         + $"{EventsReceived} events received, {EventsNotKept} positions not kept, {EventsHandled} handled, {EventsHandledAgain} again, "
         + $"{BacklogRejections} commands rejected for the backlog; {Skipped} entries skipped, {RepeatedDecisions} decisions repeated, "
-        + $"{BatchesRetried} batches retried, {OrderlyStops} orderly stops, {Rebuilds} rebuilds, {EntriesRetried} entries retried, "
+        + $"{BatchesRetried} batches retried, {GracefulShutdowns} graceful shutdowns, {Rebuilds} rebuilds, {EntriesRetried} entries retried, "
         + $"{FailuresSeen} failures reported, {MayHaveSucceeded} kept as they may have succeeded, {Undone} undone, "
-        + $"{Presumed} presumed to fail, {Lost} of them lost, {LossesRecorded} losses recorded, {Rollouts} orderly deployments, "
+        + $"{Presumed} presumed to fail, {Lost} of them lost, {LossesRecorded} losses recorded, {Rollouts} rolling deployments, "
         + $"{Deployments} deployments of fixed code, {EndedAtKnownLimit} runs ended at the known limit; "
         + $"at the end {string.Join(", ", Prospects.Select((count, prospect) => $"{count} {(Prospect)prospect}"))}";
 }

@@ -103,10 +103,10 @@ internal enum FaultKind
     WipeFounders,
 
     /// <summary>A process stops taking requests, hands over its leadership, ends a little later, and is started again.</summary>
-    OrderlyStop,
+    GracefulShutdown,
 
     /// <summary>All processes do that at once.</summary>
-    OrderlyStopEverywhere,
+    GracefulShutdownEverywhere,
 }
 
 /// <summary>One fault of a run. Whom it hits is drawn, from its own stream, when it begins.</summary>

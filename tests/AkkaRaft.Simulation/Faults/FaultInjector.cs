@@ -45,7 +45,7 @@ internal sealed class FaultInjector
         }
     }
 
-    /// <summary>Some orderly stops are cut short.</summary>
+    /// <summary>Some graceful shutdowns are cut short.</summary>
     private static long? DrawKill(SimulationRandom random) => random.Chance(0.3) ? random.Exponential(30 * Duration.Millisecond) : null;
 
     private void OnEvent(SimulatedEvent simulatedEvent)
@@ -112,10 +112,10 @@ internal sealed class FaultInjector
                 }
 
                 return null;
-            case FaultKind.OrderlyStop:
+            case FaultKind.GracefulShutdown:
                 target.BeginStop(downTime, DrawKill(random));
                 return null;
-            case FaultKind.OrderlyStopEverywhere:
+            case FaultKind.GracefulShutdownEverywhere:
                 foreach (var server in _world.Running)
                 {
                     server.BeginStop(fault.Length, DrawKill(random));

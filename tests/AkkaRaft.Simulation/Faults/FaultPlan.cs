@@ -44,7 +44,7 @@ internal static class FaultPlan
         FaultKind[] kinds =
         [
             FaultKind.Crash, FaultKind.Pause, FaultKind.Transfer, FaultKind.Transfer,
-            FaultKind.OrderlyStop, FaultKind.OrderlyStopEverywhere,
+            FaultKind.GracefulShutdown, FaultKind.GracefulShutdownEverywhere,
         ];
         var faults = plan.ToList();
         var meanPause = random.Between(700 * Duration.Millisecond, 5 * Duration.Second);
@@ -56,7 +56,7 @@ internal static class FaultPlan
         return faults;
     }
 
-    /// <summary>What an orderly deployment must get through without an operator: lost messages, pauses, and killed followers.</summary>
+    /// <summary>What a rolling deployment must get through without an operator: lost messages, pauses, and killed followers.</summary>
     public static IReadOnlyList<Fault> DrawMild(SimulationRandom random, long until)
     {
         FaultKind[] kinds = [FaultKind.BadLinks, FaultKind.Pause, FaultKind.Crash];

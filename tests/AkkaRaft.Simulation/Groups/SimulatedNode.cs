@@ -79,7 +79,7 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
         }
     }
 
-    /// <summary>Stops in an orderly way: the node hands over its leaderships first.</summary>
+    /// <summary>Stops gracefully: the node hands over its leaderships first.</summary>
     public void Stop()
     {
         After(TimeSpan.Zero, Core.BeginStop);

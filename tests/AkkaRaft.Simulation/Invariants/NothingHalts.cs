@@ -7,7 +7,7 @@ namespace AkkaRaft.Simulation;
 /// <summary>
 /// A command that throws halts a state machine only for a reason that the guide names. Either the entry has been applied
 /// before, or a former leader with another build cannot say what it did. So nothing halts if all servers run the same deterministic code,
-/// not even for a moment. In an orderly deployment, only an old build can fail at an entry that has been applied.
+/// not even for a moment. In a rolling deployment, only an old build can fail at an entry that has been applied.
 /// </summary>
 internal sealed class NothingHalts : Invariant
 {
@@ -30,7 +30,7 @@ internal sealed class NothingHalts : Invariant
     private bool MayFailAtApplied(SimulatedServer server, LogIndex index) => World.Acting!.Changes switch
     {
         CodeChanges.Never => false,
-        CodeChanges.InOrder when server.Build == World.LatestBuild => false,
+        CodeChanges.RollingUpgrade when server.Build == World.LatestBuild => false,
         _ => World.Histories.Successes.ContainsKey(Ledger.EntryAt(index.Value)),
     };
 

@@ -181,7 +181,7 @@ internal static class FailedCommandScenarios
     /// <summary>The new leader needs its answer about the second command, which it reaches only with the skip of the first.</summary>
     private static void FormerLeaderPassesTwoFailedCommands(Script script)
     {
-        var stage = QuietStage(script, CodeChanges.InOrder);
+        var stage = QuietStage(script, CodeChanges.RollingUpgrade);
         var former = stage.StartWithLeader();
         foreach (var follower in stage.Others(former))
         {
@@ -267,7 +267,7 @@ internal static class FailedCommandScenarios
 
     private static void FollowerWithTheFixWaitsForItsLeader(Script script)
     {
-        var stage = script.Stage(3, acts: CodeChanges.InOrder);
+        var stage = script.Stage(3, acts: CodeChanges.RollingUpgrade);
         var leader = stage.StartWithLeader();
         var first = stage.Others(leader).First();
         Upgrade(stage, first);

@@ -163,7 +163,7 @@ internal static class SearchCases
     /// <summary>The new build has the fix. If an old build halts, the deployment goes on with that server.</summary>
     private static SearchBounds Deployment(Script script, params Choice[] faults)
     {
-        var stage = TwoBuilds(script, CodeChanges.InOrder);
+        var stage = TwoBuilds(script, CodeChanges.RollingUpgrade);
         var command = Command(stage, new Act { Bug = Bug.Everywhere, FixedInBuild = stage.World.LatestBuild.Number });
         return new(stage, [Request("risky command", command), Election.On(2), .. faults]) { Repair = Upgrade };
 

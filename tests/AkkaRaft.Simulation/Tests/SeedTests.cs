@@ -49,7 +49,7 @@ public class SeedTests
             total.TimersFired, total.TimersCanceled, total.TimersSkipped, total.PeriodsMissed, total.StampedAheadOfClock,
             total.EventsReceived, total.EventsNotKept, total.EventsHandled, total.EventsHandledAgain, total.BacklogRejections,
             total.Skipped, total.FailuresSeen, total.MayHaveSucceeded, total.SnapshotsReceived, total.Transfers, total.Wipes,
-            total.Rebuilds, total.BatchesRetried, total.OrderlyStops, total.RepeatedDecisions, total.Rollouts, total.EntriesRetried,
+            total.Rebuilds, total.BatchesRetried, total.GracefulShutdowns, total.RepeatedDecisions, total.Rollouts, total.EntriesRetried,
         ];
         Assert.True(counts.All(count => count > 0), $"A path was not reached: {total}");
     }

@@ -18,7 +18,7 @@ internal enum Impact
     /// <summary>It begins and ends with all nodes healthy, as the guide's procedures do.</summary>
     Procedure,
 
-    /// <summary>The same, and no link breaks meanwhile. The guide promises an orderly deployment only that way.</summary>
+    /// <summary>The same, and no link breaks meanwhile. The guide promises a rolling deployment only that way.</summary>
     Undisturbed,
 }
 

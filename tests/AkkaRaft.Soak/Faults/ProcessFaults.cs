@@ -3,7 +3,7 @@ using AkkaRaft.Testing.Network;
 
 namespace AkkaRaft.Soak.Faults;
 
-/// <summary>Kills, pauses, orderly restarts and transfers of leadership.</summary>
+/// <summary>Kills, pauses, graceful restarts and transfers of leadership.</summary>
 internal static class ProcessFaults
 {
     /// <summary>Longer than every timeout of a client, of Akka.Remote and of Akka.Cluster's resolver.</summary>

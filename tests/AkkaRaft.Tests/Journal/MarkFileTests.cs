@@ -22,31 +22,31 @@ public sealed class MarkFileTests : IDisposable
     [InlineData(true, NextBoot, true)]
     [InlineData(false, Boot, true)]
     [InlineData(false, NextBoot, false)]
-    public void Only_a_boot_without_an_orderly_stop_gives_the_mark_a_new_id(bool isOrderly, long boot, bool keepsId)
+    public void Only_a_boot_without_a_graceful_shutdown_gives_the_mark_a_new_id(bool isGraceful, long boot, bool keepsId)
     {
-        var stored = Run(Boot, isOrderly, applied: 7);
+        var stored = Run(Boot, isGraceful, applied: 7);
 
-        var found = Run(boot, isOrderly: true);
+        var found = Run(boot, isGraceful: true);
 
         Assert.Equal((new LogIndex(7), new LogIndex(2)), (found.Applied, found.Skipped));
         Assert.Equal(keepsId, found.Id == stored.Id);
     }
 
     [Fact]
-    public void An_orderly_stop_does_not_vouch_for_the_run_after_it()
+    public void A_graceful_shutdown_does_not_vouch_for_the_run_after_it()
     {
-        var first = Run(Boot, isOrderly: true, applied: 7);
-        Run(Boot, isOrderly: false, applied: 9);
+        var first = Run(Boot, isGraceful: true, applied: 7);
+        Run(Boot, isGraceful: false, applied: 9);
 
-        Assert.NotEqual(first.Id, Run(NextBoot, isOrderly: true).Id);
+        Assert.NotEqual(first.Id, Run(NextBoot, isGraceful: true).Id);
     }
 
     [Fact]
     public void The_mark_of_other_data_is_not_taken_over()
     {
-        var stored = Run(Boot, isOrderly: true, applied: 7);
+        var stored = Run(Boot, isGraceful: true, applied: 7);
 
-        var found = Run(Boot, isOrderly: true, incarnation: 6);
+        var found = Run(Boot, isGraceful: true, incarnation: 6);
 
         Assert.Equal(LogIndex.Zero, found.Applied);
         Assert.NotEqual(stored.Id, found.Id);
@@ -74,7 +74,7 @@ public sealed class MarkFileTests : IDisposable
     [Fact]
     public void Any_damage_leaves_the_mark_as_it_was_or_gives_it_a_new_id()
     {
-        var stored = Run(Boot, isOrderly: false, applied: 7);
+        var stored = Run(Boot, isGraceful: false, applied: 7);
         var healthy = File.ReadAllBytes(FilePath);
         for (var position = 0; position < healthy.Length; position++)
         {
@@ -82,7 +82,7 @@ public sealed class MarkFileTests : IDisposable
             damaged[position] ^= 0x10;
             File.WriteAllBytes(FilePath, damaged);
 
-            var found = Run(Boot, isOrderly: false);
+            var found = Run(Boot, isGraceful: false);
 
             Assert.True(found == stored || (found.Id != stored.Id && found.Applied.Value is 0 or 7), $"byte {position}: {found}");
         }
@@ -172,7 +172,7 @@ public sealed class MarkFileTests : IDisposable
     private long NewId() => _ids += 256;
 
     /// <summary>Returns the mark at the end of one run of a server.</summary>
-    private AppliedMark Run(long boot, bool isOrderly, long? applied = null, long incarnation = 5)
+    private AppliedMark Run(long boot, bool isGraceful, long? applied = null, long incarnation = 5)
     {
         var file = new MarkFile(_folder.Path, boot);
         var slot = new MarkSlot(() => file);
@@ -184,7 +184,7 @@ public sealed class MarkFileTests : IDisposable
 
         var whileRunning = ReadShared();
         file.Dispose();
-        if (!isOrderly)
+        if (!isGraceful)
         {
             File.WriteAllBytes(FilePath, whileRunning);
         }

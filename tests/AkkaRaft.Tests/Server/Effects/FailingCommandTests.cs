@@ -91,7 +91,7 @@ public sealed class FailingCommandTests : AgendaKit
     }
 
     [Fact]
-    public async Task A_timer_that_keeps_throwing_survives_orderly_stops_of_all_servers()
+    public async Task A_timer_that_keeps_throwing_survives_graceful_shutdowns_of_all_servers()
     {
         await Remind("bad", TimeSpan.FromMilliseconds(20), repeats: true);
         for (var round = 0; round < 3; round++)

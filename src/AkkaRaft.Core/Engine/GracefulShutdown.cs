@@ -19,8 +19,8 @@ internal enum StopPhase
     TimedOut,
 }
 
-/// <summary>Takes a server through the phases of an orderly stop.</summary>
-internal sealed class OrderlyStop(ServerState state)
+/// <summary>Takes a server through the phases of a graceful shutdown.</summary>
+internal sealed class GracefulShutdown(ServerState state)
 {
     private TimeSpan _deadline;
 
