@@ -14,21 +14,21 @@ public class ScenarioScriptTests
 
     /// <summary>Do the scripts bite? A core with a fault (docs/internals/testing.md) does not give what was recorded.</summary>
     [Theory]
-    [InlineData(nameof(RaftFault.CommitEarlierTerm), "figure-8-d.txt")]
-    [InlineData(nameof(RaftFault.AnswerBeforeWrite), "stalled-disk.txt")]
-    [InlineData(nameof(RaftFault.SkipLogCheck), "truncate-at-conflict.txt")]
-    [InlineData(nameof(RaftFault.SkipUpToDateCheck), "leader-completeness.txt")]
-    [InlineData(nameof(RaftFault.CutOnPrefix), "truncate-at-conflict.txt")]
-    [InlineData(nameof(RaftFault.ApplyTwice), "log-matching.txt")]
-    [InlineData(nameof(RaftFault.LeaderCountsUnwrittenEntries), "stalled-disk.txt")]
-    [InlineData(nameof(RaftFault.KeepLeadingWithoutQuorum), "check-quorum.txt")]
-    [InlineData(nameof(RaftFault.LeaseWithoutBound), "read-lease.txt")]
-    [InlineData(nameof(RaftFault.DoubtLeaderDespiteLease), "leader-disconnected-lease.txt")]
-    [InlineData(nameof(RaftFault.ChangeAtCommit), "joint-consensus.txt")]
+    [InlineData(nameof(CoreMutation.CommitEarlierTerm), "figure-8-d.txt")]
+    [InlineData(nameof(CoreMutation.AnswerBeforeWrite), "stalled-disk.txt")]
+    [InlineData(nameof(CoreMutation.SkipLogCheck), "truncate-at-conflict.txt")]
+    [InlineData(nameof(CoreMutation.SkipUpToDateCheck), "leader-completeness.txt")]
+    [InlineData(nameof(CoreMutation.CutOnPrefix), "truncate-at-conflict.txt")]
+    [InlineData(nameof(CoreMutation.ApplyTwice), "log-matching.txt")]
+    [InlineData(nameof(CoreMutation.LeaderCountsUnwrittenEntries), "stalled-disk.txt")]
+    [InlineData(nameof(CoreMutation.KeepLeadingWithoutQuorum), "check-quorum.txt")]
+    [InlineData(nameof(CoreMutation.LeaseWithoutBound), "read-lease.txt")]
+    [InlineData(nameof(CoreMutation.DoubtLeaderDespiteLease), "leader-disconnected-lease.txt")]
+    [InlineData(nameof(CoreMutation.ChangeAtCommit), "joint-consensus.txt")]
     public void A_core_with_a_fault_fails_its_script(string fault, string file)
     {
         var text = File.ReadAllText(Path.Combine(ScriptRunner.Folder, file));
 
-        Assert.Throws<ScriptException>(() => ScriptRunner.Check(file, text, FaultyRules.Of(Enum.Parse<RaftFault>(fault))));
+        Assert.Throws<ScriptException>(() => ScriptRunner.Check(file, text, MutatedRules.Of(Enum.Parse<CoreMutation>(fault))));
     }
 }

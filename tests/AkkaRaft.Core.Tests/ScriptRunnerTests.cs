@@ -108,7 +108,7 @@ public class ScriptRunnerTests
     [Fact]
     public void A_broken_property_of_figure_3_fails_whatever_was_recorded()
     {
-        var run = new ScriptRun(FaultyRules.Of(RaftFault.SkipUpToDateCheck));
+        var run = new ScriptRun(MutatedRules.Of(CoreMutation.SkipUpToDateCheck));
         Run("options pre-vote=off check-quorum=off", "servers 3", "elect s1", "cut s3", "propose s1 x", "settle", "cut s1", "heal s2 s3");
 
         var failure = Assert.Throws<ScriptException>(() => Run("elect s3"));

@@ -55,7 +55,7 @@ internal sealed record CommandLine
 
     public bool Regions { get; private init; }
 
-    public GroupFault GroupFault { get; private init; }
+    public RegionMutation RegionMutation { get; private init; }
 
     public ulong First { get; private init; } = 1;
 
@@ -86,13 +86,13 @@ internal sealed record CommandLine
                 "--max-states" => line with { MaxStates = (int)Whole(name, Value()) },
                 "--mutations" => line with { Mutations = true },
                 "--regions" => line with { Regions = true },
-                "--region-fault" => line with { GroupFault = Mutation<GroupFault>(Value()) },
+                "--region-fault" => line with { RegionMutation = ParseMutation<RegionMutation>(Value()) },
                 "--first" => line with { First = (ulong)Whole(name, Value()) },
                 "--threads" => line with { Threads = ThreadCount(Value()) },
                 "--seconds" => line with { Run = line.Run with { SafetyTime = (long)(Number(name, Value()) * Duration.Second) } },
                 "--servers" => line with { Run = line.Run with { Servers = Servers(Value()) } },
                 "--only-faults" => line with { Run = line.Run with { OnlyFaults = Faults(Value()) } },
-                "--mutation" => line with { Run = line.Run with { CoreFaults = Mutation<RaftFault>(Value()) } },
+                "--mutation" => line with { Run = line.Run with { Mutation = ParseMutation<CoreMutation>(Value()) } },
                 "--trace" => line with { TraceLines = (int)Whole(name, Value()) },
                 "--timeline" => line with { Timeline = Value() },
                 "--acts" => line with { Run = line.Run with { Acts = true } },
@@ -131,7 +131,7 @@ internal sealed record CommandLine
     private static SortedSet<int> Faults(string value) =>
         value == "none" ? [] : [.. value.Split(',').Select(number => (int)Whole("--only-faults", number))];
 
-    private static T Mutation<T>(string value) where T : struct, Enum =>
+    private static T ParseMutation<T>(string value) where T : struct, Enum =>
         Enum.TryParse<T>(value, ignoreCase: true, out var fault)
             ? fault
             : throw new ArgumentException($"There is no mutation '{value}'; there are {string.Join(", ", Enum.GetNames<T>())}.");

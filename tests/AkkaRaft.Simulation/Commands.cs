@@ -79,7 +79,7 @@ internal static class Commands
         for (var seed = first; seed < first + (ulong)seeds; seed++)
         {
             using var trace = new Trace(line.TraceLines ?? Failure.ShownSteps);
-            if (ScenarioCatalog.Play(scenario, seed, trace, line.Run.CoreFaults) is { } broken)
+            if (ScenarioCatalog.Play(scenario, seed, trace, line.Run.Mutation) is { } broken)
             {
                 output.WriteLine($"Scenario {scenario.Name}, seed {seed}: {broken.Message}");
                 output.WriteLine();

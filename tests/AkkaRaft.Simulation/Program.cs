@@ -8,8 +8,8 @@ internal static class Program
     {
         try
         {
-            var mutation = CommandLine.Parse(arguments).Run.CoreFaults;
-            return mutation == RaftFault.None ? Execute(arguments) : new Mutant(mutation).Find(Execute)(arguments);
+            var mutation = CommandLine.Parse(arguments).Run.Mutation;
+            return mutation == CoreMutation.None ? Execute(arguments) : new Mutant(mutation).Find(Execute)(arguments);
         }
         catch (ArgumentException wrongUse)
         {

@@ -127,5 +127,5 @@ internal sealed partial class SimulatedServer
     }
 
     private RaftEvent Remembered(RaftEvent written) =>
-        written is TermAndVote vote && _world.CoreFaults == RaftFault.ForgetVoteAtRestart ? vote with { VotedFor = null } : written;
+        written is TermAndVote vote && _world.Mutation == CoreMutation.ForgetVoteAtRestart ? vote with { VotedFor = null } : written;
 }

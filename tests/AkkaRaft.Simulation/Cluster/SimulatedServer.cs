@@ -158,7 +158,7 @@ internal sealed partial class SimulatedServer
         Process = ProcessState.Running;
         Core = new RaftServer(Id, Members, state, Options, _random.NextULong(), Disk.Incarnation, _world.Histories.NewName(), Profile)
         {
-            Rules = FaultyRules.Of(_world.CoreFaults),
+            Rules = MutatedRules.Of(_world.Mutation),
         };
         _world.Trace?.Note($"{Id} starts with entries from {Log.LastIncludedIndex + 1} to {Log.LastIndex}");
         History.Invariants.AfterStart(this);

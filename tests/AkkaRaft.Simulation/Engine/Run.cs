@@ -31,21 +31,21 @@ internal sealed class Run
         var planned = FaultPlan.Draw(_random.Fork(), settings.SafetyTime);
         var drawnServers = _random.Pick([3, 3, 3, 3, 3, 4, 4, 5, 5, 5, 7]);
         var acts = ActsOf(settings);
-        var mayGrow = settings is { Servers: null, CoreFaults: RaftFault.None } && acts != CodeChanges.RollingUpgrade;
-        var grows = IsOfGrowth(settings.CoreFaults) || (mayGrow && _random.Chance(0.25));
+        var mayGrow = settings is { Servers: null, Mutation: CoreMutation.None } && acts != CodeChanges.RollingUpgrade;
+        var grows = IsOfGrowth(settings.Mutation) || (mayGrow && _random.Chance(0.25));
         var servers = settings.Servers ?? (grows ? _random.Pick([1, 1, 2, 3]) : drawnServers);
         if (grows)
         {
             planned = FaultPlan.WithGrowth(planned, _random.Fork(), settings.SafetyTime);
         }
 
-        var options = DrawOptions(_random.Fork(), settings.CoreFaults);
+        var options = DrawOptions(_random.Fork(), settings.Mutation);
         if (acts is not null)
         {
             planned = FaultPlan.WithRestarts(planned, _random.Fork(), settings.SafetyTime);
         }
 
-        if (options(0).LeaseReads || IsOfSnapshots(settings.CoreFaults) || settings.CoreFaults == RaftFault.UnhealthyFollowerTakesOver)
+        if (options(0).LeaseReads || IsOfSnapshots(settings.Mutation) || settings.Mutation == CoreMutation.UnhealthyFollowerTakesOver)
         {
             planned = FaultPlan.WithTransfers(planned, _random.Fork(), settings.SafetyTime);
         }
@@ -64,7 +64,7 @@ internal sealed class Run
             Spares = grows ? servers + 1 : spares,
             Clients = 3 + _random.Below(4),
             OptionsOf = options,
-            CoreFaults = settings.CoreFaults,
+            Mutation = settings.Mutation,
             Acts = acts,
             Trace = trace,
         });
@@ -120,14 +120,14 @@ internal sealed class Run
     /// <summary>
     /// Settings that all of the cluster's servers have, small bounds among them; in some clusters they differ in pre-vote.
     /// </summary>
-    private static Func<int, RaftOptions> DrawOptions(SimulationRandom random, RaftFault coreFaults)
+    private static Func<int, RaftOptions> DrawOptions(SimulationRandom random, CoreMutation mutation)
     {
-        var checkQuorum = random.Chance(0.9) || IsOfLeases(coreFaults);
+        var checkQuorum = random.Chance(0.9) || IsOfLeases(mutation);
         var common = new RaftOptions
         {
-            PreVote = random.Chance(0.85) && coreFaults != RaftFault.ForgetVoteAtRestart,
+            PreVote = random.Chance(0.85) && mutation != CoreMutation.ForgetVoteAtRestart,
             CheckQuorum = checkQuorum,
-            LeaseReads = (checkQuorum && random.Chance(0.3)) || IsOfLeases(coreFaults),
+            LeaseReads = (checkQuorum && random.Chance(0.3)) || IsOfLeases(mutation),
             ForwardToLeader = random.Chance(0.8),
             MaxBatchEntries = random.Pick([1, 3, 64, 1024]),
             MaxBatchBytes = random.Pick([100, 1000, 64 * 1024]),
@@ -136,9 +136,9 @@ internal sealed class Run
             MaxUncommittedBytes = random.Pick([500, 16 * 1024 * 1024]),
             MaxPendingReads = random.Pick([1, 64 * 1024]),
             MaxHeldMessages = random.Pick([4, 1024]),
-            SnapshotEntries = IsOfSnapshots(coreFaults) ? 20 : random.Pick([0, 3, 20, 20, 100, 500]),
+            SnapshotEntries = IsOfSnapshots(mutation) ? 20 : random.Pick([0, 3, 20, 20, 100, 500]),
             SnapshotBytes = random.Pick([0, 0, 2000]),
-            SnapshotChunkBytes = IsOfSnapshots(coreFaults) ? 64 : random.Pick([64, 300, 64 * 1024]),
+            SnapshotChunkBytes = IsOfSnapshots(mutation) ? 64 : random.Pick([64, 300, 64 * 1024]),
             ElectionTimeoutMax = TimeSpan.FromMilliseconds(random.Pick([300, 300, 600])),
             MinSnapshotChunksInFlight = random.Pick([1, 2, 4]),
             MaxWriteStall = TimeSpan.FromMilliseconds(random.Pick([600, 2000])),
@@ -149,13 +149,13 @@ internal sealed class Run
         var mixed = random.Chance(0.1);
         var differing = random.NextULong();
         var hasPriorities = random.Chance(0.15);
-        var haveDifferentSnapshots = random.Chance(0.25) || IsOfSnapshots(coreFaults);
+        var haveDifferentSnapshots = random.Chance(0.25) || IsOfSnapshots(mutation);
         return index => common with
         {
             CommitNoticeDelay = IsSet(60) ? TimeSpan.FromMilliseconds(10) : TimeSpan.Zero,
             SnapshotCatchUpEntries = IsSet(61) ? int.MaxValue : IsSet(62) ? 10 : 0,
-            SnapshotGrowth = IsSet(59) && coreFaults == RaftFault.None ? 0.25 : 0,
-            MaxTransferLogBytes = IsSet(58) && coreFaults == RaftFault.None ? (IsSet(57) ? 2000 : 50_000) : common.MaxTransferLogBytes,
+            SnapshotGrowth = IsSet(59) && mutation == CoreMutation.None ? 0.25 : 0,
+            MaxTransferLogBytes = IsSet(58) && mutation == CoreMutation.None ? (IsSet(57) ? 2000 : 50_000) : common.MaxTransferLogBytes,
             PreVote = common.PreVote ^ (mixed && IsSet(index)),
             SnapshotEntries = haveDifferentSnapshots && IsSet(index + 40) ? 0 : common.SnapshotEntries,
             Priority = hasPriorities ? (int)(differing >> (2 * index) & 3) : 0,
@@ -165,27 +165,27 @@ internal sealed class Run
     }
 
     /// <summary>Without leases there is nothing to be found; the seeds of such a run are worth more with them.</summary>
-    private static bool IsOfLeases(RaftFault coreFaults) =>
-        coreFaults is RaftFault.LeaseWithoutBound or RaftFault.LeaseOutlivesTransfer or RaftFault.DoubtLeaderDespiteLease;
+    private static bool IsOfLeases(CoreMutation mutation) =>
+        mutation is CoreMutation.LeaseWithoutBound or CoreMutation.LeaseOutlivesTransfer or CoreMutation.DoubtLeaderDespiteLease;
 
     /// <summary>These are found when the leader changes while a snapshot is on its way.</summary>
-    private static bool IsOfSnapshots(RaftFault coreFaults) =>
-        coreFaults is RaftFault.InstallOverNewerCommit or RaftFault.AnswerFormerLeadersRound;
+    private static bool IsOfSnapshots(CoreMutation mutation) =>
+        mutation is CoreMutation.InstallOverNewerCommit or CoreMutation.AnswerFormerLeadersRound;
 
-    private static bool IsOfGrowth(RaftFault coreFaults) =>
-        coreFaults is RaftFault.FormWithoutListening or RaftFault.SecondClusterContinues or RaftFault.ClientFollowsNewestHistory;
+    private static bool IsOfGrowth(CoreMutation mutation) =>
+        mutation is CoreMutation.FormWithoutListening or CoreMutation.SecondClusterContinues or CoreMutation.ClientFollowsNewestHistory;
 
-    private static bool IsOfDecisions(RaftFault coreFaults) =>
-        coreFaults is RaftFault.ApplyBeforeSkip or RaftFault.SnapshotWithoutVersion or RaftFault.ActivateWithoutAll;
+    private static bool IsOfDecisions(CoreMutation mutation) =>
+        mutation is CoreMutation.ApplyBeforeSkip or CoreMutation.SnapshotWithoutVersion or CoreMutation.ActivateWithoutAll;
 
     /// <summary>A third of the seeds have acts, and the kinds of change of code share those.</summary>
-    private static CodeChanges? ActsOf(RunSettings settings) => settings.CoreFaults switch
+    private static CodeChanges? ActsOf(RunSettings settings) => settings.Mutation switch
     {
-        RaftFault.IgnoreKnownSuccess or RaftFault.IgnoreFormerLeaders or RaftFault.ForgetMarkAtRestart => CodeChanges.WithBuilds,
-        RaftFault.ApplyBeforeTheLeader => CodeChanges.RollingUpgrade,
-        RaftFault.ForgetPresumedFailures or RaftFault.IgnoreLeadersProgress => CodeChanges.AtRandom,
-        >= RaftFault.TimeGoesBack => CodeChanges.Never,
-        RaftFault.None when settings.Seed % 3 == 1 => CodeOf(settings.Seed),
+        CoreMutation.IgnoreKnownSuccess or CoreMutation.IgnoreFormerLeaders or CoreMutation.ForgetMarkAtRestart => CodeChanges.WithBuilds,
+        CoreMutation.ApplyBeforeTheLeader => CodeChanges.RollingUpgrade,
+        CoreMutation.ForgetPresumedFailures or CoreMutation.IgnoreLeadersProgress => CodeChanges.AtRandom,
+        >= CoreMutation.TimeGoesBack => CodeChanges.Never,
+        CoreMutation.None when settings.Seed % 3 == 1 => CodeOf(settings.Seed),
         _ => settings.Acts ? CodeOf(settings.Seed) : null,
     };
 
@@ -224,10 +224,10 @@ internal sealed class Run
         }
 
         var batchTime = random.Pick([0, 0, 5 * Duration.Millisecond, 40 * Duration.Millisecond]);
-        var hasSlowStores = random.Chance(0.3) || IsOfSnapshots(_settings.CoreFaults);
+        var hasSlowStores = random.Chance(0.3) || IsOfSnapshots(_settings.Mutation);
 
         // This fault shows only if another leader's entries overtake a snapshot while its last chunk is being stored.
-        var slowStores = _settings.CoreFaults == RaftFault.InstallOverNewerCommit ? 0.5 : 0.05;
+        var slowStores = _settings.Mutation == CoreMutation.InstallOverNewerCommit ? 0.5 : 0.05;
         var hasLateTimers = random.Chance(0.2);
         foreach (var server in _world.Servers)
         {
@@ -246,7 +246,7 @@ internal sealed class Run
             $"{_world.InitialServers} servers, {_world.Servers.Count - _world.InitialServers} spare, "
             + $"{_world.Clients.Count} clients, {_plan.Count} faults planned; {_world.Servers[0].Options}");
         _world.Start();
-        var hasPoison = _settings.CoreFaults == RaftFault.None ? _settings.Seed % 3 == 0 : IsOfDecisions(_settings.CoreFaults);
+        var hasPoison = _settings.Mutation == CoreMutation.None ? _settings.Seed % 3 == 0 : IsOfDecisions(_settings.Mutation);
         if (hasPoison && _world.Acting is null)
         {
             _world.Developer.Begin(proposesUntil: _settings.SafetyTime);

@@ -17,7 +17,7 @@ internal sealed record RunSettings
     public IReadOnlySet<int>? OnlyFaults { get; init; }
 
     /// <summary>Faults put into the core on purpose.</summary>
-    public RaftFault CoreFaults { get; init; }
+    public CoreMutation Mutation { get; init; }
 
     /// <summary>Whether the run has timers, events and failing commands even if its seed would not choose them.</summary>
     public bool Acts { get; init; }
@@ -31,7 +31,7 @@ internal sealed record RunSettings
             var command = $"dotnet run --project tests/AkkaRaft.Simulation -- --seed {Seed} --seconds {seconds}";
             command += Servers is { } servers ? $" --servers {servers}" : "";
             command += Acts ? " --acts" : "";
-            command += CoreFaults != RaftFault.None ? $" --mutation {CoreFaults}" : "";
+            command += Mutation != CoreMutation.None ? $" --mutation {Mutation}" : "";
             return OnlyFaults is null
                 ? command
                 : $"{command} --only-faults {(OnlyFaults.Count == 0 ? "none" : string.Join(',', OnlyFaults.Order()))}";

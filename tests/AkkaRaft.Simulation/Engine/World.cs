@@ -16,7 +16,7 @@ internal sealed class World
     public World(WorldSettings settings)
     {
         var random = new SimulationRandom(settings.Seed);
-        CoreFaults = settings.CoreFaults;
+        Mutation = settings.Mutation;
         Trace = settings.Trace;
         Trace?.Attach(this);
         Histories = new Histories(this);
@@ -85,7 +85,7 @@ internal sealed class World
     public Trace? Trace { get; }
 
     /// <summary>The faults that were put into the core on purpose.</summary>
-    public RaftFault CoreFaults { get; }
+    public CoreMutation Mutation { get; }
 
     /// <summary>Takes the begin and the end of faults.</summary>
     public Action<SimulatedEvent>? OnFault { get; set; }

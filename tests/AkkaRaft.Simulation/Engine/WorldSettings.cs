@@ -18,7 +18,7 @@ internal sealed record WorldSettings
     public Func<int, RaftOptions> OptionsOf { get; init; } = _ => new RaftOptions();
 
     /// <summary>Faults put into the core on purpose.</summary>
-    public RaftFault CoreFaults { get; init; }
+    public CoreMutation Mutation { get; init; }
 
     /// <summary>Null unless the state machines have time, timers, events and commands that throw.</summary>
     public CodeChanges? Acts { get; init; }

@@ -32,10 +32,10 @@ internal sealed class GroupWorld
     private uint _disks;
 
     /// <summary>Starts a region whose first placement is on the disk of its founder.</summary>
-    public GroupWorld(ulong seed, int nodes, GroupFault fault = GroupFault.None, RaftRegionOptions? options = null, bool isRestored = false)
+    public GroupWorld(ulong seed, int nodes, RegionMutation mutation = RegionMutation.None, RaftRegionOptions? options = null, bool isRestored = false)
     {
         Random = new SimulationRandom(seed);
-        Fault = fault;
+        Mutation = mutation;
         Options = options ?? Unmoving;
         var founders = Enumerable.Range(0, nodes).Select(_ => AddNode()).ToList();
         var disk = founders[0].Disk;
@@ -52,7 +52,7 @@ internal sealed class GroupWorld
 
     public SimulationRandom Random { get; }
 
-    public GroupFault Fault { get; }
+    public RegionMutation Mutation { get; }
 
     public RaftRegionOptions Options { get; }
 

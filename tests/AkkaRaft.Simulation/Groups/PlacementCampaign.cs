@@ -38,7 +38,7 @@ internal static class PlacementCampaign
 
         (ulong Seed, PlacementRun Run, InvariantBrokenException? Broken) RunSeed(ulong seed)
         {
-            var run = new PlacementRun(seed, line.GroupFault, line.Seed is null ? null : output.WriteLine);
+            var run = new PlacementRun(seed, line.RegionMutation, line.Seed is null ? null : output.WriteLine);
             return (seed, run, run.Execute());
         }
     }

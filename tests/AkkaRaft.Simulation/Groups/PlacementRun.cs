@@ -17,7 +17,7 @@ internal sealed class PlacementRun
     private readonly GroupWorld _world;
     private readonly PlacementFaults _faults;
 
-    public PlacementRun(ulong seed, GroupFault fault = GroupFault.None, Action<string>? trace = null)
+    public PlacementRun(ulong seed, RegionMutation mutation = RegionMutation.None, Action<string>? trace = null)
     {
         var random = new SimulationRandom(seed);
         var options = new RaftRegionOptions
@@ -28,7 +28,7 @@ internal sealed class PlacementRun
             BalanceLeadersAfter = TimeSpan.FromSeconds(1),
             MaxMoves = random.Pick([1, 2, 4]),
         };
-        _world = new GroupWorld(random.NextULong(), random.Pick([3, 3, 4, 5]), fault, options, isRestored: random.Chance(0.3))
+        _world = new GroupWorld(random.NextULong(), random.Pick([3, 3, 4, 5]), mutation, options, isRestored: random.Chance(0.3))
         {
             Trace = trace,
         };

@@ -143,18 +143,18 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
     public void AddNews(Proto.Heartbeat heartbeat)
     {
         Core.AddNews(heartbeat);
-        switch (world.Fault)
+        switch (world.Mutation)
         {
-            case GroupFault.HidesTrouble:
+            case RegionMutation.HidesTrouble:
                 heartbeat.Trouble = Proto.NodeTrouble.None;
                 break;
-            case GroupFault.HidesStuck:
+            case RegionMutation.HidesStuck:
                 heartbeat.Stuck.Clear();
                 break;
-            case GroupFault.HidesVersion:
+            case RegionMutation.HidesVersion:
                 heartbeat.StateMachineVersion = int.MaxValue;
                 break;
-            case GroupFault.EndsMovesEarly:
+            case RegionMutation.EndsMovesEarly:
                 var led = Core.Replicas.All.Where(replica => replica.Leads);
                 heartbeat.Settled.AddRange(
                     led.Select(replica => new Proto.Settled { Group = replica.Group, Newest = replica.Placement.Generation }));
@@ -220,7 +220,7 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
                 break;
             case ChangeMap(var known, var changed):
                 world.Ledger.OnPlanned(known, changed);
-                Ask(known, world.Fault == GroupFault.ForgetsRemoval ? changed with { Retired = [] } : changed, Core.OnPlanEnded);
+                Ask(known, world.Mutation == RegionMutation.ForgetsRemoval ? changed with { Retired = [] } : changed, Core.OnPlanEnded);
                 break;
             case SeedReplica(var replica):
                 After(world.Milliseconds(1, 100), () => Seed(replica));
@@ -245,8 +245,8 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
             case SendNews(var local):
                 Tell(local, replica => replica.TakeNews());
                 break;
-            case WakeReplica { Input: LeaderGone } when world.Fault == GroupFault.IgnoresLeaderGone:
-            case WakeReplica { Input: LeaderMissed } when world.Fault == GroupFault.IgnoresLeaderMissed:
+            case WakeReplica { Input: LeaderGone } when world.Mutation == RegionMutation.IgnoresLeaderGone:
+            case WakeReplica { Input: LeaderMissed } when world.Mutation == RegionMutation.IgnoresLeaderMissed:
                 break;
             case WakeReplica(var local, var input):
                 Tell(local, replica => replica.Step(input));
@@ -294,7 +294,7 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
         }
 
         Core.Offer(map, isNews);
-        foreach (var replica in Core.Replicas.All.Where(_ => world.Fault == GroupFault.SkipsGeneration))
+        foreach (var replica in Core.Replicas.All.Where(_ => world.Mutation == RegionMutation.SkipsGeneration))
         {
             Core.OnReport(replica, Falsify(replica, replica.State));
         }
@@ -335,7 +335,7 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
 
     private GroupReport? Falsify(LocalReplica replica, GroupReport? report)
     {
-        if (report is not null && world.Fault == GroupFault.SkipsGeneration)
+        if (report is not null && world.Mutation == RegionMutation.SkipsGeneration)
         {
             var members = report.Configuration;
             var address = (replica.Id with { Number = replica.Placement.Generation }).Name.Value;
@@ -343,6 +343,6 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
             return report with { Configuration = new(members.Voters, members.OutgoingVoters, members.Learners, addresses) };
         }
 
-        return report is not null && world.Fault == GroupFault.HidesLag ? report with { IsCaughtUp = report.Leader is not null } : report;
+        return report is not null && world.Mutation == RegionMutation.HidesLag ? report with { IsCaughtUp = report.Leader is not null } : report;
     }
 }

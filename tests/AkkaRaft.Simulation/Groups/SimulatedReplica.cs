@@ -49,7 +49,7 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
 
         if (_data.IsDamaged)
         {
-            local.IsDamaged = world.Fault != GroupFault.HidesDamage;
+            local.IsDamaged = world.Mutation != RegionMutation.HidesDamage;
             return;
         }
 
@@ -122,7 +122,7 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
 
     public void TakeNews()
     {
-        _linked = world.Fault == GroupFault.IgnoresLinkDown ? local.Linked.Union(_linked).ToHashSet() : local.Linked;
+        _linked = world.Mutation == RegionMutation.IgnoresLinkDown ? local.Linked.Union(_linked).ToHashSet() : local.Linked;
         Step(new LinksChanged(world.Now, _linked));
         var isFull = node.Core.Health.Disk == DiskSpace.Full;
         if (Server?.UnhealthyReasons.HasFlag(UnhealthyReasons.DiskFull) == !isFull)

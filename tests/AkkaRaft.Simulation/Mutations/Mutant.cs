@@ -7,7 +7,7 @@ using Microsoft.CodeAnalysis.CSharp;
 namespace AkkaRaft.Simulation;
 
 /// <summary>A second copy of the simulator in this process, on a core that is compiled with one deliberate bug.</summary>
-internal sealed class Mutant(RaftFault fault) : AssemblyLoadContext($"{fault}")
+internal sealed class Mutant(CoreMutation fault) : AssemblyLoadContext($"{fault}")
 {
     private static readonly AssemblyName Core = typeof(ServerId).Assembly.GetName();
 

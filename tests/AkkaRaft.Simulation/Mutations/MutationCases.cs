@@ -1,5 +1,5 @@
 using AkkaRaft.Core;
-using static AkkaRaft.Core.RaftFault;
+using static AkkaRaft.Core.CoreMutation;
 
 namespace AkkaRaft.Simulation;
 
@@ -7,7 +7,7 @@ namespace AkkaRaft.Simulation;
 internal static class MutationCases
 {
     /// <summary>Returns null if the bug lies outside all cases.</summary>
-    public static string? CaseOf(RaftFault mutation) => mutation switch
+    public static string? CaseOf(CoreMutation mutation) => mutation switch
     {
         ForgetVoteAtRestart or AnswerBeforeWrite => "election",
         LetMatchFall or CutOnPrefix or ApplyTwice => "replication",
@@ -42,12 +42,12 @@ internal static class MutationCases
 
     /// <summary>Builds the mutant, searches its case, and replays the path that the search has found.</summary>
     /// <returns>The invariants that broke, and the length of the path. That is -1 if the first state could not be prepared.</returns>
-    public static (string? Found, string? Replayed, int Moves) Search(RaftFault mutation, string name) =>
+    public static (string? Found, string? Replayed, int Moves) Search(CoreMutation mutation, string name) =>
         new Mutant(mutation).Find(SearchAndReplay)($"{mutation}", name);
 
     private static (string? Found, string? Replayed, int Moves) SearchAndReplay(string mutation, string name)
     {
-        var fault = Enum.Parse<RaftFault>(mutation);
+        var fault = Enum.Parse<CoreMutation>(mutation);
         var result = new ModelChecker(SearchCases.Named(name), fault).Search();
         var replayed = ScenarioCatalog.Play(SearchScenarios.Path("failure", name, [.. result.Path]), seed: 1, trace: null, fault);
         return (result.Broken?.Invariant, replayed?.Invariant, result.States == 0 ? -1 : result.Path.Count);

@@ -14,7 +14,7 @@ internal static class MutationSeeds
 
     private static readonly JsonSerializerOptions Json = new() { WriteIndented = true, NewLine = "\n" };
 
-    public static IEnumerable<RaftFault> All => Enum.GetValues<RaftFault>().Where(fault => fault != RaftFault.None);
+    public static IEnumerable<CoreMutation> All => Enum.GetValues<CoreMutation>().Where(fault => fault != CoreMutation.None);
 
     private static string SeedsFile => Path.Combine(Checkout.Root, "tests", "AkkaRaft.Simulation", "Mutations", "seeds.json");
 
@@ -22,7 +22,7 @@ internal static class MutationSeeds
     public static Dictionary<string, int> Recorded() => JsonSerializer.Deserialize<Dictionary<string, int>>(File.ReadAllText(SeedsFile))!;
 
     /// <summary>Builds the mutant, and returns the first of these seeds that breaks an invariant, or null.</summary>
-    public static Catch? Find(RaftFault mutation, IEnumerable<int> seeds)
+    public static Catch? Find(CoreMutation mutation, IEnumerable<int> seeds)
     {
         var brokenBy = new Mutant(mutation).Find(BrokenInvariant);
         foreach (var seed in seeds)
@@ -59,11 +59,11 @@ internal static class MutationSeeds
         return seeds.Count == All.Count();
     }
 
-    private static IEnumerable<int> RecordedSeedFirst(RaftFault mutation) =>
+    private static IEnumerable<int> RecordedSeedFirst(CoreMutation mutation) =>
         Enumerable.Range(1, MaxSeeds).Prepend(Recorded().GetValueOrDefault($"{mutation}", 1)).Distinct();
 
     private static string? BrokenInvariant(string mutation, int seed) =>
-        Run.Of(new RunSettings { Seed = (ulong)seed, CoreFaults = Enum.Parse<RaftFault>(mutation) }).Broken?.Invariant;
+        Run.Of(new RunSettings { Seed = (ulong)seed, Mutation = Enum.Parse<CoreMutation>(mutation) }).Broken?.Invariant;
 
     public sealed record Catch(int Seed, string Invariant);
 }

@@ -3,7 +3,9 @@ using AkkaRaft.Core;
 namespace AkkaRaft.Simulation;
 
 /// <summary>The changes to the core's source that make each deliberate bug.</summary>
-/// <remarks>A bug without a row breaks one of the paper's rules in <see cref="FaultyRules"/>, or is a fault of the simulated disk.</remarks>
+/// <remarks>
+/// A bug without a row breaks one of the paper's rules in <see cref="MutatedRules"/>, or is a fault of the simulated disk.
+/// </remarks>
 internal static class MutationTable
 {
     /// <summary>Turns the core's own assertions off, so that the simulator's invariants have to find the bug.</summary>
@@ -14,80 +16,80 @@ internal static class MutationTable
             "HeartbeatSequence, LogIndex.Min(reply.MatchIndex, State.Log.LastIndex));"),
     ];
 
-    public static IEnumerable<SourceEdit> EditsOf(RaftFault fault) => WithoutAssertions.Concat(BugOf(fault));
+    public static IEnumerable<SourceEdit> EditsOf(CoreMutation fault) => WithoutAssertions.Concat(BugOf(fault));
 
-    private static SourceEdit[] BugOf(RaftFault fault) => fault switch
+    private static SourceEdit[] BugOf(CoreMutation fault) => fault switch
     {
         // Votes and quorums
-        RaftFault.CountVoteTwice => [CountAsAnotherVoter(when: "granted && _votes.ContainsKey(from)")],
-        RaftFault.LearnerCountsOwnVote => [CountAsAnotherVoter(when: "State.Configuration.Learners.Contains(from)")],
-        RaftFault.DecideByOneMajority => [new("Membership/Quorum.cs", "return configuration.IsJoint ?", "return false ?")],
-        RaftFault.CountLearners =>
+        CoreMutation.CountVoteTwice => [CountAsAnotherVoter(when: "granted && _votes.ContainsKey(from)")],
+        CoreMutation.LearnerCountsOwnVote => [CountAsAnotherVoter(when: "State.Configuration.Learners.Contains(from)")],
+        CoreMutation.DecideByOneMajority => [new("Membership/Quorum.cs", "return configuration.IsJoint ?", "return false ?")],
+        CoreMutation.CountLearners =>
         [
             new("Membership/Quorum.cs", "ReachedByMajority(configuration.Voters,",
                 "ReachedByMajority([.. configuration.Voters, .. configuration.Learners],"),
         ],
 
         // Replication and reads
-        RaftFault.LetMatchFall => [new("Leader/Progress.cs", "return risen;", "MatchIndex = matchIndex; return risen;")],
-        RaftFault.AcknowledgeBeyondRequest =>
+        CoreMutation.LetMatchFall => [new("Leader/Progress.cs", "return risen;", "MatchIndex = matchIndex; return risen;")],
+        CoreMutation.AcknowledgeBeyondRequest =>
         [
             new("Roles/FollowerState.cs", "isHeartbeat ? LogIndex.Min(lastCovered, State.Writes.DurableIndex) : lastCovered",
                 "State.Writes.DurableIndex"),
         ],
-        RaftFault.ReadWithoutQuorum => [new("Leader/LeaderReads.cs", "mayUseLease && HasLease", "true")],
-        RaftFault.LeaseOutlivesTransfer => [new("Roles/LeaderState.cs", " && !_transfers.HasSentTimeoutNow", "")],
+        CoreMutation.ReadWithoutQuorum => [new("Leader/LeaderReads.cs", "mayUseLease && HasLease", "true")],
+        CoreMutation.LeaseOutlivesTransfer => [new("Roles/LeaderState.cs", " && !_transfers.HasSentTimeoutNow", "")],
 
         // Identity
-        RaftFault.IgnoreIncarnations =>
+        CoreMutation.IgnoreIncarnations =>
         [
             new("Engine/RaftServer.cs", "_state.IncarnationOf(received.Message.From) == received.Incarnation", "true"),
             new("Engine/ServerState.cs", "IncarnationOf(Id) != History.Identity.Incarnation", "false"),
             new("Engine/ServerState.cs", "!Configuration.Voters.IsEmpty && incarnation == History.Identity.Incarnation", "true"),
         ],
-        RaftFault.IgnoreHistories => [new("Identity/HistoryState.cs", "history != Id && history != 0 && Id != 0", "false")],
-        RaftFault.ReadmitAsVoter =>
+        CoreMutation.IgnoreHistories => [new("Identity/HistoryState.cs", "history != Id && history != 0 && Id != 0", "false")],
+        CoreMutation.ReadmitAsVoter =>
             [new("Leader/MembershipChanges.cs", "MembershipArithmetic.Readmit(", "MembershipArithmetic.WithIncarnation(")],
-        RaftFault.FormWithoutListening =>
+        CoreMutation.FormWithoutListening =>
         [
             new("Identity/ClusterFormation.cs", "_found.Count == 0 && state.Now >= ListensUntil", "_found.Count == 0"),
             new("Identity/ClusterFormation.cs", "IsWaiting && history != 0 && _found.Count < MaxFound", "false"),
         ],
-        RaftFault.SecondClusterContinues => [new("Identity/HistoryState.cs", "OlderHistory ??= other;", "")],
-        RaftFault.ClientFollowsNewestHistory =>
+        CoreMutation.SecondClusterContinues => [new("Identity/HistoryState.cs", "OlderHistory ??= other;", "")],
+        CoreMutation.ClientFollowsNewestHistory =>
         [
             new("Identity/HistoryChoice.cs", "if (other.Server == home)", "return other.History > Current; if (other.Server == home)"),
         ],
 
         // Health
-        RaftFault.UnhealthyLeaderStays => [new("Leader/LeadershipTransfers.cs", "state.Health.IsHealthy || Current is not null", "true")],
-        RaftFault.UnhealthyFollowerTakesOver => [new("Engine/HealthMonitor.cs", "if (!IsHealthy && !OnlyWaitsForDecision)", "if (false)")],
-        RaftFault.HandOverToEquallySlow => [new("Engine/HealthMonitor.cs", "IsDraining || wasSlow", "IsDraining")],
+        CoreMutation.UnhealthyLeaderStays => [new("Leader/LeadershipTransfers.cs", "state.Health.IsHealthy || Current is not null", "true")],
+        CoreMutation.UnhealthyFollowerTakesOver => [new("Engine/HealthMonitor.cs", "if (!IsHealthy && !OnlyWaitsForDecision)", "if (false)")],
+        CoreMutation.HandOverToEquallySlow => [new("Engine/HealthMonitor.cs", "IsDraining || wasSlow", "IsDraining")],
 
         // Snapshots
-        RaftFault.SnapshotWithoutSessions =>
+        CoreMutation.SnapshotWithoutSessions =>
             [new("Replicated/ReplicatedState.cs", "_sessions.Capture()", "new SessionTable<TAnswer>().Capture()")],
-        RaftFault.SnapshotWithoutVersion => [new("Replicated/ReplicatedState.cs", "UseVersion(capture.StateMachineVersion);", "UseVersion(1);")],
-        RaftFault.SnapshotWithoutLeaderBuildId => [new("Replicated/ReplicatedState.cs", "Leader = _leader,", "Leader = NoOp.Instance,")],
-        RaftFault.SnapshotWithoutTimers => [new("Replicated/CommandContext.cs", "Timers.Capture()", "[]")],
+        CoreMutation.SnapshotWithoutVersion => [new("Replicated/ReplicatedState.cs", "UseVersion(capture.StateMachineVersion);", "UseVersion(1);")],
+        CoreMutation.SnapshotWithoutLeaderBuildId => [new("Replicated/ReplicatedState.cs", "Leader = _leader,", "Leader = NoOp.Instance,")],
+        CoreMutation.SnapshotWithoutTimers => [new("Replicated/CommandContext.cs", "Timers.Capture()", "[]")],
 
         // Rules, time and timers
-        RaftFault.ActivateWithoutAll =>
+        CoreMutation.ActivateWithoutAll =>
             [new("Decisions/StateMachineDecisions.cs", "?.LatestVersion ?? 0", "?.LatestVersion ?? int.MaxValue")],
-        RaftFault.TimeGoesBack => [new("Replicated/CommandContext.cs", "if (time > Now)", "if (time != default)")],
-        RaftFault.FireTimerEarly => [new("Replicated/CommandContext.cs", "Timers.FirstDue(Now)", "Timers.First")],
-        RaftFault.PeriodicTimerCatchesUp => [new("Replicated/CommandContext.cs", "OnFired(fired, Now)", "OnFired(fired, fired.Due)")],
+        CoreMutation.TimeGoesBack => [new("Replicated/CommandContext.cs", "if (time > Now)", "if (time != default)")],
+        CoreMutation.FireTimerEarly => [new("Replicated/CommandContext.cs", "Timers.FirstDue(Now)", "Timers.First")],
+        CoreMutation.PeriodicTimerCatchesUp => [new("Replicated/CommandContext.cs", "OnFired(fired, Now)", "OnFired(fired, fired.Due)")],
 
         // Failed commands
-        RaftFault.FailedCommandActs => [new("Replicated/ReplicatedState.cs", "Context.Discard();", "")],
-        RaftFault.KeepChangedState => [new("Replicated/ReplicatedState.cs", "isOfCommand && _code.ApplyIsAtomic", "isOfCommand")],
-        RaftFault.StopAtRepeatedDecision => [new("Replicated/ReplicatedState.cs", "decision.Skipped <= _lastDecided", "false")],
-        RaftFault.IgnoreFormerLeaders => [new("Decisions/FailedCommands.cs", "unheard.Count == 0", "true")],
-        RaftFault.IgnoreKnownSuccess => [new("Decisions/FailedCommands.cs", "report.LeaderApplied >= failure.Index", "false")],
-        RaftFault.IgnoreLeadersProgress => [new("Engine/StateMachineView.cs", "{ LeaderApplied = applied }", "{ }")],
-        RaftFault.ForgetPresumedFailures => [new("Replicated/ReplicatedState.cs", "if (failed.IsPresumed && ", "if (false && ")],
-        RaftFault.ForgetMarkAtRestart => [new("Replicated/Applier.cs", "shell.Store(_keeper.Mark);", "")],
-        RaftFault.ApplyBeforeTheLeader => [new("Roles/FollowerState.cs", "(request.LeaderApplied)", "(request.LeaderCommit)")],
+        CoreMutation.FailedCommandActs => [new("Replicated/ReplicatedState.cs", "Context.Discard();", "")],
+        CoreMutation.KeepChangedState => [new("Replicated/ReplicatedState.cs", "isOfCommand && _code.ApplyIsAtomic", "isOfCommand")],
+        CoreMutation.StopAtRepeatedDecision => [new("Replicated/ReplicatedState.cs", "decision.Skipped <= _lastDecided", "false")],
+        CoreMutation.IgnoreFormerLeaders => [new("Decisions/FailedCommands.cs", "unheard.Count == 0", "true")],
+        CoreMutation.IgnoreKnownSuccess => [new("Decisions/FailedCommands.cs", "report.LeaderApplied >= failure.Index", "false")],
+        CoreMutation.IgnoreLeadersProgress => [new("Engine/StateMachineView.cs", "{ LeaderApplied = applied }", "{ }")],
+        CoreMutation.ForgetPresumedFailures => [new("Replicated/ReplicatedState.cs", "if (failed.IsPresumed && ", "if (false && ")],
+        CoreMutation.ForgetMarkAtRestart => [new("Replicated/Applier.cs", "shell.Store(_keeper.Mark);", "")],
+        CoreMutation.ApplyBeforeTheLeader => [new("Roles/FollowerState.cs", "(request.LeaderApplied)", "(request.LeaderCommit)")],
         _ => [],
     };
 

@@ -12,7 +12,7 @@ namespace AkkaRaft.Simulation;
 internal sealed record Scenario(string Name, Action<Script> Play);
 
 /// <summary>The seed of a scenario's play, from which its stages are made.</summary>
-internal sealed record Script(ulong Seed, Trace? Trace, RaftFault Mutation = RaftFault.None)
+internal sealed record Script(ulong Seed, Trace? Trace, CoreMutation Mutation = CoreMutation.None)
 {
     /// <summary>A cluster in the scenario's hands. Its clients ask only what the scenario says, unless they are let loose.</summary>
     public Stage Stage(
@@ -27,7 +27,7 @@ internal sealed record Script(ulong Seed, Trace? Trace, RaftFault Mutation = Raf
             Clients = clients,
             OptionsOf = optionsOf ?? (_ => options ?? new RaftOptions()),
             Trace = Trace,
-            CoreFaults = Mutation,
+            Mutation = Mutation,
         }));
 }
 

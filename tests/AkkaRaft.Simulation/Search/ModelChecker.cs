@@ -6,7 +6,7 @@ namespace AkkaRaft.Simulation;
 /// <remarks>
 /// From every state, deliveries and the servers' own work must lead to a state of rest. So only those states need the check for dead ends.
 /// </remarks>
-internal sealed class ModelChecker(SearchCase searched, RaftFault mutation = RaftFault.None)
+internal sealed class ModelChecker(SearchCase searched, CoreMutation mutation = CoreMutation.None)
 {
     /// <summary>What fits into a few gigabytes.</summary>
     public const int DefaultMaxStates = 12_000_000;

@@ -24,7 +24,7 @@ internal static class SearchCommand
             if (result.Broken is not null)
             {
                 hasPassed = false;
-                Explain(result, line.Run.CoreFaults, line.TraceLines ?? Failure.ShownSteps, output);
+                Explain(result, line.Run.Mutation, line.TraceLines ?? Failure.ShownSteps, output);
             }
         }
 
@@ -33,11 +33,11 @@ internal static class SearchCommand
         (SearchResult, TimeSpan) Timed(SearchCase each)
         {
             var watch = Stopwatch.StartNew();
-            return (new ModelChecker(each, line.Run.CoreFaults).Search(line.MaxStates), watch.Elapsed);
+            return (new ModelChecker(each, line.Run.Mutation).Search(line.MaxStates), watch.Elapsed);
         }
     }
 
-    public static void Explain(SearchResult result, RaftFault mutation, int traceLines, TextWriter output)
+    public static void Explain(SearchResult result, CoreMutation mutation, int traceLines, TextWriter output)
     {
         output.WriteLine(result.Broken!.Message);
         if (result.Broken.Invariant == "Incomplete")

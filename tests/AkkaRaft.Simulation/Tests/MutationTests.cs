@@ -34,14 +34,14 @@ public class MutationTests(ITestOutputHelper output)
     /// <summary>Otherwise a fault of the copy itself could pass for the catch of a mutation.</summary>
     [Fact]
     [Trait("Lane", "nightly-mutations")]
-    public void A_copy_without_a_bug_breaks_no_invariant() => Assert.Null(MutationSeeds.Find(RaftFault.None, [1, 2, 3, 4]));
+    public void A_copy_without_a_bug_breaks_no_invariant() => Assert.Null(MutationSeeds.Find(CoreMutation.None, [1, 2, 3, 4]));
 
     [Theory]
     [Trait("Lane", "nightly-mutations")]
     [MemberData(nameof(All))]
     public void Is_found_by_its_recorded_seed(string mutation)
     {
-        var found = MutationSeeds.Find(Enum.Parse<RaftFault>(mutation), [MutationSeeds.Recorded()[mutation]]);
+        var found = MutationSeeds.Find(Enum.Parse<CoreMutation>(mutation), [MutationSeeds.Recorded()[mutation]]);
 
         Assert.True(found is not null, $"The recorded seed no longer finds {mutation}. Find a new one:\n  {MutationSeeds.RecordCommand}");
         Assert.DoesNotContain(found.Invariant, new[] { "CoreAssertion", "Unexpected" });
@@ -49,14 +49,14 @@ public class MutationTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("Lane", "nightly-mutations")]
-    public void A_copy_without_a_bug_passes_a_search() => Assert.Null(MutationCases.Search(RaftFault.None, "throws").Found);
+    public void A_copy_without_a_bug_passes_a_search() => Assert.Null(MutationCases.Search(CoreMutation.None, "throws").Found);
 
     [Theory]
     [Trait("Lane", "nightly-mutations")]
     [MemberData(nameof(InCases))]
     public void Is_found_by_a_search_whose_path_fails_as_a_scenario(string name)
     {
-        var mutation = Enum.Parse<RaftFault>(name);
+        var mutation = Enum.Parse<CoreMutation>(name);
 
         var (found, replayed, moves) = MutationCases.Search(mutation, MutationCases.CaseOf(mutation)!);
 

@@ -33,30 +33,30 @@ public class PlacementTests
 
     [Theory]
     [Trait("Lane", "nightly-mutations")]
-    [InlineData(GroupFault.HidesTrouble, "TargetsCanWork")]
-    [InlineData(GroupFault.HidesStuck, "Liveness")]
-    [InlineData(GroupFault.HidesDamage, "Liveness")]
-    [InlineData(GroupFault.HidesVersion, "TargetsCanWork")]
-    [InlineData(GroupFault.HidesLag, "CaughtUpIsTrue")]
-    [InlineData(GroupFault.ForgetsRemoval, "RemovalIsRemembered")]
-    [InlineData(GroupFault.EndsMovesEarly, "NoVoterIsDeleted")]
-    public void A_missing_rule_is_found(GroupFault fault, string invariant)
+    [InlineData(RegionMutation.HidesTrouble, "TargetsCanWork")]
+    [InlineData(RegionMutation.HidesStuck, "Liveness")]
+    [InlineData(RegionMutation.HidesDamage, "Liveness")]
+    [InlineData(RegionMutation.HidesVersion, "TargetsCanWork")]
+    [InlineData(RegionMutation.HidesLag, "CaughtUpIsTrue")]
+    [InlineData(RegionMutation.ForgetsRemoval, "RemovalIsRemembered")]
+    [InlineData(RegionMutation.EndsMovesEarly, "NoVoterIsDeleted")]
+    public void A_missing_rule_is_found(RegionMutation mutation, string invariant)
     {
         // This stops at the first seed that finds it.
         var broken = Enumerable.Range(1, MutationSeeds.MaxSeeds)
-            .Select(seed => new PlacementRun((ulong)seed, fault).Execute()?.Invariant);
+            .Select(seed => new PlacementRun((ulong)seed, mutation).Execute()?.Invariant);
 
         Assert.True(broken.Any(name => name == invariant), $"No seed up to {MutationSeeds.MaxSeeds} breaks {invariant}.");
     }
 
     [Fact]
-    public void A_leader_with_an_old_placement_does_not_resume_a_move_that_was_given_up() => GiveUpBehindTheLeadersBack(GroupFault.None);
+    public void A_leader_with_an_old_placement_does_not_resume_a_move_that_was_given_up() => GiveUpBehindTheLeadersBack(RegionMutation.None);
 
     /// <summary>The random faults miss this one, because it needs several nodes that miss a placement.</summary>
     [Fact]
     public void Only_the_committed_generation_prevents_that()
     {
-        var broken = Assert.Throws<InvariantBrokenException>(() => GiveUpBehindTheLeadersBack(GroupFault.SkipsGeneration));
+        var broken = Assert.Throws<InvariantBrokenException>(() => GiveUpBehindTheLeadersBack(RegionMutation.SkipsGeneration));
 
         Assert.Equal("NoVoterIsDeleted", broken.Invariant);
     }
@@ -123,11 +123,11 @@ public class PlacementTests
         world.Run(seconds: 5);
     }
 
-    private static void GiveUpBehindTheLeadersBack(GroupFault fault)
+    private static void GiveUpBehindTheLeadersBack(RegionMutation mutation)
     {
         // This group and the last node have nothing in common with the placement group.
         const int moved = 3;
-        var world = new GroupWorld(seed: 1, nodes: 7, fault);
+        var world = new GroupWorld(seed: 1, nodes: 7, mutation);
         world.Run(seconds: 10);
         var leader = LeaderOf(world, moved);
         var target = world.Nodes[^1];

@@ -120,8 +120,8 @@ public sealed class ProgramTests : IDisposable
     [Trait("Lane", "nightly-simulator")]
     public void A_failing_run_is_shrunk_to_a_shorter_one_that_breaks_the_same()
     {
-        var seed = MutationSeeds.Recorded()[nameof(RaftFault.SkipUpToDateCheck)];
-        var failing = Run.Of(new RunSettings { Seed = (ulong)seed, CoreFaults = RaftFault.SkipUpToDateCheck });
+        var seed = MutationSeeds.Recorded()[nameof(CoreMutation.SkipUpToDateCheck)];
+        var failing = Run.Of(new RunSettings { Seed = (ulong)seed, Mutation = CoreMutation.SkipUpToDateCheck });
 
         var shrunk = new Shrinker(failing, _output).Shrink();
 
@@ -149,7 +149,7 @@ public sealed class ProgramTests : IDisposable
             SafetyTime = 2500 * Duration.Millisecond,
             Servers = 5,
             OnlyFaults = new HashSet<int> { 7, 1 },
-            CoreFaults = RaftFault.ApplyTwice,
+            Mutation = CoreMutation.ApplyTwice,
         };
 
         var arguments = settings.ReplayCommand.Split(" -- ")[1].Split(' ');
@@ -159,7 +159,7 @@ public sealed class ProgramTests : IDisposable
         Assert.Equal(settings.SafetyTime, line.Run.SafetyTime);
         Assert.Equal(5, line.Run.Servers);
         Assert.Equal([1, 7], line.Run.OnlyFaults!.Order());
-        Assert.Equal(RaftFault.ApplyTwice, line.Run.CoreFaults);
+        Assert.Equal(CoreMutation.ApplyTwice, line.Run.Mutation);
     }
 
     private int Execute(params string[] arguments) => Commands.Execute(CommandLine.Parse(arguments), _output);

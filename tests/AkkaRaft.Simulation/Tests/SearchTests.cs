@@ -83,7 +83,7 @@ public class SearchTests
         if (result.Broken is not null)
         {
             using var explanation = new StringWriter();
-            SearchCommand.Explain(result, RaftFault.None, Failure.ShownSteps, explanation);
+            SearchCommand.Explain(result, CoreMutation.None, Failure.ShownSteps, explanation);
             Assert.Fail($"{explanation}");
         }
 

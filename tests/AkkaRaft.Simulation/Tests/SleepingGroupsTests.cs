@@ -95,10 +95,10 @@ public class SleepingGroupsTests
     public void Random_faults_end_in_one_sleeping_leader_for_each_group() => ForSeeds(300, RandomFaults);
 
     [Theory]
-    [InlineData(GroupFault.IgnoresLeaderMissed)]
-    [InlineData(GroupFault.IgnoresLinkDown)]
-    public void The_random_faults_find_a_missing_part_of_the_links(GroupFault fault) =>
-        Assert.Throws<InvalidOperationException>(() => ForSeeds(300, RandomFaults, fault));
+    [InlineData(RegionMutation.IgnoresLeaderMissed)]
+    [InlineData(RegionMutation.IgnoresLinkDown)]
+    public void The_random_faults_find_a_missing_part_of_the_links(RegionMutation mutation) =>
+        Assert.Throws<InvalidOperationException>(() => ForSeeds(300, RandomFaults, mutation));
 
     [Fact]
     public void A_leader_that_stays_down_on_a_live_node_is_replaced() => ForSeeds(50, LeaderStopsAlone);
@@ -106,15 +106,15 @@ public class SleepingGroupsTests
     /// <summary>The random faults miss this one. They restart each stopped leader, whose pre-vote then wakes its followers.</summary>
     [Fact]
     public void Only_the_links_tell_followers_that_their_leader_stays_down() =>
-        Assert.Throws<InvalidOperationException>(() => ForSeeds(1, LeaderStopsAlone, GroupFault.IgnoresLeaderGone));
+        Assert.Throws<InvalidOperationException>(() => ForSeeds(1, LeaderStopsAlone, RegionMutation.IgnoresLeaderGone));
 
-    private static void ForSeeds(int count, Action<GroupWorld> story, GroupFault fault = GroupFault.None)
+    private static void ForSeeds(int count, Action<GroupWorld> story, RegionMutation mutation = RegionMutation.None)
     {
         for (var seed = 1UL; seed <= (ulong)count; seed++)
         {
             try
             {
-                var world = new GroupWorld(seed, nodes: seed % 2 == 0 ? 5 : 3, fault);
+                var world = new GroupWorld(seed, nodes: seed % 2 == 0 ? 5 : 3, mutation);
                 world.Run(RecoverySeconds);
                 world.RequireRest();
                 story(world);

@@ -1,7 +1,7 @@
 namespace AkkaRaft.Simulation;
 
 /// <summary>A part of a region's rules that a run leaves out, to show that the checks would notice.</summary>
-public enum GroupFault
+public enum RegionMutation
 {
     None,
 

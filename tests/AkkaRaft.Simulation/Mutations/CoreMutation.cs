@@ -1,7 +1,7 @@
 namespace AkkaRaft.Core;
 
 /// <summary>The bugs that the simulator puts into a copy of the core on purpose, to prove that it would find them.</summary>
-internal enum RaftFault
+internal enum CoreMutation
 {
     /// <summary>The protocol as it should be.</summary>
     None,
