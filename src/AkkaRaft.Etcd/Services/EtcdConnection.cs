@@ -5,8 +5,8 @@ using Microsoft.AspNetCore.Http;
 namespace AkkaRaft.Etcd.Services;
 
 /// <summary>
-/// Marks a connection of <see cref="EtcdExtensions.ListenEtcd"/>. Its facts come from the socket and from TLS. Those of a request would
-/// not do: a host's middleware replaces them with what a header says.
+/// Marks a connection of <see cref="EtcdExtensions.ListenEtcd"/>. The address and the certificate come from the connection,
+/// because middleware can rewrite those of a request.
 /// </summary>
 internal sealed class EtcdConnection(IPAddress address, ConnectionGate.Ticket ticket)
 {
