@@ -41,7 +41,7 @@ async Task<IResult> TryAsync(SeatCommand command) => await raft.ProposeAsync(com
 static int StatusOf(Exception failure) => failure switch
 {
     ProposalRejectedException { Reason: AkkaRaft.Core.RejectionReason.InvalidCommand } => StatusCodes.Status400BadRequest,
-    EventsNotKeptException => StatusCodes.Status410Gone,
+    EventsCompactedException => StatusCodes.Status410Gone,
     RaftRequestException => StatusCodes.Status503ServiceUnavailable,
     _ => StatusCodes.Status500InternalServerError,
 };

@@ -181,7 +181,7 @@ public sealed class RaftRegion
     /// <param name="entityId">The entity.</param>
     /// <param name="after">The position to continue after; 0 for all events. Null starts when you ask for the first event.</param>
     /// <param name="cancellationToken">Ends the subscription.</param>
-    /// <exception cref="EventsNotKeptException">The group no longer keeps the events after the position.</exception>
+    /// <exception cref="EventsCompactedException">The group no longer keeps the events after the position.</exception>
     public IAsyncEnumerable<Published<TEvent>> SubscribeAsync<TEvent>(
         string entityId, long? after = null, CancellationToken cancellationToken = default)
     {

@@ -28,7 +28,9 @@ public static class RaftEvents
     /// <param name="after">The position to continue after; 0 for all events. Null starts when you ask for the first event.</param>
     /// <param name="contactPoint">A member to read from, which relieves the leader. The leader stands in while that member fails.</param>
     /// <param name="cancellationToken">Ends the subscription.</param>
-    /// <exception cref="EventsNotKeptException">The events after the position, or after the last one read, are no longer kept.</exception>
+    /// <exception cref="EventsCompactedException">
+    /// The events after the position, or after the last one read, are no longer kept.
+    /// </exception>
     /// <exception cref="System.Runtime.Serialization.SerializationException">
     /// The type is no event type, or an event is unreadable.
     /// </exception>
@@ -99,13 +101,13 @@ public static class RaftEvents
             var page = await poller.ReadAsync(position, cancellationToken).ConfigureAwait(false);
             if (page.History != history && page.BeganEmpty && position > 0)
             {
-                throw EventsNotKeptException.FormedAgain(position, page.Oldest);
+                throw EventsCompactedException.FormedAgain(position, page.Oldest);
             }
 
             history = page.History;
             if (page.IsGap)
             {
-                throw EventsNotKeptException.Gap(position, page.Oldest, page.Last);
+                throw EventsCompactedException.Gap(position, page.Oldest, page.Last);
             }
 
             foreach (var stored in page.Events)

@@ -176,7 +176,7 @@ public sealed class ProxyTests
         await cluster[5].ProposeAsync("ann", new Deposit(200m));
 
         var next = events.MoveNextAsync().AsTask().WaitAsync(Eventually.Timeout);
-        Assert.Contains("formed again", (await Assert.ThrowsAsync<EventsNotKeptException>(() => next)).Message);
+        Assert.Contains("formed again", (await Assert.ThrowsAsync<EventsCompactedException>(() => next)).Message);
     }
 
     [Fact]

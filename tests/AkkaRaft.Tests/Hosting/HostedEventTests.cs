@@ -93,7 +93,7 @@ public sealed class HostedEventTests : IDisposable
         Assert.NotEqual(lost.Id, next.Id);
         Assert.True(next.Position > lost.Position);
         Assert.True(await restored.Client.ProposeAsync(new Forget("far")));
-        await Assert.ThrowsAsync<EventsNotKeptException>(() => FirstAsync(restored.Client.SubscribeAsync<Rang>(lost.Position)));
+        await Assert.ThrowsAsync<EventsCompactedException>(() => FirstAsync(restored.Client.SubscribeAsync<Rang>(lost.Position)));
     }
 
     [Theory]

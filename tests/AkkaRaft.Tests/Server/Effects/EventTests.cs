@@ -78,7 +78,7 @@ public sealed class EventTests() : AgendaKit("akka-raft.event-retention = 2KiB")
 
         await Announce(Enumerable.Repeat("more", 30));
 
-        var gone = await Assert.ThrowsAsync<EventsNotKeptException>(() => Next(events));
+        var gone = await Assert.ThrowsAsync<EventsCompactedException>(() => Next(events));
         Assert.Equal(1, gone.Position);
         Assert.Contains("akka-raft.event-retention", gone.Message);
     }
@@ -90,7 +90,7 @@ public sealed class EventTests() : AgendaKit("akka-raft.event-retention = 2KiB")
 
         using var subscription = await Await(Client.SubscribeAsync<Announced>(TestActor, after: 99));
 
-        Assert.IsType<EventsNotKeptException>((await ExpectMsgAsync<Status.Failure>()).Cause);
+        Assert.IsType<EventsCompactedException>((await ExpectMsgAsync<Status.Failure>()).Cause);
     }
 
     [Fact]

@@ -6,11 +6,11 @@ namespace AkkaRaft;
 /// A subscription cannot continue without a gap: the events after its position were discarded, or were lost in a restore, or the
 /// cluster has formed again. Read the state again, and subscribe from now.
 /// </summary>
-public sealed class EventsNotKeptException : RaftException
+public sealed class EventsCompactedException : RaftException
 {
     private const string Remedy = "Read the state again, and subscribe from now.";
 
-    private EventsNotKeptException(string message, long position, long oldest)
+    private EventsCompactedException(string message, long position, long oldest)
         : base(message)
     {
         Position = position;
@@ -23,20 +23,20 @@ public sealed class EventsNotKeptException : RaftException
     /// <summary>The oldest position from which a subscription can start.</summary>
     public long OldestPosition { get; }
 
-    internal static EventsNotKeptException Gap(long position, long oldest, long last)
+    internal static EventsCompactedException Gap(long position, long oldest, long last)
     {
         var message = position < oldest
             ? $"The events after position {position} are no longer kept; the oldest position is {oldest}. {Remedy}"
                 + " To keep more events, raise akka-raft.event-retention."
             : $"No event has the position {position}; the last one is {last}. The cluster may have been restored from a backup. {Remedy}";
-        return new EventsNotKeptException(message, position, oldest);
+        return new EventsCompactedException(message, position, oldest);
     }
 
-    private EventsNotKeptException(SerializationInfo info, StreamingContext context)
+    private EventsCompactedException(SerializationInfo info, StreamingContext context)
         : base(info, context)
     {
     }
 
-    internal static EventsNotKeptException FormedAgain(long position, long oldest) =>
+    internal static EventsCompactedException FormedAgain(long position, long oldest) =>
         new($"The cluster has formed again without its data, so position {position} now means another event. {Remedy}", position, oldest);
 }
