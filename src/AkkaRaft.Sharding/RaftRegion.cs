@@ -120,7 +120,7 @@ public sealed class RaftRegion
 
     /// <summary>
     /// Writes one backup of all regions of which a host is a node, which keeps the sagas between them intact. Otherwise it is like
-    /// <see cref="BackupAsync(Stream, WithoutMajority, CancellationToken)"/>. Restore each region from this file. It leaves out a region
+    /// <see cref="BackupAsync(Stream, NoQuorumPolicy, CancellationToken)"/>. Restore each region from this file. It leaves out a region
     /// that is not formed yet (<see cref="RegionStatus.IsUnformed"/>).
     /// </summary>
     /// <param name="system">The host's actor system.</param>
@@ -128,9 +128,9 @@ public sealed class RaftRegion
     /// <param name="withoutMajority">What to do with a group that has no majority.</param>
     /// <param name="cancellationToken">Cancels the backup.</param>
     /// <returns>What the backup holds of each region, in the order of their names.</returns>
-    /// <inheritdoc cref="BackupAsync(Stream, WithoutMajority, CancellationToken)" path="/exception" />
+    /// <inheritdoc cref="BackupAsync(Stream, NoQuorumPolicy, CancellationToken)" path="/exception" />
     public static Task<IReadOnlyList<RegionBackupSummary>> BackupAllAsync(
-        ActorSystem system, Stream target, WithoutMajority withoutMajority = WithoutMajority.Fail,
+        ActorSystem system, Stream target, NoQuorumPolicy withoutMajority = NoQuorumPolicy.Fail,
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(system);
@@ -301,9 +301,9 @@ public sealed class RaftRegion
             : throw new ArgumentException("Name at least one node. RegionStatus.Nodes lists them.", nameof(lostNodes));
     }
 
-    /// <inheritdoc cref="BackupAsync(Stream, WithoutMajority, CancellationToken)" />
+    /// <inheritdoc cref="BackupAsync(Stream, NoQuorumPolicy, CancellationToken)" />
     public Task<RegionBackupSummary> BackupAsync(Stream target, CancellationToken cancellationToken = default) =>
-        BackupAsync(target, WithoutMajority.Fail, cancellationToken);
+        BackupAsync(target, NoQuorumPolicy.Fail, cancellationToken);
 
     /// <summary>
     /// Writes a backup of all groups, for <see cref="RaftRegionOptions.RestoreFrom"/>. It includes every command that was committed before
@@ -322,7 +322,7 @@ public sealed class RaftRegion
     /// The region is not formed yet, a group has no majority, or a node that did not pause its handlers may have led a group.
     /// </exception>
     public async Task<RegionBackupSummary> BackupAsync(
-        Stream target, WithoutMajority withoutMajority, CancellationToken cancellationToken = default)
+        Stream target, NoQuorumPolicy withoutMajority, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(target);
         RequireNode();

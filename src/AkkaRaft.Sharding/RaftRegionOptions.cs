@@ -92,7 +92,7 @@ public sealed class RaftRegionOptions : IJournalOptions
 
     /// <summary>
     /// Whether to restore even if that can break sagas: from a backup that was taken while groups had no majority
-    /// (<see cref="WithoutMajority"/>), or without another region of the backup that this host runs. A group that the backup has left out
+    /// (<see cref="NoQuorumPolicy"/>), or without another region of the backup that this host runs. A group that the backup has left out
     /// begins empty. By default, both are refused.
     /// </summary>
     public bool AllowPartialRestore { get; set; }

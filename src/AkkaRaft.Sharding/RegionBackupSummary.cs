@@ -16,7 +16,7 @@ public sealed record RegionBackupSummary(string Region, int Groups, IReadOnlyLis
 }
 
 /// <summary>What a backup does with a group that has no majority. Sagas that involve such a group may not survive a restore.</summary>
-public enum WithoutMajority
+public enum NoQuorumPolicy
 {
     /// <summary>The backup fails.</summary>
     Fail,

@@ -135,7 +135,7 @@ public sealed class DowningTests : IAsyncLifetime
         await Nodes.LoseAsync(1, 2);
         await Nodes.AssertOutlivesDowningAsync(3);
 
-        var backup = await Nodes[3].BackupAsync(Stream.Null, WithoutMajority.UseSurvivor);
+        var backup = await Nodes[3].BackupAsync(Stream.Null, NoQuorumPolicy.UseSurvivor);
 
         Assert.Equal(Enumerable.Range(0, Groups), backup.FromSurvivor);
         await Nodes.LaunchAsync(1, 2);

@@ -142,15 +142,15 @@ public sealed class RecoveryTests
         Assert.Equal([0], (await cluster[1].RecoverAsync(lost)).StillDown);
 
         await Task.WhenAll(all.Select(node => cluster.AwaitHealthAsync(node, HealthStatus.Healthy)));
-        Assert.Contains("WithoutMajority.LeaveOut", (await cluster[1].StatusAsync()).EntityGroups.First().Problem);
-        Assert.Equal([0], (await cluster[1].BackupAsync(Stream.Null, WithoutMajority.LeaveOut)).LeftOut);
+        Assert.Contains("NoQuorumPolicy.LeaveOut", (await cluster[1].StatusAsync()).EntityGroups.First().Problem);
+        Assert.Equal([0], (await cluster[1].BackupAsync(Stream.Null, NoQuorumPolicy.LeaveOut)).LeftOut);
     }
 
     [Theory]
     [Trait("Lane", "nightly-regions")]
-    [InlineData(WithoutMajority.UseSurvivor, 5)]
-    [InlineData(WithoutMajority.LeaveOut, 0)]
-    public async Task A_backup_says_which_groups_had_no_majority_and_is_restored_only_on_request(WithoutMajority policy, decimal kept)
+    [InlineData(NoQuorumPolicy.UseSurvivor, 5)]
+    [InlineData(NoQuorumPolicy.LeaveOut, 0)]
+    public async Task A_backup_says_which_groups_had_no_majority_and_is_restored_only_on_request(NoQuorumPolicy policy, decimal kept)
     {
         await using var cluster = new RegionCluster(groups: 4);
         cluster.Configure = (region, _) => region.InitialNodes = 4;
@@ -169,7 +169,7 @@ public sealed class RecoveryTests
         await using (var file = File.Create(backup))
         {
             var summary = await cluster[1].BackupAsync(file, policy);
-            Assert.Equal(stricken, policy == WithoutMajority.LeaveOut ? summary.LeftOut : summary.FromSurvivor);
+            Assert.Equal(stricken, policy == NoQuorumPolicy.LeaveOut ? summary.LeftOut : summary.FromSurvivor);
         }
 
         var inspected = Assert.Single(RaftRegionData.InspectBackup(backup));
@@ -188,10 +188,10 @@ public sealed class RecoveryTests
 
     [Theory]
     [Trait("Lane", "nightly-regions")]
-    [InlineData(WithoutMajority.UseSurvivor, "")]
-    [InlineData(WithoutMajority.UseSurvivor, "akka-raft.snapshot-entries = 10")]
-    [InlineData(WithoutMajority.LeaveOut, "")]
-    public async Task A_restarted_survivor_gives_no_empty_or_outdated_backup(WithoutMajority policy, string hocon)
+    [InlineData(NoQuorumPolicy.UseSurvivor, "")]
+    [InlineData(NoQuorumPolicy.UseSurvivor, "akka-raft.snapshot-entries = 10")]
+    [InlineData(NoQuorumPolicy.LeaveOut, "")]
+    public async Task A_restarted_survivor_gives_no_empty_or_outdated_backup(NoQuorumPolicy policy, string hocon)
     {
         await using var cluster = new RegionCluster(groups: 2) { Hocon = hocon };
         await cluster.StartAsync(1, 2, 3);

@@ -55,7 +55,7 @@ internal sealed class RegionBackup(IReadOnlyList<RaftRegion> regions) : IBackupS
 
     public async Task<string> WriteAsync(Stream target)
     {
-        var saved = await WriteAsync(target, WithoutMajority.Fail, CancellationToken.None).ConfigureAwait(false);
+        var saved = await WriteAsync(target, NoQuorumPolicy.Fail, CancellationToken.None).ConfigureAwait(false);
         return $"with {string.Join(" and ", saved.Select(region => $"the {region.Groups} groups of the region '{region.Region}'"))}";
     }
 
@@ -74,7 +74,7 @@ internal sealed class RegionBackup(IReadOnlyList<RaftRegion> regions) : IBackupS
     /// makes even in its asynchronous methods.
     /// </remarks>
     public async Task<IReadOnlyList<RegionBackupSummary>> DeliverAsync(
-        Stream target, WithoutMajority policy, CancellationToken cancellation)
+        Stream target, NoQuorumPolicy policy, CancellationToken cancellation)
     {
         if (target.CanSeek)
         {
@@ -95,7 +95,7 @@ internal sealed class RegionBackup(IReadOnlyList<RaftRegion> regions) : IBackupS
     /// <remarks>
     /// Capturing only the lost groups again would not do, because the handlers have gone on since the others were captured.
     /// </remarks>
-    private async Task<IReadOnlyList<RegionBackupSummary>> WriteAsync(Stream target, WithoutMajority policy, CancellationToken cancellation)
+    private async Task<IReadOnlyList<RegionBackupSummary>> WriteAsync(Stream target, NoQuorumPolicy policy, CancellationToken cancellation)
     {
         long? start = target.CanSeek ? target.Position : null;
         for (var attempt = 1; ; attempt++)
@@ -125,7 +125,7 @@ internal sealed class RegionBackup(IReadOnlyList<RaftRegion> regions) : IBackupS
     }
 
     private static async Task<IReadOnlyList<RegionBackupSummary>> AttemptAsync(
-        List<RegionCapture> captures, Stream target, WithoutMajority policy, CancellationToken cancellation)
+        List<RegionCapture> captures, Stream target, NoQuorumPolicy policy, CancellationToken cancellation)
     {
         try
         {

@@ -34,7 +34,7 @@ internal sealed class RegionCapture(RaftRegion region)
 
     /// <summary>Chooses the replica that saves each group. It waits for elections as long as a call would.</summary>
     /// <exception cref="InvalidOperationException">The node is not part of its region, or a group has no leader.</exception>
-    public async Task ChooseSourcesAsync(WithoutMajority policy, CancellationToken cancellation)
+    public async Task ChooseSourcesAsync(NoQuorumPolicy policy, CancellationToken cancellation)
     {
         var status = await region.StatusAsync(cancellation).ConfigureAwait(false);
         for (var waited = Stopwatch.StartNew(); status.EntityGroups.Any(AwaitsElection) && waited.Elapsed < region.Timeout;)
@@ -55,12 +55,12 @@ internal sealed class RegionCapture(RaftRegion region)
         }
 
         var down = status.EntityGroups.Where(group => group.Leader is null || !HasMajority(group)).ToList();
-        if (down is [var first, ..] && policy == WithoutMajority.Fail)
+        if (down is [var first, ..] && policy == NoQuorumPolicy.Fail)
         {
             throw new InvalidOperationException(
                 $"No backup can be taken, because {down.Count} of the groups of '{region.Name}' have no majority, such as group"
-                + $" {first.Number}. Start their nodes, or pass {nameof(WithoutMajority)}.{nameof(WithoutMajority.UseSurvivor)} or"
-                + $" {nameof(WithoutMajority.LeaveOut)}.");
+                + $" {first.Number}. Start their nodes, or pass {nameof(NoQuorumPolicy)}.{nameof(NoQuorumPolicy.UseSurvivor)} or"
+                + $" {nameof(NoQuorumPolicy.LeaveOut)}.");
         }
 
         foreach (var group in status.EntityGroups.Except(down))
@@ -68,7 +68,7 @@ internal sealed class RegionCapture(RaftRegion region)
             _parts.Add(group.Number, new Part(GroupSource.Majority, new BackupDownload(region.ClientOf(group.Number), group.Leader!)));
         }
 
-        foreach (var group in policy == WithoutMajority.UseSurvivor ? down : [])
+        foreach (var group in policy == NoQuorumPolicy.UseSurvivor ? down : [])
         {
             await AddSurvivorAsync(group.Number, Reachable(group), cancellation).ConfigureAwait(false);
         }
@@ -183,7 +183,7 @@ internal sealed class RegionCapture(RaftRegion region)
         if (best.LastApplied <= best.SnapshotIndex && best.LastApplied < best.LastLogIndex)
         {
             throw WithoutSource(
-                $"the survivor of group {group} has not applied its log, as after a restart. {nameof(WithoutMajority.LeaveOut)} would save"
+                $"the survivor of group {group} has not applied its log, as after a restart. {nameof(NoQuorumPolicy.LeaveOut)} would save"
                 + " only the groups that have a majority");
         }
 

@@ -38,7 +38,7 @@ internal sealed class RegionDownloads : ReceiveActor, IWithTimers
     private async Task<string> WriteAsync(ActorSystem system, FileStream file, CancellationToken cancellation)
     {
         using var guarded = new DiskReserve(file, _setup.Directory, _setup.Settings);
-        await RaftRegion.BackupAllAsync(system, guarded, WithoutMajority.Fail, cancellation).ConfigureAwait(false);
+        await RaftRegion.BackupAllAsync(system, guarded, NoQuorumPolicy.Fail, cancellation).ConfigureAwait(false);
         file.Position = 0;
         var checksum = await SHA256.HashDataAsync(file, cancellation).ConfigureAwait(false);
         return Convert.ToHexStringLower(checksum);
