@@ -326,11 +326,11 @@ public sealed class KeyValueClient : IDisposable
 
     /// <summary>Reads a lease.</summary>
     /// <exception cref="LeaseLostException">The lease does not exist.</exception>
-    public async Task<LeaseRead> GetLeaseAsync(long lease, CancellationToken cancellationToken = default)
+    public async Task<LeaseInfo> GetLeaseAsync(long lease, CancellationToken cancellationToken = default)
     {
         var response = await Connection.QueryAsync(new GetLease { Id = lease }, cancellationToken).ConfigureAwait(false);
         var state = WithLease(response, lease).As<LeaseState>();
-        return new LeaseRead(new TimeSpan(state.TimeToLive), new TimeSpan(state.Remaining), state.KeyCount);
+        return new LeaseInfo(new TimeSpan(state.TimeToLive), new TimeSpan(state.Remaining), state.KeyCount);
     }
 
     /// <summary>Disposes of the underlying client if it came from <c>Create</c>.</summary>

@@ -98,4 +98,4 @@ public sealed record LeaseRevoked(bool Found, int RemovedKeys);
 /// <param name="TimeToLive">The time to live that was granted.</param>
 /// <param name="Remaining">How much of the time to live is left.</param>
 /// <param name="Keys">How many keys are attached to the lease.</param>
-public sealed record LeaseRead(TimeSpan TimeToLive, TimeSpan Remaining, int Keys);
+public sealed record LeaseInfo(TimeSpan TimeToLive, TimeSpan Remaining, int Keys);
