@@ -92,9 +92,9 @@ internal static class RegionPicture
 
     private static Mark MarkOf(RegionGroup group) => group.Condition switch
     {
-        GroupCondition.Healthy => Healthy,
-        GroupCondition.Warning or GroupCondition.Degraded => Degraded,
-        GroupCondition.Faulty => Faulty,
+        GroupHealth.Healthy => Healthy,
+        GroupHealth.Warning or GroupHealth.Degraded => Degraded,
+        GroupHealth.Faulty => Faulty,
         _ => Leaderless,
     };
 

@@ -27,7 +27,7 @@ public sealed record RegionStatus(string Name, string Node, IReadOnlyList<Region
     public IReadOnlyList<string> Waits { get; init; } = [];
 
     /// <summary>The groups that have a problem, with the gravest first.</summary>
-    public IEnumerable<RegionGroup> Troubled => Groups.Where(group => group.Condition != GroupCondition.Healthy)
+    public IEnumerable<RegionGroup> Troubled => Groups.Where(group => group.Condition != GroupHealth.Healthy)
         .OrderByDescending(group => group.Condition)
         .ThenBy(group => group.WorkingVoters);
 
@@ -101,14 +101,14 @@ public sealed record RegionGroup(int Number, IReadOnlyList<string> Nodes, string
     public int WorkingVoters { get; init; }
 
     /// <summary>How grave the group's <see cref="Problem"/> is.</summary>
-    public GroupCondition Condition { get; init; }
+    public GroupHealth Condition { get; init; }
 
     /// <summary>The group's gravest problem; null if the group is healthy.</summary>
     public string? Problem { get; init; }
 }
 
 /// <summary>How well a group of a region works, from the best to the worst.</summary>
-public enum GroupCondition
+public enum GroupHealth
 {
     /// <summary>The group has a leader and three working voters, so any one of its nodes may stop.</summary>
     Healthy,

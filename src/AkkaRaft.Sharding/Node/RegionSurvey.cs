@@ -161,14 +161,14 @@ internal static class RegionSurvey
             .MaxBy(finding => (finding.Condition, finding.Gravity))!;
         var whyNoMajority = map.IsStranded(placement) ? Stranded : noMajority;
         var whyNoLeader = reachable.Count > placement.Replicas.Length / 2 ? "it has no leader" : whyNoMajority;
-        var cause = gravest.Condition == GroupCondition.Faulty ? $"; {gravest.Text}" : "";
+        var cause = gravest.Condition == GroupHealth.Faulty ? $"; {gravest.Text}" : "";
         return new RegionGroup(number, [.. placement.Replicas.Select(replica => $"{replica.Node}")], leader, new Term(term))
         {
             IsMoving = placement.IsMoving,
             Arriving = [.. placement.Replicas.Where(placement.IsArriving).Select(replica => $"{replica.Node}")],
             Leaving = [.. placement.Leaving.Select(replica => $"{replica.Node}")],
             WorkingVoters = working,
-            Condition = leader is null ? GroupCondition.Leaderless : gravest.Condition,
+            Condition = leader is null ? GroupHealth.Leaderless : gravest.Condition,
             Problem = leader is null ? whyNoLeader + cause : gravest.Text,
         };
     }
@@ -189,19 +189,19 @@ internal static class RegionSurvey
         {
             _ when isLeaving && report is not { IsNotWorking: false } => Finding.None,
             null when node is not null && !isArriving =>
-                new(GroupCondition.Faulty, $"its replica on {replica.Node} is not running; {node.NextExplanation()}"),
-            { Gravity: > 0 } => new(GroupCondition.Faulty, $"on {replica.Node}: {report.Problem}", report.Gravity),
-            { OnlyVoters: > 0 } => new(GroupCondition.Faulty, Replica.TooFewVoters(report.OnlyVoters)),
-            null when node is null && isShort => new(GroupCondition.Degraded, $"{has}: {replica.Node} is unreachable", Gravity: 1),
-            null or { IsNotWorking: true } when isShort => new(GroupCondition.Degraded, $"{has}: {replica.Node} is catching up"),
-            { Problem.Length: > 0 } => new(GroupCondition.Warning, $"on {replica.Node}: {report.Problem}"),
+                new(GroupHealth.Faulty, $"its replica on {replica.Node} is not running; {node.NextExplanation()}"),
+            { Gravity: > 0 } => new(GroupHealth.Faulty, $"on {replica.Node}: {report.Problem}", report.Gravity),
+            { OnlyVoters: > 0 } => new(GroupHealth.Faulty, Replica.TooFewVoters(report.OnlyVoters)),
+            null when node is null && isShort => new(GroupHealth.Degraded, $"{has}: {replica.Node} is unreachable", Gravity: 1),
+            null or { IsNotWorking: true } when isShort => new(GroupHealth.Degraded, $"{has}: {replica.Node} is catching up"),
+            { Problem.Length: > 0 } => new(GroupHealth.Warning, $"on {replica.Node}: {report.Problem}"),
             _ => Finding.None,
         };
     }
 
-    private sealed record Finding(GroupCondition Condition, string? Text, int Gravity = 0)
+    private sealed record Finding(GroupHealth Condition, string? Text, int Gravity = 0)
     {
-        public static readonly Finding None = new(GroupCondition.Healthy, Text: null);
+        public static readonly Finding None = new(GroupHealth.Healthy, Text: null);
     }
 
     private sealed class NodeReport(Proto.Report report)

@@ -131,7 +131,7 @@ internal static class RegionFormat
             Arriving = [.. group.Arriving.Select(node => answer.Nodes[(int)node].Id)],
             Leaving = [.. group.Leaving.Select(node => answer.Nodes[(int)node].Id)],
             WorkingVoters = group.WorkingVoters,
-            Condition = (GroupCondition)group.Condition,
+            Condition = (GroupHealth)group.Condition,
             Problem = group.HasProblem ? answer.Problems[(int)group.Problem] : null,
         };
     }
