@@ -24,7 +24,7 @@ internal static class RegionSection
     private static string Summary(RegionStatus region)
     {
         var moving = region.Groups.Count(group => group.IsMoving);
-        var troubled = region.Troubled.Count();
+        var troubled = region.GroupsWithProblems.Count();
 
         // A proxy is not among the nodes, and neither is a node that has not been added yet.
         var host = region.Nodes.Any(node => node.Id == region.Node) ? $"is {Text(region.Node)}" : "has no replicas";
@@ -43,7 +43,7 @@ internal static class RegionSection
 
     private static string Problems(RegionStatus region)
     {
-        var rows = region.Troubled.GroupBy(group => group.Problem).Select(same => Row("bad", NamesOf([.. same]), same.Key ?? ""));
+        var rows = region.GroupsWithProblems.GroupBy(group => group.Problem).Select(same => Row("bad", NamesOf([.. same]), same.Key ?? ""));
         return LimitedTable("Problems", ["Groups", "Problem"], [.. rows]);
     }
 

@@ -27,7 +27,7 @@ public sealed record RegionStatus(string Name, string Node, IReadOnlyList<Region
     public IReadOnlyList<string> Waits { get; init; } = [];
 
     /// <summary>The groups that have a problem, with the gravest first.</summary>
-    public IEnumerable<RegionGroup> Troubled => Groups.Where(group => group.Condition != GroupHealth.Healthy)
+    public IEnumerable<RegionGroup> GroupsWithProblems => Groups.Where(group => group.Condition != GroupHealth.Healthy)
         .OrderByDescending(group => group.Condition)
         .ThenBy(group => group.WorkingVoters);
 

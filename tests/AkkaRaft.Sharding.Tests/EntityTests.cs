@@ -118,7 +118,7 @@ public sealed class EntityTests(EntityTests.Shared shared) : IClassFixture<Entit
         try
         {
             await Task.WhenAll(entities.Skip(1).Select(entity => Cluster[2].ProposeAsync(entity, new Deposit(1m))));
-            var status = await Cluster.AwaitAsync(3, "a problem", status => status.Troubled.Any(IsFaulty));
+            var status = await Cluster.AwaitAsync(3, "a problem", status => status.GroupsWithProblems.Any(IsFaulty));
 
             var troubled = Assert.Single(status.Groups, IsFaulty);
             Assert.Equal(Cluster[1].GroupOf(entities[0]), troubled.Number);

@@ -109,7 +109,7 @@ public sealed class ProxyRightsTests : IAsyncLifetime, IDisposable
 
         await node.Ask<LinkMessage>(Stamped(new Proto.Envelope { ReportRequest = new Proto.ReportRequest() }), Eventually.Timeout);
         await Cluster.DepositEverywhereAsync(1);
-        await Cluster.AwaitAsync(1, "healthy groups", status => !status.Troubled.Any());
+        await Cluster.AwaitAsync(1, "healthy groups", status => !status.GroupsWithProblems.Any());
         Assert.False(Cluster.ExitCode.Task.IsCompleted);
 
         LinkMessage Stamped(Proto.Envelope envelope)

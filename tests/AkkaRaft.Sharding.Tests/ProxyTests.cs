@@ -40,7 +40,7 @@ public sealed class ProxyTests
         var actor = cluster.Hosts[Proxy].Services.GetRequiredService<IRequiredActor<Wallet>>().ActorRef;
         Assert.Equal(5m, (await actor.Ask<Raft.Answered>(new ShardingEnvelope("ann", new Balance()))).Result);
 
-        var status = await cluster.AwaitAsync(Proxy, "healthy groups", status => !status.Troubled.Any());
+        var status = await cluster.AwaitAsync(Proxy, "healthy groups", status => !status.GroupsWithProblems.Any());
         Assert.Equal(3, status.Nodes.Count);
         Assert.DoesNotContain(status.Nodes, node => node.Id == status.Node);
         await cluster.AwaitHealthAsync(Proxy, HealthStatus.Healthy);
@@ -147,7 +147,7 @@ public sealed class ProxyTests
         await cluster.StartAsync(4);
         var first = await cluster.IdOfAsync(1);
         await cluster[2].RemoveNodeAsync(first);
-        await cluster.AwaitAsync(Proxy, "the moves", status => status.GroupsUsing(first) == 0 && !status.Troubled.Any());
+        await cluster.AwaitAsync(Proxy, "the moves", status => status.GroupsUsing(first) == 0 && !status.GroupsWithProblems.Any());
 
         // Each group now needs the new node.
         await cluster.KillAsync(1, 2);

@@ -38,10 +38,10 @@ public sealed class RegionPictureTests
         region = region with
         {
             Nodes = [region.Nodes[0], region.Nodes[1], region.Nodes[2] with { IsReachable = false }],
-            Groups = [.. region.Groups.Select(group => Troubled(group, GroupHealth.Degraded, "n2 is unreachable"))],
+            Groups = [.. region.Groups.Select(group => WithProblem(group, GroupHealth.Degraded, "n2 is unreachable"))],
         };
-        region = Change(region, 1, group => Troubled(group, GroupHealth.Leaderless, "it has no leader") with { Leader = null });
-        region = Change(region, 2, group => Troubled(group, GroupHealth.Faulty, "the disk is full"));
+        region = Change(region, 1, group => WithProblem(group, GroupHealth.Leaderless, "it has no leader") with { Leader = null });
+        region = Change(region, 2, group => WithProblem(group, GroupHealth.Faulty, "the disk is full"));
 
         var section = Render(region);
 
@@ -84,7 +84,7 @@ public sealed class RegionPictureTests
     public void A_shared_column_hides_neither_the_one_group_without_a_leader_nor_the_one_move()
     {
         var region = Region(nodes: 10, groups: 4096);
-        region = Change(region, 40, group => Troubled(group, GroupHealth.Leaderless, "it has no leader") with { Leader = null });
+        region = Change(region, 40, group => WithProblem(group, GroupHealth.Leaderless, "it has no leader") with { Leader = null });
         region = Change(region, 70, group => Moving(group, from: "n2", to: "n9"));
 
         var section = Render(region);
@@ -101,7 +101,7 @@ public sealed class RegionPictureTests
         var region = Region(nodes: 10, groups: 4096);
         var groups = region.Groups
             .Select(group => Moving(group, from: group.Nodes[1], to: $"n{(group.Number + 5) % 10}"))
-            .Select(group => Troubled(group, GroupHealth.Faulty, $"{group.Number}".PadRight(400, 'x')));
+            .Select(group => WithProblem(group, GroupHealth.Faulty, $"{group.Number}".PadRight(400, 'x')));
 
         var html = RegionSection.Render(region with { Groups = [.. groups] });
 
@@ -117,7 +117,7 @@ public sealed class RegionPictureTests
         const string text = "\"'><img src=x>&";
         var group = new RegionGroup(0, [text], text, new Term(1)) { IsMoving = true, Arriving = [text], Leaving = [text] };
         var node = new RegionNode(text, text, RegionNodeState.Active, IsReachable: true) { Problem = text };
-        var region = new RegionStatus(text, text, [node], [Troubled(group, GroupHealth.Faulty, text)]) { Waits = [text] };
+        var region = new RegionStatus(text, text, [node], [WithProblem(group, GroupHealth.Faulty, text)]) { Waits = [text] };
 
         Assert.Contains($"Group 0 on {text}: leader, leaving", TooltipsOf(Render(region)));
         Assert.Contains(text, Render(region with { WhyWaiting = text }).Element("p")!.Value);
@@ -142,7 +142,7 @@ public sealed class RegionPictureTests
     private static RegionGroup Moving(RegionGroup group, string from, string to) =>
         group with { IsMoving = true, Nodes = [.. group.Nodes.Except([from]), to], Leaving = [from], Arriving = [to] };
 
-    private static RegionGroup Troubled(RegionGroup group, GroupHealth condition, string problem) =>
+    private static RegionGroup WithProblem(RegionGroup group, GroupHealth condition, string problem) =>
         group with { Condition = condition, Problem = problem };
 
     /// <summary>The section is also XML, so a tag that is left open, or a text that is not encoded, fails here.</summary>

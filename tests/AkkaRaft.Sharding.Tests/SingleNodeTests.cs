@@ -25,7 +25,7 @@ public sealed class SingleNodeTests
             await wallets.SubscribeAsync<Deposited>("ann", after: 0).ElementAtAsync(1).AsTask().WaitAsync(Eventually.Timeout);
 
             var status = await wallets.StatusAsync();
-            Assert.Empty(status.Troubled);
+            Assert.Empty(status.GroupsWithProblems);
             Assert.Contains(OneCopy, Assert.Single(status.Nodes).Problem);
             Assert.Contains(OneCopy, Assert.Single(first.Warnings));
             var health = await first.HealthAsync("ready");

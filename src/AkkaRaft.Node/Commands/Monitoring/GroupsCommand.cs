@@ -83,7 +83,7 @@ internal static class GroupsCommand
         }
 
         call.Print(string.Join(Environment.NewLine, lines), JsonOf(answer.Status));
-        call.Failed = answer.Status.Troubled.Any();
+        call.Failed = answer.Status.GroupsWithProblems.Any();
     }
 
     /// <summary>Shows all regions of a host. One that a rolling update is adding is no problem, or that update could never go on.</summary>
@@ -101,7 +101,7 @@ internal static class GroupsCommand
         call.Print(string.Join(Environment.NewLine + Environment.NewLine, paragraphs), new { regions = regions.Select(JsonOf) });
 
         var formed = regions.Where(status => !status.IsUnformed).ToList();
-        call.Failed = formed.Count == 0 || formed.Exists(status => status.WhyWaiting is not null || status.Troubled.Any());
+        call.Failed = formed.Count == 0 || formed.Exists(status => status.WhyWaiting is not null || status.GroupsWithProblems.Any());
     }
 
     /// <summary>
@@ -165,7 +165,7 @@ internal static class GroupsCommand
     private static IEnumerable<string> LinesOf(RegionStatus status, bool all)
     {
         var moving = status.Groups.Count(group => group.IsMoving);
-        yield return $"{status.Name}: {status.EntityGroups.Count()} groups, {moving} moving, {status.Troubled.Count()} with a problem";
+        yield return $"{status.Name}: {status.EntityGroups.Count()} groups, {moving} moving, {status.GroupsWithProblems.Count()} with a problem";
         foreach (var wait in status.Waits)
         {
             yield return $"Waiting: {wait}.";
@@ -179,7 +179,7 @@ internal static class GroupsCommand
             yield return $"{node.Id}  {StateOf(node),-21}  {load}  {node.Build,-8}  {node.Address}  {node.Problem}".TrimEnd();
         }
 
-        var listed = (all ? status.Groups : status.Troubled.Union(status.Groups.Where(group => group.IsMoving))).ToList();
+        var listed = (all ? status.Groups : status.GroupsWithProblems.Union(status.Groups.Where(group => group.IsMoving))).ToList();
         if (listed.Count == 0)
         {
             yield break;
