@@ -33,7 +33,7 @@ internal sealed class RegionReader(ActorSystem system)
         }
         catch (AskTimeoutException)
         {
-            return new RegionStatus(name, Node: "", [], []) { WhyWaiting = "the region does not answer on this host" };
+            return new RegionStatus(name, Node: "", [], []) { WaitReason = "the region does not answer on this host" };
         }
     }
 }

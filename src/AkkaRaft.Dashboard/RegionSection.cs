@@ -15,7 +15,7 @@ internal static class RegionSection
     {
         // A state machine of the same host may have the same name.
         var name = $"Region {Text(region.Name)}";
-        var content = region.WhyWaiting is { } why
+        var content = region.WaitReason is { } why
             ? $"""<p class="bad">Waiting: {Text(why)}.</p>"""
             : Summary(region) + RegionPicture.Render(region) + Nodes(region) + Problems(region) + Moves(region);
         return $"""<section aria-label="{name}"><h2>{name}</h2>{content}</section>""";

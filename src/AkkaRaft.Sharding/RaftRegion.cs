@@ -62,7 +62,7 @@ public sealed class RaftRegion
     internal string? WhyNoNode =>
         Hosted.Running.Setup.IsProxy ? $"this host is only a proxy of the region '{Name}'. Use one of the region's nodes" : null;
 
-    internal RegionStatus StatusWhileStarting => new(Name, Node: "", [], []) { WhyWaiting = WhyNotStarted };
+    internal RegionStatus StatusWhileStarting => new(Name, Node: "", [], []) { WaitReason = WhyNotStarted };
 
     internal NodeSetup Node => (NodeSetup)Hosted.Running.Setup;
 
@@ -273,7 +273,7 @@ public sealed class RaftRegion
         ArgumentException.ThrowIfNullOrEmpty(node);
         RequireNode();
         var view = await ViewAsync(cancellationToken).ConfigureAwait(false);
-        var known = view.Map ?? throw new InvalidOperationException($"No node can be removed, because {view.WhyWaiting}.");
+        var known = view.Map ?? throw new InvalidOperationException($"No node can be removed, because {view.WaitReason}.");
         var map = await new PlacementClient(CreateClient(RegionGroup.Placement)).RemoveAsync(known, node, cancellationToken)
             .ConfigureAwait(false);
         await AdoptAsync(map, cancellationToken).ConfigureAwait(false);

@@ -12,7 +12,7 @@ public sealed record RegionStatus(string Name, string Node, IReadOnlyList<Region
     : IPipedResult
 {
     /// <summary>Why the node is not part of a region yet, or why its region has stopped; otherwise null.</summary>
-    public string? WhyWaiting { get; init; }
+    public string? WaitReason { get; init; }
 
     /// <summary>
     /// Whether the node waits for a first formation, and has heard of no node with data. A region is like that while a rolling update adds

@@ -19,10 +19,10 @@ public sealed class ExtractorTests
         cluster.Extractor = new Salted(1);
         await cluster.LaunchAsync(3);
 
-        var status = await cluster.AwaitAsync(1, "a verdict", status => status.WhyWaiting?.Contains("same extractor") != false);
+        var status = await cluster.AwaitAsync(1, "a verdict", status => status.WaitReason?.Contains("same extractor") != false);
 
-        Assert.Contains($"the extractor of {AddressOf(cluster, 3)} maps the id", status.WhyWaiting);
-        Assert.Contains("GetHashCode", status.WhyWaiting);
+        Assert.Contains($"the extractor of {AddressOf(cluster, 3)} maps the id", status.WaitReason);
+        Assert.Contains("GetHashCode", status.WaitReason);
         await cluster.AwaitLogAsync("Give all nodes the same extractor");
     }
 

@@ -91,7 +91,7 @@ public sealed class InterruptedStartTests
         var wrapped = await actor.Ask<Raft.Rejected>(request, Eventually.Timeout);
 
         Assert.All([command.Message, query.Message, count.Message, bare.Message, wrapped.Message], text => Assert.Contains(why, text));
-        Assert.All([status, dashboard.Status], each => Assert.Contains(why, each.WhyWaiting));
+        Assert.All([status, dashboard.Status], each => Assert.Contains(why, each.WaitReason));
         Assert.Equal(7, wrapped.CorrelationId);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cluster[1].WhenReadyAsync(new CancellationToken(canceled: true)));
     }

@@ -85,7 +85,7 @@ public sealed class NodeSafeguardTests
         await cluster.AwaitHealthAsync(5, HealthStatus.Unhealthy, "has data of an older region");
         var refusal = await Assert.ThrowsAsync<ProposalRejectedException>(() => cluster[5].ProposeAsync("ann", new Deposit(1m)));
         Assert.Contains("the region 'wallets' has stopped", refusal.Message);
-        Assert.Contains("has stopped", (await cluster[3].StatusAsync()).WhyWaiting);
+        Assert.Contains("has stopped", (await cluster[3].StatusAsync()).WaitReason);
 
         await cluster.LoseAsync(3, 4, 5);
         await cluster.KillAsync(1, 2);

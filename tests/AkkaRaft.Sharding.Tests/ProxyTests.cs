@@ -127,7 +127,7 @@ public sealed class ProxyTests
         await cluster.LaunchWithAsync(Proxy, akka => akka.WithClustering().WithRaftRegionProxy<Wallet>("wallets", cluster.Extractor));
         await Cluster.Get(cluster.SystemOf(Proxy)).JoinAsync(Address.Parse(cluster.AddressOf(1)));
         await cluster.AwaitHealthAsync(Proxy, HealthStatus.Unhealthy, "has no data of the region 'wallets'");
-        await cluster.AwaitAsync(1, "no count of the proxy", status => status.WhyWaiting!.Contains("and has 1"));
+        await cluster.AwaitAsync(1, "no count of the proxy", status => status.WaitReason!.Contains("and has 1"));
 
         await cluster.StartAsync(2, 3);
 

@@ -120,7 +120,7 @@ public sealed class RegionPictureTests
         var region = new RegionStatus(text, text, [node], [WithProblem(group, GroupHealth.Faulty, text)]) { Waits = [text] };
 
         Assert.Contains($"Group 0 on {text}: leader, leaving", TooltipsOf(Render(region)));
-        Assert.Contains(text, Render(region with { WhyWaiting = text }).Element("p")!.Value);
+        Assert.Contains(text, Render(region with { WaitReason = text }).Element("p")!.Value);
     }
 
     /// <summary>A healthy region. The placement's replicas begin on n0, those of group 0 on n1, and so on. The first one leads.</summary>

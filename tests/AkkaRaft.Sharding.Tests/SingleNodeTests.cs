@@ -105,6 +105,6 @@ public sealed class SingleNodeTests
         Assert.Equal(1, await cluster.ExitCode.Task.WaitAsync(Eventually.Timeout));
         await cluster.AwaitLogAsync("SingleNode is set, but akka.tcp://");
         await cluster.DepositEverywhereAsync(1);
-        Assert.Null((await cluster[1].StatusAsync()).WhyWaiting);
+        Assert.Null((await cluster[1].StatusAsync()).WaitReason);
     }
 }

@@ -30,7 +30,7 @@ public sealed class StartTests
         await using var cluster = new RegionCluster { Hocon = "akka-raft.client.timeout = 2s" };
         await cluster.LaunchAsync(1);
         await cluster.LaunchAsync(2);
-        await cluster.AwaitAsync(1, "the second node", status => status.WhyWaiting!.EndsWith("and has 2", StringComparison.Ordinal));
+        await cluster.AwaitAsync(1, "the second node", status => status.WaitReason!.EndsWith("and has 2", StringComparison.Ordinal));
 
         var failure = await Assert.ThrowsAsync<ProposalRejectedException>(() => cluster[1].ProposeAsync("ann", new Deposit(1m)));
 
@@ -48,7 +48,7 @@ public sealed class StartTests
         }
 
         var silent = $"there is no answer from {AddressOf(cluster, 4)}.";
-        await cluster.AwaitAsync(1, "only node 4 to be missing", status => status.WhyWaiting!.Contains(silent));
+        await cluster.AwaitAsync(1, "only node 4 to be missing", status => status.WaitReason!.Contains(silent));
         await cluster.StartAsync(4);
 
         Assert.All(await cluster.DepositEverywhereAsync(1), balance => Assert.Equal(1m, balance));
@@ -72,7 +72,7 @@ public sealed class StartTests
             await cluster.LaunchAsync(node);
         }
 
-        var status = await cluster.AwaitAsync(4, "the placement", status => status.WhyWaiting is null);
+        var status = await cluster.AwaitAsync(4, "the placement", status => status.WaitReason is null);
         Assert.Equal(history, status.History);
     }
 
@@ -90,7 +90,7 @@ public sealed class StartTests
         File.Delete(MapFormat.PathIn(cluster.DirectoryOf(3)));
         await cluster.LaunchAsync(3);
 
-        await cluster.AwaitAsync(4, "the notice", status => status.WhyWaiting!.Contains($"{AddressOf(cluster, 3)} has a region"));
+        await cluster.AwaitAsync(4, "the notice", status => status.WaitReason!.Contains($"{AddressOf(cluster, 3)} has a region"));
     }
 
     [Fact]
@@ -115,7 +115,7 @@ public sealed class StartTests
             await cluster.LaunchAsync(node);
         }
 
-        var status = await cluster.AwaitAsync(6, "the placement", status => status.WhyWaiting is null);
+        var status = await cluster.AwaitAsync(6, "the placement", status => status.WaitReason is null);
         Assert.All(status.Groups, group => Assert.Null(group.Leader));
 
         // It returns at another address.

@@ -47,7 +47,7 @@ internal sealed class GroupCalls : IServerView
 
     public KnownLeader Leader { get; private set; } = NoLeader();
 
-    public string? WhyNobody => _region.WhyWaiting();
+    public string? WhyNobody => _region.WaitReason();
 
     public bool AreAllForeign => false;
 

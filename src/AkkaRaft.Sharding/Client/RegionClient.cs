@@ -8,7 +8,7 @@ namespace AkkaRaft.Sharding.Client;
 
 /// <summary>Sends the calls of a node or a proxy to all groups. It visits only the groups that have calls.</summary>
 internal sealed class RegionClient(
-    LinkSetup setup, PeerNodes peers, Outbox outbox, Func<int, LocalReplica?> replicaOf, Func<string?> whyWaiting)
+    LinkSetup setup, PeerNodes peers, Outbox outbox, Func<int, LocalReplica?> replicaOf, Func<string?> waitReason)
 {
     private readonly Dictionary<int, GroupCalls> _groups = [];
     private readonly HashSet<GroupCalls> _active = [];
@@ -32,7 +32,7 @@ internal sealed class RegionClient(
     /// <summary>When to call <see cref="SendDue"/> at the latest, from now; null if no command is held back.</summary>
     public TimeSpan? NextBatchIn { get; private set; }
 
-    public string? WhyWaiting() => whyWaiting();
+    public string? WaitReason() => waitReason();
 
     public void OnMap(PlacementMap? map)
     {

@@ -26,7 +26,7 @@ internal sealed class RegionFormation(string name, FormingNode self, int initial
     /// <summary>A hash of the region that this node would form; 0 if it would form none.</summary>
     public ulong View { get; private set; }
 
-    public string WhyWaiting { get; private set; } = "the node is starting";
+    public string WaitReason { get; private set; } = "the node is starting";
 
     /// <summary>What is wrong with the nodes' settings, or null. Waiting does not end it.</summary>
     public string? Mistake { get; private set; }
@@ -70,7 +70,7 @@ internal sealed class RegionFormation(string name, FormingNode self, int initial
         var obstacle = WhyNot(nodes, [.. members.Except(others.Select(node => node.Address))], now);
         if (obstacle is not null)
         {
-            WhyWaiting = $"the region '{name}' is not formed yet: {obstacle}";
+            WaitReason = $"the region '{name}' is not formed yet: {obstacle}";
             return null;
         }
 
@@ -79,7 +79,7 @@ internal sealed class RegionFormation(string name, FormingNode self, int initial
         View = XxHash64.HashToUInt64(Encoding.ASCII.GetBytes(described)) | 1;
         _hasAgreed = true;
         var undecided = others.Where(node => node.View != View).Select(node => node.Address).ToList();
-        WhyWaiting = undecided.Count == 0
+        WaitReason = undecided.Count == 0
             ? $"the region '{name}' is being formed"
             : $"the region '{name}' is not formed yet: it waits for {string.Join(", ", undecided)}, whose status says why";
         if ((restorer ?? nodes[0]) != self || undecided.Count > 0)

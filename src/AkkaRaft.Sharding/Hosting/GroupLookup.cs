@@ -11,7 +11,7 @@ internal static class GroupLookup
     public static async Task<RegionAnswer> AnswerAsync(RaftRegion region, RegionRequest request)
     {
         var view = await region.ViewAsync(CancellationToken.None).ConfigureAwait(false);
-        var answer = new RegionAnswer(new RegionStatus(region.Name, $"{view.Self}", [], []) { WhyWaiting = view.WhyWaiting })
+        var answer = new RegionAnswer(new RegionStatus(region.Name, $"{view.Self}", [], []) { WaitReason = view.WaitReason })
         {
             GroupCount = region.Groups,
         };

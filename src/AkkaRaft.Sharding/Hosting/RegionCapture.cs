@@ -45,11 +45,11 @@ internal sealed class RegionCapture(RaftRegion region)
 
         if (status.IsUnformed)
         {
-            WhyLeftOut = status.WhyWaiting;
+            WhyLeftOut = status.WaitReason;
             return;
         }
 
-        if (status.WhyWaiting is { } why)
+        if (status.WaitReason is { } why)
         {
             throw new InvalidOperationException($"No backup can be taken, because {why}.");
         }
@@ -164,7 +164,7 @@ internal sealed class RegionCapture(RaftRegion region)
             return last.Status.IsUnformed ? null : $"the region '{region.Name}' has formed meanwhile";
         }
 
-        return last.Status.WhyWaiting ?? BackupCut.WhyBroken(_first!, last, groups);
+        return last.Status.WaitReason ?? BackupCut.WhyBroken(_first!, last, groups);
     }
 
     /// <summary>Chooses the survivor that has applied the most as a group's source, if there is one.</summary>

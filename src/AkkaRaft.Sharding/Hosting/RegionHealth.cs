@@ -20,7 +20,7 @@ internal sealed class RegionHealth(HostedRegion region) : HostHealth
             return condition;
         }
 
-        var why = condition.WhyWaiting ?? "its groups are electing their first leaders";
+        var why = condition.WaitReason ?? "its groups are electing their first leaders";
         var notice = $"'{region.Name}' takes no commands on this host yet: {why}";
         return new HostCondition([]) { Notice = notice, Warnings = condition.Warnings };
     }

@@ -128,7 +128,7 @@ internal sealed class RegionRecovery(RaftRegion region, ActorSystem system)
         }
     }
 
-    private PlacementMap MapOf(NodeView view) => view.Map ?? throw Refusal(view.WhyWaiting!);
+    private PlacementMap MapOf(NodeView view) => view.Map ?? throw Refusal(view.WaitReason!);
 
     private InvalidOperationException Refusal(string why) => new($"The region '{region.Name}' is not recovered, because {why}.");
 }

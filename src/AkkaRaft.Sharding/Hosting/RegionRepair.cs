@@ -70,7 +70,7 @@ internal sealed class RegionRepair(ActorSystem system, NodeSetup setup)
         }
 
         var answers = await Task.WhenAll(Others().Select(node => StatusOfAsync(node, cancellation))).ConfigureAwait(false);
-        var formed = answers.OfType<RegionStatus>().Where(status => status.WhyWaiting is null).ToList();
+        var formed = answers.OfType<RegionStatus>().Where(status => status.WaitReason is null).ToList();
         if (formed.Count == 0)
         {
             return "no other node of the region answers";

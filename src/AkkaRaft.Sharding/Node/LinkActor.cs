@@ -34,7 +34,7 @@ internal abstract class LinkActor : ReceiveActor, IWithTimers
         _calls = calls;
         Peers = new PeerNodes(Context, setup, AddNews);
         Outbox = new Outbox(Self, setup, _serializer);
-        Client = new RegionClient(setup, Peers, Outbox, ReplicaOf, WhyWaiting);
+        Client = new RegionClient(setup, Peers, Outbox, ReplicaOf, WaitReason);
         Paths = new ReplicaPaths(Self, Peers);
 
         Receive<LinkMessage>(message => OnLinkMessage(message.Envelope));
@@ -76,7 +76,7 @@ internal abstract class LinkActor : ReceiveActor, IWithTimers
     protected abstract void AddNews(Proto.Heartbeat heartbeat);
 
     /// <summary>Why no call can be sent yet, or null.</summary>
-    protected abstract string? WhyWaiting();
+    protected abstract string? WaitReason();
 
     protected virtual LocalReplica? ReplicaOf(int group) => null;
 

@@ -253,7 +253,7 @@ internal sealed class NodeActor : LinkActor
     /// <remarks>The node keeps running, so that its heartbeats stop the other nodes of its region, and its status says why.</remarks>
     private void StopSecondRegion()
     {
-        Log.Error("{Region}: {Why}", _setup.Name, _admission.WhyWaiting);
+        Log.Error("{Region}: {Why}", _setup.Name, _admission.WaitReason);
         _isClosed = true;
         Client.OnMap(null);
         _core.Abandon();
@@ -552,18 +552,18 @@ internal sealed class NodeActor : LinkActor
 
     // The host.
 
-    protected override string? WhyWaiting() =>
-        Serving is null ? Peers.WithCauses(_admission.WhyWaiting, Peers.Cluster.Seeds.Concat(Peers.Cluster.Others())) : null;
+    protected override string? WaitReason() =>
+        Serving is null ? Peers.WithCauses(_admission.WaitReason, Peers.Cluster.Seeds.Concat(Peers.Cluster.Others())) : null;
 
     private HostCondition ConditionWhileWaiting() =>
-        HostCondition.Waiting(_admission.WhyWaiting) with { IsNew = IsUnformed, Warnings = [.. _condition.Problems.All] };
+        HostCondition.Waiting(_admission.WaitReason) with { IsNew = IsUnformed, Warnings = [.. _condition.Problems.All] };
 
     private NodeView View(Proto.ReportRequest request)
     {
         var others = Peers.All.Where(peer => peer is { IsUp: true, Heartbeat.HasBackup: false } && peer.Heartbeat.Groups == _setup.Groups)
             .Where(peer => SampleIds.Difference(peer.Heartbeat.SampleGroups, _setup.SampleGroups) is null)
             .Select(peer => Placed(peer.Id, peer.Address));
-        return new NodeView(_setup.Self, Serving, WhyWaiting(), Report(request), RequestsFor(request), Paths)
+        return new NodeView(_setup.Self, Serving, WaitReason(), Report(request), RequestsFor(request), Paths)
         {
             IsUnformed = IsUnformed,
             Dials = Peers.Dials,

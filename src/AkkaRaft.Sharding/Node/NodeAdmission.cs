@@ -32,7 +32,7 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
     public string? OlderNode { get; private set; }
 
     /// <summary>Why the node serves no region. It applies only without a placement, or with an <see cref="OlderNode"/>.</summary>
-    public string WhyWaiting => OlderNode is { } older ? SecondRegion.WhyStopped(setup.Name, older) : _formation.WhyWaiting;
+    public string WaitReason => OlderNode is { } older ? SecondRegion.WhyStopped(setup.Name, older) : _formation.WaitReason;
 
     /// <summary>
     /// Notes what an envelope says about its sender's region, and returns true if that stops this region. Call this for each envelope, also

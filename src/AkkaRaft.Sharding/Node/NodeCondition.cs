@@ -41,11 +41,11 @@ internal sealed class NodeCondition(NodeSetup setup, NodeCore core, PeerNodes pe
 
     /// <summary>Whether the node holds its share of the placement, and its groups can count on it while another node restarts.</summary>
     public bool IsReady(PlacementMap map) =>
-        WhyWaiting(map) is null && core.Health.TakesEntries && core.Replicas.All.All(IsReady);
+        WaitReason(map) is null && core.Health.TakesEntries && core.Replicas.All.All(IsReady);
 
     public HostCondition Describe(PlacementMap map) => new([.. core.Replicas.All.Select(Describe)])
     {
-        WhyWaiting = WhyWaiting(map) ?? WhyCatchingUp(),
+        WaitReason = WaitReason(map) ?? WhyCatchingUp(),
         Warnings = [.. Problems.All],
         ShortOfVoters = [.. ShortOfVoters(map).Select(each => DescribeVoters(each.Replica, each.Voters))],
         Notice = map.IsSingleNode ? OneCopy : null,
@@ -54,7 +54,7 @@ internal sealed class NodeCondition(NodeSetup setup, NodeCore core, PeerNodes pe
 
     public void OnTick(PlacementMap? map)
     {
-        if (_isNew && map is not null && core.Replicas.All.Any() && WhyWaiting(map) is null)
+        if (_isNew && map is not null && core.Replicas.All.Any() && WaitReason(map) is null)
         {
             _isNew = false;
         }
@@ -179,7 +179,7 @@ internal sealed class NodeCondition(NodeSetup setup, NodeCore core, PeerNodes pe
     /// A node that has lost its data has no replicas, so none of them could fail a check. A rolling update would then go on, and take the
     /// next copy of each group.
     /// </remarks>
-    private string? WhyWaiting(PlacementMap map)
+    private string? WaitReason(PlacementMap map)
     {
         if (map.Find(setup.Self) is not { } self)
         {

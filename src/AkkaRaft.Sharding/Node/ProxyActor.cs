@@ -116,7 +116,7 @@ internal sealed class ProxyActor : LinkActor
 
     protected override void AddNews(Proto.Heartbeat heartbeat) => heartbeat.MapVersion = Client.Map?.Version ?? 0;
 
-    protected override string? WhyWaiting()
+    protected override string? WaitReason()
     {
         if (Reachable.Any())
         {
@@ -182,7 +182,7 @@ internal sealed class ProxyActor : LinkActor
     /// <summary>Describes the groups by the links alone. Whether they have leaders is in the health checks of their nodes.</summary>
     private HostCondition Describe()
     {
-        if (WhyWaiting() is { } why)
+        if (WaitReason() is { } why)
         {
             return HostCondition.Waiting(why) with { IsNew = Client.Map is null };
         }
@@ -201,7 +201,7 @@ internal sealed class ProxyActor : LinkActor
 
     private NodeView View(Proto.ReportRequest request)
     {
-        var why = WhyWaiting();
+        var why = WaitReason();
         return new NodeView(_setup.Self, why is null ? Client.Map : null, why, Own: null, RequestsFor(request), Paths)
         {
             IsUnformed = IsUnformed,

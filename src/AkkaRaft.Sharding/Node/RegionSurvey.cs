@@ -98,7 +98,7 @@ internal static class RegionSurvey
     {
         if (view.Map is not { } map)
         {
-            return new RegionStatus(name, $"{view.Self}", [], []) { WhyWaiting = view.WhyWaiting, IsUnformed = view.IsUnformed };
+            return new RegionStatus(name, $"{view.Self}", [], []) { WaitReason = view.WaitReason, IsUnformed = view.IsUnformed };
         }
 
         var reports = answers.ToDictionary(answer => answer.Key, answer => new NodeReport(answer.Value));
@@ -240,7 +240,7 @@ internal sealed record SurveyAnswers(NodeView View, IReadOnlyDictionary<NodeId, 
 
 /// <summary>What a node or a proxy knows without asking the others, and how to ask them. A proxy has no report of its own.</summary>
 internal sealed record NodeView(
-    NodeId Self, PlacementMap? Map, string? WhyWaiting, Proto.Report? Own, IReadOnlyList<PeerRequest> Peers, ReplicaPaths Paths)
+    NodeId Self, PlacementMap? Map, string? WaitReason, Proto.Report? Own, IReadOnlyList<PeerRequest> Peers, ReplicaPaths Paths)
 {
     /// <inheritdoc cref="RegionStatus.IsUnformed" />
     public bool IsUnformed { get; init; }

@@ -32,7 +32,7 @@ internal abstract class DataRepair(DataDirectory directory, bool isEnabled)
     protected abstract string Condition { get; }
 
     /// <summary>What the status and the health checks say until the repair has ended.</summary>
-    public static string WhyWaiting(DataDamagedException damage) => $"it is waiting to repair itself: {damage.Message}";
+    public static string WaitReason(DataDamagedException damage) => $"it is waiting to repair itself: {damage.Message}";
 
     /// <summary>Keeps damage as <see cref="KnownDamage"/> if <see cref="RunAsync"/> could repair it, and otherwise throws.</summary>
     public async Task AcceptAsync(Config config, DataDamagedException damage)

@@ -160,7 +160,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
                 break;
             case ServerRefused { Cause: DataDamagedException damage } when _repair is not null && _expectsDamage:
                 Context.Stop(server);
-                SetDown(DataRepair.WhyWaiting(damage));
+                SetDown(DataRepair.WaitReason(damage));
                 Become(next => Closing(damage, next));
                 break;
             case StopGracefully:
@@ -477,7 +477,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         var system = Context.System;
         var cancellation = _repairing.Token;
         _repair = null;
-        SetDown(DataRepair.WhyWaiting(damage));
+        SetDown(DataRepair.WaitReason(damage));
         Task.Run(() => repair.RunAsync(system, damage, cancellation))
             .PipeTo(Self, success: () => new Repaired(), failure: cause => new RepairFailed(cause));
         Become(Repairing);

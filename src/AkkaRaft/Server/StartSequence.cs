@@ -64,7 +64,7 @@ internal sealed class StartSequence(HostHealth health, Config config, Cancellati
             }
         }
 
-        BeginWait(DataRepair.WhyWaiting(damage));
+        BeginWait(DataRepair.WaitReason(damage));
         await repair.RunAsync(system, damage, stopping).ConfigureAwait(false);
         EndWait();
         return await read().ConfigureAwait(false);

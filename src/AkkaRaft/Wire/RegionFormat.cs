@@ -47,9 +47,9 @@ internal static class RegionFormat
             Recovered = { answer.Recovered },
             StillDown = { answer.StillDown },
         };
-        if (status.WhyWaiting is { } why)
+        if (status.WaitReason is { } why)
         {
-            written.WhyWaiting = why;
+            written.WaitReason = why;
         }
 
         if (answer.Refusal is { } refusal)
@@ -66,7 +66,7 @@ internal static class RegionFormat
         var groups = read.Groups.Select((group, position) => Read(group, position + RegionGroup.Placement, read));
         var status = new RegionStatus(read.Name, read.Node, [.. read.Nodes.Select(Read)], [.. groups])
         {
-            WhyWaiting = read.HasWhyWaiting ? read.WhyWaiting : null,
+            WaitReason = read.HasWaitReason ? read.WaitReason : null,
             History = read.History,
             IsUnformed = read.IsUnformed,
             Waits = [.. read.Waits],

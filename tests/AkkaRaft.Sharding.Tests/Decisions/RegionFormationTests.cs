@@ -44,7 +44,7 @@ public sealed class RegionFormationTests
 
         formation.TryForm(nodes[1..], members: [], default, History);
         Assert.Equal(0UL, formation.View);
-        Assert.EndsWith("old has a region", formation.WhyWaiting);
+        Assert.EndsWith("old has a region", formation.WaitReason);
 
         formation.OnHeard("old", hasRegion: false);
         formation.TryForm(nodes[1..], members: [], default, History);

@@ -95,7 +95,7 @@ internal static class RegionChoice
 
     private static void ThrowIfRefused(RegionAnswer answer, int exitCodeOfRefusal)
     {
-        if ((answer.Refusal ?? answer.Status.WhyWaiting) is { } why)
+        if ((answer.Refusal ?? answer.Status.WaitReason) is { } why)
         {
             var exitCode = answer.Refusal is null ? ExitCodes.Failure : exitCodeOfRefusal;
             throw new NodeException($"{char.ToUpperInvariant(why[0])}{why[1..].TrimEnd('.')}.", exitCode);

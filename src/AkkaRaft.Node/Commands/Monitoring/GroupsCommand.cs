@@ -96,12 +96,12 @@ internal static class GroupsCommand
         }
 
         var regions = await Task.WhenAll(names.Select(name => RegionChoice.StatusAsync(call, name)));
-        var texts = regions.Select(status => status.WhyWaiting is { } why ? [$"{status.Name}: {why}."] : LinesOf(status, all));
+        var texts = regions.Select(status => status.WaitReason is { } why ? [$"{status.Name}: {why}."] : LinesOf(status, all));
         var paragraphs = texts.Select(lines => string.Join(Environment.NewLine, lines));
         call.Print(string.Join(Environment.NewLine + Environment.NewLine, paragraphs), new { regions = regions.Select(JsonOf) });
 
         var formed = regions.Where(status => !status.IsUnformed).ToList();
-        call.Failed = formed.Count == 0 || formed.Exists(status => status.WhyWaiting is not null || status.GroupsWithProblems.Any());
+        call.Failed = formed.Count == 0 || formed.Exists(status => status.WaitReason is not null || status.GroupsWithProblems.Any());
     }
 
     /// <summary>
@@ -144,7 +144,7 @@ internal static class GroupsCommand
         foreach (var region in regions)
         {
             var status = await RegionChoice.StatusAsync(call, region);
-            if (status is { WhyWaiting: { } why, IsUnformed: false })
+            if (status is { WaitReason: { } why, IsUnformed: false })
             {
                 return $"it may have replicas of '{region}', which cannot be checked here: {why}";
             }
@@ -205,7 +205,7 @@ internal static class GroupsCommand
     private static object JsonOf(RegionStatus status) => new
     {
         region = status.Name,
-        whyWaiting = status.WhyWaiting,
+        waitReason = status.WaitReason,
         waits = status.Waits,
         nodes = status.Nodes.Select(node => new
         {

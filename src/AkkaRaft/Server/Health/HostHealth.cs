@@ -50,7 +50,7 @@ internal abstract class HostHealth
     public async Task<IReadOnlyList<HealthCheck>> ReadyAsync()
     {
         var host = await TryAskAsync().ConfigureAwait(false) ?? HostCondition.Waiting(NoAnswer);
-        var running = WhyWaiting(host) is { } why ? new HealthCheck(ServerCheck, why) : Judge(ServerCheck, host, server => server.Down);
+        var running = WaitReason(host) is { } why ? new HealthCheck(ServerCheck, why) : Judge(ServerCheck, host, server => server.Down);
         if (running.Failure is not null)
         {
             return [running, NotAsked("member"), NotAsked("health"), NotAsked("leader"), NotAsked("applied")];
@@ -86,8 +86,8 @@ internal abstract class HostHealth
     /// Returns why the host is still waiting for its servers, or null. A rolling restart must not stop the next node while any server here
     /// is still starting.
     /// </summary>
-    private static string? WhyWaiting(HostCondition host) =>
-        host.WhyWaiting ?? (host.Servers.Any(server => server.Down == Starting) ? Starting : null);
+    private static string? WaitReason(HostCondition host) =>
+        host.WaitReason ?? (host.Servers.Any(server => server.Down == Starting) ? Starting : null);
 
     private static string? WhyUnhealthy(ServerCondition server)
     {
@@ -139,7 +139,7 @@ internal abstract class HostHealth
 internal sealed record HostCondition(IReadOnlyList<ServerCondition> Servers)
 {
     /// <summary>Why the host does not have its servers yet, or null.</summary>
-    public string? WhyWaiting { get; init; }
+    public string? WaitReason { get; init; }
 
     /// <summary>The problems that belong to none of its servers.</summary>
     public IReadOnlyList<ServerProblem> Warnings { get; init; } = [];
@@ -158,7 +158,7 @@ internal sealed record HostCondition(IReadOnlyList<ServerCondition> Servers)
     /// <summary>Tries a linearizable read. Null in a region, where each check would wake all sleeping groups.</summary>
     public Func<Task<string?>>? WhyUnreadableAsync { get; init; }
 
-    public static HostCondition Waiting(string why) => new([]) { WhyWaiting = why };
+    public static HostCondition Waiting(string why) => new([]) { WaitReason = why };
 }
 
 /// <summary>What the health checks need to know about a server. Each text names the server, and is null if all is well.</summary>
