@@ -48,8 +48,8 @@ public static class EtcdExtensions
 
     /// <summary>
     /// Listens for gRPC and JSON on one port. Callers on other machines need a client certificate or a login, unless you set
-    /// <see cref="EtcdOptions.AllowAnyone"/>. gRPC clients are accepted once the server has reached a leader. This also adjusts Kestrel's
-    /// limits of HTTP/2 for long-lived streams, which affects all of its endpoints.
+    /// <see cref="EtcdOptions.AllowUnauthenticated"/>. gRPC clients are accepted once the server has reached a leader. This also adjusts
+    /// Kestrel's limits of HTTP/2 for long-lived streams, which affects all of its endpoints.
     /// </summary>
     /// <remarks>One thread begins all handshakes, so <c>ServerCertificateSelector</c> and <c>OnAuthenticate</c> must not block.</remarks>
     public static void ListenEtcd(this KestrelServerOptions kestrel, IPEndPoint endpoint, HttpsConnectionAdapterOptions? https = null)

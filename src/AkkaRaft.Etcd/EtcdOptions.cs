@@ -37,7 +37,7 @@ public sealed record EtcdOptions
     /// Whether callers on other machines are served without a client certificate while authentication is off. They can then read and change
     /// all keys, so the status reports <see cref="ProblemKind.Exposed"/>.
     /// </summary>
-    public bool AllowAnyone { get; init; }
+    public bool AllowUnauthenticated { get; init; }
 
     /// <summary>
     /// Whether the member list and the status need no token while authentication is on, as before etcd 3.5.28. Patroni 3.0 needs that.

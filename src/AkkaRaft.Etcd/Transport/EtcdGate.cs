@@ -149,7 +149,7 @@ internal sealed class EtcdGate
         if (needsUser && !member.Local.IsAuthEnabled)
         {
             const string why = $"only clients on the member's own machine are served. {EtcdListeners.HowToClose}."
-                + " To serve anyone, set allow-anyone (AllowAnyone)";
+                + " To serve anyone, set allow-unauthenticated (AllowUnauthenticated)";
             Log.Refused(RefusalKind.Closed, connection.CallerOf(user: null), method.Name, why);
 
             // Clients try another endpoint after this code.
@@ -231,7 +231,7 @@ internal sealed class EtcdGate
 
     /// <summary>Whether a caller is served while authentication is off.</summary>
     private bool IsTrusted(EtcdConnection connection) =>
-        connection.Certificate is not null || IPAddress.IsLoopback(connection.Address) || _options.AllowAnyone;
+        connection.Certificate is not null || IPAddress.IsLoopback(connection.Address) || _options.AllowUnauthenticated;
 
     private async Task ServePendingAsync(EtcdConnection connection, HttpContext http, RequestDelegate serve)
     {

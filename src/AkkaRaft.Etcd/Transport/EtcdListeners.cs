@@ -33,7 +33,7 @@ internal sealed class EtcdListeners(EtcdOptions options) : IHasListeners
             return listener;
         }
 
-        if (options.AllowAnyone)
+        if (options.AllowUnauthenticated)
         {
             return listener with { Audience = Listener.Anyone + withLogin, Remedy = HowToClose, UsersCloseIt = true };
         }

@@ -20,7 +20,7 @@ internal sealed record EtcdSettings(IPEndPoint Endpoint, EtcdOptions Options, Tl
         akkaraft.etcd {
           port = 0, hostname = "127.0.0.1", advertise-url = "", cert-file = "", key-file = "", trusted-ca-file = "", client-crl-file = ""
           max-request-size = 1536KiB, max-txn-ops = 128, max-streams = 10000, max-watches = 100000, progress-interval = 10m
-          max-connections = 10000, max-pending-connections = 64, allow-anyone = off, allow-anonymous-status = off
+          max-connections = 10000, max-pending-connections = 64, allow-unauthenticated = off, allow-anonymous-status = off
         }
         """;
 
@@ -54,7 +54,7 @@ internal sealed record EtcdSettings(IPEndPoint Endpoint, EtcdOptions Options, Tl
             MaxTxnOperations = reader.Number($"{Section}.max-txn-ops"),
             MaxConnections = reader.Number($"{Section}.max-connections"),
             MaxPendingConnections = reader.Number($"{Section}.max-pending-connections"),
-            AllowAnyone = reader.Switch($"{Section}.allow-anyone"),
+            AllowUnauthenticated = reader.Switch($"{Section}.allow-unauthenticated"),
             AllowAnonymousStatus = reader.Switch($"{Section}.allow-anonymous-status"),
             MaxStreamsPerConnection = reader.Number($"{Section}.max-streams"),
             MaxWatchesPerConnection = reader.Number($"{Section}.max-watches"),

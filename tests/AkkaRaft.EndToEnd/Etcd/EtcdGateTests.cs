@@ -81,7 +81,7 @@ public sealed class EtcdGateTests
     {
         using var folder = new TemporaryFolder();
         var port = Ports.Free(1)[0];
-        await using var app = CreateHost(folder, new EtcdOptions { AllowAnyone = true }, web => web.ConfigureKestrel(kestrel =>
+        await using var app = CreateHost(folder, new EtcdOptions { AllowUnauthenticated = true }, web => web.ConfigureKestrel(kestrel =>
         {
             kestrel.ConfigureEndpointDefaults(listen => listen.Use(next => connection =>
             {
@@ -215,7 +215,7 @@ public sealed class EtcdGateTests
     [InlineData("192.0.2.1", true, true)]
     public void Only_a_public_port_that_allows_anyone_is_exposed(string address, bool allowsAnyone, bool isExposed)
     {
-        var options = new EtcdOptions { AllowAnyone = allowsAnyone };
+        var options = new EtcdOptions { AllowUnauthenticated = allowsAnyone };
 
         var listener = EtcdListeners.Describe(new IPEndPoint(IPAddress.Parse(address), 2379), https: null, options);
 

@@ -70,7 +70,7 @@ public sealed class OwnHostTests : IAsyncLifetime, IDisposable
         Assert.Equal(1_000_000, Assert.Single((await _etcd.ListAsync("key")).Kvs).Value.Length);
         var refusal = await Assert.ThrowsAsync<RpcException>(() => _remote.PutAsync("key"));
         Assert.Equal(StatusCode.Unavailable, refusal.StatusCode);
-        Assert.Contains("set allow-anyone (AllowAnyone)", refusal.Status.Detail);
+        Assert.Contains("set allow-unauthenticated (AllowUnauthenticated)", refusal.Status.Detail);
     }
 
     [Fact]
