@@ -52,7 +52,7 @@ internal sealed class ClientLinks(TestNetwork network, IReadOnlyDictionary<Serve
                     items => delivery.DeliverAs(answers with { Items = items }));
                 return true;
             case Raft.Propose or Raft.Query when ServerAt(delivery.Receiver.Path) is { } server:
-                var content = (delivery.Message as Raft.Propose)?.Command ?? (delivery.Message as Raft.Query)?.Question;
+                var content = (delivery.Message as Raft.Propose)?.Command ?? (delivery.Message as Raft.Query)?.Payload;
                 var delays = network.DelaysOf(new ClientTraffic(IsReply: false, server, () => content));
                 network.Trace.OnRequest(delivery.Sender, server, delivery.Message, delays);
                 network.Deliver(delays, delivery.Deliver);

@@ -182,7 +182,7 @@ internal sealed class TraceText(PayloadCodec codec)
         ProposeRequest other => $"propose {other.Entry.GetType().Name}",
         QueryRequest { Query: { } query } => $"query {Print(() => Read(query))}",
         Raft.Propose proposal => $"propose {Print(() => proposal.Command)}",
-        Raft.Query query => $"query {Print(() => query.Question)}",
+        Raft.Query query => $"query {Print(() => query.Payload)}",
         Answer answer => DescribeAnswer(answer),
         Raft.Reply reply => DescribeReply(reply),
         _ => what.GetType().Name,

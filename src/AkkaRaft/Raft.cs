@@ -435,8 +435,8 @@ public sealed class Raft
     public sealed record Propose(object Command) : Request;
 
     /// <summary>Queries the state machine. The reply is <see cref="Answered"/> or <see cref="QueryFailed"/>.</summary>
-    /// <param name="Question">The query. Sender and servers need the same serializer for it.</param>
-    public sealed record Query(object Question) : Request
+    /// <param name="Payload">The query. Sender and servers need the same serializer for it.</param>
+    public sealed record Query(object Payload) : Request
     {
         /// <summary>The required consistency; linearizable by default.</summary>
         public Consistency Consistency { get; init; }

@@ -35,7 +35,7 @@ internal sealed class EntityRequests(RaftRegion region, IMessageExtractor extrac
     public EntityRequest Extract(object message) => message switch
     {
         Raft.Propose propose => Route(propose.Command) with { IsQuery = false },
-        Raft.Query query => Route(query.Question) with { IsQuery = true, Consistency = query.Consistency },
+        Raft.Query query => Route(query.Payload) with { IsQuery = true, Consistency = query.Consistency },
         AskMessage { Refusal: { } refusal } => throw new SerializationException(refusal.Detail),
         AskMessage { Request: ProposeRequest { Entry: Command command } } => Extract(new Raft.Propose(Decode(command))),
         AskMessage { Request: QueryRequest { Query: { } question } query } =>

@@ -21,7 +21,7 @@ internal sealed class AskCodec(PayloadCodec payloads, int maxCommandBytes, int m
 
         try
         {
-            var content = request is Raft.Query query ? query.Question : ((Raft.Propose)request).Command;
+            var content = request is Raft.Query query ? query.Payload : ((Raft.Propose)request).Command;
             var command = payloads.Encode(OpenEnvelope(content ?? throw new SerializationException("a command or query cannot be null")));
             if (WhyTooLarge(command) is { } refusal)
             {
