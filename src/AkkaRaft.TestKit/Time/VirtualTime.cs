@@ -71,7 +71,7 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
         return true;
     });
 
-    public void StandStill(TimeSpan time) => BetweenMessages(() =>
+    public void PauseProcess(TimeSpan time) => BetweenMessages(() =>
     {
         settle();
         scheduler.MoveTo(Now + time);

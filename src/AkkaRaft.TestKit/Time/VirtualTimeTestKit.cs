@@ -398,7 +398,7 @@ public abstract class VirtualTimeTestKit : TestKitBase, IDisposable
     protected Task Advance(TimeSpan time) => VirtualTime.Run(() => _time.Until(() => false, time, CancellationToken.None));
 
     /// <summary>Advances virtual time without firing timers, as if the process were paused. Overdue timers fire in the next wait.</summary>
-    protected Task StandStill(TimeSpan time) => VirtualTime.Run(() => _time.StandStill(time));
+    protected Task PauseProcess(TimeSpan time) => VirtualTime.Run(() => _time.PauseProcess(time));
 
     /// <summary>Advances virtual time until a condition holds.</summary>
     /// <param name="condition">Checked whenever all actors are idle.</param>

@@ -14,7 +14,7 @@ public sealed class StatusTests : RaftTestKit
 
         await EventFilter.Warning(contains: "heartbeats late, by up to").ExpectOneAsync(async () =>
         {
-            await StandStill(TimeSpan.FromMilliseconds(140));
+            await PauseProcess(TimeSpan.FromMilliseconds(140));
             await Advance(TimeSpan.FromMilliseconds(50));
         });
     }
