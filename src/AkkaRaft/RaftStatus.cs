@@ -121,7 +121,7 @@ public sealed record RaftStatus : ISurrogated
     public LogIndex LastIncludedIndex { get; init; }
 
     /// <summary>The number of snapshot, chunk and journal-trimming operations in progress.</summary>
-    public int SnapshotWork { get; init; }
+    public int PendingSnapshotOperations { get; init; }
 
     /// <summary>
     /// The longest gap between messages from the current leader; zero on the leader. It should be well below the election timeout.

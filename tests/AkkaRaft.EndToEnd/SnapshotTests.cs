@@ -155,7 +155,7 @@ public sealed class SnapshotTests
         await Eventually.IsTrueAsync($"{cluster.Nodes[node].Name} to delete what it needs no more", async () =>
         {
             var status = await cluster.Client.StatusAsync(cluster.Nodes[node].Contact);
-            return status.SnapshotWork == 0
+            return status.PendingSnapshotOperations == 0
                 && status.LastLogIndex - status.LastIncludedIndex < 8 * SnapshotEntries
                 && Directory.GetFiles(folder, "*.snapshot").Length <= 2
                 && RecordsIn(cluster.JournalFile(node)) < 16 * SnapshotEntries;

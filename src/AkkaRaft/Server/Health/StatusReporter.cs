@@ -98,7 +98,7 @@ internal sealed class StatusReporter(
             SnapshotWrittenBytes = snapshots.WrittenBytes,
             IsSnapshotUnreadable = protocol.IsSnapshotUnreadable,
             LastIncludedIndex = protocol.LastIncludedIndex,
-            SnapshotWork = snapshots.Work + journal.TrimWork,
+            PendingSnapshotOperations = snapshots.Work + journal.TrimWork,
             LongestLeaderContactGap = server.Role == RaftRole.Leader ? TimeSpan.Zero : peers.LongestContactGap,
             IsDiskFull = protocol.UnhealthyReasons.HasFlag(UnhealthyReasons.DiskFull),
             FreeDiskBytes = disk.FreeBytes,
