@@ -6,9 +6,9 @@ namespace AkkaRaft.Sharding;
 /// <summary>What a backup holds of one region.</summary>
 /// <param name="Region">The region's name.</param>
 /// <param name="Groups">Its number of groups.</param>
-/// <param name="LeftOut">The groups that had no majority, and are not in the backup.</param>
+/// <param name="OmittedGroups">The groups that had no majority, and are not in the backup.</param>
 /// <param name="FromSurvivor">The groups that had no majority, and have only what one replica had applied.</param>
-public sealed record RegionBackupSummary(string Region, int Groups, IReadOnlyList<int> LeftOut, IReadOnlyList<int> FromSurvivor)
+public sealed record RegionBackupSummary(string Region, int Groups, IReadOnlyList<int> OmittedGroups, IReadOnlyList<int> FromSurvivor)
     : IPipedResult
 {
     internal static RegionBackupSummary Of(SavedRegion saved) =>

@@ -143,7 +143,7 @@ public sealed class RecoveryTests
 
         await Task.WhenAll(all.Select(node => cluster.AwaitHealthAsync(node, HealthStatus.Healthy)));
         Assert.Contains("NoQuorumPolicy.LeaveOut", (await cluster[1].StatusAsync()).EntityGroups.First().Problem);
-        Assert.Equal([0], (await cluster[1].BackupAsync(Stream.Null, NoQuorumPolicy.LeaveOut)).LeftOut);
+        Assert.Equal([0], (await cluster[1].BackupAsync(Stream.Null, NoQuorumPolicy.LeaveOut)).OmittedGroups);
     }
 
     [Theory]
@@ -169,11 +169,11 @@ public sealed class RecoveryTests
         await using (var file = File.Create(backup))
         {
             var summary = await cluster[1].BackupAsync(file, policy);
-            Assert.Equal(stricken, policy == NoQuorumPolicy.LeaveOut ? summary.LeftOut : summary.FromSurvivor);
+            Assert.Equal(stricken, policy == NoQuorumPolicy.LeaveOut ? summary.OmittedGroups : summary.FromSurvivor);
         }
 
         var inspected = Assert.Single(RaftRegionData.InspectBackup(backup));
-        Assert.Equal(stricken, inspected.LeftOut.Concat(inspected.FromSurvivor));
+        Assert.Equal(stricken, inspected.OmittedGroups.Concat(inspected.FromSurvivor));
         await cluster.KillAsync(1, 2);
         cluster.Configure = (region, node) => region.RestoreFrom = node == 5 ? backup : null;
         Assert.Contains("set RaftRegionOptions.AllowPartialRestore", await cluster.RefusalAsync(5));
