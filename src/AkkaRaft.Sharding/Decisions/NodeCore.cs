@@ -14,7 +14,7 @@ internal sealed class NodeCore
 {
     private readonly NodeContext _node;
     private readonly ElectionTurns _turns;
-    private readonly LeaderDuties _duties;
+    private readonly PlacementReconciler _duties;
     private readonly PlacementLeader _planning;
     private TimeSpan? _askingSince;
 
@@ -28,7 +28,7 @@ internal sealed class NodeCore
         Replicas = new ReplicaTable(node, stored);
         Health = new NodeHealth(node, Replicas, Maps);
         _turns = new ElectionTurns(node.Peers.IsUp, node.Protocol.ElectionTimeoutMin, node.Emit);
-        _duties = new LeaderDuties(node);
+        _duties = new PlacementReconciler(node);
         _planning = new PlacementLeader(node, OwnHeartbeat);
     }
 
@@ -43,7 +43,7 @@ internal sealed class NodeCore
 
     public bool IsStopping => _duties.IsStopping;
 
-    /// <inheritdoc cref="LeaderDuties.HasHandedOver" />
+    /// <inheritdoc cref="PlacementReconciler.HasHandedOver" />
     public bool HasHandedOver => _duties.HasHandedOver(Replicas.All);
 
     /// <summary>Whether the node's region has stopped for good, because it has met an older one.</summary>

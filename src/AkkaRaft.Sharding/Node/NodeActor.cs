@@ -80,7 +80,7 @@ internal sealed class NodeActor : LinkActor
         // From clients outside the region.
         Receive<ForReplica>(message => Context.Child(message.Name).Forward(message.Message));
 
-        // From the replicas. LeaderDuties needs no answers.
+        // From the replicas. PlacementReconciler needs no answers.
         Receive<ReplicaChanged>(OnReplicaChanged);
         Receive<TurnWanted>(OnTurnWanted);
         Receive<ReplicaRefused>(OnReplicaRefused);

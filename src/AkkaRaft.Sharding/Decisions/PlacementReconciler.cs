@@ -9,7 +9,7 @@ namespace AkkaRaft.Sharding.Decisions;
 /// Carries out the placement in the groups that this node leads: changes their members, and passes their leadership on. It looks only at
 /// groups that differ from the placement, so idle ones cost nothing. It ignores the servers' answers, and asks again instead.
 /// </summary>
-internal sealed class LeaderDuties(NodeContext node)
+internal sealed class PlacementReconciler(NodeContext node)
 {
     // Each transfer is an election, so only a few begin at each tick. A node that is stopping has less time.
     private const int MaxTransfers = 16;
