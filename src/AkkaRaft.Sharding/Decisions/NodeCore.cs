@@ -13,7 +13,7 @@ namespace AkkaRaft.Sharding.Decisions;
 internal sealed class NodeCore
 {
     private readonly NodeContext _node;
-    private readonly ElectionTurns _turns;
+    private readonly ElectionThrottle _turns;
     private readonly PlacementReconciler _duties;
     private readonly PlacementLeader _planning;
     private TimeSpan? _askingSince;
@@ -27,7 +27,7 @@ internal sealed class NodeCore
         Maps = new MapKeeper(node, map);
         Replicas = new ReplicaTable(node, stored);
         Health = new NodeHealth(node, Replicas, Maps);
-        _turns = new ElectionTurns(node.Peers.IsUp, node.Protocol.ElectionTimeoutMin, node.Emit);
+        _turns = new ElectionThrottle(node.Peers.IsUp, node.Protocol.ElectionTimeoutMin, node.Emit);
         _duties = new PlacementReconciler(node);
         _planning = new PlacementLeader(node, OwnHeartbeat);
     }

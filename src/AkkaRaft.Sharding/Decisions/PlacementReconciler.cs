@@ -13,7 +13,7 @@ internal sealed class PlacementReconciler(NodeContext node)
 {
     // Each transfer is an election, so only a few begin at each tick. A node that is stopping has less time.
     private const int MaxTransfers = 16;
-    private const int MaxTransfersWhenStopping = ElectionTurns.MaxCampaigns;
+    private const int MaxTransfersWhenStopping = ElectionThrottle.MaxCampaigns;
 
     // A transfer that fails holds back the group's commands for an election timeout, so it is rarely repeated.
     private static readonly TimeSpan BalanceRetryInterval = TimeSpan.FromSeconds(30);

@@ -28,10 +28,10 @@ public sealed class NodeLimitTests() : Akka.TestKit.Xunit2.TestKit(
     public void The_campaigns_are_limited_and_one_with_a_request_is_next()
     {
         List<NodeEffect> effects = [];
-        var turns = new ElectionTurns(_ => true, timeout: Second, effects.Add);
-        var replicas = Enumerable.Range(0, ElectionTurns.MaxCampaigns + 10).Select(ReplicaOf).ToList();
+        var turns = new ElectionThrottle(_ => true, timeout: Second, effects.Add);
+        var replicas = Enumerable.Range(0, ElectionThrottle.MaxCampaigns + 10).Select(ReplicaOf).ToList();
         replicas.ForEach(replica => turns.OnWanted(replica, TimeSpan.Zero));
-        Assert.Equal(ElectionTurns.MaxCampaigns, effects.Count);
+        Assert.Equal(ElectionThrottle.MaxCampaigns, effects.Count);
 
         effects.Clear();
         turns.Hurry(replicas[^1]);
@@ -49,7 +49,7 @@ public sealed class NodeLimitTests() : Akka.TestKit.Xunit2.TestKit(
     {
         var isConnected = false;
         List<NodeEffect> effects = [];
-        var turns = new ElectionTurns(node => isConnected || node.Value == 1, timeout: Second, effects.Add);
+        var turns = new ElectionThrottle(node => isConnected || node.Value == 1, timeout: Second, effects.Add);
         var replica = ReplicaOf(0);
 
         turns.OnWanted(replica, TimeSpan.Zero);

@@ -10,7 +10,7 @@ namespace AkkaRaft.Sharding.Decisions;
 /// <param name="isUp">Whether a node is reachable.</param>
 /// <param name="timeout">How long a campaign keeps its turn if no leader comes of it.</param>
 /// <param name="emit">Receives the effects.</param>
-internal sealed class ElectionTurns(Func<NodeId, bool> isUp, TimeSpan timeout, Action<NodeEffect> emit)
+internal sealed class ElectionThrottle(Func<NodeId, bool> isUp, TimeSpan timeout, Action<NodeEffect> emit)
 {
     /// <summary>How many replicas may campaign at once.</summary>
     /// <remarks>
