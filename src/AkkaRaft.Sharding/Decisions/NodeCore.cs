@@ -24,7 +24,7 @@ internal sealed class NodeCore
     public NodeCore(NodeContext node, PlacementMap? map, IReadOnlyList<(int Group, int Number)> stored)
     {
         _node = node;
-        Maps = new MapKeeper(node, map);
+        Maps = new PlacementStore(node, map);
         Replicas = new ReplicaTable(node, stored);
         Health = new NodeHealth(node, Replicas, Maps);
         _turns = new ElectionThrottle(node.Peers.IsUp, node.Protocol.ElectionTimeoutMin, node.Emit);
@@ -32,7 +32,7 @@ internal sealed class NodeCore
         _planning = new PlacementLeader(node, OwnHeartbeat);
     }
 
-    public MapKeeper Maps { get; }
+    public PlacementStore Maps { get; }
 
     public ReplicaTable Replicas { get; }
 
@@ -168,7 +168,7 @@ internal sealed class NodeCore
 
     // The placement.
 
-    /// <inheritdoc cref="MapKeeper.Offer" />
+    /// <inheritdoc cref="PlacementStore.Offer" />
     public void Offer(PlacementMap map, bool isNews)
     {
         if (Maps.IsNewer(map))

@@ -4,7 +4,7 @@ using AkkaRaft.Sharding.Wire.Proto;
 namespace AkkaRaft.Sharding.Decisions;
 
 /// <summary>Says whether this node and each of its replicas can do their work. Its heartbeats carry that to the planner.</summary>
-internal sealed class NodeHealth(NodeContext node, ReplicaTable replicas, MapKeeper maps)
+internal sealed class NodeHealth(NodeContext node, ReplicaTable replicas, PlacementStore maps)
 {
     /// <summary>
     /// How many stuck replicas a heartbeat names. A heartbeat must stay small, so the others follow when these have been replaced.

@@ -403,7 +403,7 @@ internal sealed class NodeActor : LinkActor
 
     // The placement.
 
-    /// <inheritdoc cref="MapKeeper.Offer" />
+    /// <inheritdoc cref="PlacementStore.Offer" />
     private void Offer(PlacementMap map, bool isNews)
     {
         if (!_core.Maps.IsNewer(map))

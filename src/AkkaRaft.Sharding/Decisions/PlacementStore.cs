@@ -3,7 +3,7 @@ using AkkaRaft.Sharding.Placement;
 namespace AkkaRaft.Sharding.Decisions;
 
 /// <summary>Keeps this node's copy of the committed placement on disk, and passes it to nodes with an older one.</summary>
-internal sealed class MapKeeper(NodeContext node, PlacementMap? stored)
+internal sealed class PlacementStore(NodeContext node, PlacementMap? stored)
 {
     /// <summary>
     /// How long a node waits before it passes on a map, to avoid duplicates. The node that has committed a map sends it at once.
