@@ -125,7 +125,7 @@ internal sealed class Balancer(RegionFacts facts, int maxMoves, PlannerWaits wai
     private string? WhyNoMore(NodeId id) => facts.WhyNoReplicas(id) ?? facts[id] switch
     {
         { Stuck.Count: > 0 } => $"{id}: a replica there makes no progress",
-        { Trouble: not NodeTrouble.None } node => $"{id}: {NodeFacts.Describe(node.Trouble)}",
+        { Trouble: not NodeTrouble.None } node => $"{id}: {NodeInfo.Describe(node.Trouble)}",
         _ => null,
     };
 }

@@ -79,14 +79,14 @@ internal sealed class PlacementLeader(NodeContext node, Func<Heartbeat> ownHeart
 
     private RegionFacts Facts(Heartbeat own, IReadOnlySet<NodeId> inCluster)
     {
-        var facts = node.Peers.All.ToDictionary(peer => peer.Id, peer => NodeFacts.Of(peer.Location, peer.IsUp, peer.Heartbeat) with
+        var facts = node.Peers.All.ToDictionary(peer => peer.Id, peer => NodeInfo.Of(peer.Location, peer.IsUp, peer.Heartbeat) with
         {
             DownFor = peer.IsUp ? TimeSpan.Zero : node.Now - peer.Since,
 
             // A node that has accepted a map has the right extractor.
             IsClusterMember = inCluster.Contains(peer.Id) && peer.Heartbeat.MapVersion > 0,
         });
-        facts[node.Self] = NodeFacts.Of(node.Peers.OwnLocation, isUp: true, own);
+        facts[node.Self] = NodeInfo.Of(node.Peers.OwnLocation, isUp: true, own);
         return new RegionFacts(facts);
     }
 }

@@ -4,13 +4,13 @@ using AkkaRaft.Sharding.Wire.Proto;
 namespace AkkaRaft.Sharding.Decisions;
 
 /// <summary>Says whether the nodes and replicas of a region can do their work, as one node sees them.</summary>
-internal sealed class RegionFacts(IReadOnlyDictionary<NodeId, NodeFacts> nodes)
+internal sealed class RegionFacts(IReadOnlyDictionary<NodeId, NodeInfo> nodes)
 {
-    private static readonly NodeFacts Unknown = new(Address: "", IsUp: false);
+    private static readonly NodeInfo Unknown = new(Address: "", IsUp: false);
 
-    public IEnumerable<KeyValuePair<NodeId, NodeFacts>> All => nodes;
+    public IEnumerable<KeyValuePair<NodeId, NodeInfo>> All => nodes;
 
-    public NodeFacts this[NodeId node] => nodes.GetValueOrDefault(node, Unknown);
+    public NodeInfo this[NodeId node] => nodes.GetValueOrDefault(node, Unknown);
 
     /// <summary>Whether a replica is a voter that takes part in commits.</summary>
     public bool Replicates(PlacementMap map, int group, ReplicaId replica)
@@ -38,7 +38,7 @@ internal sealed class RegionFacts(IReadOnlyDictionary<NodeId, NodeFacts> nodes)
     {
         { IsUp: false } => $"{id} is unreachable",
         { IsStopping: true } => $"{id} is stopping",
-        { CanStore: false } node => $"{id}: {NodeFacts.Describe(node.Trouble)}",
+        { CanStore: false } node => $"{id}: {NodeInfo.Describe(node.Trouble)}",
         _ => null,
     };
 }

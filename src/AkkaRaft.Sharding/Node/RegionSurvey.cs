@@ -213,7 +213,7 @@ internal static class RegionSurvey
 
         public string? Problem => report switch
         {
-            _ when NodeFacts.IsGrave(report.Trouble) => NodeFacts.Describe(report.Trouble),
+            _ when NodeInfo.IsGrave(report.Trouble) => NodeInfo.Describe(report.Trouble),
             { IsDowned: true } => DownedNode.Description,
             { Exposure.Length: > 0 } => report.Exposure,
             { Certificates.Length: > 0 } => Shortened(report.Certificates),

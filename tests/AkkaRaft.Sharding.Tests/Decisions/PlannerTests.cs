@@ -11,7 +11,7 @@ public sealed class PlannerTests
     private static readonly TimeSpan Delay = TimeSpan.FromMinutes(10);
     private static readonly RaftRegionOptions Options = new() { ReplaceAfter = Delay, MaxMoves = MaxMoves };
 
-    private readonly Dictionary<NodeId, NodeFacts> _facts = [];
+    private readonly Dictionary<NodeId, NodeInfo> _facts = [];
     private IReadOnlyList<string> _waits = [];
 
     [Theory]
@@ -64,7 +64,7 @@ public sealed class PlannerTests
     {
         var map = Formed(nodes: 3, groups: 16);
         Down(3, TimeSpan.Zero);
-        _facts[new NodeId(4)] = new NodeFacts(AddressOf(3), IsUp: true) { IsClusterMember = true };
+        _facts[new NodeId(4)] = new NodeInfo(AddressOf(3), IsUp: true) { IsClusterMember = true };
 
         map = Settle(map);
 
@@ -76,7 +76,7 @@ public sealed class PlannerTests
     {
         var map = Formed(nodes: 3, groups: 16);
         Down(3, TimeSpan.Zero);
-        _facts[new NodeId(4)] = new NodeFacts(AddressOf(3).Replace("akka.tcp", "akka.ssl.tcp"), IsUp: true) { IsClusterMember = true };
+        _facts[new NodeId(4)] = new NodeInfo(AddressOf(3).Replace("akka.tcp", "akka.ssl.tcp"), IsUp: true) { IsClusterMember = true };
 
         map = Settle(map);
 
@@ -88,7 +88,7 @@ public sealed class PlannerTests
     {
         var map = Formed(nodes: 4, groups: 16);
         Down(3, TimeSpan.Zero);
-        _facts[new NodeId(4)] = new NodeFacts(AddressOf(3), IsUp: true) { IsClusterMember = true };
+        _facts[new NodeId(4)] = new NodeInfo(AddressOf(3), IsUp: true) { IsClusterMember = true };
 
         Assert.Equal<GroupPlacement>(map.Groups, Settle(map).Groups);
     }
@@ -136,7 +136,7 @@ public sealed class PlannerTests
     public void A_new_id_also_replaces_a_former_one_that_still_seemed_to_be_up_when_it_arrived()
     {
         var map = Formed(nodes: 3, groups: 16);
-        _facts[new NodeId(4)] = new NodeFacts(AddressOf(3), IsUp: true) { IsClusterMember = true };
+        _facts[new NodeId(4)] = new NodeInfo(AddressOf(3), IsUp: true) { IsClusterMember = true };
         map = Settle(map);
 
         Down(3, TimeSpan.Zero);
@@ -383,12 +383,12 @@ public sealed class PlannerTests
         return PlacementMap.First(history: 1, [.. placed], groups, restoredOn: null);
     }
 
-    private void Up(int node) => _facts[new NodeId((uint)node)] = new NodeFacts(AddressOf(node), IsUp: true) { IsClusterMember = true };
+    private void Up(int node) => _facts[new NodeId((uint)node)] = new NodeInfo(AddressOf(node), IsUp: true) { IsClusterMember = true };
 
     private void Down(int node, TimeSpan time) =>
-        _facts[new NodeId((uint)node)] = new NodeFacts(AddressOf(node), IsUp: false) { DownFor = time };
+        _facts[new NodeId((uint)node)] = new NodeInfo(AddressOf(node), IsUp: false) { DownFor = time };
 
-    private void Change(int node, Func<NodeFacts, NodeFacts> change) =>
+    private void Change(int node, Func<NodeInfo, NodeInfo> change) =>
         _facts[new NodeId((uint)node)] = change(_facts[new NodeId((uint)node)]);
 
     /// <summary>Every move to a node that can store replicas is complete by the next round.</summary>

@@ -98,7 +98,7 @@ public sealed class RecoveryPlannerTests
         var failed = recovered[0].Replicas[1].Node;
         var facts = NodesOf(3, 4, 5, 6).ToDictionary(
             node => node.Id,
-            node => new NodeFacts(node.Address, node.Id != failed) { IsClusterMember = true, DownFor = TimeSpan.FromHours(1) });
+            node => new NodeInfo(node.Address, node.Id != failed) { IsClusterMember = true, DownFor = TimeSpan.FromHours(1) });
 
         var next = new Planner(new RegionFacts(facts), new RaftRegionOptions()).Plan(recovered, [], []);
 
@@ -112,7 +112,7 @@ public sealed class RecoveryPlannerTests
         var restored = PlacementMap.First(history: 7, [.. NodesOf(1, 2, 3)], groups: 16, restoredOn: new NodeId(1));
         var facts = NodesOf(1, 2, 3, 4).ToDictionary(
             node => node.Id,
-            node => new NodeFacts(node.Address, node.Id.Value != 3) { IsClusterMember = true, DownFor = TimeSpan.FromHours(1) });
+            node => new NodeInfo(node.Address, node.Id.Value != 3) { IsClusterMember = true, DownFor = TimeSpan.FromHours(1) });
 
         var next = new Planner(new RegionFacts(facts), new RaftRegionOptions()).Plan(restored, [], []);
 

@@ -3,7 +3,7 @@ using AkkaRaft.Sharding.Wire.Proto;
 namespace AkkaRaft.Sharding.Decisions;
 
 /// <summary>What a node knows about another from its heartbeats, or about itself.</summary>
-internal sealed record NodeFacts(string Address, bool IsUp)
+internal sealed record NodeInfo(string Address, bool IsUp)
 {
     public TimeSpan DownFor { get; init; }
 
@@ -43,7 +43,7 @@ internal sealed record NodeFacts(string Address, bool IsUp)
         _ => "a replica there has recently made no progress",
     };
 
-    public static NodeFacts Of(string address, bool isUp, Heartbeat heartbeat) => new(address, isUp)
+    public static NodeInfo Of(string address, bool isUp, Heartbeat heartbeat) => new(address, isUp)
     {
         IsStopping = heartbeat.IsStopping,
         StateMachineVersion = heartbeat.StateMachineVersion,
