@@ -194,7 +194,7 @@ public class MembershipTests
     {
         var disk = Disk(Members(1), 1);
         var joint = Joint([S2], [S1]);
-        disk.Replay(new EntriesAppended([Changed(1, 1, joint), Changed(2, 1, MembershipArithmetic.Leave(joint))]));
+        disk.Replay(new EntriesAppended([Changed(1, 1, joint), Changed(2, 1, ConfigurationChanger.Leave(joint))]));
         var scene = new Scene(disk);
 
         scene.ElectionTimeout().ShouldBe("PreCandidate in term 1, leader none", "timer Election", "to s2: pre-vote in 1? last 2/1");
@@ -220,7 +220,7 @@ public class MembershipTests
         var joint = Joint([S2], [S1, S2]);
         disk.Replay(new EntriesAppended(
         [
-            Changed(1, 1, ClusterConfiguration.Of([S1, S2])), Changed(2, 1, joint), Changed(3, 1, MembershipArithmetic.Leave(joint)),
+            Changed(1, 1, ClusterConfiguration.Of([S1, S2])), Changed(2, 1, joint), Changed(3, 1, ConfigurationChanger.Leave(joint)),
         ]));
         var scene = new Scene(disk);
 

@@ -30,14 +30,14 @@ internal sealed class MembershipChanges(
         {
             state.Reject(change.Request, RejectionReason.DiskFull);
         }
-        else if (MembershipArithmetic.Apply(state.Configuration, change.Changes, out var why) is not { } target
+        else if (ConfigurationChanger.Apply(state.Configuration, change.Changes, out var why) is not { } target
             || (!target.Voters.SequenceEqual(state.Configuration.Voters) && !HasQuorum(target, out why)))
         {
             state.Reject(change.Request, RejectionReason.InvalidChange, why);
         }
         else
         {
-            return MembershipArithmetic.StepTowards(state.Configuration, target);
+            return ConfigurationChanger.StepTowards(state.Configuration, target);
         }
 
         return null;
@@ -54,7 +54,7 @@ internal sealed class MembershipChanges(
     }
 
     /// <summary>Creates the C-new entry, even on a full disk, because staying in joint consensus reduces availability.</summary>
-    public LogEntry EntryAfterJoint() => EntryOf(MembershipArithmetic.Leave(state.Configuration), _request);
+    public LogEntry EntryAfterJoint() => EntryOf(ConfigurationChanger.Leave(state.Configuration), _request);
 
     /// <summary>Promotes a learner if its last catch-up round took less than an election timeout (dissertation, section 4.2.1).</summary>
     public ClusterConfiguration? PromoteIfCaughtUp(Progress peer)
@@ -67,7 +67,7 @@ internal sealed class MembershipChanges(
         var hasCaughtUp = peer.CatchUp.UpTo > LogIndex.Zero && state.Now - peer.CatchUp.Since < state.Options.ElectionTimeoutMin;
         if (hasCaughtUp && MayChange)
         {
-            return MembershipArithmetic.StepTowards(state.Configuration, MembershipArithmetic.Promote(state.Configuration, peer.Id));
+            return ConfigurationChanger.StepTowards(state.Configuration, ConfigurationChanger.Promote(state.Configuration, peer.Id));
         }
 
         peer.CatchUp = new CatchUpRound(state.Log.LastIndex, state.Now);
@@ -89,8 +89,8 @@ internal sealed class MembershipChanges(
         {
             if (progress.Of(member) is { } peer && progress.IsSilent(peer))
             {
-                var target = MembershipArithmetic.Readmit(state.Configuration, member, incarnation);
-                return HasQuorum(target, out _) ? MembershipArithmetic.StepTowards(state.Configuration, target) : null;
+                var target = ConfigurationChanger.Readmit(state.Configuration, member, incarnation);
+                return HasQuorum(target, out _) ? ConfigurationChanger.StepTowards(state.Configuration, target) : null;
             }
         }
 

@@ -49,7 +49,7 @@ internal static class MutationTable
         ],
         CoreMutation.IgnoreHistories => [new("Identity/HistoryState.cs", "history != Id && history != 0 && Id != 0", "false")],
         CoreMutation.ReadmitAsVoter =>
-            [new("Leader/MembershipChanges.cs", "MembershipArithmetic.Readmit(", "MembershipArithmetic.WithIncarnation(")],
+            [new("Leader/MembershipChanges.cs", "ConfigurationChanger.Readmit(", "ConfigurationChanger.WithIncarnation(")],
         CoreMutation.FormWithoutListening =>
         [
             new("Identity/ClusterFormation.cs", "_found.Count == 0 && state.Now >= ListensUntil", "_found.Count == 0"),

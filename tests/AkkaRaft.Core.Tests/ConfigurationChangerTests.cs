@@ -8,7 +8,7 @@ namespace AkkaRaft.Core.Tests;
 /// What becomes of a configuration, as tables (dissertation, chapter 4). Configurations are written "voters|outgoing|learners", a learner
 /// that is to be promoted with a "+".
 /// </summary>
-public class MembershipArithmeticTests
+public class ConfigurationChangerTests
 {
     [Theory]
     [InlineData("s1 s2 s3", "add s4", "s1 s2 s3||s4+")]
@@ -26,7 +26,7 @@ public class MembershipArithmeticTests
     [InlineData("s1", "add s2, add s3", "s1||s2+ s3+")]
     public void Changes_lead_to_a_configuration(string from, string changes, string to)
     {
-        var target = MembershipArithmetic.Apply(Parse(from), ParseChanges(changes), out var why);
+        var target = ConfigurationChanger.Apply(Parse(from), ParseChanges(changes), out var why);
 
         Assert.Equal("", why);
         Assert.Equal(to, Text(target!));
@@ -45,7 +45,7 @@ public class MembershipArithmeticTests
     [InlineData("s1 s2 s3", "remove s3, add s3", "it names s3 more than once: make these changes one at a time")]
     public void Changes_that_make_no_sense_are_refused_in_words(string from, string changes, string why)
     {
-        Assert.Null(MembershipArithmetic.Apply(Parse(from), ParseChanges(changes), out var said));
+        Assert.Null(ConfigurationChanger.Apply(Parse(from), ParseChanges(changes), out var said));
         Assert.Equal(why, said);
     }
 
@@ -58,20 +58,20 @@ public class MembershipArithmeticTests
     [InlineData("s1 s2 s3 s4 s5 s6", "s4 s5 s6", "s4 s5 s6|s1 s2 s3 s4 s5 s6|")]
     public void Where_the_voters_change_the_way_leads_through_a_joint_configuration(string from, string to, string next)
     {
-        var step = MembershipArithmetic.StepTowards(Parse(from), Parse(to));
+        var step = ConfigurationChanger.StepTowards(Parse(from), Parse(to));
 
         Assert.Equal(Text(Parse(next)), Text(step));
-        Assert.Equal(step.IsJoint ? to : Text(step), Text(MembershipArithmetic.Leave(step)));
+        Assert.Equal(step.IsJoint ? to : Text(step), Text(ConfigurationChanger.Leave(step)));
     }
 
     [Fact]
     public void A_leaving_member_keeps_its_address_and_incarnation_while_the_configuration_is_joint()
     {
         var current = Parse("s1 s2 s3", address: "there", incarnation: 7);
-        var target = MembershipArithmetic.Apply(current, [new RemoveMember(S3)], out _)!;
+        var target = ConfigurationChanger.Apply(current, [new RemoveMember(S3)], out _)!;
 
-        var joint = MembershipArithmetic.StepTowards(current, target);
-        var left = MembershipArithmetic.Leave(joint);
+        var joint = ConfigurationChanger.StepTowards(current, target);
+        var left = ConfigurationChanger.Leave(joint);
 
         Assert.Equal(("there", 7), (joint.Addresses[S3], joint.Incarnations[S3]));
         Assert.Equal([S1, S2], left.Addresses.Keys);
@@ -83,11 +83,11 @@ public class MembershipArithmeticTests
     {
         var current = Parse("s1 s2 s3", address: "there", incarnation: 7);
 
-        var moved = MembershipArithmetic.Apply(current, [new MoveMember(S3, "elsewhere")], out _)!;
+        var moved = ConfigurationChanger.Apply(current, [new MoveMember(S3, "elsewhere")], out _)!;
         Assert.Equal(("elsewhere", 7), (moved.Addresses[S3], moved.Incarnations[S3]));
 
-        var removed = MembershipArithmetic.Apply(current, [new RemoveMember(S3)], out _)!;
-        var added = MembershipArithmetic.Apply(removed, [new AddMember(S3, "here", 9, AsLearner: false)], out _)!;
+        var removed = ConfigurationChanger.Apply(current, [new RemoveMember(S3)], out _)!;
+        var added = ConfigurationChanger.Apply(removed, [new AddMember(S3, "here", 9, AsLearner: false)], out _)!;
         Assert.Equal(("here", 9), (added.Addresses[S3], added.Incarnations[S3]));
     }
 
@@ -99,9 +99,9 @@ public class MembershipArithmeticTests
         {
             foreach (var to in configurations)
             {
-                var joint = MembershipArithmetic.StepTowards(Parse(from), Parse(to));
+                var joint = ConfigurationChanger.StepTowards(Parse(from), Parse(to));
                 AssertMeet(Parse(from), joint);
-                AssertMeet(joint, MembershipArithmetic.Leave(joint));
+                AssertMeet(joint, ConfigurationChanger.Leave(joint));
             }
         }
     }

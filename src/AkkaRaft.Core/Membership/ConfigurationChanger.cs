@@ -3,7 +3,7 @@ using AkkaRaft.Core.Engine;
 namespace AkkaRaft.Core.Membership;
 
 /// <summary>Configuration changes as pure functions (dissertation, chapter 4).</summary>
-internal static class MembershipArithmetic
+internal static class ConfigurationChanger
 {
     public static ClusterConfiguration? Apply(ClusterConfiguration current, IReadOnlyList<MemberChange> changes, out string why)
     {
