@@ -20,7 +20,7 @@ namespace AkkaRaft.Core.Engine;
 internal sealed class RaftServer
 {
     private readonly ServerState _state;
-    private readonly SnapshotKeeper _snapshots;
+    private readonly LogCompactor _snapshots;
     private readonly SnapshotReceiver _receiver;
     private readonly LocalReads _localReads;
     private readonly ClusterFormation _formation;
@@ -52,7 +52,7 @@ internal sealed class RaftServer
         var firstReadContext = (long)(random.Next() >> 2);
         var identity = new ServerIdentity(id, incarnation, newHistory);
         _state = new ServerState(identity, options, stateMachine ?? new StateMachineProfile(), state, random);
-        _snapshots = new SnapshotKeeper(_state, state);
+        _snapshots = new LogCompactor(_state, state);
         _state.TrimLogTo(_snapshots.MemoryBase);
         _receiver = new SnapshotReceiver(_state, _snapshots);
         _localReads = new LocalReads(_state, firstReadContext);

@@ -9,7 +9,7 @@ namespace AkkaRaft.Core.Leader;
 /// Sends entries and heartbeats (Raft paper, section 5.3). A heartbeat checks the entry before nextIndex, so it also detects lost requests,
 /// lost replies and restarted followers.
 /// </summary>
-internal sealed class Replicator(ServerState state, ProgressTracker progress, SnapshotKeeper keeper, SnapshotSender snapshots)
+internal sealed class Replicator(ServerState state, ProgressTracker progress, LogCompactor keeper, SnapshotSender snapshots)
 {
     private bool _isNoticeDue;
 

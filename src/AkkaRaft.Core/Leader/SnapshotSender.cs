@@ -5,7 +5,7 @@ using AkkaRaft.Core.Snapshots;
 namespace AkkaRaft.Core.Leader;
 
 /// <summary>Sends snapshots to followers that need discarded entries (Raft paper, section 7).</summary>
-internal sealed class SnapshotSender(ServerState state, SnapshotKeeper keeper, ProgressTracker progress)
+internal sealed class SnapshotSender(ServerState state, LogCompactor keeper, ProgressTracker progress)
 {
     public void Begin(Progress peer)
     {

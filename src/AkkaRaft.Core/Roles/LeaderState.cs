@@ -17,7 +17,7 @@ namespace AkkaRaft.Core.Roles;
 /// </remarks>
 internal sealed class LeaderState : RoleState, IOwnEntries
 {
-    private readonly SnapshotKeeper _keeper;
+    private readonly LogCompactor _keeper;
     private readonly SnapshotSender _snapshots;
     private readonly Replicator _replicator;
     private readonly ProposalTracker _proposals;
@@ -30,7 +30,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
     private readonly StateMachineDecisions _decisions;
     private readonly DueEntries _due;
 
-    public LeaderState(ServerState state, RaftServer server, SnapshotKeeper keeper, long lastSequence) : base(state, server)
+    public LeaderState(ServerState state, RaftServer server, LogCompactor keeper, long lastSequence) : base(state, server)
     {
         _keeper = keeper;
         Followers = new ProgressTracker(state, lastSequence);

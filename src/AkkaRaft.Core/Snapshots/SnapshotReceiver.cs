@@ -5,7 +5,7 @@ using AkkaRaft.Core.Messages;
 namespace AkkaRaft.Core.Snapshots;
 
 /// <summary>Receives and installs a snapshot from the leader (Raft paper, section 7 and figure 13).</summary>
-internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
+internal sealed class SnapshotReceiver(ServerState state, LogCompactor keeper)
 {
     private IncomingSnapshot? _incoming;
 

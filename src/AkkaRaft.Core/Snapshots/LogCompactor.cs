@@ -7,7 +7,7 @@ namespace AkkaRaft.Core.Snapshots;
 /// Decides when to take a snapshot and what to compact (Raft paper, section 7; dissertation, chapter 5). If a snapshot is damaged, it
 /// takes a new one. Meanwhile, followers get the previous snapshot if the log still has the entries after it.
 /// </summary>
-internal sealed class SnapshotKeeper(ServerState state, PersistentState persisted)
+internal sealed class LogCompactor(ServerState state, PersistentState persisted)
 {
     // Replaying fewer entries takes less time than the syncs of a snapshot.
     private const int EntriesWorthASnapshot = 1000;
