@@ -242,7 +242,7 @@ internal sealed class HostedServers : Setup
         if (_servers.Count > 0 && !HasDefault)
         {
             var standIn = system.ActorOf(Props.Create(() => new NoDefaultServer(Listed)), NamedSettings.DefaultActorName);
-            ClientRights.Of(system).Open(standIn);
+            ClientPermissions.Of(system).Open(standIn);
         }
 
         return Task.CompletedTask;

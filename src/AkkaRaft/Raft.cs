@@ -289,7 +289,7 @@ public sealed class Raft
         stateMachines.Attached?.CheckSettings(system.Settings.Config);
         PrepareStateOnDisk(settings, stateMachines);
         var supervisor = system.ActorOf(RaftSupervisor.PropsOf(host, stateMachines), name);
-        ClientRights.Of(system).Open(supervisor);
+        ClientPermissions.Of(system).Open(supervisor);
         return supervisor;
     }
 

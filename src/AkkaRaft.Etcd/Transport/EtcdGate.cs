@@ -158,8 +158,8 @@ internal sealed class EtcdGate
 
         if (method.IsForOperators && HasClientRole(connection, http))
         {
-            Log.Refused(RefusalKind.Role, connection.CallerOf(user: null), method.Name, ClientRights.Denied);
-            throw EtcdErrors.Of(StatusCode.PermissionDenied, $"permission denied: {ClientRights.Denied}");
+            Log.Refused(RefusalKind.Role, connection.CallerOf(user: null), method.Name, ClientPermissions.Denied);
+            throw EtcdErrors.Of(StatusCode.PermissionDenied, $"permission denied: {ClientPermissions.Denied}");
         }
 
         var token = await TokenOfAsync(member, method, http, needsUser);

@@ -145,7 +145,7 @@ internal sealed class HostedRegion(
         var props = RegionActor.PropsOf(new RaftRegion(this), extractor, entity, setup.Codec, setup.ClientSettings);
         _actor = system.ActorOf(props, RegionRequest.ActorNameOf(name));
         registry.TryRegister(type, _actor);
-        ClientRights.Of(system).Open(_actor);
+        ClientPermissions.Of(system).Open(_actor);
     }
 
     private async Task<IActorRef> StartNodeAsync(ActorSystem system, NodeSetup setup)

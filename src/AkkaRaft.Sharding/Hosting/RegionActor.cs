@@ -42,7 +42,7 @@ internal sealed class RegionActor : ReceiveActor
     private readonly TimeSpan _timeout;
     private readonly EntityShares[] _shares;
     private readonly BoundedLog _log = BoundedLog.For(Context);
-    private readonly ClientRights _clientRights = ClientRights.Of(Context.System);
+    private readonly ClientPermissions _clientPermissions = ClientPermissions.Of(Context.System);
     private readonly ReplyBacklog _backlog = new(Context);
 
     /// <summary>For each sender and entity, the request that is under way, and then those that wait for it.</summary>
@@ -157,7 +157,7 @@ internal sealed class RegionActor : ReceiveActor
         var whyBusy = isClient && _requestsOfClients == MaxRequestsOfClients
             ? $"clients have {MaxRequestsOfClients} requests for this region's status under way on this node. Try again"
             : null;
-        if ((_clientRights.WhyDenied(request, Sender) ?? whyBusy) is { } why)
+        if ((_clientPermissions.WhyDenied(request, Sender) ?? whyBusy) is { } why)
         {
             Sender.Tell(new RegionAnswer(new RegionStatus(_region.Name, "", [], []), why));
             return;
@@ -179,7 +179,7 @@ internal sealed class RegionActor : ReceiveActor
 
     private void OnBackupQuery(BackupQuery query)
     {
-        if ((_clientRights.WhyDenied(query, Sender) ?? _region.WhyNoNode) is { } why)
+        if ((_clientPermissions.WhyDenied(query, Sender) ?? _region.WhyNoNode) is { } why)
         {
             Sender.Tell(new Raft.QueryFailed(RejectionReason.InvalidCommand, $"The backup was refused: {why}.", RequestFacts.None));
             return;
@@ -195,7 +195,7 @@ internal sealed class RegionActor : ReceiveActor
 
     private void OnAsk(AskMessage request)
     {
-        if (_clientRights.WhyDenied(request, Sender) is { } why)
+        if (_clientPermissions.WhyDenied(request, Sender) is { } why)
         {
             Reject(RejectionReason.InvalidCommand, $"{why}.", request.CorrelationId);
             return;

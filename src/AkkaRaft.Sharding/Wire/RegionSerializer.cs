@@ -17,11 +17,11 @@ internal sealed class RegionSerializer(ExtendedActorSystem system) : SerializerW
 
     public override string Manifest(object o) => o switch
     {
-        LinkMessage => ClientRights.RegionLinkManifest,
+        LinkMessage => ClientPermissions.RegionLinkManifest,
         JournalBatch => "jg",
         MapMessage => "m",
         MapQuery => "q",
-        IdQuery => ClientRights.IdQueryManifest,
+        IdQuery => ClientPermissions.IdQueryManifest,
         IdPage => "ip",
         RemovalNotice => "r",
         _ => throw Unknown(o),
@@ -45,11 +45,11 @@ internal sealed class RegionSerializer(ExtendedActorSystem system) : SerializerW
         {
             return manifest switch
             {
-                ClientRights.RegionLinkManifest => new LinkMessage(Proto.Envelope.Parser.ParseFrom(bytes)),
+                ClientPermissions.RegionLinkManifest => new LinkMessage(Proto.Envelope.Parser.ParseFrom(bytes)),
                 "jg" => new JournalBatch(Proto.Batch.Parser.ParseFrom(JournalRecord.Open(bytes, manifest))),
                 "m" => new MapMessage(Proto.Map.Parser.ParseFrom(bytes)),
                 "q" => new MapQuery(),
-                ClientRights.IdQueryManifest => new IdQuery(Proto.IdQuery.Parser.ParseFrom(bytes)),
+                ClientPermissions.IdQueryManifest => new IdQuery(Proto.IdQuery.Parser.ParseFrom(bytes)),
                 "ip" => new IdPage(Proto.IdPage.Parser.ParseFrom(bytes)),
                 "r" => new RemovalNotice(Proto.RemovalNotice.Parser.ParseFrom(bytes)),
                 _ => throw new SerializationException($"'{manifest}' is not a manifest of a region: a newer version may have written it."),

@@ -10,8 +10,8 @@ namespace AkkaRaft.Remote;
 
 /// <summary>
 /// Stands between Akka.Remote and a caller that has a client's certificate, or has dialed an alias of this node. Akka gets only the frames
-/// that <see cref="ClientRights"/> allows, and knows the caller only by its <see cref="ClientAddress"/>. The caller knows this node only by
-/// the address that it has dialed.
+/// that <see cref="ClientPermissions"/> allows, and knows the caller only by its <see cref="ClientAddress"/>. The caller knows this node
+/// only by the address that it has dialed.
 /// </summary>
 /// <remarks>
 /// Akka.Remote believes the address in a handshake, and drops an older connection with the same address. So the claimed address is used
@@ -34,7 +34,7 @@ internal sealed class ClientConnection : IHandleEventListener
 
     private readonly TcpConnection _connection;
     private readonly Address _address;
-    private readonly ClientRights _rights;
+    private readonly ClientPermissions _rights;
     private readonly AccessLog _log;
     private readonly RemoteCaller _caller;
     private readonly IHandleEventListener _akka;
@@ -64,7 +64,7 @@ internal sealed class ClientConnection : IHandleEventListener
         _node = connection.LocalAddress.WithProtocol($"akka.{connection.LocalAddress.Protocol}");
         _address = ClientAddress.New(_node.Protocol, caller.HasClientRole);
         _ownRoot = $"{_address}/";
-        _rights = ClientRights.Of(system);
+        _rights = ClientPermissions.Of(system);
         _log = AccessLog.OfRemoting(system);
         var detector = system.Settings.Config.GetConfig("akka.remote.transport-failure-detector");
         _maxSilence = detector.GetTimeSpan("acceptable-heartbeat-pause") + (detector.GetTimeSpan("heartbeat-interval") / 2);
@@ -73,7 +73,7 @@ internal sealed class ClientConnection : IHandleEventListener
     }
 
     private string WhyDenied => _caller.HasClientRole
-        ? ClientRights.Denied
+        ? ClientPermissions.Denied
         : $"it has dialed an address other than {_node}, so it can reach only AkkaRaft's servers";
 
     public bool Write(ByteString payload)
@@ -135,7 +135,7 @@ internal sealed class ClientConnection : IHandleEventListener
     private void ShowAlias(Envelope envelope)
     {
         envelope.Sender?.Path = Renamed(envelope.Sender.Path);
-        if (envelope.Message is { SerializerId: ClientRights.MiscSerializerId, Manifest: ClientRights.IdentityManifest } message)
+        if (envelope.Message is { SerializerId: ClientPermissions.MiscSerializerId, Manifest: ClientPermissions.IdentityManifest } message)
         {
             var identity = IdentifyAnswer.Parser.ParseFrom(message.Data);
             identity.Subject = Renamed(identity.Subject);
@@ -236,11 +236,11 @@ internal sealed class ClientConnection : IHandleEventListener
         {
             var selection = Selection.Parser.ParseFrom(message.Data);
             path.AddRange(selection.Steps.Select(step => step.Text));
-            hasOnlyNames = selection.Steps.All(step => step.Kind == StepKind.Name || ClientRights.IsAllowedPattern(step));
+            hasOnlyNames = selection.Steps.All(step => step.Kind == StepKind.Name || ClientPermissions.IsAllowedPattern(step));
             message = selection.Message ?? message;
         }
 
-        if (_alias is not null && ClientRights.NeedsOwnAddress(message))
+        if (_alias is not null && ClientPermissions.NeedsOwnAddress(message))
         {
             // The name may belong to a node that has moved. The sender looks it up again only for a new connection.
             Refuse($"a message for {_alias}", $"members and proxies must use this node's own address, which is {_node}");
@@ -248,14 +248,14 @@ internal sealed class ClientConnection : IHandleEventListener
             return false;
         }
 
-        var delivery = hasOnlyNames ? _rights.Judge(path, message, isOperator: !_caller.HasClientRole) : ClientRights.Delivery.Refuse;
-        if (delivery == ClientRights.Delivery.Refuse)
+        var delivery = hasOnlyNames ? _rights.Judge(path, message, isOperator: !_caller.HasClientRole) : ClientPermissions.Delivery.Refuse;
+        if (delivery == ClientPermissions.Delivery.Refuse)
         {
             var what = $"a message for /{string.Join('/', path)} (serializer {message.SerializerId}, manifest '{message.Manifest}')";
             Refuse(what, WhyDenied);
         }
 
-        return delivery == ClientRights.Delivery.Deliver;
+        return delivery == ClientPermissions.Delivery.Deliver;
     }
 
     private void Refuse(string what, string why) => _log.Refused(RefusalKind.Role, AccessLog.CallerOf(_caller.Name), what, why);

@@ -137,7 +137,7 @@ internal sealed class Relay : IExtension
         private void Deliver(Relayed request, IActorRef gateway)
         {
             if (!ActorPath.TryParse(request.Server, out var server) || !ActorPath.TryParse(request.Caller, out var caller)
-                || caller.Address.HasLocalScope || !ClientRights.Of(Context.System).IsOpen(server.Elements))
+                || caller.Address.HasLocalScope || !ClientPermissions.Of(Context.System).IsOpen(server.Elements))
             {
                 return;
             }

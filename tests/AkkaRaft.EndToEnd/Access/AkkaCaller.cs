@@ -116,7 +116,7 @@ internal sealed class AkkaCaller : IAsyncDisposable
     }
 
     private static bool IsDenial(string? text) =>
-        text is not null && (text.Contains(IAttachedStateMachine.Denied) || text.Contains(ClientRights.Denied));
+        text is not null && (text.Contains(IAttachedStateMachine.Denied) || text.Contains(ClientPermissions.Denied));
 
     private async Task<bool> AttemptAsync(string action)
     {

@@ -99,19 +99,19 @@ public sealed class ClientRoleTests
         (await CommandLineRun.RunAsync(["groups", ClosedNodes.Region, .. asClient])).AssertSucceeded();
         var file = Path.Combine(folder.Path, "backup");
         var backup = await CommandLineRun.RunAsync(["backup", file, "--region", ClosedNodes.Region, .. asClient]);
-        backup.AssertRefused(ExitCodes.Failure, ClientRights.Denied[2..]);
+        backup.AssertRefused(ExitCodes.Failure, ClientPermissions.Denied[2..]);
 
         var region = joining.System.ActorSelection($"{nodes.Address}/user/{RegionRequest.ActorNameOf(ClosedNodes.Region)}");
         foreach (var change in new[] { new RegionRequest(nodes.Address), new RegionRequest { LostNodes = [nodes.Address] } })
         {
-            Assert.Equal(ClientRights.Denied, (await region.Ask<RegionAnswer>(change, Eventually.Timeout)).Refusal);
+            Assert.Equal(ClientPermissions.Denied, (await region.Ask<RegionAnswer>(change, Eventually.Timeout)).Refusal);
         }
 
         var placement = await region.Ask<RegionAnswer>(new RegionRequest { Group = RegionGroup.Placement }, Eventually.Timeout);
         await using var ofPlacement = ClusterConnection.Start(placement.Replicas, Eventually.Timeout, nodes.Tls.Identity(TestTls.App));
         var map = new ProposeRequest(new Command(JournalRecord.RegionSerializerId, "m", default));
         var refusal = await Assert.ThrowsAnyAsync<RaftRequestException>(() => ofPlacement.Client.CallAsync(map, CancellationToken.None));
-        Assert.Contains(ClientRights.Denied, refusal.Message);
+        Assert.Contains(ClientPermissions.Denied, refusal.Message);
 
         // An envelope gets to the entity's checks, unless its content could be of any type.
         var plain = await region.Ask<Raft.Rejected>(new ShardingEnvelope(RegionNodes.Entity, "text"), Eventually.Timeout);

@@ -109,7 +109,7 @@ public sealed class ClientConnectionTests : IAsyncLifetime, IDisposable
     {
         var answer = new Raft.Answered(LogIndex.Zero, new Payload(SerializerId: 4, "", new byte[mebibytes << 20]));
         _node = _systems.Start("node", Io.Loop, "node1");
-        ClientRights.Of(_node).Open(_node.ActorOf(
+        ClientPermissions.Of(_node).Open(_node.ActorOf(
             (actor, context) =>
             {
                 var backlog = new ReplyBacklog(context);
@@ -289,7 +289,7 @@ public sealed class ClientConnectionTests : IAsyncLifetime, IDisposable
         _node = _systems.Start("node", io, "node1", more);
         _node.ActorOf(Echo, "orders");
         _node.ActorOf(Echo, "raft-orders");
-        ClientRights.Of(_node).Open(_node.ActorOf(
+        ClientPermissions.Of(_node).Open(_node.ActorOf(
             (actor, context) =>
             {
                 context.ActorOf(Echo, "inner");

@@ -90,7 +90,7 @@ public sealed class ForwardedPortTests : IAsyncLifetime, IDisposable
         relay.Tell(request with { Server = $"{Leader.WithPort(((IPEndPoint)unknown.LocalEndpoint).Port)}/user/raft" });
         var answer = await relay.Ask<Relayed>(request, Eventually.Timeout);
 
-        Assert.Equal(ClientRights.Denied, Assert.IsType<StatusAnswer>(answer.Message).Refusal);
+        Assert.Equal(ClientPermissions.Denied, Assert.IsType<StatusAnswer>(answer.Message).Refusal);
         await _systems.WarnsAsync("refused", "with the certificate CN=app, through 127.0.0.1");
         Assert.False(forged.IsCompleted || unknown.Pending());
     }
@@ -103,7 +103,7 @@ public sealed class ForwardedPortTests : IAsyncLifetime, IDisposable
         await client.ProposeAsync(1L);
         var relay = Relay.At(Alias, client.System);
         var region = _nodes[1].ActorOf(Parent("node", Parent("1", Props.Create(() => new Replica()))), "raft-region");
-        ClientRights.Of(_nodes[1]).Open(region);
+        ClientPermissions.Of(_nodes[1]).Open(region);
         await region.Ask("wait for the children", Eventually.Timeout);
         var path = $"{TestSystems.AddressOf(_nodes[1])}/user/raft-region/node/1";
 

@@ -16,7 +16,7 @@ namespace AkkaRaft.Server.Requests;
 /// </summary>
 internal sealed class AccessControl(
     ServerContext server, StateMachineFactory stateMachines, PendingRequests pending, RequestGate gate, Exposure exposure,
-    ClientRights clientRights)
+    ClientPermissions clientPermissions)
 {
     /// <summary>Whether the state has been current once since the start. Until then, it may lack users and permissions.</summary>
     private bool _hasCaughtUp;
@@ -34,7 +34,7 @@ internal sealed class AccessControl(
     /// <summary>Returns why a request is denied, or null. Each kind of request must be listed here.</summary>
     public Rejection? WhyDenied(ClientRequest request)
     {
-        if (clientRights.WhyDenied(request, request.Client) is { } why)
+        if (clientPermissions.WhyDenied(request, request.Client) is { } why)
         {
             var isForStateMachine = request.Payload is { SerializerId: not RaftMessageSerializer.Id };
             return Rejection.Of(isForStateMachine ? RejectionReason.InvalidCommand : RejectionReason.InvalidChange, why);

@@ -49,7 +49,7 @@ internal sealed class ClientRequestHandler(
 
     public AccessControl Access => field ??= new(
         server, stateMachines, Pending, new RequestGate(context.System, host, stateMachines), Exposure.Of(context.System),
-        ClientRights.Of(context.System));
+        ClientPermissions.Of(context.System));
 
     public EventHandlerTable EventHandlers { get; } = new(host.Settings, server);
 

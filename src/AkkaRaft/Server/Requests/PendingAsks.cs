@@ -22,7 +22,7 @@ internal sealed class PendingAsks(
     private static readonly TimeSpan ReleaseAfter = TimeSpan.FromSeconds(1);
 
     private readonly AskCodec _codec = new(payloads, settings.Protocol.MaxCommandBytes, settings.MaxAnswerBytes);
-    private readonly ClientRights _clientRights = ClientRights.Of(context.System);
+    private readonly ClientPermissions _clientPermissions = ClientPermissions.Of(context.System);
     private readonly Dictionary<long, PendingAsk> _pending = [];
 
     // Any sender could forge an answer, so ids start at a random number that cannot be guessed.
@@ -164,7 +164,7 @@ internal sealed class PendingAsks(
 
     /// <summary>Checks the sender's rights. The server cannot do that, because it sees this actor as the sender.</summary>
     private Rejection? WhyDenied(AskMessage message) =>
-        _clientRights.WhyDenied(message, context.Sender) is { } why ? Rejection.Of(RejectionReason.InvalidCommand, why) : null;
+        _clientPermissions.WhyDenied(message, context.Sender) is { } why ? Rejection.Of(RejectionReason.InvalidCommand, why) : null;
 
     private void Enqueue(PendingAsk ask)
     {

@@ -18,14 +18,14 @@ namespace AkkaRaft.Sharding.Tests;
 
 /// <summary>A proxy with a client's certificate, next to nodes with TLS and the guards.</summary>
 [Trait("Lane", "nightly-applications")]
-public sealed class ProxyRightsTests : IAsyncLifetime, IDisposable
+public sealed class ProxyPermissionsTests : IAsyncLifetime, IDisposable
 {
     private const int Proxy = 9;
 
     private readonly TestAuthority _authority = new("members");
     private readonly TestTls _tls;
 
-    public ProxyRightsTests() => _tls = new TestTls(_authority).WithClientRole();
+    public ProxyPermissionsTests() => _tls = new TestTls(_authority).WithClientRole();
 
     private RegionCluster Cluster { get; } = new(groups: 2) { Protocol = "akka.ssl.tcp" };
 
@@ -69,7 +69,7 @@ public sealed class ProxyRightsTests : IAsyncLifetime, IDisposable
         Assert.Equal(6m, await wallets.ProposeAsync("ann", new Deposit(1m)));
 
         static async Task AssertDeniedAsync(Func<Task> call) =>
-            Assert.Contains(ClientRights.Denied, (await Assert.ThrowsAnyAsync<RaftRequestException>(call)).Message);
+            Assert.Contains(ClientPermissions.Denied, (await Assert.ThrowsAnyAsync<RaftRequestException>(call)).Message);
     }
 
     [Fact]

@@ -17,7 +17,7 @@ namespace AkkaRaft.Remoting;
 /// <para>The transport asks <see cref="Judge"/> before Akka reads a message. That lets only requests through, and only to servers and
 /// regions. These then ask <see cref="WhyDenied"/> for each request, so that the client gets an answer.</para>
 /// </summary>
-internal sealed class ClientRights(ActorSystem system, AccessLog log, ClientPayloads payloads)
+internal sealed class ClientPermissions(ActorSystem system, AccessLog log, ClientPayloads payloads)
 {
     public const string Denied =
         "a client's certificate can only propose, query, subscribe and ask for the status. Use a certificate from the members' CA";
@@ -39,7 +39,7 @@ internal sealed class ClientRights(ActorSystem system, AccessLog log, ClientPayl
     public const string IdentityManifest = "AID";
     private const string HeartbeatManifest = "RWHB";
 
-    private static readonly ConditionalWeakTable<ActorSystem, ClientRights> BySystem = [];
+    private static readonly ConditionalWeakTable<ActorSystem, ClientPermissions> BySystem = [];
 
     /// <summary>The names of the servers and regions under <c>/user</c>. The application's actors may have similar ones.</summary>
     private readonly ConcurrentDictionary<string, bool> _actors = new();
@@ -55,8 +55,8 @@ internal sealed class ClientRights(ActorSystem system, AccessLog log, ClientPayl
         Refuse,
     }
 
-    public static ClientRights Of(ActorSystem system) =>
-        BySystem.GetValue(system, _ => new ClientRights(system, AccessLog.OfRemoting(system), new ClientPayloads(system)));
+    public static ClientPermissions Of(ActorSystem system) =>
+        BySystem.GetValue(system, _ => new ClientPermissions(system, AccessLog.OfRemoting(system), new ClientPayloads(system)));
 
     /// <summary>Whether a step of a selection is the only wildcard that a client may use. It finds a host's regions.</summary>
     public static bool IsAllowedPattern(AkkaProto.Step step) =>
