@@ -207,7 +207,7 @@ internal sealed class RegionActor : ReceiveActor
     private void LogAct(object request)
     {
         var log = AccessLog.OfRemoting(Context.System);
-        var (act, details) = AdministrativeAct.Of(request);
+        var (act, details) = AuditEvent.Of(request);
         log.AdmittedPoll(log.CallerOf(Sender), act, $"for {_region.Name} {details}");
     }
 

@@ -124,7 +124,7 @@ internal sealed class ClientPermissions(ActorSystem system, AccessLog log, Clien
         {
             QueryRequest { Query.SerializerId: RaftMessageSerializer.Id } => ("a backup", Denied),
             ClientRequest { Payload.SerializerId: not JournalRecord.RegionSerializerId } => ("a payload", WrongSerializer),
-            _ => (AdministrativeAct.Of(refused).Name, Denied),
+            _ => (AuditEvent.Of(refused).Name, Denied),
         };
         log.Refused(RefusalKind.Role, log.CallerOf(sender), act, why);
         return why;

@@ -24,7 +24,7 @@ internal sealed class RequestGate(ActorSystem system, IServerHost host, StateMac
 
         var verdict = stateMachines.Attached?.JudgeToken(request.Token, needsRoot: true) ?? Verdict.Anonymous;
         var caller = _log.CallerOf(request.Client, verdict.User);
-        var (act, details) = AdministrativeAct.Of((object?)backup ?? request);
+        var (act, details) = AuditEvent.Of((object?)backup ?? request);
         if (verdict.Refusal is not null)
         {
             _log.Refused(verdict.Kind ?? RefusalKind.Denied, caller, act, verdict.Why);

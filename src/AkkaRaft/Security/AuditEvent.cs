@@ -6,9 +6,9 @@ namespace AkkaRaft.Security;
 /// <summary>Describes an administrative request for the <see cref="AccessLog"/>.</summary>
 /// <param name="Name">One of a few fixed names.</param>
 /// <param name="Details">What the request concerns.</param>
-internal readonly record struct AdministrativeAct(string Name, string Details = "")
+internal readonly record struct AuditEvent(string Name, string Details = "")
 {
-    public static AdministrativeAct Of(object request) => request switch
+    public static AuditEvent Of(object request) => request switch
     {
         BackupQuery backup => new("a backup", backup.Label),
         TransferRequest transfer => new("a transfer of leadership", $"to {transfer.Target?.Value ?? "any member"}"),
