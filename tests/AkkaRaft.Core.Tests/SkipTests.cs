@@ -34,7 +34,7 @@ public class SkipTests
         var log = Enumerable.Repeat(1L, entries).ToArray();
         var scene = Scene.ReadyFollower(log: log, commit: entries, options: Settings with { SnapshotEntries = 100_000 });
 
-        var effects = scene.Step(new RebuildWanted(scene.Now, Number: 1, I(entries), Undone: null));
+        var effects = scene.Step(new RebuildRequested(scene.Now, Number: 1, I(entries), Undone: null));
 
         Assert.Equal(takesSnapshot, effects.OfType<TakeSnapshot>().Any());
     }
@@ -178,7 +178,7 @@ public class SkipTests
     }
 
     private static IReadOnlyList<RaftEffect> Undo(Scene scene, long upTo) =>
-        scene.Step(new RebuildWanted(scene.Now, Number: 1, I(upTo), Undone: I(2)));
+        scene.Step(new RebuildRequested(scene.Now, Number: 1, I(upTo), Undone: I(2)));
 
     private static void Propose(Scene scene, EntryPayload decision) =>
         scene.Step(new Propose(scene.Now, [new Proposal(R(9), decision, Forwarded: false)]));

@@ -61,13 +61,13 @@ public class SnapshotTests
         var scene = Scene.ReadyLeader(options: WithoutNotices);
         Commit(scene, 1).ShouldBe();
 
-        var asked = Assert.Single(scene.Step(new SnapshotWanted(scene.Now)).OfType<TakeSnapshot>());
+        var asked = Assert.Single(scene.Step(new SnapshotRequested(scene.Now)).OfType<TakeSnapshot>());
         Assert.Equal(I(2), asked.AtLeast);
-        Assert.Empty(scene.Step(new SnapshotWanted(scene.Now)));
+        Assert.Empty(scene.Step(new SnapshotRequested(scene.Now)));
 
         scene.Step(new SnapshotTaken(scene.Now, Snapshot(2, scene.Server.CurrentTerm.Value, Members(3))));
         scene.DiskCatchesUp();
-        Assert.Empty(scene.Step(new SnapshotWanted(scene.Now)));
+        Assert.Empty(scene.Step(new SnapshotRequested(scene.Now)));
     }
 
     [Fact]

@@ -70,7 +70,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     public void LearnOutcomes(LogIndex upTo) => LastOutcome = LogIndex.Max(LastOutcome, LogIndex.Min(upTo, CommitIndex));
 
     /// <summary>Gives the state machine the last snapshot and the entries after it again, with all decisions that are committed.</summary>
-    public void Rebuild(RebuildWanted wanted, LogCompactor snapshots)
+    public void Rebuild(RebuildRequested wanted, LogCompactor snapshots)
     {
         // A snapshot from the leader is already on its way to the state machine.
         if (wanted.UpTo < _applyBase)

@@ -40,7 +40,7 @@ internal sealed class GracefulShutdown(ServerState state)
     /// <remarks>A server that is finishing still takes decisions, because the clients of failed commands wait for them.</remarks>
     public bool Ignores(RaftInput input) => Phase >= StopPhase.Finishing && input switch
     {
-        Persisted or Applied or ApplyThrew or RebuildWanted or ReportReceived or TimerElapsed { Timer: RaftTimer.Deadline } => false,
+        Persisted or Applied or ApplyThrew or RebuildRequested or ReportReceived or TimerElapsed { Timer: RaftTimer.Deadline } => false,
         MessageReceived => !state.Failures.AwaitsDecision,
         _ => true,
     };

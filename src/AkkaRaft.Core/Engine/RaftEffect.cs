@@ -36,7 +36,7 @@ internal sealed record ApplySkip(LogIndex Index, string? Error) : RaftEffect
     public bool IsPresumed { get; init; }
 }
 
-/// <summary>Answers <see cref="RebuildWanted"/>. Read the snapshot, and pass it to <see cref="Applier{TAnswer}.Rebuild"/>.</summary>
+/// <summary>Answers <see cref="RebuildRequested"/>. Read the snapshot, and pass it to <see cref="Applier{TAnswer}.Rebuild"/>.</summary>
 /// <param name="Number">The request's number.</param>
 /// <param name="Snapshot">A complete local snapshot. Index 0 has no file and means the initial state.</param>
 /// <param name="Entries">The entries to apply after it.</param>

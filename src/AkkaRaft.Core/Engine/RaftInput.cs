@@ -55,7 +55,7 @@ internal sealed record ApplyThrew(TimeSpan Now, EntryFailure Failure) : RaftInpu
 /// <param name="Number">Identifies the request.</param>
 /// <param name="UpTo">The last entry to apply again.</param>
 /// <param name="Undone">An entry that has changed the state although it is skipped, or null.</param>
-internal sealed record RebuildWanted(TimeSpan Now, long Number, LogIndex UpTo, LogIndex? Undone) : RaftInput(Now);
+internal sealed record RebuildRequested(TimeSpan Now, long Number, LogIndex UpTo, LogIndex? Undone) : RaftInput(Now);
 
 /// <summary>A member's report on its state machine has arrived.</summary>
 internal sealed record ReportReceived(TimeSpan Now, StateReport Report) : RaftInput(Now);
@@ -77,7 +77,7 @@ internal sealed record Read(TimeSpan Now, RequestId Request, bool Forwarded) : R
 }
 
 /// <summary>Requests a snapshot even if none is due. Ignored while another is in progress.</summary>
-internal sealed record SnapshotWanted(TimeSpan Now) : RaftInput(Now);
+internal sealed record SnapshotRequested(TimeSpan Now) : RaftInput(Now);
 
 /// <summary>The shell has taken a snapshot of the applied state and stored it durably.</summary>
 internal sealed record SnapshotTaken(TimeSpan Now, SnapshotMetadata Snapshot) : RaftInput(Now);

@@ -429,7 +429,7 @@ internal sealed class RaftServer
                 _state.Failures.OnFailed(failed.Failure);
                 _role.Handle(input);
                 break;
-            case RebuildWanted wanted:
+            case RebuildRequested wanted:
                 OnRebuildWanted(wanted);
                 break;
             case ReportReceived { Report: var report }:
@@ -439,7 +439,7 @@ internal sealed class RaftServer
                 _state.Stop.Begin();
                 _role.Handle(input);
                 break;
-            case SnapshotWanted:
+            case SnapshotRequested:
                 _snapshots.OnWanted();
                 break;
             case SnapshotTaken taken:
@@ -492,7 +492,7 @@ internal sealed class RaftServer
         }
     }
 
-    private void OnRebuildWanted(RebuildWanted wanted)
+    private void OnRebuildWanted(RebuildRequested wanted)
     {
         // The state machine tries the failed entry again, because it may have failed only on top of the undone one.
         if (wanted.Undone is not null)

@@ -33,7 +33,7 @@ internal sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierS
     private Blocked? _blocked;
 
     /// <summary>The latest request for a rebuild, until it is answered.</summary>
-    private RebuildWanted? _rebuild;
+    private RebuildRequested? _rebuild;
     private long _rebuilds;
 
     /// <summary>How far the state must come before it may be read again; null if it may be read.</summary>
@@ -299,7 +299,7 @@ internal sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierS
     {
         _readableFrom ??= state.LastApplied;
         _rebuilds++;
-        _rebuild = new RebuildWanted(default, _rebuilds, state.LastApplied, undone);
+        _rebuild = new RebuildRequested(default, _rebuilds, state.LastApplied, undone);
         shell.Report(_rebuild);
     }
 

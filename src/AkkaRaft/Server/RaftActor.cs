@@ -207,7 +207,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
                 _requests.Admission.OnServed(served.Queries, _server.Now);
                 SubmitWaiting();
                 break;
-            case ApplyThrew or RebuildWanted:
+            case ApplyThrew or RebuildRequested:
                 OnStuck((RaftInput)message);
                 break;
             case IMonitorMessage monitored:
@@ -389,7 +389,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         var rejection = _requests.Access.WhyDenied(request with { Client = Sender });
         if (rejection is null && _snapshots.Lacks(request.Covering))
         {
-            Step(new SnapshotWanted(_server.Now));
+            Step(new SnapshotRequested(_server.Now));
         }
 
         // A rejection without a detail is temporary, and the client asks again.
@@ -745,7 +745,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private void Finishing()
     {
         Command<Applied>(OnApplied);
-        Command<RaftInput>(OnStuck, input => input is ApplyThrew or RebuildWanted);
+        Command<RaftInput>(OnStuck, input => input is ApplyThrew or RebuildRequested);
         Command<PeerMessage>(OnPeerMessage);
         Command<ReportMessage>(OnMonitorMessage);
         Command<DeadlineDue>(OnTimer);

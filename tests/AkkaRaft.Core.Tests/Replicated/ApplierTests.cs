@@ -72,7 +72,7 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
         Read();
         Rebuild(_log[0], _log[1] with { Payload = new SkippedPayload(Put("b"), "it threw") }, _log[2]);
 
-        Assert.Equal(new RebuildWanted(default, 1, UpTo: I(3), Undone: I(2)), _reports.OfType<RebuildWanted>().Single());
+        Assert.Equal(new RebuildRequested(default, 1, UpTo: I(3), Undone: I(2)), _reports.OfType<RebuildRequested>().Single());
         Assert.Equal("read a c", _told[^1]);
     }
 
@@ -308,7 +308,7 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
 
     private void Rebuild(params LogEntry[] entries)
     {
-        var rebuild = new RebuildState(_reports.OfType<RebuildWanted>().Last().Number, Snapshot(0, 0, Members(3)), entries);
+        var rebuild = new RebuildState(_reports.OfType<RebuildRequested>().Last().Number, Snapshot(0, 0, Members(3)), entries);
         Assert.True(_applier.Awaits(rebuild));
         _list.Clear();
         _applier.Rebuild(rebuild, _initial);

@@ -320,7 +320,7 @@ internal static class ScriptCommands
     private static void OnSnapshot(ScriptLine line, ScriptRun run)
     {
         var id = Up(line, run).Id;
-        run.Step(id, new SnapshotWanted(run.Now), $"{id}: a snapshot is wanted");
+        run.Step(id, new SnapshotRequested(run.Now), $"{id}: a snapshot is wanted");
     }
 
     private static void OnDisk(ScriptLine line, ScriptRun run)

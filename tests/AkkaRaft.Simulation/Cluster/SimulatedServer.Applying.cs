@@ -102,7 +102,7 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
 
     void IApplierShell<StoredAnswer>.Report(RaftInput input)
     {
-        _world.Statistics.Undone += input is RebuildWanted { Undone: not null } && _world.Acting is not null ? 1 : 0;
+        _world.Statistics.Undone += input is RebuildRequested { Undone: not null } && _world.Acting is not null ? 1 : 0;
         _fromStateMachine.Enqueue(input);
     }
 

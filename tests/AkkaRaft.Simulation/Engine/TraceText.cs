@@ -33,9 +33,9 @@ internal static class TraceText
             $"change {string.Join(", ", change.Changes.Select(Of))} {change.Request}{(change.Forwarded ? " forwarded" : "")}",
         DiskSpaceChanged space => space.IsFull ? "disk full" : "disk has space",
         ApplyThrew failed => $"has failed at {failed.Failure.Index}",
-        RebuildWanted wanted => $"wants rebuild {wanted.Number} up to {wanted.UpTo}, undoing {wanted.Undone?.ToString() ?? "nothing"}",
+        RebuildRequested wanted => $"wants rebuild {wanted.Number} up to {wanted.UpTo}, undoing {wanted.Undone?.ToString() ?? "nothing"}",
         ReportReceived received => $"{received.Report.From} reports {Of(received.Report)}",
-        SnapshotWanted => "is asked for a snapshot",
+        SnapshotRequested => "is asked for a snapshot",
         _ => input.ToString(),
     };
 

@@ -110,7 +110,7 @@ internal sealed class SnapshotCoordinator
         // Each start would have to load all rows of a plain snapshot again. If this attempt fails, the next snapshot is due as usual.
         var needsLinked = _host.Settings.StorageEngine is not null
             && _server.Protocol.Snapshot is { LinkedBytes: 0 } plain && plain != _latestAtCapture;
-        return needsLinked ? [new SnapshotWanted(_server.Now)] : [];
+        return needsLinked ? [new SnapshotRequested(_server.Now)] : [];
     }
 
     public void Free(Compact compact)
