@@ -6,13 +6,13 @@ using AkkaRaft.Sharding.Placement;
 namespace AkkaRaft.Sharding.Links;
 
 /// <summary>Another node of the region, and how to reach it.</summary>
-internal sealed class Peer(NodeId id, Address address, ContactGapWatch watch, TimeSpan now) : KnownNode(id, now)
+internal sealed class Peer(NodeId id, Address address, AssociationMonitor watch, TimeSpan now) : KnownNode(id, now)
 {
     public Address Address { get; set; } = address;
 
     public override string Location => $"{Address}";
 
-    public ContactGapWatch Watch => watch;
+    public AssociationMonitor Watch => watch;
 
     /// <summary>
     /// The sender of the node's last heartbeat. It is used only while the link is up, because it is useless after a restart.

@@ -332,7 +332,7 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
 
     private Peer Add(NodeId id, Address address)
     {
-        var peer = new Peer(id, address, new ContactGapWatch(setup.Settings.ReconnectAfter), Now);
+        var peer = new Peer(id, address, new AssociationMonitor(setup.Settings.ReconnectAfter), Now);
         _peers.Add(id, peer);
         context.System.EventStream.Publish(new ServerExpected(address));
         return peer;

@@ -340,7 +340,7 @@ internal sealed class Contacts : IServerView
         {
             var address = ActorPath.Parse(path).Address;
             _isOnMember |= address == _ownAddress;
-            contact = new Contact(path, _context.ActorSelection(path), address, new ContactGapWatch(_reconnectAfter));
+            contact = new Contact(path, _context.ActorSelection(path), address, new AssociationMonitor(_reconnectAfter));
             _byPath.Add(path, contact);
             _context.System.EventStream.Publish(new ServerExpected(contact.Address));
         }
@@ -349,7 +349,7 @@ internal sealed class Contacts : IServerView
     }
 
     /// <summary>A known server. <c>Target</c> is a selection, because a reference would keep pointing to a stopped actor.</summary>
-    private sealed record Contact(string Path, ActorSelection Target, Address Address, ContactGapWatch Watch)
+    private sealed record Contact(string Path, ActorSelection Target, Address Address, AssociationMonitor Watch)
     {
         public bool IsMember { get; set; }
 

@@ -103,7 +103,7 @@ internal sealed class Associations : IExtension
     public void NoteAnswer(Address node) => _echoes.AddOrUpdate(node, 1, static (_, echoes) => echoes + 1);
 
     /// <summary>Records a request to a node. Reconnects only if the whole node is silent: other actors share the connection.</summary>
-    public void NoteRequest(ContactGapWatch watch, Address node, TimeSpan now)
+    public void NoteRequest(AssociationMonitor watch, Address node, TimeSpan now)
     {
         switch (watch.Asked(now, EchoesOf(node)))
         {

@@ -134,7 +134,7 @@ public sealed class AssociationsTests : IAsyncLifetime
     public async Task The_connection_to_a_node_that_does_not_run_AkkaRaft_yet_stays_open()
     {
         var associations = Associations.Of(_here);
-        var watch = new ContactGapWatch(timeout: TimeSpan.FromSeconds(2));
+        var watch = new AssociationMonitor(timeout: TimeSpan.FromSeconds(2));
         await EchoAsync(Timeout);
 
         associations.NoteRequest(watch, There, now: TimeSpan.Zero);

@@ -214,7 +214,7 @@ internal sealed class PeerDirectory(
         /// <summary>The address from which the peer last spoke as the leader.</summary>
         public Address? LeadsFrom { get; set; }
 
-        public ContactGapWatch Watch { get; } = new(timeout);
+        public AssociationMonitor Watch { get; } = new(timeout);
 
         public TimeSpan LastContact { get; private set; } = TimeSpan.MinValue;
 

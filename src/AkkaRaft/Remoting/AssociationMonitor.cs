@@ -16,7 +16,7 @@ internal enum ContactGap
 /// Decides when to check or replace an association. Akka.Remote can keep an association that the peer no longer reads from, without an
 /// error on either side. Only incoming messages prove that the association works.
 /// </summary>
-internal sealed class ContactGapWatch(TimeSpan timeout)
+internal sealed class AssociationMonitor(TimeSpan timeout)
 {
     private const int MaxFactor = 4;
 

@@ -2,9 +2,9 @@ using AkkaRaft.Remoting;
 
 namespace AkkaRaft.Tests.Remoting;
 
-public sealed class ContactGapWatchTests
+public sealed class AssociationMonitorTests
 {
-    private readonly ContactGapWatch _watch = new(TimeSpan.FromMilliseconds(1000));
+    private readonly AssociationMonitor _watch = new(TimeSpan.FromMilliseconds(1000));
 
     [Fact]
     public void A_node_that_is_asked_and_never_answers_is_due_after_the_timeout_and_then_twice_and_four_times_as_late()
