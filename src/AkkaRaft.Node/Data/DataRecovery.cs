@@ -21,7 +21,7 @@ internal sealed class DataRecovery(NodeSettings node, WorkProgress progress)
 
     public Task<string> RestoreAsync(InspectedSnapshot backup)
     {
-        var seed = new ClusterSeed(WithSnapshots, backup.IsOfStore() ? StoreSnapshot.Format : 0);
+        var seed = new ClusterBootstrap(WithSnapshots, backup.IsOfStore() ? StoreSnapshot.Format : 0);
         return WriteAsync(journal => journal.WriteAsync([seed.Owner, .. seed.RecordsAfter(WriteSnapshot(seed, backup))]));
     }
 
@@ -84,7 +84,7 @@ internal sealed class DataRecovery(NodeSettings node, WorkProgress progress)
         return directory.Path;
     }
 
-    private SnapshotMetadata WriteSnapshot(ClusterSeed seed, InspectedSnapshot source)
+    private SnapshotMetadata WriteSnapshot(ClusterBootstrap seed, InspectedSnapshot source)
     {
         using var file = KnownFile.OpenToRead(source.Path);
         var reader = new SnapshotFileReader(progress.Watch(file, "writing the state"));

@@ -25,13 +25,13 @@ internal static class BackupRestore
         }
 
         // The snapshot comes first, and the records are one atomic write. After a crash in between, the restore runs again.
-        var seed = new ClusterSeed(settings, StateFormats.Of(machine));
+        var seed = new ClusterBootstrap(settings, StateFormats.Of(machine));
         var snapshot = WriteSnapshot(seed, restorable, file);
         await journal.WriteAsync([seed.Owner, .. seed.RecordsAfter(snapshot, history)]).ConfigureAwait(false);
         return true;
     }
 
-    private static SnapshotMetadata WriteSnapshot(ClusterSeed seed, ISnapshotStateMachine machine, string file)
+    private static SnapshotMetadata WriteSnapshot(ClusterBootstrap seed, ISnapshotStateMachine machine, string file)
     {
         try
         {

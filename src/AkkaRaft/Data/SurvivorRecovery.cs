@@ -77,7 +77,7 @@ internal static class SurvivorRecovery
     /// <summary>Writes all of the survivor's entries, committed or not. Its files are not modified.</summary>
     public static async Task WriteAsync(JournalAccess journal, RaftSettings settings, InspectedDirectory survivor, IWorkProgress? progress)
     {
-        var seed = new ClusterSeed(settings, survivor.Journal.Owner!.StateFormat);
+        var seed = new ClusterBootstrap(settings, survivor.Journal.Owner!.StateFormat);
         foreach (var batch in RecordsOf(seed, survivor, progress).Chunk(RecordsPerBatch))
         {
             await journal.WriteAsync(batch).ConfigureAwait(false);
@@ -107,7 +107,7 @@ internal static class SurvivorRecovery
             : survivor.UsableSnapshot?.Header!.WhyNotFor(machine.StateMachineName);
     }
 
-    private static IEnumerable<object> RecordsOf(ClusterSeed seed, InspectedDirectory survivor, IWorkProgress? progress)
+    private static IEnumerable<object> RecordsOf(ClusterBootstrap seed, InspectedDirectory survivor, IWorkProgress? progress)
     {
         yield return seed.Owner;
         var state = survivor.Journal.State;
@@ -134,7 +134,7 @@ internal static class SurvivorRecovery
         yield return seed.NewMembers(state.LastIndex, term, survivor.Journal.Configuration?.History ?? 0);
     }
 
-    private static SnapshotMetadata CopySnapshot(ClusterSeed seed, InspectedSnapshot source, IWorkProgress? progress)
+    private static SnapshotMetadata CopySnapshot(ClusterBootstrap seed, InspectedSnapshot source, IWorkProgress? progress)
     {
         using var file = KnownFile.OpenToRead(source.Path);
         var reader = new SnapshotFileReader(progress?.Watch(file, "writing the state") ?? file);

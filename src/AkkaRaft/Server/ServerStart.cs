@@ -237,7 +237,7 @@ internal sealed class ServerStart(
         // Restored data makes this server the only voter. It would lead without a history, and so overwrite the logs of the old members.
         if (settings.Join && state is { IsEmpty: false, History: 0 })
         {
-            server.Refuse(ClusterSeed.JoinRefusal());
+            server.Refuse(ClusterBootstrap.JoinRefusal());
         }
 
         if (state.IsEmpty && host.Data is { WasRepaired: true } directory)

@@ -102,7 +102,7 @@ public sealed class StoredFormatTests : IDisposable
         {
             var ((header, sessions), state) = backup;
             using var folder = new TemporaryFolder();
-            var seed = new ClusterSeed(StoredValues.Settings with { SnapshotDirectory = folder.Path }, stateFormat: 0);
+            var seed = new ClusterBootstrap(StoredValues.Settings with { SnapshotDirectory = folder.Path }, stateFormat: 0);
 
             var snapshot = seed.WriteSnapshot(Written(header, sessions, state), sourcePath: "", isBackup: true, machine: null);
 

@@ -11,14 +11,14 @@ namespace AkkaRaft.Data;
 /// Produces the snapshot and the journal records for the first server of a rebuilt cluster. The other members then join with empty data
 /// directories.
 /// </summary>
-internal sealed class ClusterSeed
+internal sealed class ClusterBootstrap
 {
     private readonly RaftSettings _settings;
 
     /// <param name="settings">The first server's settings.</param>
     /// <param name="stateFormat">See <see cref="JournalOwner.StateFormat"/>.</param>
     /// <exception cref="RaftConfigurationException">The server would wait to be added to a cluster.</exception>
-    public ClusterSeed(RaftSettings settings, int stateFormat)
+    public ClusterBootstrap(RaftSettings settings, int stateFormat)
     {
         if (settings.Join)
         {
