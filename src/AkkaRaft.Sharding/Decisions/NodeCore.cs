@@ -162,7 +162,7 @@ internal sealed class NodeCore
         Health.Disk = space;
         foreach (var replica in hasChanged ? Replicas.All : [])
         {
-            _node.Emit(new SendNews(replica));
+            _node.Emit(new NotifyReplica(replica));
         }
     }
 

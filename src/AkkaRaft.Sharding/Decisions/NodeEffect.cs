@@ -36,7 +36,7 @@ internal sealed record StopReplica(LocalReplica Replica) : NodeEffect;
 internal sealed record DeleteReplica(int Group, int Number) : NodeEffect;
 
 /// <summary>Tell the replica's server that <see cref="LocalReplica.Linked"/> or the state of the disk has changed.</summary>
-internal sealed record SendNews(LocalReplica Replica) : NodeEffect;
+internal sealed record NotifyReplica(LocalReplica Replica) : NodeEffect;
 
 /// <summary>Give the replica's server an input from the links.</summary>
 internal sealed record WakeReplica(LocalReplica Replica, RaftInput Input) : NodeEffect;

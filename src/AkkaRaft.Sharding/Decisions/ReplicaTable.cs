@@ -121,7 +121,7 @@ internal sealed class ReplicaTable(NodeContext node, IReadOnlyList<(int Group, i
     {
         if (replica.UpdateLinks(node.Peers.IsUp, node.Peers.IsStarting, heard))
         {
-            node.Emit(new SendNews(replica));
+            node.Emit(new NotifyReplica(replica));
         }
     }
 

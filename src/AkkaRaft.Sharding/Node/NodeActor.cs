@@ -523,7 +523,7 @@ internal sealed class NodeActor : LinkActor
             case DeleteReplica(var group, var number):
                 _replicas.Delete(NodeSetup.StreamOf(group, number));
                 break;
-            case SendNews(var replica):
+            case NotifyReplica(var replica):
                 _replicas.Tell(replica, new HostChanged());
                 break;
             case WakeReplica(var replica, var input):

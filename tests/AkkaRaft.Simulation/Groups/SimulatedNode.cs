@@ -242,7 +242,7 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
                 world.Ledger.OnDeleted(Disk, group, number);
                 After(world.Milliseconds(1, 200), () => Disk.Replicas.Remove((group, number)));
                 break;
-            case SendNews(var local):
+            case NotifyReplica(var local):
                 Tell(local, replica => replica.TakeNews());
                 break;
             case WakeReplica { Input: LeaderGone } when world.Mutation == RegionMutation.IgnoresLeaderGone:
