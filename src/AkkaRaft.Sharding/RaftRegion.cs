@@ -340,7 +340,7 @@ public sealed class RaftRegion
     internal async Task<SurveyAnswers> SurveyAsync(Proto.ReportRequest request, CancellationToken cancellationToken)
     {
         var view = await AskNodeAsync<NodeView>(new GetNodeView(request), cancellationToken).ConfigureAwait(false);
-        return await RegionSurvey.RunAsync(Name, view, cancellationToken).ConfigureAwait(false);
+        return await RegionStatusCollector.RunAsync(Name, view, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Passes a new placement to the nodes, and waits until this one has it on disk.</summary>

@@ -579,13 +579,13 @@ internal sealed class NodeActor : LinkActor
         {
             return new Proto.Report
             {
-                Survivors = { RegionSurvey.SurvivorsOf(_core.Replicas.All, request.Lost.Select(node => new NodeId(node)).ToHashSet()) },
+                Survivors = { RegionStatusCollector.SurvivorsOf(_core.Replicas.All, request.Lost.Select(node => new NodeId(node)).ToHashSet()) },
                 MapVersion = _core.Maps.Current?.Version ?? 0,
                 Linked = { Peers.All.Where(peer => peer.IsUp).Select(peer => peer.Id.Value) },
             };
         }
 
-        var report = RegionSurvey.ReportOf(_core, _condition.JournalFailure, _setup.Build);
+        var report = RegionStatusCollector.ReportOf(_core, _condition.JournalFailure, _setup.Build);
         report.IsDowned = Peers.Cluster.IsDowned;
         report.Exposure = Exposure.Of(Context.System).Problem?.Description ?? "";
         report.Certificates = _condition.CertificateProblem ?? "";

@@ -99,7 +99,7 @@ internal sealed class NodeCondition(NodeSetup setup, NodeCore core, PeerNodes pe
     }
 
     private static string DescribeVoters(LocalReplica replica, int voters) =>
-        $"{NameOf(replica)} has {RegionSurvey.WorkingVoters(voters, replica.Placement)}";
+        $"{NameOf(replica)} has {RegionStatusCollector.WorkingVoters(voters, replica.Placement)}";
 
     private static string NameOf(LocalReplica replica) =>
         replica.Group == RegionGroup.Placement ? "the placement group" : $"group {replica.Group}";

@@ -78,7 +78,7 @@ public sealed class HostAdviceTests : IDisposable
     }
 
     [Fact]
-    [RunsAdvice("RegionSurvey: groups")]
+    [RunsAdvice("RegionStatusCollector: groups")]
     public async Task The_advised_command_recovers_the_groups_without_a_majority()
     {
         await using var shops = new Shops(ShopKind.Region);

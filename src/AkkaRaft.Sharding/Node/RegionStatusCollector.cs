@@ -11,7 +11,7 @@ using Proto = AkkaRaft.Sharding.Wire.Proto;
 namespace AkkaRaft.Sharding.Node;
 
 /// <summary>Collects the status of a region with one request to each node. It wakes no group.</summary>
-internal static class RegionSurvey
+internal static class RegionStatusCollector
 {
     /// <summary>
     /// How many problems a report explains. The problems of all nodes must fit into one frame. A node's log has them all.
