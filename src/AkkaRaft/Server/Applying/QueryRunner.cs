@@ -83,7 +83,7 @@ internal sealed class QueryRunner(
         replies.Flush();
         if (_waiting.Min is { } next)
         {
-            timers.StartSingleTimer(nameof(WaitIsOver), new WaitIsOver(), next.Until - now);
+            timers.StartSingleTimer(nameof(BlockingQueryTimeout), new BlockingQueryTimeout(), next.Until - now);
         }
     }
 
@@ -139,7 +139,7 @@ internal sealed class QueryRunner(
         Wait(waiting, blocking);
         if (_waiting.Min == waiting)
         {
-            timers.StartSingleTimer(nameof(WaitIsOver), new WaitIsOver(), remaining);
+            timers.StartSingleTimer(nameof(BlockingQueryTimeout), new BlockingQueryTimeout(), remaining);
         }
 
         return new WaitingAnswer(0, remaining);
@@ -191,4 +191,4 @@ internal sealed class QueryRunner(
     private NoResultAnswer TimedOut(string why) => new(0, user.LastApplied, why) { TimedOut = true };
 }
 
-internal sealed record WaitIsOver;
+internal sealed record BlockingQueryTimeout;

@@ -97,7 +97,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         Receive<StateMachineFailure>(OnHalted);
         Receive<RestoreSnapshot>(OnRestore);
         Receive<RebuildState>(OnRebuild);
-        Receive<WaitIsOver>(_ => OnWaitOver());
+        Receive<BlockingQueryTimeout>(_ => OnWaitOver());
         Receive<RunDueQueries>(_ => OnRunDueQueries());
         Receive<EndWaitingQueries>(OnEndWaitingQueries);
         Receive<CheckBackups>(_ => backups.OnCheck());
