@@ -24,4 +24,4 @@ internal sealed record SnapshotStored(SnapshotMetadata Snapshot) : ISnapshotOutc
 
 internal sealed record SnapshotNotStored(SnapshotMetadata Snapshot, string Why) : ISnapshotOutcome;
 
-internal sealed record UnneededDeleted(string? Failure) : ISnapshotOutcome;
+internal sealed record SnapshotsPruned(string? Failure) : ISnapshotOutcome;

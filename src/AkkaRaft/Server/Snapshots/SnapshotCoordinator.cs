@@ -167,11 +167,11 @@ internal sealed class SnapshotCoordinator
                 CountFailedChunk($"cannot store a {unstored.Snapshot}: {unstored.Why}");
                 _server.Problems.Report(ProblemKind.SnapshotsFail, $"{_server.Id} cannot store the leader's snapshot: {unstored.Why}");
                 return [new SnapshotReceptionFailed(_server.Now, unstored.Snapshot)];
-            case UnneededDeleted { Failure: { } failure }:
+            case SnapshotsPruned { Failure: { } failure }:
                 _server.Logger.SnapshotsNotDeleted(_server.CurrentTerm, failure);
                 _server.Problems.Report(ProblemKind.SnapshotsNotDeleted, $"{_server.Id} cannot delete old snapshots: {failure}");
                 break;
-            case UnneededDeleted:
+            case SnapshotsPruned:
                 _server.Problems.Clear(ProblemKind.SnapshotsNotDeleted);
                 break;
         }

@@ -40,7 +40,7 @@ internal sealed class SnapshotStoreActor : ReceiveActor
             ForgetReceived();
             return new SnapshotNotStored(chunk.Snapshot, why);
         });
-        Reply<Compact>(DeleteUnneeded, (_, why) => new UnneededDeleted(why));
+        Reply<Compact>(DeleteUnneeded, (_, why) => new SnapshotsPruned(why));
     }
 
     private SnapshotFolder Folder => _folder ?? throw new InvalidOperationException("The snapshot folder is not open.");
@@ -166,7 +166,7 @@ internal sealed class SnapshotStoreActor : ReceiveActor
         return new SnapshotStored(chunk.Snapshot);
     }
 
-    private UnneededDeleted DeleteUnneeded(Compact compact)
+    private SnapshotsPruned DeleteUnneeded(Compact compact)
     {
         foreach (var snapshot in _sent.Keys.Except(compact.Keep).ToList())
         {
@@ -174,7 +174,7 @@ internal sealed class SnapshotStoreActor : ReceiveActor
         }
 
         Folder.DeleteAllBut(compact.Keep);
-        return new UnneededDeleted(Failure: null);
+        return new SnapshotsPruned(Failure: null);
     }
 
     private void ForgetReceived()
