@@ -42,7 +42,7 @@ public sealed class MessageDropsSpec() : RaftTestKit(servers: 3, stateMachine: (
         await AwaitConvergence();
 
         // The leader writes the command to its own log, but cannot reach a majority.
-        Network.CutOff(oldLeader);
+        Network.Isolate(oldLeader);
         var lost = Propose(oldLeader, new Add(100));
         await Await(() => Journal(oldLeader).Entries[^1].Payload is Command, "the command to reach the leader's disk");
         var uncommitted = Journal(oldLeader).Entries[^1];

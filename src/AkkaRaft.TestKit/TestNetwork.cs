@@ -129,7 +129,7 @@ public sealed class TestNetwork : IInterceptor
     }
 
     /// <summary>Partitions these servers from the rest. They stay connected to each other.</summary>
-    public void CutOff(params ServerId[] servers)
+    public void Isolate(params ServerId[] servers)
     {
         foreach (var inside in servers)
         {

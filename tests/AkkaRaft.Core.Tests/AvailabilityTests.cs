@@ -78,7 +78,7 @@ public class AvailabilityTests
     {
         var cluster = new ScriptedCluster(3);
         cluster.Elect(S1);
-        cluster.CutOff(S3);
+        cluster.Isolate(S3);
         cluster.RunFor(1000 * OneTimeout);
 
         cluster.Heal();
@@ -94,7 +94,7 @@ public class AvailabilityTests
     {
         var cluster = new ScriptedCluster(3);
         cluster.Elect(S1);
-        cluster.CutOff(S1);
+        cluster.Isolate(S1);
         cluster.RunFor(1000 * OneTimeout);
         var successor = Assert.Single(cluster.Leaders());
 

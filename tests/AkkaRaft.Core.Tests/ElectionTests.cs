@@ -77,7 +77,7 @@ public class ElectionTests
         var cluster = new ScriptedCluster(3, Plain);
         cluster.StallDisk(S1);
         cluster.ElectionTimeout(S2);
-        cluster.CutOff(S3);
+        cluster.Isolate(S3);
         cluster.Settle();
         Assert.Equal(S2, cluster[S1].VotedFor);
 

@@ -172,7 +172,7 @@ public class IncarnationTests
 
         Assert.Equal("voters {s1, s2, s3}", cluster[wiped].Configuration.ToString());
         Assert.Equal(33, cluster[leader].Configuration.Incarnations[wiped]);
-        cluster.CutOff(other);
+        cluster.Isolate(other);
         cluster.Propose(leader, 3);
         cluster.RunFor(TimeSpan.FromSeconds(1));
         Assert.Equal(R(3), cluster.AnswersOf(leader).OfType<Apply>().Last().Requests[^1]);

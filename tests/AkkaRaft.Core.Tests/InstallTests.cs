@@ -358,7 +358,7 @@ public class InstallTests
         var options = new RaftOptions { SnapshotEntries = 5, SnapshotChunkBytes = 10, MinSnapshotChunksInFlight = 3 };
         var cluster = new ScriptedCluster(3, id => id == S3 ? options with { Priority = -1 } : options);
         cluster.RunFor(TimeSpan.FromSeconds(2));
-        cluster.CutOff(S3);
+        cluster.Isolate(S3);
         leader = Assert.Single(cluster.Leaders());
         for (var request = 1; request <= 30; request++)
         {

@@ -159,7 +159,7 @@ public class ReadTests
     {
         var cluster = new ScriptedCluster(3);
         cluster.Elect(S1);
-        cluster.CutOff(S1);
+        cluster.Isolate(S1);
         cluster.ElectEventually(S2);
         cluster.Propose(S2, 1);
         cluster.Settle();

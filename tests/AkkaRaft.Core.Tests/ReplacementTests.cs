@@ -15,7 +15,7 @@ public class ReplacementTests
         cluster.RunFor(TimeSpan.FromSeconds(2));
         var leader = Assert.Single(cluster.Leaders());
         var removed = leader == S3 ? S2 : S3;
-        cluster.CutOff(removed);
+        cluster.Isolate(removed);
         cluster.Change(leader, 7, new RemoveMember(removed));
         cluster.RunFor(TimeSpan.FromSeconds(1));
         var term = cluster[leader].CurrentTerm;

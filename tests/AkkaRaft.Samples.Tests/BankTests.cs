@@ -36,7 +36,7 @@ public sealed class BankTests() : RaftTestKit(stateMachine: () => new Bank(lates
     public async Task An_isolated_leader_cannot_commit()
     {
         var leader = await AwaitLeader();
-        Network.CutOff(leader);
+        Network.Isolate(leader);
         var lost = Propose(leader, new Deposit("ann", 1));
         await AwaitLeader(except: leader);
 

@@ -12,7 +12,7 @@ public sealed class RaftTestKitTests(ITestOutputHelper output) : RaftTestKit(out
     public async Task A_leader_that_is_cut_off_loses_its_uncommitted_entry()
     {
         var leader = await AwaitLeader();
-        Network.CutOff(leader);
+        Network.Isolate(leader);
         Propose(leader, "lost");
         await AwaitAnswer(Propose(await AwaitLeader(except: leader), "written"));
 

@@ -121,7 +121,7 @@ internal sealed partial class ScriptedCluster
         CutWay(other, one);
     }
 
-    public void CutOff(ServerId id)
+    public void Isolate(ServerId id)
     {
         foreach (var other in _nodes.Keys.Where(other => other != id))
         {

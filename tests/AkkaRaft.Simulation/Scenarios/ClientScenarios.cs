@@ -25,7 +25,7 @@ internal static class ClientScenarios
             var stage = script.Stage(3, new RaftOptions { CheckQuorum = checkQuorum }, salt: checkQuorum ? 1UL : 2UL);
             var old = stage.StartWithLeader();
             stage.Write(old, "x", "1");
-            stage.CutOff(old);
+            stage.Isolate(old);
             stage.Await(() => stage.Others(old).Any(other => other.IsLeader), 3 * Duration.Second, "another leads");
             stage.Write(stage.Others(old).First(other => other.IsLeader), "x", "2");
 
@@ -69,7 +69,7 @@ internal static class ClientScenarios
         stage.Write(old, "x", "1");
         var readBefore = stage.Ask(old, new ReadRegister("x"));
         stage.Await(() => readBefore.Answer is { Output.Value: "1" }, Duration.Second, "a read of the time before is answered");
-        stage.CutOff(old);
+        stage.Isolate(old);
         stage.Await(() => stage.Others(old).Any(other => other.IsLeader), 3 * Duration.Second, "another leads");
         stage.Write(stage.Others(old).First(other => other.IsLeader), "x", "2");
 

@@ -36,7 +36,7 @@ internal static class DiskScenarios
             var last = member.DurableLog.LastIndex;
             if (random.Chance(0.5))
             {
-                stage.CutOff(away);
+                stage.Isolate(away);
             }
             else
             {

@@ -163,7 +163,7 @@ internal static class ElectionScenarios
         var leader = stage.StartWithLeader();
         var term = leader.Core!.CurrentTerm;
         var absent = stage.Others(leader).First();
-        stage.CutOff(absent);
+        stage.Isolate(absent);
         stage.RunFor(1000 * stage.ElectionTimeout);
         stage.Check(absent.Core!.CurrentTerm.Value <= term.Value + 1, $"alone it has come to term {absent.Core.CurrentTerm}");
 

@@ -117,7 +117,7 @@ internal static class FailedCommandScenarios
         away.HangStateMachine();
         var lost = Commit(stage, away, Bug.WithoutSetting);
         Commit(stage, away, Bug.Everywhere);
-        stage.CutOff(away);
+        stage.Isolate(away);
         away.ReleaseStateMachine();
         stage.Await(() => stage.World.Ledger.Skips.Count == 2, Bound, "the next leader presumes that both commands have failed");
         stage.Check(away.StateMachine.Facts.LastEvent == 1, "the former leader has applied the first");

@@ -134,7 +134,7 @@ internal static class HistoryScenarios
         var stage = script.Stage(2);
         var backup = Backup.Of(StartWithData(stage));
         var (alone, restored) = (stage.Servers[0], stage.Servers[1]);
-        stage.CutOff(alone);
+        stage.Isolate(alone);
         restored.Wipe(restartAfter: -1);
 
         // A late message from the old cluster would stop the new one.
@@ -163,7 +163,7 @@ internal static class HistoryScenarios
         var alone = stage.Servers[0];
         alone.Members = [alone.Id];
         stage.Servers[1].Absent = [alone.Id];
-        stage.CutOff(alone);
+        stage.Isolate(alone);
         alone.Start();
         stage.Await(() => alone.StateMachine.LastIndex > 0, LongEnough, "it forms a cluster and leads it");
         foreach (var other in stage.Others(alone))

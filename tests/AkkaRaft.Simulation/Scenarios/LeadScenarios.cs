@@ -31,7 +31,7 @@ internal static class LeadScenarios
         stage.RunFor(5 * Duration.Millisecond);
         stage.Check(within.Answer is { Output.Value: "1" }, "within its lease a leader reads at once");
 
-        stage.CutOff(old);
+        stage.Isolate(old);
         var deadline = stage.World.Now + (10 * Duration.Second);
         while (!stage.Others(old).Any(other => other.IsLeader))
         {

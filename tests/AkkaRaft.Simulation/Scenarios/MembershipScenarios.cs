@@ -144,7 +144,7 @@ internal static class MembershipScenarios
         stage.ChangeAtLast(new PromoteMember(learner.Id));
         stage.Await(() => witness.Log.Configuration.IsJoint, 2 * Duration.Second, "one follower has the promotion");
         first.Stop("it is killed", restartAfter: -1);
-        stage.CutOff(witness);
+        stage.Isolate(witness);
 
         // The next leader does not have the promotion, and its no-op reaches only the learner.
         network.Drops = message => message is AppendEntries && message.To != learner.Id;
@@ -166,7 +166,7 @@ internal static class MembershipScenarios
         var stage = script.Stage(5);
         var leader = stage.StartWithLeader();
         var removed = stage.Others(leader).First();
-        stage.CutOff(removed);
+        stage.Isolate(removed);
         stage.ChangeAtLast(stage.Remove(removed.Index));
         stage.Await(() => !stage.World.Ledger.Configuration.IsMember(removed.Id), 2 * Duration.Second, "it is removed");
         stage.RunFor(5 * Duration.Second);

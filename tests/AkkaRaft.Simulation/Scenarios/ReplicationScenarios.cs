@@ -32,7 +32,7 @@ internal static class ReplicationScenarios
             || (message is PreVote or RequestVote && message.From != stage.Servers[0].Id);
         foreach (var apart in new[] { 3, 4 })
         {
-            stage.CutOff(stage.Servers[apart]);
+            stage.Isolate(stage.Servers[apart]);
         }
 
         stage.Start();

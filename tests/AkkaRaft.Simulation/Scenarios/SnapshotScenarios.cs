@@ -24,7 +24,7 @@ internal static class SnapshotScenarios
         var stage = script.Stage(3, new RaftOptions { SnapshotEntries = 3, SnapshotCatchUpEntries = 0, SnapshotChunkBytes = 16 });
         var leader = stage.StartWithLeader();
         var slow = stage.Others(leader).First();
-        stage.CutOff(slow);
+        stage.Isolate(slow);
         stage.LetClientsLoose(leader.Index);
         stage.RunFor(2 * Duration.Second);
         slow.MeanSnapshotTime = 10 * Duration.Second;
@@ -46,7 +46,7 @@ internal static class SnapshotScenarios
         });
         var leader = stage.StartWithLeader();
         var follower = stage.Others(leader).First();
-        stage.CutOff(follower);
+        stage.Isolate(follower);
         stage.RunFor(3 * stage.ElectionTimeout);
         for (var i = 0; i < 50; i++)
         {
@@ -120,7 +120,7 @@ internal static class SnapshotScenarios
         var stage = script.Stage(3, new RaftOptions { SnapshotEntries = 10 }, spares: 1);
         var leader = stage.StartWithLeader();
         var learner = stage.Servers[3];
-        stage.CutOff(learner);
+        stage.Isolate(learner);
         stage.ChangeAtLast(stage.Add(3));
         for (var i = 0; i < 50; i++)
         {

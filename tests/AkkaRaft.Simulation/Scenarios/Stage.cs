@@ -243,7 +243,7 @@ internal sealed class Stage
     public void Inject(Letter letter) =>
         World.Schedule(World.Now, new SimulatedEvent(EventKind.Message, World.IndexOf(letter.Message.To), 0, letter));
 
-    public void CutOff(SimulatedServer server)
+    public void Isolate(SimulatedServer server)
     {
         foreach (var other in Servers.Where(other => other != server))
         {

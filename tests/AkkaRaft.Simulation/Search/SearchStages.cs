@@ -53,7 +53,7 @@ internal static class SearchStages
         var stage = script.Stage(3, optionsOf: index => index == 0 ? compacts : Plain, clients: 0);
         stage.World.LatestBuild = Build.First with { LatestVersion = 2 };
         var leader = Elect(stage).Servers[0];
-        stage.CutOff(stage.Servers[2]);
+        stage.Isolate(stage.Servers[2]);
         stage.World.Developer.Propose(leader, new OpenSession(TimeSpan.FromHours(1), new SessionId(1)));
         stage.World.Network.Request(Command(stage, act: null), leader.Index);
         stage.Await(() => leader.Core!.LastIncludedIndex.Value == 4, Duration.Second, "the leader has compacted its log");

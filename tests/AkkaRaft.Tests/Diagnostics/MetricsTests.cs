@@ -56,7 +56,7 @@ public sealed class MetricsTests() : RaftTestKit(config: $"akka-raft {{ cluster-
         var leader = await AwaitLeader();
         await AwaitConvergence();
         var lost = Servers.First(server => server != leader);
-        Network.CutOff(lost);
+        Network.Isolate(lost);
         for (var i = 0; i < 5; i++)
         {
             await AwaitAnswer(Propose(leader, $"{i}"));

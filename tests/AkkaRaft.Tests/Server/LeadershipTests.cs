@@ -22,7 +22,7 @@ public sealed class LeadershipTests : RaftTestKit
         var term = Status(first).Term;
         await AwaitTold(Gained(first, term));
 
-        Network.CutOff(first);
+        Network.Isolate(first);
         var second = await AwaitLeader(except: first);
         await AwaitTold(Gained(second, Status(second).Term));
         await AwaitTold(Lost(first, term));

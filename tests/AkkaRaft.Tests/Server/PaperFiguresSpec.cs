@@ -48,7 +48,7 @@ public sealed class Figure8Tests() : RaftTestKit(servers: 5)
     public async Task Figure_8_d_an_earlier_terms_entry_on_a_majority_may_still_be_overwritten_so_it_was_not_committed()
     {
         PrepareLogs();
-        Network.CutOff(S5);
+        Network.Isolate(S5);
         Network.Drop<AppendEntries>(when: append => append.Entries.Any(entry => entry.Term > new Term(3)) && HasEntryOfTerm2(append.To));
         await LetWin(S1);
         await Await(() => Servers.Count(server => HasEntryOfTerm2(server)) >= 3, "the entry of term 2 to be on a majority");

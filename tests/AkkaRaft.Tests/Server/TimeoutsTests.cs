@@ -11,7 +11,7 @@ public abstract class TimeoutsTests(string timeouts) : RaftTestKit(config: $"akk
         await AwaitAnswer(Propose(leader, "before"));
         var term = Status(leader).Term;
 
-        Network.CutOff(leader);
+        Network.Isolate(leader);
         await Advance(TimeSpan.FromMilliseconds(450));
         Network.Heal();
         await Advance(TimeSpan.FromSeconds(2));

@@ -85,7 +85,7 @@ public sealed class RuleTests : RaftTestKit
         var typo = new ServerId("node-1");
 
         Assert.Contains("Use one of node1, node2", Assert.Throws<ArgumentException>(() => Network.Drop<RaftMessage>(to: typo)).Message);
-        Assert.Throws<ArgumentException>(() => Network.CutOff(typo));
+        Assert.Throws<ArgumentException>(() => Network.Isolate(typo));
         Assert.Throws<ArgumentOutOfRangeException>(() => Network.Drop<RaftMessage>(probability: 30));
         Assert.Throws<ArgumentOutOfRangeException>(() => Network.Delay<RaftMessage>(-Millisecond));
     }

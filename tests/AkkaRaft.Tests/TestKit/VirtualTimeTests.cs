@@ -87,7 +87,7 @@ public sealed class VirtualTimeTests : RaftTestKit
     {
         AwaitAssert(() => Assert.Contains(Servers, server => Status(server).Role == RaftRole.Leader));
         var leader = await AwaitLeader();
-        Network.CutOff(leader);
+        Network.Isolate(leader);
 
         await AwaitAssertAsync(async () =>
         {

@@ -28,7 +28,7 @@ public sealed class SkippedInSnapshotTests : AgendaKit
         Propose(other, new Stumble());
         await Await(() => Status(other).UnappliedEntries > 0, "the commit");
         var index = Status(other).CommitIndex;
-        Network.CutOff(other);
+        Network.Isolate(other);
         ReleaseStateMachine(other);
         await Await(() => Status(leader).LastApplied > index, "the skip");
         Assert.Equal(1, Status(other).PendingTimers);

@@ -69,7 +69,7 @@ public sealed class TimerTests : AgendaKit
         await Remind("tea", TimeSpan.FromMilliseconds(100));
         var leader = await AwaitLeader();
         var before = Status(leader).LastLogIndex;
-        Network.CutOff(leader);
+        Network.Isolate(leader);
         await Await(() => Status(leader).LastLogIndex > before, "the proposal of the old leader");
 
         await AwaitLeader(except: leader);

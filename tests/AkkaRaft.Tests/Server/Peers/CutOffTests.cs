@@ -13,7 +13,7 @@ public sealed class CutOffTests : RaftTestKit
         var leader = await AwaitLeader();
         await AwaitAnswer(Propose(leader, "kept"));
 
-        Network.CutOff(leader);
+        Network.Isolate(leader);
         var lost = Propose(leader, "lost");
         var successor = await AwaitLeader(except: leader);
         await Await(() => Status(leader).Role != RaftRole.Leader, "the old leader to step down");
@@ -34,7 +34,7 @@ public sealed class CutOffTests : RaftTestKit
         var follower = Servers.First(server => server != leader);
         var term = Status(leader).Term;
 
-        Network.CutOff(follower);
+        Network.Isolate(follower);
         for (var i = 0; i < 100; i++)
         {
             await AwaitAnswer(Propose(leader, $"command {i}"));
@@ -55,7 +55,7 @@ public sealed class CutOffTests : RaftTestKit
         var leader = await AwaitLeader();
         var commit = Status(leader).CommitIndex;
 
-        Network.CutOff(leader);
+        Network.Isolate(leader);
         var proposal = Propose(leader, "never");
         var query = Query(leader, "how many");
         await Await(() => Status(leader).Role != RaftRole.Leader, "the leader to step down", within: TimeSpan.FromSeconds(1));

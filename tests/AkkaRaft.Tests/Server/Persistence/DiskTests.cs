@@ -83,7 +83,7 @@ public sealed class DiskTests : RaftTestKit
         var leader = await AwaitLeader();
         await AwaitAnswer(Propose(leader, "kept"));
         var others = Servers.Where(server => server != leader).ToArray();
-        Network.CutOff(leader);
+        Network.Isolate(leader);
         spoil(Journal(leader));
 
         var doubtful = Propose(leader, "doubtful");

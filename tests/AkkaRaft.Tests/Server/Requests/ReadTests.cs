@@ -93,7 +93,7 @@ public sealed class ReadTests() : RaftTestKit(stateMachine: () => new Counter())
         await AwaitConvergence();
         var leader = await AwaitLeader();
         var follower = Servers.First(server => server != leader);
-        Network.CutOff(follower);
+        Network.Isolate(follower);
         await Advance(TimeSpan.FromSeconds(1));
         return ContactPoints[Servers.ToList().IndexOf(follower)];
     }

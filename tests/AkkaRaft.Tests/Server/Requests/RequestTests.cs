@@ -152,7 +152,7 @@ public sealed class RequestTests() : RaftTestKit(stateMachine: () => new TypeTel
     public async Task A_proposal_of_a_leader_that_is_cut_off_is_indeterminate()
     {
         var leader = await AwaitLeader();
-        Network.CutOff(leader);
+        Network.Isolate(leader);
 
         var doubt = await Reply<Raft.Indeterminate>(leader, new Raft.Propose("x"));
 
@@ -184,7 +184,7 @@ public sealed class RequestTests() : RaftTestKit(stateMachine: () => new TypeTel
     public async Task More_requests_than_may_wait_are_rejected_as_overloaded()
     {
         var leader = await AwaitLeader();
-        Network.CutOff(leader);
+        Network.Isolate(leader);
         var waiting = Enumerable.Range(0, 2).Select(_ => RaftOf(leader).Ask<Raft.Reply>(new Raft.Propose("x"))).ToList();
 
         var rejected = await Reply<Raft.Rejected>(leader, new Raft.Propose("x"));
@@ -210,7 +210,7 @@ public sealed class RequestTests() : RaftTestKit(stateMachine: () => new TypeTel
             await Reply<Raft.Rejected>(leader, new Raft.Propose(new Bare("x")) { CorrelationId = 4 }),
             await Reply<Raft.Committed>(leader, new Raft.Propose("x")),
         ];
-        Network.CutOff(leader);
+        Network.Isolate(leader);
         replies.Add(await Reply<Raft.Indeterminate>(leader, new Raft.Propose("x") { CorrelationId = -1 }));
 
         Assert.Equal([0, 1, 2, 3, 4, null, -1], replies.Select(reply => reply.CorrelationId));
@@ -256,7 +256,7 @@ public sealed class RequestTests() : RaftTestKit(stateMachine: () => new TypeTel
     public async Task What_waits_when_the_server_is_stopped_is_replied_to()
     {
         var leader = await AwaitLeader();
-        Network.CutOff(leader);
+        Network.Isolate(leader);
         var proposal = RaftOf(leader).Ask<Raft.Reply>(new Raft.Propose("x"));
 
         // What comes behind the proposal is answered: the server has taken it. In its mailbox it would be lost with the server.
@@ -288,7 +288,7 @@ public sealed class RequestTests() : RaftTestKit(stateMachine: () => new TypeTel
     public async Task An_answer_that_nobody_waits_for_produces_no_reply()
     {
         var leader = await AwaitLeader();
-        Network.CutOff(leader);
+        Network.Isolate(leader);
         var proposal = RaftOf(leader).Ask<Raft.Reply>(new Raft.Propose("x"));
         for (var id = 0; id < 100; id++)
         {
