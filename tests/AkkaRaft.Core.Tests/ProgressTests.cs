@@ -82,7 +82,7 @@ public class ProgressTests
     }
 
     [Fact]
-    public void A_new_probe_forgets_what_was_under_way_and_never_goes_below_the_match_index()
+    public void A_new_probe_forgets_what_was_in_progress_and_never_goes_below_the_match_index()
     {
         var peer = Replicating(match: 10);
         peer.Sent(5, bytes: 10, I(0), TimeSpan.Zero);

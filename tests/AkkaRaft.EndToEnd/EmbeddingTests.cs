@@ -51,7 +51,7 @@ public sealed partial class EmbeddingTests
         Assert.Contains(source[source.IndexOf("public sealed", StringComparison.Ordinal)..], ReadmeProgram.Read("docs/guide/testing.md"));
     }
 
-    /// <summary>Runs the program that asks, again as long as it says that this is safe: an election may be under way.</summary>
+    /// <summary>Runs the program that asks, again as long as it says that this is safe: an election may be in progress.</summary>
     private static async Task<CommandLineRun> AskAsync(TemporaryFolder folder, string asker)
     {
         var waited = Stopwatch.StartNew();

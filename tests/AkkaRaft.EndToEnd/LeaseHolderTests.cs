@@ -25,7 +25,7 @@ public sealed class LeaseHolderTests
 
         for (var round = 0; round < 5; round++)
         {
-            // The renewals are so close together that one is under way at the kill.
+            // The renewals are so close together that one is in progress at the kill.
             var leader = await ClusterChecks.LeaderAsync(cluster);
             await cluster.KillAsync(leader);
             await Eventually.IsTrueAsync("the other owner to hear that the lease is taken", () => IsTakenAsync(wanted));

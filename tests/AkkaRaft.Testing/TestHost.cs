@@ -93,7 +93,7 @@ public sealed class TestHost : IAsyncDisposable
     {
         await System.Terminate();
 
-        // A start that was still under way fails because of the kill.
+        // A start that was still in progress fails because of the kill.
         await Started.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await ((IAsyncDisposable)_host).DisposeAsync();
     }

@@ -101,7 +101,7 @@ internal sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeO
             ticket.Complete(now);
         }
 
-        while (_issued.TryPeek(out var oldest) && !oldest.Ticket.IsUnderWay)
+        while (_issued.TryPeek(out var oldest) && !oldest.Ticket.IsInProgress)
         {
             _issued.Dequeue();
         }

@@ -23,7 +23,7 @@ internal sealed class Ticket<T>(T request)
     public TimeSpan Waited { get; internal set; }
 
     /// <summary>Whether the request takes room in its window.</summary>
-    public bool IsUnderWay { get; internal set; }
+    public bool IsInProgress { get; internal set; }
 
     /// <summary>The window that awaits the request's end, or null.</summary>
     internal Window<T>? Window { get; set; }

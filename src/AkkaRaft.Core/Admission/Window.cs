@@ -1,7 +1,7 @@
 namespace AkkaRaft.Core.Admission;
 
 /// <summary>
-/// Limits the requests and the bytes under way, like TCP's congestion window. Each limit is a multiple of what was delivered during the
+/// Limits the requests and the bytes in progress, like TCP's congestion window. Each limit is a multiple of what was delivered during the
 /// last round trip. The multiple falls below 1 when the delay exceeds its target, so the window needs no loss to find its size.
 /// </summary>
 internal sealed class Window<T>
@@ -60,7 +60,7 @@ internal sealed class Window<T>
         }
 
         ticket.Window = this;
-        ticket.IsUnderWay = true;
+        ticket.IsInProgress = true;
         ticket.DeliveredBefore = _delivered;
         ticket.LatencyBefore = Latency;
         _requests++;
@@ -69,9 +69,9 @@ internal sealed class Window<T>
 
     public void Release(Ticket<T> ticket)
     {
-        if (ticket.IsUnderWay)
+        if (ticket.IsInProgress)
         {
-            ticket.IsUnderWay = false;
+            ticket.IsInProgress = false;
             _requests--;
             _requestBytes -= ticket.SizeBytes;
         }

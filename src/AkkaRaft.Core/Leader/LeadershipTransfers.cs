@@ -36,7 +36,7 @@ internal sealed class LeadershipTransfers(
         }
         else if (Current is { } other)
         {
-            Refuse($"a leadership transfer to {other.Target} is under way");
+            Refuse($"a leadership transfer to {other.Target} is in progress");
         }
         else if (target is not { } id)
         {

@@ -23,7 +23,7 @@ internal sealed class MembershipChanges(
         {
             var what = transfers.Current is null
                 ? $"the change to {state.Configuration} is not complete"
-                : "a leadership transfer is under way";
+                : "a leadership transfer is in progress";
             state.Reject(change.Request, RejectionReason.ChangeInProgress, what);
         }
         else if (state.Writes.DiskIsFull)

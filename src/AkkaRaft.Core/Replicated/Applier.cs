@@ -28,7 +28,7 @@ internal sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierS
     private readonly Dictionary<LogIndex, ApplySkip> _decisions = [];
 
     /// <summary>
-    /// The failed entry at which the applier waits, or null while entries are applied. A rebuild can be under way in either case.
+    /// The failed entry at which the applier waits, or null while entries are applied. A rebuild can be in progress in either case.
     /// </summary>
     private Blocked? _blocked;
 

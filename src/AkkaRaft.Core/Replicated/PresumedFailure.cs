@@ -12,7 +12,7 @@ namespace AkkaRaft.Core.Replicated;
 /// <param name="Command">The command.</param>
 internal sealed record PresumedFailure(LogIndex Index, Term Term, Command Command)
 {
-    // Enough for all small commands that a leader can have under way when it dies.
+    // Enough for all small commands that a leader can have in progress when it dies.
     private const int MaxBytes = 4 << 20;
 
     /// <summary>An estimate for the memory of a failure's objects. It also limits the number of failures.</summary>

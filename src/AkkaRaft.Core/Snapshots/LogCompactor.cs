@@ -17,7 +17,7 @@ internal sealed class LogCompactor(ServerState state, PersistentState persisted)
 
     private readonly HashSet<SnapshotMetadata> _unreadable = [];
     private readonly LogIndex _lastIndexAtStart = state.Log.LastIndex;
-    private bool _isUnderWay;
+    private bool _isInProgress;
     private bool _dropsPending;
     private LogIndex _lastAttempt = state.Commits.CommitIndex;
 
@@ -50,7 +50,7 @@ internal sealed class LogCompactor(ServerState state, PersistentState persisted)
         LogIndex.Max(StartBase, new LogIndex(Math.Max(0, LastIndex.Value - state.Options.SnapshotCatchUpEntries)));
 
     /// <summary>Whether a snapshot can start now. Snapshots include a configuration, so a new server must apply one first.</summary>
-    private bool MayTake => !_isUnderWay && _recordSequence == 0
+    private bool MayTake => !_isInProgress && _recordSequence == 0
         && !state.Configurations.At(LogIndex.Max(state.Commits.LastApplied, state.Log.LastIncludedIndex)).Voters.IsEmpty;
 
     private IEnumerable<SnapshotMetadata> Installing => Followers?.Installing(onlyResponsive: false) ?? [];
@@ -112,7 +112,7 @@ internal sealed class LogCompactor(ServerState state, PersistentState persisted)
 
     public void OnTaken(SnapshotMetadata snapshot)
     {
-        _isUnderWay = false;
+        _isInProgress = false;
         var index = snapshot.LastIncludedIndex;
         state.Require(
             index <= state.Commits.LastApplied || index <= state.Commits.CommitIndex,
@@ -137,9 +137,9 @@ internal sealed class LogCompactor(ServerState state, PersistentState persisted)
     }
 
     /// <summary>Discards the snapshot in progress, which may include an entry that has since been skipped.</summary>
-    public void DropPending() => _dropsPending = _isUnderWay;
+    public void DropPending() => _dropsPending = _isInProgress;
 
-    public void OnFailed() => _isUnderWay = false;
+    public void OnFailed() => _isInProgress = false;
 
     public void MarkUnreadable(SnapshotMetadata snapshot)
     {
@@ -205,7 +205,7 @@ internal sealed class LogCompactor(ServerState state, PersistentState persisted)
 
     private void RequestSnapshot()
     {
-        _isUnderWay = true;
+        _isInProgress = true;
         _dropsPending = false;
         _lastAttempt = state.Commits.LastApplied;
         state.Emit(new TakeSnapshot(state.Commits.LastApplied));

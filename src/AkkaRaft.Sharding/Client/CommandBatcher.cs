@@ -3,7 +3,7 @@ using AkkaRaft.Client;
 namespace AkkaRaft.Sharding.Client;
 
 /// <summary>
-/// Sends a node's commands in batches: while many commands are under way, the next ones wait for each other. A sync or an envelope costs
+/// Sends a node's commands in batches: while many commands are in progress, the next ones wait for each other. A sync or an envelope costs
 /// about the same for one command as for fifty. But the groups answer at different times, so without this their callers would come back
 /// in ever smaller batches.
 /// </summary>
@@ -11,8 +11,8 @@ namespace AkkaRaft.Sharding.Client;
 internal sealed class CommandBatcher(TimeSpan maxDelay)
 {
     /// <summary>
-    /// How many groups must have commands under way before any command is held back. So a light load never waits, nor does anyone wait for
-    /// a slow group.
+    /// How many groups must have commands in progress before any command is held back. So a light load never waits, nor does anyone wait
+    /// for a slow group.
     /// </summary>
     public const int MinGroups = 4;
 

@@ -16,7 +16,7 @@ internal sealed class PlacementLeader(NodeContext node, Func<Heartbeat> ownHeart
     private TimeSpan _nextPlan;
     private string? _failure;
 
-    /// <summary>The term in which the request under way began, or null.</summary>
+    /// <summary>The term in which the request in progress began, or null.</summary>
     private Term? _askedInTerm;
 
     public void OnTick(PlacementMap map, LocalReplica? replica)

@@ -26,7 +26,7 @@ internal sealed class Planner(RegionFacts facts, RaftRegionOptions options)
         map = GiveUpOnNodes(map);
         var repairs = new Repairs(facts, options, _waits);
         map = repairs.Plan(map);
-        return new Balancer(facts, options.MaxMoves, _waits).Plan(map, isRepairing: repairs.AreUnderWay);
+        return new Balancer(facts, options.MaxMoves, _waits).Plan(map, isRepairing: repairs.AreInProgress);
     }
 
     private static bool IsCurrentMove(PlacementMap map, int group, int generation) =>

@@ -7,7 +7,7 @@ namespace AkkaRaft.Sharding.Decisions;
 internal sealed class Repairs(RegionFacts facts, RaftRegionOptions options, PlannerWaits waits)
 {
     /// <summary>Whether a repair is running or is next in line, after <see cref="Plan"/>.</summary>
-    public bool AreUnderWay { get; private set; }
+    public bool AreInProgress { get; private set; }
 
     public PlacementMap Plan(PlacementMap map)
     {
@@ -49,7 +49,7 @@ internal sealed class Repairs(RegionFacts facts, RaftRegionOptions options, Plan
             }
             else if (running >= options.MaxMoves)
             {
-                waits.AddGroup("a replica must be replaced, and waits until one of the repairs under way ends (MaxMoves)");
+                waits.AddGroup("a replica must be replaced, and waits until one of the repairs in progress ends (MaxMoves)");
             }
             else
             {
@@ -59,7 +59,7 @@ internal sealed class Repairs(RegionFacts facts, RaftRegionOptions options, Plan
             }
         }
 
-        AreUnderWay = running > 0;
+        AreInProgress = running > 0;
         return map;
     }
 

@@ -185,7 +185,7 @@ internal sealed class ReplicaTable(NodeContext node, IReadOnlyList<(int Group, i
         }
         else if (deletes && _busy.TryGetValue(replica.Group, out var writer) && writer.Id == replica.Id)
         {
-            // A write under way would bring a part of the data back.
+            // A write in progress would bring a part of the data back.
             _busy[replica.Group] = writer with { IsDeletedAfterwards = true };
         }
         else if (deletes)

@@ -45,7 +45,7 @@ internal sealed class RegionActor : ReceiveActor
     private readonly ClientPermissions _clientPermissions = ClientPermissions.Of(Context.System);
     private readonly ReplyBacklog _backlog = new(Context);
 
-    /// <summary>For each sender and entity, the request that is under way, and then those that wait for it.</summary>
+    /// <summary>For each sender and entity, the request that is in progress, and then those that wait for it.</summary>
     private readonly Dictionary<Lane, Queue<EntityRequest>> _lanes = [];
     private IActorRef _node = ActorRefs.Nobody;
     private IActorRef? _downloads;
@@ -155,7 +155,7 @@ internal sealed class RegionActor : ReceiveActor
     {
         var isClient = ClientAddress.IsClient(Sender);
         var whyBusy = isClient && _requestsOfClients == MaxRequestsOfClients
-            ? $"clients have {MaxRequestsOfClients} requests for this region's status under way on this node. Try again"
+            ? $"clients have {MaxRequestsOfClients} requests for this region's status in progress on this node. Try again"
             : null;
         if ((_clientPermissions.WhyDenied(request, Sender) ?? whyBusy) is { } why)
         {
@@ -291,7 +291,7 @@ internal sealed class RegionActor : ReceiveActor
         Reply(Sender, EntityRequests.Reject(reason, why) with { CorrelationId = correlationId });
 
     /// <summary>Answers a request, and sends the next one in its lane. Rejects those that have waited too long.</summary>
-    /// <remarks>Deadlines need no timer: the request under way arrived before those that wait, and it has a timeout of its own.</remarks>
+    /// <remarks>Deadlines need no timer: the request in progress arrived before those that wait, and it has a timeout of its own.</remarks>
     private void OnEnded(RequestEnded ended)
     {
         var lane = ended.Lane;

@@ -56,7 +56,7 @@ internal static class RegionData
         }
 
         // Only a restore fills the journal before there is a placement.
-        if (map is null && streams.Any(name => name != IdentityStream) && !RegionRestore.IsUnderWay(path))
+        if (map is null && streams.Any(name => name != IdentityStream) && !RegionRestore.IsInProgress(path))
         {
             throw new DataDamagedException($"The file 'placement' is missing in {path}, but the journal there has data.");
         }

@@ -27,7 +27,7 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
     public static string MarkIn(string directory) => Path.Combine(directory, "restored");
 
     /// <summary>Whether a restore has begun here, and its region has not formed yet.</summary>
-    public static bool IsUnderWay(string directory) =>
+    public static bool IsInProgress(string directory) =>
         File.Exists(MarkIn(directory)) && (!DirectoryIdentity.ExistsIn(directory) || DirectoryIdentity.Read(directory).History == 0);
 
     /// <summary>

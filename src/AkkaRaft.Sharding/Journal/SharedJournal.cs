@@ -50,7 +50,7 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
     private long _deletedUpTo;
     private bool _isFlushQueued;
 
-    /// <summary>When the write that is under way began; null if there is none.</summary>
+    /// <summary>When the write that is in progress began; null if there is none.</summary>
     private TimeSpan? _writingSince;
 
     /// <param name="config">The plugin's section. Its key <c>storage</c> names the plugin that stores the batches.</param>
@@ -428,7 +428,7 @@ internal sealed record CloseJournal;
 
 internal sealed record CheckJournal : IDeadLetterSuppression;
 
-/// <param name="Waited">How long the write that is under way has taken so far.</param>
+/// <param name="Waited">How long the write that is in progress has taken so far.</param>
 /// <param name="Failure">Why a write or a replay has failed since the last successful write, or null.</param>
 /// <param name="TrimFailure">Why the last deletion has failed, or null.</param>
 internal sealed record JournalChecked(TimeSpan Waited, string? Failure, string? TrimFailure) : IDeadLetterSuppression;

@@ -89,8 +89,8 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
     public bool IsDone => Task.IsCompleted;
 
     /// <summary>
-    /// Whether the caller no longer waits. A canceled call is not sent again. An attempt that is under way stays pending, because a client
-    /// notices a dead server only by its unanswered calls.
+    /// Whether the caller no longer waits. A canceled call is not sent again. An attempt that is in progress stays pending, because a
+    /// client notices a dead server only by its unanswered calls.
     /// </summary>
     public bool IsCanceled => Cancellation.IsCancellationRequested;
 

@@ -39,7 +39,7 @@ internal sealed class HostNames(Func<string, Task<IPAddress[]>> lookUp)
     private static bool IsAnswer(Task<IPAddress[]> lookup) =>
         lookup is { IsCompleted: true } and not { Exception.InnerException: SocketException { SocketErrorCode: SocketError.TryAgain } };
 
-    /// <summary>Starts a look-up, unless one is under way.</summary>
+    /// <summary>Starts a look-up, unless one is in progress.</summary>
     private Lookups Refresh(string host)
     {
         lock (_names)

@@ -20,7 +20,7 @@ internal static class CompareCommand
         };
         var clients = new Option<int[]>("--clients")
         {
-            Description = "How many operations are under way at once; may be several.",
+            Description = "How many operations are in progress at once; may be several.",
             DefaultValueFactory = _ => [1, 16, 64, 256, 1000],
             AllowMultipleArgumentsPerToken = true,
         };

@@ -16,7 +16,7 @@ internal static class OverloadCommand
 {
     private const int BurstSize = 5000;
 
-    /// <summary>How much work the callers keep under way to measure the capacity.</summary>
+    /// <summary>How much work the callers keep in progress to measure the capacity.</summary>
     private const int CapacityMilliseconds = 400;
 
     private static readonly Option<int[]> Costs = Measures.Many("--costs", "The milliseconds that a request takes.", 1, 50);

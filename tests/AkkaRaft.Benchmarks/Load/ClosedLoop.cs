@@ -91,7 +91,7 @@ internal sealed class ClosedLoop(IStoreClient client, KeySpace keys, LoadOrder o
         var begun = Stopwatch.GetTimestamp();
         try
         {
-            // Operations under way at the end are not cancelled: whether they happened would not be known.
+            // Operations in progress at the end are not cancelled: whether they happened would not be known.
             await (isSet ? keys.SetAsync(client, key, random, CancellationToken.None) : keys.GetAsync(client, key, CancellationToken.None));
             if (_isMeasured)
             {

@@ -22,7 +22,7 @@ internal enum Workload
 
 /// <summary>A run of load. It ends after a time, or after a number of operations where that is given.</summary>
 /// <param name="Workload">What clients do.</param>
-/// <param name="Clients">How many operations are under way at once.</param>
+/// <param name="Clients">How many operations are in progress at once.</param>
 /// <param name="WarmUpSeconds">How long the load runs before it is measured.</param>
 /// <param name="Seconds">How long it is measured.</param>
 /// <param name="Operations">How many operations are measured; 0 for a run by time.</param>

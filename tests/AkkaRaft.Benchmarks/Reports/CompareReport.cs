@@ -102,7 +102,7 @@ internal sealed record CompareSummary
 
 /// <summary>How often the nodes of a system have files synced to disk.</summary>
 /// <param name="System">The system's label.</param>
-/// <param name="Clients">How many sets were under way at once.</param>
+/// <param name="Clients">How many sets were in progress at once.</param>
 /// <param name="PerSet">Calls of fsync, fdatasync and sync_file_range by all nodes for one set.</param>
 /// <param name="WalPerSet">Those of etcd's write-ahead logs for one set, by etcd's own count.</param>
 internal sealed record SyncFigures(string System, int Clients, double PerSet, double? WalPerSet);

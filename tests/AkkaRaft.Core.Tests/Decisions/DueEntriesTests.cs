@@ -62,7 +62,7 @@ public class DueEntriesTests
     }
 
     [Fact]
-    public void An_activation_is_under_way_from_the_question_until_its_entry_is_applied()
+    public void An_activation_is_in_progress_from_the_question_until_its_entry_is_applied()
     {
         var scene = Leader(new StateMachineProfile { LatestVersion = 2, ActivatesVersions = true });
         scene.Apply();
@@ -80,7 +80,7 @@ public class DueEntriesTests
     }
 
     [Fact]
-    public void No_activation_is_under_way_once_a_member_lacks_the_rules_or_stays_silent()
+    public void No_activation_is_in_progress_once_a_member_lacks_the_rules_or_stays_silent()
     {
         var profile = new StateMachineProfile { LatestVersion = 2, ActivatesVersions = true };
         var (refused, ignored) = (Leader(profile), Leader(profile));

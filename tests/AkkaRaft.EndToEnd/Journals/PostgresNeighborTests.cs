@@ -185,7 +185,7 @@ public sealed class PostgresNeighborTests
         await host.StartAsync();
         await host.AddAsync(100);
 
-        // The lock waits for a write that is under way.
+        // The lock waits for a write that is in progress.
         await server.ExecuteAsync(
             """
             BEGIN;

@@ -191,7 +191,7 @@ public sealed class KubernetesTests(ITestOutputHelper output) : IDisposable
                 await _cluster.KillAsync(leader);
             }
 
-            // A request that was under way on the killed node fails, as it would on etcd.
+            // A request that was in progress on the killed node fails, as it would on etcd.
             if ((await server.TryAsync(HttpMethod.Post, maps, new { metadata = new { name = $"m{i}" } })).Status == HttpStatusCode.Created)
             {
                 acknowledged.Add($"m{i}");

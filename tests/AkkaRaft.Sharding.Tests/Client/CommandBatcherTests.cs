@@ -13,7 +13,7 @@ public sealed class CommandBatcherTests
     private readonly CommandBatcher _batcher = new(MaxDelay);
 
     [Fact]
-    public void A_few_commands_under_way_hold_back_no_other()
+    public void A_few_commands_in_progress_hold_back_no_other()
     {
         Send(CommandBatcher.MinGroups - 1);
 
@@ -83,7 +83,7 @@ public sealed class CommandBatcherTests
     }
 
     [Fact]
-    public void A_full_batch_leaves_however_many_commands_are_under_way()
+    public void A_full_batch_leaves_however_many_commands_are_in_progress()
     {
         Send(10_000);
         Hold(CommandBatcher.MaxHeld - 1);

@@ -227,10 +227,10 @@ public sealed class PlannerTests
 
         var begun = map.Numbers.Where(group => !map[group].IsMoving && next[group].IsMoving).ToList();
 
-        // Two of the moves under way leave those nodes anyway, so they now count as repairs.
+        // Two of the moves in progress leave those nodes anyway, so they now count as repairs.
         Assert.Equal(MaxMoves - 2, begun.Count);
         Assert.All(begun, group => Assert.Equal(1u, Assert.Single(next[group].Leaving).Node.Value));
-        Assert.Contains(_waits, wait => wait.Contains("waits until one of the repairs under way ends"));
+        Assert.Contains(_waits, wait => wait.Contains("waits until one of the repairs in progress ends"));
     }
 
     [Fact]

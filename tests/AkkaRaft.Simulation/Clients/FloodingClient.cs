@@ -30,7 +30,7 @@ internal sealed class FloodingClient(World world, int number, long cost, bool is
     public void OnTick()
     {
         _sent.FindAll(ticket => _leader != world.Leader || Now - ticket.ArrivedAt > Timeout).ForEach(ticket => ticket.Release());
-        _sent.RemoveAll(ticket => !ticket.IsUnderWay);
+        _sent.RemoveAll(ticket => !ticket.IsInProgress);
         _leader = world.Leader;
         _queue.DropLate(Now);
         SendQueued();
@@ -57,7 +57,7 @@ internal sealed class FloodingClient(World world, int number, long cost, bool is
 
     private void OnAnswer(Ticket<FloodCall> ticket, Answer answer, TimeSpan queueDelay)
     {
-        if (!ticket.IsUnderWay)
+        if (!ticket.IsInProgress)
         {
             return;
         }

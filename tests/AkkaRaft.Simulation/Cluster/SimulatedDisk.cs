@@ -84,7 +84,7 @@ internal sealed partial class SimulatedDisk(SimulationRandom random)
         return true;
     }
 
-    /// <summary>Starts an fsync of all that waits, unless one is under way; says when it will be done.</summary>
+    /// <summary>Starts an fsync of all that waits, unless one is in progress; says when it will be done.</summary>
     public bool TryStartSync(long now, out long doneAt)
     {
         doneAt = 0;
@@ -100,7 +100,7 @@ internal sealed partial class SimulatedDisk(SimulationRandom random)
         return true;
     }
 
-    /// <summary>The fsync under way is done; false when it failed. Gives the records that have become durable.</summary>
+    /// <summary>The fsync in progress is done; false when it failed. Gives the records that have become durable.</summary>
     public bool FinishSync(List<JournalRecord> durable)
     {
         IsSyncing = false;

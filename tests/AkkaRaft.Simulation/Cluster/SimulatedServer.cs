@@ -33,10 +33,10 @@ internal sealed partial class SimulatedServer
     private readonly List<SimulatedEvent> _backlog = [];
     private readonly List<JournalRecord> _synced = [];
 
-    /// <summary>Rises when the fsync under way gets another time, which makes its first event void.</summary>
+    /// <summary>Rises when the fsync in progress gets another time, which makes its first event void.</summary>
     private long _sync;
 
-    /// <summary>How long it will be down after the graceful shutdown that is under way; null if there is none.</summary>
+    /// <summary>How long it will be down after the graceful shutdown that is in progress; null if there is none.</summary>
     private long? _downTimeAfterStop;
 
     /// <param name="world">Where it is.</param>
@@ -298,7 +298,7 @@ internal sealed partial class SimulatedServer
         }
     }
 
-    /// <summary>The disk answers again, also to the fsync that is under way.</summary>
+    /// <summary>The disk answers again, also to the fsync that is in progress.</summary>
     public void EndStall()
     {
         Disk.StallUntil(0);

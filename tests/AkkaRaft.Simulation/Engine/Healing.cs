@@ -132,7 +132,7 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
             .Select(server => _mostApplied[server.Index]).DefaultIfEmpty().Min();
 
     /// <summary>
-    /// Whether no change of members is under way, all members that are healed follow the leader and have what was committed, and none of
+    /// Whether no change of members is in progress, all members that are healed follow the leader and have what was committed, and none of
     /// them is wanted more as leader.
     /// </summary>
     private bool IsSettled(SimulatedServer leader, long commitBefore)

@@ -18,7 +18,7 @@ internal enum EventKind : byte
     /// <summary>To a server, in one life: a timer; the number says which setting of it.</summary>
     Timer,
 
-    /// <summary>To a server, in one life: its disk has finished the fsync under way.</summary>
+    /// <summary>To a server, in one life: its disk has finished the fsync in progress.</summary>
     DiskSynced,
 
     /// <summary>To a server, in one life: writes up to the number are durable.</summary>

@@ -91,7 +91,7 @@ internal sealed class FaultInjector
 
     private Action? BeginOnProcess(Fault fault, SimulatedServer target, SimulationRandom random)
     {
-        // Often it is back at once, while what it did before is still under way.
+        // Often it is back at once, while what it did before is still in progress.
         var downTime = random.Chance(0.4) ? random.Between(Duration.Millisecond, 30 * Duration.Millisecond) : fault.Length;
         switch (fault.Kind)
         {

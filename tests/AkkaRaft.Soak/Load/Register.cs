@@ -23,7 +23,7 @@ internal sealed class Register(string key)
 
     public History<Request, Content> History { get; } = new();
 
-    /// <summary>Whether it accepts no further request, and none is under way.</summary>
+    /// <summary>Whether it accepts no further request, and none is in progress.</summary>
     public bool IsFinished
     {
         get

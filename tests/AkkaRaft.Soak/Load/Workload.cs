@@ -40,7 +40,7 @@ internal sealed class Workload : IAsyncDisposable
         });
     }
 
-    /// <summary>Waits for the requests that are under way, and sends no others. It may be called again.</summary>
+    /// <summary>Waits for the requests that are in progress, and sends no others. It may be called again.</summary>
     public async ValueTask DisposeAsync() => await Task.WhenAll(_clients.Select(client => client.DisposeAsync().AsTask()));
 
     private async Task RunAsync(int client, CancellationToken stop)

@@ -85,7 +85,7 @@ internal abstract class SingleGroupSubject(Cluster cluster) : Subject(cluster)
         {
             if (await LeaderStatusAsync() is not { IsChangingMembers: false } leader)
             {
-                return "there is no leader, or a change is under way";
+                return "there is no leader, or a change is in progress";
             }
 
             var isDone = leader.Members.Any(member => member.Id.Value == node.Name) == isMember;

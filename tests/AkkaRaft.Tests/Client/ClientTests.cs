@@ -51,7 +51,7 @@ public sealed class ClientTests() : RaftTestKit(stateMachine: () => new Counter(
     }
 
     [Fact]
-    public async Task Many_requests_of_one_client_are_under_way_at_once()
+    public async Task Many_requests_of_one_client_are_in_progress_at_once()
     {
         using var client = CreateClient();
 

@@ -30,7 +30,7 @@ public sealed class SessionTests() : RaftTestKit(stateMachine: () => new Counter
     }
 
     [Fact]
-    public async Task Hundreds_of_commands_under_way_at_a_failover_apply_once_each()
+    public async Task Hundreds_of_commands_in_progress_at_a_failover_apply_once_each()
     {
         using var client = CreateClient();
         await Finish(client.ProposeAsync<long>(0L));

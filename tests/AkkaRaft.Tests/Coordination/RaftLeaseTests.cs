@@ -121,7 +121,7 @@ public sealed class RaftLeaseTests : LeaseTestKit
     }
 
     [Fact]
-    public async Task A_release_waits_for_an_acquire_that_is_under_way()
+    public async Task A_release_waits_for_an_acquire_that_is_in_progress()
     {
         var (a, b) = (LeaseOf("a"), LeaseOf("b"));
         var acquire = a.Acquire();

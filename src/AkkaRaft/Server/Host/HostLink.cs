@@ -39,7 +39,7 @@ internal sealed class HostLink(IServerHost host, ServerContext server)
     }
 
     /// <summary>
-    /// Holds back a leader's proposals while earlier ones are under way. Each of many groups gets its commands one by one, and a round of
+    /// Holds back a leader's proposals while earlier ones are in progress. Each of many groups gets its commands one by one, and a round of
     /// replication costs about the same for one as for several. The wait ends when entries are applied, or at the next timer.
     /// </summary>
     public bool Gathers(bool canWait)

@@ -95,7 +95,7 @@ internal interface IServerHost
     /// <summary>The budget of the servers whose state machines share their threads, or null.</summary>
     WorkBudget? Budget { get; }
 
-    /// <summary>Whether a leader holds back a few proposals while earlier ones are under way.</summary>
+    /// <summary>Whether a leader holds back a few proposals while earlier ones are in progress.</summary>
     bool GathersProposals { get; }
 
     /// <summary>

@@ -17,14 +17,14 @@ internal sealed class JournalTrim(JournalExtent extent)
     /// </summary>
     private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>The deletion that is scheduled or under way.</summary>
+    /// <summary>The deletion that is scheduled or in progress.</summary>
     private DeletionDue? _current;
     private TimeSpan? _sentAt;
 
     /// <summary>Whether a trim began during the previous one. There are no pauses then, or the journal could keep growing.</summary>
     private bool _isLate;
 
-    /// <summary>Whether a deletion is under way or due at once. False during a pause.</summary>
+    /// <summary>Whether a deletion is in progress or due at once. False during a pause.</summary>
     public bool IsWorking => _sentAt is not null || _current?.Delay == TimeSpan.Zero;
 
     /// <summary>Starts a trim, and returns the deletion to schedule, or null. Call this when the trim point has moved.</summary>

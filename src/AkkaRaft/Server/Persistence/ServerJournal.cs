@@ -127,7 +127,7 @@ internal sealed class ServerJournal(RaftSettings settings, ServerContext server,
         BeginDeleting();
     }
 
-    /// <summary>Begins to delete the records up to the trim point, unless that is under way.</summary>
+    /// <summary>Begins to delete the records up to the trim point, unless that is in progress.</summary>
     public void BeginDeleting() => Schedule(Trim.Begin());
 
     public void OnDeleting() => Trim.OnSent(server.Now);

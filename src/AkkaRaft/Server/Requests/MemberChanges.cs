@@ -66,7 +66,7 @@ internal sealed class MemberChanges(
         return Probe();
     }
 
-    /// <summary>Submits the next change that discovery calls for, if this server leads and no other change is under way.</summary>
+    /// <summary>Submits the next change that discovery calls for, if this server leads and no other change is in progress.</summary>
     public IReadOnlyList<RaftInput> OnReview(ReviewMembers review, IActorRef finder)
     {
         if (server.Role != RaftRole.Leader || _probed is not null || pending.HasMemberChange)

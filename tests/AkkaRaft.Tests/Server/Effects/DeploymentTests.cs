@@ -290,7 +290,7 @@ public sealed class DeploymentTests : AgendaKit
     }
 
     [Fact]
-    public async Task A_new_build_on_all_servers_at_once_skips_the_commands_that_were_under_way()
+    public async Task A_new_build_on_all_servers_at_once_skips_the_commands_that_were_in_progress()
     {
         await Announce("before");
         var leader = await AwaitLeader();
