@@ -260,8 +260,8 @@ public sealed class RaftRegion
         : StatusWhileStarting;
 
     /// <summary>
-    /// Moves all replicas off a node, whether it is running or gone for good. The task ends when that decision is committed. Keep a running
-    /// node up until <see cref="RegionStatus.GroupsUsing"/> is 0. It gets replicas again only with an empty data directory.
+    /// Moves all replicas off a node, whether it is running or gone permanently. The task ends when that decision is committed. Keep a
+    /// running node up until <see cref="RegionStatus.GroupsUsing"/> is 0. It gets replicas again only with an empty data directory.
     /// </summary>
     /// <param name="node">The node's id or address, as in <see cref="RegionStatus.Nodes"/>.</param>
     /// <param name="cancellationToken">Cancels the wait. The node may still be removed.</param>

@@ -162,8 +162,8 @@ public sealed class Raft
     }
 
     /// <summary>
-    /// Rebuilds a cluster from the data of one stopped survivor, after a majority has lost its data for good. Call it on one member with an
-    /// empty journal, before <c>Start</c>. The other members start empty, and receive the data from this one.
+    /// Rebuilds a cluster from the data of one stopped survivor, after a majority has lost its data permanently. Call it on one member with
+    /// an empty journal, before <c>Start</c>. The other members start empty, and receive the data from this one.
     /// </summary>
     /// <remarks>
     /// Entries that the survivor lacks are lost, even if they were committed. All its entries are kept, even if they were not. Its

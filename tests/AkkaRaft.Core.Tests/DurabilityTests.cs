@@ -163,7 +163,7 @@ public class DurabilityTests
     }
 
     [Fact]
-    public void A_leader_whose_disk_has_stopped_for_good_gives_up_and_does_not_campaign()
+    public void A_leader_whose_disk_has_stopped_permanently_gives_up_and_does_not_campaign()
     {
         var cluster = new ScriptedCluster(3);
         cluster.Elect(S1);

@@ -215,7 +215,7 @@ internal static class StatusReport
         var lost = leader?.Status?.LostMembers ?? [];
         string?[] advice =
         [
-            .. lost.Select(member => $"{member} has not responded for a minute. If it is gone for good, run"
+            .. lost.Select(member => $"{member} has not responded for a minute. If it is gone permanently, run"
                 + $" {OperatorCommands.At(leader!.Contact).Quote($"member remove {member}")}"),
             leader is null ? AdviceOnLostMajority(all) : null,
             .. all.RunningServers().SelectMany(status => status.Problems).Select(AdviceOn),

@@ -5,7 +5,7 @@ namespace AkkaRaft.Persistence.Store;
 /// <summary>The rows of one namespace's journal. Their values are Protobuf messages, unless they are numbers.</summary>
 internal sealed class EventTables(IStateMachineContext context, string space)
 {
-    /// <summary>Each value is a <see cref="Proto.History"/>. An id stays for good, so that its numbers are never reused.</summary>
+    /// <summary>Each value is a <see cref="Proto.History"/>. An id is kept forever, so that its numbers are never reused.</summary>
     private static readonly Table<(string Namespace, string Id), byte[]> IdTable = new("ids");
 
     /// <summary>Each value is a <see cref="Proto.Event"/>. The events of an id are adjacent, so a recovery reads sequentially.</summary>

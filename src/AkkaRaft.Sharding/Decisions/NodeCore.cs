@@ -46,7 +46,7 @@ internal sealed class NodeCore
     /// <inheritdoc cref="PlacementReconciler.HasHandedOver" />
     public bool HasHandedOver => _duties.HasHandedOver(Replicas.All);
 
-    /// <summary>Whether the node's region has stopped for good, because it has met an older one.</summary>
+    /// <summary>Whether the node's region has stopped permanently, because it has met an older one.</summary>
     public bool IsAbandoned { get; private set; }
 
     /// <inheritdoc cref="RegionFacts" />
@@ -202,7 +202,7 @@ internal sealed class NodeCore
         }
     }
 
-    /// <summary>Stops all replicas at once and for good, and keeps their data.</summary>
+    /// <summary>Stops all replicas at once and permanently, and keeps their data.</summary>
     public void Abandon()
     {
         IsAbandoned = true;

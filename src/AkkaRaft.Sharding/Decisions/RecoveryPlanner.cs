@@ -8,7 +8,7 @@ namespace AkkaRaft.Sharding.Decisions;
 /// Computes the placement after an operator has declared nodes lost. Each group that has no majority without them begins a new history
 /// from its most complete survivor. The other groups stay as they are, and <see cref="Planner"/> replaces their lost replicas as usual.
 /// </summary>
-/// <param name="lost">The nodes that are gone for good, including those of earlier recoveries.</param>
+/// <param name="lost">The nodes that are gone permanently, including those of earlier recoveries.</param>
 /// <param name="reachable">The nodes that run, including empty ones that are not in the placement yet.</param>
 /// <param name="survivors">What the running replicas of the groups that <see cref="MayLoseMajority"/> have reported.</param>
 internal sealed class RecoveryPlanner(IReadOnlySet<NodeId> lost, IReadOnlyList<PlacedNode> reachable, ILookup<int, Survivor> survivors)
@@ -31,7 +31,7 @@ internal sealed class RecoveryPlanner(IReadOnlySet<NodeId> lost, IReadOnlyList<P
     {
         if (lost.Where(heard.Contains).ToList() is [_, ..] running)
         {
-            return $"{NamesOf(running)} can still be reached. Name only nodes that are gone for good";
+            return $"{NamesOf(running)} can still be reached. Name only nodes that are gone permanently";
         }
 
         // Such a node could have the newest placement, or the most complete replica.

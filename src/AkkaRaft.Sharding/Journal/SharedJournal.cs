@@ -420,7 +420,7 @@ internal sealed record ListStreams;
 
 internal sealed record StreamList(IReadOnlyList<string> Names);
 
-/// <summary>Forgets the records of a replica that has stopped for good.</summary>
+/// <summary>Forgets the records of a replica that has stopped permanently.</summary>
 internal sealed record RemoveStream(string Name);
 
 /// <summary>Makes the journal read its storage again at the next request. No group may be using it.</summary>

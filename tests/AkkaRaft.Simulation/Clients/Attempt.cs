@@ -84,7 +84,7 @@ internal sealed class Attempt
     /// <summary>Of a first try: what it was answered with when it took effect.</summary>
     public RegisterOutput Output { get; set; }
 
-    /// <summary>What the client was told; null as long as it waits, and for good if it gave up.</summary>
+    /// <summary>What the client was told; null as long as it waits, and permanently if it gave up.</summary>
     public Answer? Answer { get; set; }
 
     /// <summary>What goes through the log; null for a read.</summary>

@@ -21,7 +21,7 @@ internal sealed partial class SimulatedServer
     /// <summary>It is taken away if it is about to vote, or to campaign, before that is found.</summary>
     public bool StopsBeforeItVotes { get; set; }
 
-    /// <summary>It was proved to it that its disk went back, and it is down for good.</summary>
+    /// <summary>It was proved to it that its disk went back, and it is down permanently.</summary>
     public bool KnowsThatItIsOlder { get; private set; }
 
     private IEnumerable<ServerId> OtherVoters =>

@@ -183,7 +183,7 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
         bool IsHealed(ServerId id) => healed.Exists(server => server.Id == id);
     }
 
-    /// <summary>Mends everything for some servers. The others go away or are cut off, for good.</summary>
+    /// <summary>Mends everything for some servers. The others go away or are cut off, permanently.</summary>
     private void Heal(List<SimulatedServer> healed)
     {
         _healed = healed;

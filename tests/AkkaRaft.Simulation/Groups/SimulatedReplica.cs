@@ -83,7 +83,7 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
         node.Report(local, report: null);
     }
 
-    /// <summary>The node stops it for good.</summary>
+    /// <summary>The node stops it permanently.</summary>
     public void End()
     {
         Server = null;

@@ -4,8 +4,8 @@ using AkkaRaft.Core.Log;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// A cluster has one history at a time. None begins while the disk of a member has another. A log belongs to one history for good. Once a
-/// history has committed an entry, earlier ones commit nothing more. <see cref="NoSecondCluster"/> covers lists that are outdated.
+/// A cluster has one history at a time. None begins while the disk of a member has another. A log belongs to one history permanently. Once
+/// a history has committed an entry, earlier ones commit nothing more. <see cref="NoSecondCluster"/> covers lists that are outdated.
 /// </summary>
 internal sealed class OneHistory : Invariant
 {

@@ -41,7 +41,7 @@ internal static class MemberFaults
         await RemoveAsync(strike, strike.Members[0]);
     }
 
-    /// <summary>Kills a node for good.</summary>
+    /// <summary>Kills a node permanently.</summary>
     private static async Task LoseAsync(Strike strike)
     {
         await MakeRoomAsync(strike);

@@ -38,7 +38,7 @@ internal static class RecoveryCommands
         var accepted = new Option<bool>(Confirmation) { Description = "Proceed. Without this, the command only shows what would be lost." };
         var command = new Command(
             "recover",
-            "Rebuilds a cluster from the data of one survivor, when a majority of the members has lost its data for good.")
+            "Rebuilds a cluster from the data of one survivor, when a majority of the members has lost its data permanently.")
         {
             data, journal, snapshots, accepted,
         };

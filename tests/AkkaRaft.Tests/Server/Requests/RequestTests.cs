@@ -231,7 +231,7 @@ public sealed class RequestTests() : RaftTestKit(stateMachine: () => new TypeTel
     }
 
     [Fact]
-    public async Task A_query_that_the_state_machine_cannot_answer_fails_for_good()
+    public async Task A_query_that_the_state_machine_cannot_answer_fails_permanently()
     {
         var leader = await AwaitLeader();
 
