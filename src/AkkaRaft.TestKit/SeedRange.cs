@@ -21,7 +21,7 @@ internal static class SeedRange
 
         return int.TryParse(chosen, out var seed)
             ? [seed]
-            : throw new RaftTestException($"{Variable} is '{chosen}', but must be a whole number, such as 42.");
+            : throw new RaftTestException($"{Variable} is '{chosen}', but must be an integer, such as 42.");
     }
 
     public static string NameOf(string test, int seed) => $"{test}(seed: {seed})";

@@ -125,7 +125,7 @@ internal static class AkkaChecks
             // Unlike a log level, these words must be in lower case.
             var text = reader.Text(key);
             var isWord = text is "off" or "false" or "no" || more.Contains(text);
-            reader.Require(isWord || int.TryParse(text, out _), key, "off in lower case, or a whole number is expected");
+            reader.Require(isWord || int.TryParse(text, out _), key, "off in lower case, or an integer is expected");
         }
     }
 

@@ -48,7 +48,7 @@ internal sealed class SettingsReader(Config config, Func<string, string>? pathOf
         $"{what} from 1ms to {maxDays}d is expected, such as 150ms or 5s");
 
     public int Number(string key, int min = 1) =>
-        Bounded(key, () => Config.GetInt(key), min, int.MaxValue, $"a whole number from {min} to {int.MaxValue} is expected");
+        Bounded(key, () => Config.GetInt(key), min, int.MaxValue, $"an integer from {min} to {int.MaxValue} is expected");
 
     public double Fraction(string key, double max) =>
         Bounded(key, () => Config.GetDouble(key), 0, max, $"a number from 0 to {max} is expected");

@@ -88,7 +88,7 @@ internal static partial class ValueForms
         }
         else if (WholeNumber().IsMatch(usual))
         {
-            reader.Read(key, value.GetInt, $"a whole number is expected, such as {usual}");
+            reader.Read(key, value.GetInt, $"an integer is expected, such as {usual}");
         }
     }
 

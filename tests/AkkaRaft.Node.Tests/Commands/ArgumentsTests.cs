@@ -60,8 +60,8 @@ public sealed class ArgumentsTests
     [InlineData("FILE must not be blank", "backup", " ")]
     [InlineData("PATH must not be blank", "inspect", " ")]
     [InlineData("NODE must not be empty", "transfer", "")]
-    [InlineData("'abc' for --nodes is not a whole number from 1 to 9", "cluster", "--nodes", "abc")]
-    [InlineData("'99999' for --port is not a whole number from 1 to 65535", "node", "--config", "x", "--port", "99999")]
+    [InlineData("'abc' for --nodes is not an integer from 1 to 9", "cluster", "--nodes", "abc")]
+    [InlineData("'99999' for --port is not an integer from 1 to 65535", "node", "--config", "x", "--port", "99999")]
     [InlineData("--contact takes all arguments up to the next option", "get", "--contact", "127.0.0.1:1", "k")]
     [InlineData("akkaraft transfer [NODE]", "transfer", "a", "b")]
     public async Task Wrong_arguments_are_told_with_what_would_be_right(string words, params string[] arguments)

@@ -134,9 +134,9 @@ internal static class Parameters
     private static T? ParseNumber<T>(string name, ArgumentResult result, T least, T most)
         where T : struct, INumber<T>, IMinMaxValue<T>
     {
-        var kind = least is double ? "number" : "whole number";
+        var kind = least is double ? "a number" : "an integer";
         var styles = least is double ? NumberStyles.AllowDecimalPoint : NumberStyles.None;
-        var expected = most == T.MaxValue ? $"a {kind} of at least {least}" : $"a {kind} from {least} to {most}";
+        var expected = most == T.MaxValue ? $"{kind} of at least {least}" : $"{kind} from {least} to {most}";
         return Parse<T>(name, result, ToNumber, expected);
 
         T? ToNumber(string text) =>
