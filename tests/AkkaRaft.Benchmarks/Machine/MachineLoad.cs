@@ -30,7 +30,7 @@ internal sealed record MachineLoad(double Total, double Processes, double Stolen
 
     /// <summary>The share of the machine's time since an earlier moment that went to others.</summary>
     /// <param name="before">The earlier moment.</param>
-    /// <param name="ownSeconds">The processor time that the measured processes, and those that measure, have had since.</param>
+    /// <param name="ownSeconds">The CPU time that the measured processes, and those that measure, have had since.</param>
     public double OtherShare(MachineLoad before, double ownSeconds) =>
         Share(before, Math.Max(0, Processes - before.Processes - ownSeconds));
 

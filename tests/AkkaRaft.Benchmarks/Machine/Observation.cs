@@ -12,10 +12,10 @@ internal sealed record Usage
     /// <summary>How many cores <see cref="OtherProcesses"/> used on average. Unlike <see cref="OtherShare"/>, no kernel threads.</summary>
     public required double OtherCores { get; init; }
 
-    /// <summary>Processor time of each node, in seconds.</summary>
+    /// <summary>CPU time of each node, in seconds.</summary>
     public required IReadOnlyList<double> NodeCpuSeconds { get; init; }
 
-    /// <summary>Processor time of the process that carries the load, in seconds.</summary>
+    /// <summary>CPU time of the process that carries the load, in seconds.</summary>
     public required double LoadCpuSeconds { get; init; }
 
     /// <summary>What each node has caused to be written to disk.</summary>

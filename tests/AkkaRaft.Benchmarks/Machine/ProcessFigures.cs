@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 namespace AkkaRaft.Benchmarks.Machine;
 
 /// <summary>What Linux counts for a process, from <c>/proc/PID</c>.</summary>
-/// <param name="CpuSeconds">Processor time since its start, in user and in kernel mode.</param>
+/// <param name="CpuSeconds">CPU time since its start, in user and in kernel mode.</param>
 /// <param name="ResidentBytes">Its memory now.</param>
 /// <param name="PeakResidentBytes">The most memory that it has had.</param>
 /// <param name="WrittenBytes">What it has caused to be written to disk.</param>

@@ -97,7 +97,7 @@ internal sealed class OpenLoop(RequestMix mix, Func<Task> command, Func<Task> qu
         var isQuery = IsNextQuery();
         var request = isQuery ? query() : command();
 
-        // Throwing each failure again would take processor time from the nodes.
+        // Throwing each failure again would take CPU time from the nodes.
         await request.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var isRejected = request.Exception?.InnerException switch
         {

@@ -69,10 +69,10 @@ internal sealed record CompareSummary
     /// <summary>The latency in milliseconds that 999 of 1000 do not exceed.</summary>
     public required double P999 { get; init; }
 
-    /// <summary>Processor time of all nodes for one operation, in microseconds.</summary>
+    /// <summary>CPU time of all nodes for one operation, in microseconds.</summary>
     public required double NodeCpuMicroseconds { get; init; }
 
-    /// <summary>Processor time of the load's process for one operation, in microseconds.</summary>
+    /// <summary>CPU time of the load's process for one operation, in microseconds.</summary>
     public required double LoadCpuMicroseconds { get; init; }
 
     /// <summary>Bytes that all nodes have caused to be written for one operation.</summary>
