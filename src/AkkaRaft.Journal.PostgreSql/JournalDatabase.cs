@@ -26,7 +26,7 @@ internal static class JournalDatabase
         END
         """;
 
-    /// <summary>Returns the statements that would give the user the rights that the plugin needs, or null if it has them.</summary>
+    /// <summary>Returns the statements that would give the user the permissions that the plugin needs, or null if it has them.</summary>
     private const string MissingGrants =
         """
         SELECT string_agg(format('GRANT %s ON %I.%I TO %I;', privilege, nspname, relname, current_user), ' ')
@@ -68,7 +68,7 @@ internal static class JournalDatabase
         CREATE INDEX tags_persistence_id_sequence_nr_idx ON tags (persistence_id, sequence_nr)
         """;
 
-    /// <summary>A statement that fails if a column is missing. Unlike a query, a prepared statement needs no rights.</summary>
+    /// <summary>A statement that fails if a column is missing. Unlike a query, a prepared statement needs no permissions.</summary>
     private const string CheckColumns =
         """
         PREPARE columns AS
@@ -95,7 +95,7 @@ internal static class JournalDatabase
             Scalar(connection, CheckColumns);
             if (Scalar(connection, MissingGrants) is string grants)
             {
-                throw new RaftJournalException($"The journal's user lacks rights in the database {connection.Database}. Run: {grants}");
+                throw new RaftJournalException($"The journal's user lacks permissions in the database {connection.Database}. Run: {grants}");
             }
         }
         catch (PostgresException cause) when (cause.SqlState == PostgresErrorCodes.UndefinedColumn)

@@ -21,7 +21,7 @@ internal static class Reaper
             return [];
         }
 
-        // It replaces the temporary folder, so it gets the same rights. PostgreSQL runs as another user.
+        // It replaces the temporary folder, so it gets the same permissions. PostgreSQL runs as another user.
         var folder = Directory.CreateTempSubdirectory("akkaraft-run-");
         folder.UnixFileMode = File.GetUnixFileMode(Path.GetTempPath());
 

@@ -12,7 +12,7 @@ namespace AkkaRaft.Sharding.Links;
 /// <param name="group">The group.</param>
 internal sealed class ClientRef(IInternalActorRef node, Outbox outbox, Recipient client, int group) : MinimalActorRef
 {
-    /// <summary>A proxy's own path, because the server reads a caller's rights from its address.</summary>
+    /// <summary>A proxy's own path, because the server reads a caller's permissions from its address.</summary>
     public override ActorPath Path { get; } = client.Proxy?.Path ?? node.Path / $"client-{client.Id}";
 
     public override IActorRefProvider Provider => node.Provider;

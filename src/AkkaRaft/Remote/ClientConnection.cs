@@ -34,7 +34,7 @@ internal sealed class ClientConnection : IHandleEventListener
 
     private readonly TcpConnection _connection;
     private readonly Address _address;
-    private readonly ClientPermissions _rights;
+    private readonly ClientPermissions _permissions;
     private readonly AccessLog _log;
     private readonly RemoteCaller _caller;
     private readonly IHandleEventListener _akka;
@@ -64,7 +64,7 @@ internal sealed class ClientConnection : IHandleEventListener
         _node = connection.LocalAddress.WithProtocol($"akka.{connection.LocalAddress.Protocol}");
         _address = ClientAddress.New(_node.Protocol, caller.HasClientRole);
         _ownRoot = $"{_address}/";
-        _rights = ClientPermissions.Of(system);
+        _permissions = ClientPermissions.Of(system);
         _log = AccessLog.OfRemoting(system);
         var detector = system.Settings.Config.GetConfig("akka.remote.transport-failure-detector");
         _maxSilence = detector.GetTimeSpan("acceptable-heartbeat-pause") + (detector.GetTimeSpan("heartbeat-interval") / 2);
@@ -248,7 +248,7 @@ internal sealed class ClientConnection : IHandleEventListener
             return false;
         }
 
-        var delivery = hasOnlyNames ? _rights.Judge(path, message, isOperator: !_caller.HasClientRole) : ClientPermissions.Delivery.Refuse;
+        var delivery = hasOnlyNames ? _permissions.Judge(path, message, isOperator: !_caller.HasClientRole) : ClientPermissions.Delivery.Refuse;
         if (delivery == ClientPermissions.Delivery.Refuse)
         {
             var what = $"a message for /{string.Join('/', path)} (serializer {message.SerializerId}, manifest '{message.Manifest}')";

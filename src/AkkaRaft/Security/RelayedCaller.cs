@@ -4,7 +4,7 @@ using AkkaRaft.Messages;
 namespace AkkaRaft.Security;
 
 /// <summary>Stands for the client of a <see cref="Relayed"/> request, so that a server can answer it like any actor.</summary>
-/// <param name="path">The client's own path, because the server reads a caller's rights from its address.</param>
+/// <param name="path">The client's own path, because the server reads a caller's permissions from its address.</param>
 /// <param name="name">Describes the client for the log.</param>
 /// <param name="provider">This system's provider.</param>
 /// <param name="answer">Sends an answer back. Any thread may call it.</param>

@@ -71,7 +71,7 @@ public sealed class AccessTableTests
     [InlineData(NodeKind.Program)]
     [InlineData(NodeKind.Host)]
     [InlineData(NodeKind.Region)]
-    public async Task A_caller_behind_a_forwarded_port_to_a_follower_has_the_same_rights(NodeKind kind)
+    public async Task A_caller_behind_a_forwarded_port_to_a_follower_has_the_same_permissions(NodeKind kind)
     {
         await using var nodes = new ClosedNodes(kind) { Count = 3 };
         await nodes.StartAsync();

@@ -8,7 +8,7 @@ using Npgsql;
 
 namespace AkkaRaft.EndToEnd.Journals;
 
-/// <summary>A journal in PostgreSQL lives next to the application's data, under an administrator's limits and rights.</summary>
+/// <summary>A journal in PostgreSQL lives next to the application's data, under an administrator's limits and permissions.</summary>
 public sealed class PostgresNeighborTests
 {
     private const string Provider = "PostgreSQL.15";
@@ -72,7 +72,7 @@ public sealed class PostgresNeighborTests
 
     [FactWith(SystemPackage.PostgreSql)]
     [Trait("Lane", "nightly-postgresql")]
-    public async Task Missing_rights_are_refused_with_the_statements_that_grant_them()
+    public async Task Missing_permissions_are_refused_with_the_statements_that_grant_them()
     {
         await using var server = await StartServerAsync();
         await using var host = HostOn(server);

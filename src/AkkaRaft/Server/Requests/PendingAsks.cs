@@ -162,7 +162,7 @@ internal sealed class PendingAsks(
         }
     }
 
-    /// <summary>Checks the sender's rights. The server cannot do that, because it sees this actor as the sender.</summary>
+    /// <summary>Checks the sender's permissions. The server cannot do that, because it sees this actor as the sender.</summary>
     private Rejection? WhyDenied(AskMessage message) =>
         _clientPermissions.WhyDenied(message, context.Sender) is { } why ? Rejection.Of(RejectionReason.InvalidCommand, why) : null;
 
