@@ -45,7 +45,8 @@ internal sealed class HostedData(RaftServerOptions options, ActorSystem system, 
     {
         if (options is not { Journal: { Files: { } files } journal, DataDirectory: { } directory })
         {
-            throw WrongSurvivor(path, "that needs UseSqlite or UseFileJournal. For another journal, use Raft.RecoverAsync or akkaraft recover");
+            throw WrongSurvivor(
+                path, "that needs UseSqlite or UseFileJournal. For another journal, use Raft.RecoverAsync or akkaraft recover");
         }
 
         if (Path.GetRelativePath(directory, path) == ".")

@@ -95,7 +95,8 @@ internal static class JournalDatabase
             Scalar(connection, CheckColumns);
             if (Scalar(connection, MissingGrants) is string grants)
             {
-                throw new RaftJournalException($"The journal's user lacks permissions in the database {connection.Database}. Run: {grants}");
+                throw new RaftJournalException(
+                    $"The journal's user lacks permissions in the database {connection.Database}. Run: {grants}");
             }
         }
         catch (PostgresException cause) when (cause.SqlState == PostgresErrorCodes.UndefinedColumn)

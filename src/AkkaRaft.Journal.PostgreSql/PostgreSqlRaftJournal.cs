@@ -8,7 +8,8 @@ using Npgsql;
 namespace AkkaRaft.Journal.PostgreSql;
 
 /// <summary>Akka.Persistence.Sql on PostgreSQL. This class gives it safe connections, and checks the database before each start.</summary>
-internal sealed class PostgreSqlRaftJournal(string connectionString) : SqlRaftJournal(Provider, WithSynchronousCommit(connectionString), SqlDefaults)
+internal sealed class PostgreSqlRaftJournal(string connectionString)
+    : SqlRaftJournal(Provider, WithSynchronousCommit(connectionString), SqlDefaults)
 {
     // This dialect also works with newer versions.
     private const string Provider = "PostgreSQL.15";

@@ -61,7 +61,8 @@ public static class RaftData
         ArgumentNullException.ThrowIfNull(options, name);
         if (options.Journal is null)
         {
-            throw new ArgumentException("The options select no journal. Call UseSqlite, UseFileJournal, UsePostgreSql or UseJournal.", name);
+            throw new ArgumentException(
+                "The options select no journal. Call UseSqlite, UseFileJournal, UsePostgreSql or UseJournal.", name);
         }
     }
 

@@ -40,7 +40,8 @@ public class UnhealthyServerTests
     }
 
     [Fact]
-    public void A_slow_leader_stays_if_its_followers_are_slow_too() => Assert.Empty(HeartbeatWhileAnEntryWaits(HealthLevel.Degraded, HealthLevel.Unhealthy));
+    public void A_slow_leader_stays_if_its_followers_are_slow_too() =>
+        Assert.Empty(HeartbeatWhileAnEntryWaits(HealthLevel.Degraded, HealthLevel.Unhealthy));
 
     [Fact]
     public void A_diverged_leader_hands_over_even_to_a_slow_follower()
@@ -72,7 +73,9 @@ public class UnhealthyServerTests
         scene.Pass(400);
 
         var reply = Assert.Single(scene.Receive(scene.Append(S2, 1, 1, Nothing, commit: 1)).Sent<AppendEntriesReply>());
-        Assert.Equal((HealthLevel.Unhealthy, UnhealthyReasons.ApplyLagging, false), (reply.HealthLevel, scene.Server.UnhealthyReasons, scene.Server.Serves));
+        Assert.Equal(
+            (HealthLevel.Unhealthy, UnhealthyReasons.ApplyLagging, false),
+            (reply.HealthLevel, scene.Server.UnhealthyReasons, scene.Server.Serves));
         scene.Receive(new TimeoutNow(S2, S1, T(1))).ShouldBe();
 
         scene.Apply();

@@ -57,7 +57,8 @@ public sealed class LinkTests : IAsyncLifetime, IDisposable
     public async Task A_message_in_another_version_is_ignored_with_an_error()
     {
         await _cluster.StartAsync(1, 2, 3);
-        var message = new LinkMessage(new Proto.Envelope { Version = RegionSerializer.Format - 1, From = 7, Heartbeat = new Proto.Heartbeat() });
+        var message =
+            new LinkMessage(new Proto.Envelope { Version = RegionSerializer.Format - 1, From = 7, Heartbeat = new Proto.Heartbeat() });
 
         _cluster.SystemOf(1).ActorSelection(_cluster[1].Actor.Path / RegionActor.NodeName).Tell(message);
 

@@ -28,7 +28,8 @@ public sealed class ArchitectureTests
         "AkkaRaft",
         "Messages", "Settings", "Diagnostics", "Security", "Dispatch", "Storage", "Wire.Json", "Wire", "Remoting", "Remote.Tls",
         "Remote", "Client", "Tables", "Journal.Files", "Data", "Rules", "Server.Protocol", "Server.Persistence", "Server.Peers",
-        "Server.Host", "Server.Snapshots", "Server.Backups", "Server.Events", "Server.Requests", "Server.Applying", "Server.Health", "Server")]
+        "Server.Host", "Server.Snapshots", "Server.Backups", "Server.Events", "Server.Requests", "Server.Applying", "Server.Health",
+        "Server")]
     [InlineData("AkkaRaft.KeyValue", "Store", "Auth", "Wire", "Client")]
     [InlineData("AkkaRaft.Persistence", "Store", "Client", "Plugins")]
     [InlineData("AkkaRaft.Etcd", "Services", "Watches", "Transport")]

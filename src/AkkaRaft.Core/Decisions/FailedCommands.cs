@@ -113,7 +113,8 @@ internal sealed class FailedCommands(ServerState state, ProgressTracker follower
         }
 
         var buildId = leader.NoOp.LeaderBuildId;
-        return buildId != 0 && reports.Exists(report => report.BuildId == buildId && report.FailedAt == state.Failures.FailedAt && report.MaySkip);
+        return buildId != 0
+            && reports.Exists(report => report.BuildId == buildId && report.FailedAt == state.Failures.FailedAt && report.MaySkip);
     }
 
     /// <summary>The leaders of the entry's term and of all later terms, except the current one.</summary>

@@ -19,7 +19,8 @@ internal sealed class FollowerState(
 
     public override bool IsAsleep => !State.Timer.IsSet;
 
-    private bool MayTakeOver => State.Configuration.IsVoter(State.Id) && !State.HasStaleIncarnation && State.Health.Level != HealthLevel.Unhealthy;
+    private bool MayTakeOver =>
+        State.Configuration.IsVoter(State.Id) && !State.HasStaleIncarnation && State.Health.Level != HealthLevel.Unhealthy;
 
     public override void Handle(RaftInput input)
     {

@@ -72,7 +72,8 @@ internal sealed class PlacementLeader(NodeContext node, Func<Heartbeat> ownHeart
         var own = ownHeartbeat();
         List<Heartbeat> heartbeats = [own, .. node.Peers.All.Select(peer => peer.Heartbeat)];
         var planner = new Planner(Facts(own, node.Peers.InCluster()), node.Options);
-        var next = planner.Plan(map, heartbeats.SelectMany(heartbeat => heartbeat.Settled), heartbeats.SelectMany(heartbeat => heartbeat.Dropped));
+        var next =
+            planner.Plan(map, heartbeats.SelectMany(heartbeat => heartbeat.Settled), heartbeats.SelectMany(heartbeat => heartbeat.Dropped));
         waits = planner.Waits;
         return next;
     }

@@ -160,7 +160,8 @@ internal sealed class Repairs(RegionFacts facts, RaftRegionOptions options, Plan
             return $"{node} is not active";
         }
 
-        return facts.WhyNoReplicas(node) ?? (facts[node].StateMachineVersion < VersionNeeded(map, number) ? $"{node} has an older version" : null);
+        return facts.WhyNoReplicas(node)
+            ?? (facts[node].StateMachineVersion < VersionNeeded(map, number) ? $"{node} has an older version" : null);
     }
 
     /// <summary>The version of the state machine that a node must support to take a replica of a group.</summary>

@@ -151,7 +151,8 @@ internal sealed class EntityGroup(IHasVersions sample, Func<IHasVersions> create
         return result;
     }
 
-    private bool HasJson(object? state, byte[] json) => EntityCopies.JsonOf(state, Versions.StateType) is { } own && own.SequenceEqual(json);
+    private bool HasJson(object? state, byte[] json) =>
+        EntityCopies.JsonOf(state, Versions.StateType) is { } own && own.SequenceEqual(json);
 
     private void StoreOrDelete(string id, object? state)
     {

@@ -579,7 +579,10 @@ internal sealed class NodeActor : LinkActor
         {
             return new Proto.Report
             {
-                Survivors = { RegionStatusCollector.SurvivorsOf(_core.Replicas.All, request.Lost.Select(node => new NodeId(node)).ToHashSet()) },
+                Survivors =
+                {
+                    RegionStatusCollector.SurvivorsOf(_core.Replicas.All, request.Lost.Select(node => new NodeId(node)).ToHashSet()),
+                },
                 MapVersion = _core.Maps.Current?.Version ?? 0,
                 Linked = { Peers.All.Where(peer => peer.IsUp).Select(peer => peer.Id.Value) },
             };

@@ -19,7 +19,9 @@ internal static class HeartbeatFormat
     public static LinkHeartbeat Read(Proto.Heartbeat heartbeat) => new(heartbeat.HearsReceiver, heartbeat.Digest)
     {
         WantsClaims = heartbeat.WantsClaims,
-        Claims = heartbeat.Claims is { } claims ? [.. claims.Groups.Zip(claims.Terms, (group, term) => new Claim(group, new Term(term)))] : null,
+        Claims = heartbeat.Claims is { } claims
+            ? [.. claims.Groups.Zip(claims.Terms, (group, term) => new Claim(group, new Term(term)))]
+            : null,
         Missed = heartbeat.Missed,
     };
 

@@ -149,8 +149,9 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         var frames = FramesFor(call);
         if (frames.IsExceededBy(call))
         {
-            Fail(call, Rejection.Of(RejectionReason.TooLarge).Explain($"it has {call.Payload!.Data.Length} bytes, but the servers take only "
-                + $"{frames.MaxPayloadBytes}. Split it, or raise akka.remote.dot-netty.tcp.maximum-frame-size on all servers"));
+            var why = $"it has {call.Payload!.Data.Length} bytes, but the servers take only "
+                + $"{frames.MaxPayloadBytes}. Split it, or raise akka.remote.dot-netty.tcp.maximum-frame-size on all servers";
+            Fail(call, Rejection.Of(RejectionReason.TooLarge).Explain(why));
             return false;
         }
 

@@ -67,7 +67,8 @@ internal sealed class SnapshotFileReader : ForwardStream
             Skipped = header.Skipped.Count == 0 ? [] : header.Skipped.Select(ProtoReader.Index).ToArray(),
             LastDecided = ProtoReader.Index(header.LastDecided),
             LastFailedTimer = ProtoReader.Index(header.LastFailedTimer),
-            Leader = new NoOp { LeaderBuildId = ProtoReader.Number(header.LeaderBuildId), LeaderMark = ProtoReader.Number(header.LeaderMark) },
+            Leader =
+                new NoOp { LeaderBuildId = ProtoReader.Number(header.LeaderBuildId), LeaderMark = ProtoReader.Number(header.LeaderMark) },
             Presumed = header.Presumed.Count == 0 ? [] : header.Presumed.Select(ProtoReader.Read).ToArray(),
             Context = context with { Now = ProtoReader.Utc(header.Now) },
             Rows = new RowTotals(ProtoReader.Number(header.Rows), header.RowsHash),

@@ -35,7 +35,8 @@ internal sealed class ServerDiagnostics : IDisposable
 
     public DateTimeOffset? CertificateExpiry => Certificates.SelectMany(source => source.InUse).Min(each => (DateTimeOffset?)each.NotAfter);
 
-    public StateMachineGauges StateMachine { get; set; } = new(Sessions: 0, StateMachineVersion: 1, FailedAt: LogIndex.Zero, DivergedAt: null);
+    public StateMachineGauges StateMachine { get; set; } =
+        new(Sessions: 0, StateMachineVersion: 1, FailedAt: LogIndex.Zero, DivergedAt: null);
 
     public void Dispose() => RaftMetrics.Servers.TryRemove(this, out _);
 

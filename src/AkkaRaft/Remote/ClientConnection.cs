@@ -248,7 +248,9 @@ internal sealed class ClientConnection : IHandleEventListener
             return false;
         }
 
-        var delivery = hasOnlyNames ? _permissions.Judge(path, message, isOperator: !_caller.HasClientRole) : ClientPermissions.Delivery.Refuse;
+        var delivery = hasOnlyNames
+            ? _permissions.Judge(path, message, isOperator: !_caller.HasClientRole)
+            : ClientPermissions.Delivery.Refuse;
         if (delivery == ClientPermissions.Delivery.Refuse)
         {
             var what = $"a message for /{string.Join('/', path)} (serializer {message.SerializerId}, manifest '{message.Manifest}')";

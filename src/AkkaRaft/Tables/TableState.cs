@@ -289,7 +289,8 @@ internal sealed class TableState(IRowStore store) : IDisposable
         if (_thread != Environment.CurrentManagedThreadId)
         {
             throw new InvalidOperationException(
-                "Tables can be used only in a command, a query or a migration, and on its thread. Accepts and VersionFor cannot read them.");
+                "Tables can be used only in a command, a query or a migration, and on its thread."
+                + " Accepts and VersionFor cannot read them.");
         }
     }
 

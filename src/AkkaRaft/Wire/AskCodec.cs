@@ -40,7 +40,8 @@ internal sealed class AskCodec(PayloadCodec payloads, int maxCommandBytes, int m
     {
         if (message.ClusterId.Length > 0 && message.ClusterId != clusterId)
         {
-            return Rejection.Of(RejectionReason.WrongCluster, $"its cluster is '{clusterId}', but the request is for '{message.ClusterId}'");
+            return Rejection.Of(
+                RejectionReason.WrongCluster, $"its cluster is '{clusterId}', but the request is for '{message.ClusterId}'");
         }
 
         if (message.ResultKind.Length > IResultSelector.MaxLength)

@@ -16,7 +16,8 @@ public class FailedCommandTests
     private const long Ours = 7;
     private const long Other = 8;
 
-    private static readonly StateMachineProfile Profile = new() { BuildId = Ours, FailsCommands = true, Mark = new(MarkOf(S1), I(0), I(0)) };
+    private static readonly StateMachineProfile Profile =
+        new() { BuildId = Ours, FailsCommands = true, Mark = new(MarkOf(S1), I(0), I(0)) };
     private static readonly SessionCommand Bad = new(new SessionId(5), Sequence: 1, Acknowledged: 0, Put("bad"));
     private static readonly SkipEntry Decision = new(I(2)) { Error = "it threw" };
 
@@ -498,7 +499,8 @@ public class FailedCommandTests
     private static StateReport Held(ServerId member) =>
         new(member, S1, 0, I(1), I(0), 1, WantsReply: false) { Term = T(3), BuildId = Other, MarkId = MarkOf(member), CommitIndex = I(1) };
 
-    private static StateReport PastTheEntry(ServerId member) => Held(member) with { BuildId = Ours, LastApplied = I(4), EverApplied = I(4) };
+    private static StateReport PastTheEntry(ServerId member) =>
+        Held(member) with { BuildId = Ours, LastApplied = I(4), EverApplied = I(4) };
 
     private static StateReport Failed(ServerId member, long buildId) =>
         Held(member) with { FailedAt = I(2), MaySkip = true, IsBlocked = true, BuildId = buildId, CommitIndex = I(4), LastIssued = I(4) };

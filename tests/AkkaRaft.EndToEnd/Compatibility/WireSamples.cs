@@ -59,7 +59,8 @@ public sealed class WireSamples : IDisposable
         new(new LogIndex(11), Term, new SkipEntry(Index) { Error = "System.Exception: no" }),
     ];
 
-    private static readonly LogEntry[] LeaderEntries = [new(new LogIndex(8), Term, new NoOp { LeaderBuildId = 21 }) { LeaderApplied = Index }];
+    private static readonly LogEntry[] LeaderEntries =
+        [new(new LogIndex(8), Term, new NoOp { LeaderBuildId = 21 }) { LeaderApplied = Index }];
     private static readonly StateReport Report = new(A, B, 13, Index, new LogIndex(8), 2, WantsReply: false);
 
     private static readonly StateReport FailureReport = Report with

@@ -19,7 +19,8 @@ public sealed class DamagedSnapshotTests
         }
 
         var before = await Eventually.GetAsync("the leader's log to be cut", async () =>
-            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact) is { LastIncludedIndex.Value: > 0, PendingSnapshotOperations: 0 } cut
+            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact)
+                is { LastIncludedIndex.Value: > 0, PendingSnapshotOperations: 0 } cut
                 ? cut
                 : null);
         foreach (var file in Directory.GetFiles(Path.Combine(cluster.DataFolder(0), "snapshots"), "*.snapshot"))

@@ -45,7 +45,9 @@ internal sealed class KilledNode(TestCluster cluster, LogIndex acknowledged) : I
             }
 
             var status = await Eventually.GetAsync("the node to finish its writes", async () =>
-                await cluster.Client.StatusAsync(cluster.Contacts[0]) is { PendingSnapshotOperations: 0, PendingWrites: 0 } idle ? idle : null);
+                await cluster.Client.StatusAsync(cluster.Contacts[0]) is { PendingSnapshotOperations: 0, PendingWrites: 0 } idle
+                    ? idle
+                    : null);
             await cluster.KillAllAsync();
             var node = new KilledNode(cluster, status.LastLogIndex);
             Folders.Copy(node.Folder, node.Original);

@@ -36,7 +36,8 @@ public sealed class NodeData : IAsyncLifetime, IDisposable
         }
 
         await Eventually.IsTrueAsync("the last snapshot to be recorded, and all but two to be deleted", async () =>
-            await cluster.Client.StatusAsync(cluster.Contacts[0]) is { PendingSnapshotOperations: 0, PendingWrites: 0 } && Snapshots(cluster).Length == 2);
+            await cluster.Client.StatusAsync(cluster.Contacts[0]) is { PendingSnapshotOperations: 0, PendingWrites: 0 }
+                && Snapshots(cluster).Length == 2);
         await cluster.KillAsync(0);
         Folders.Copy(cluster.DataFolder(0), Killed);
         Folders.Copy(cluster.DataFolder(0), Settled);

@@ -110,7 +110,9 @@ public sealed class LockServiceTests(LimitedNode node) : IDisposable
             await etcd.Elections.CampaignAsync(new() { Name = Bytes("office"), Lease = await etcd.GrantAsync(), Value = Bytes(value) });
 
         async Task<string?> ObserveAsync() =>
-            await observer.ResponseStream.MoveNext().WaitAsync(CallTimeout) ? observer.ResponseStream.Current.Kv.Value.ToStringUtf8() : null;
+            await observer.ResponseStream.MoveNext().WaitAsync(CallTimeout)
+                ? observer.ResponseStream.Current.Kv.Value.ToStringUtf8()
+                : null;
     }
 
     private static async Task<LockResponse> LockAsync(Stubs etcd, string name, long? lease = null) => await etcd.Locks

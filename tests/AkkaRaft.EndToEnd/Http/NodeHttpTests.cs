@@ -32,7 +32,8 @@ public sealed partial class NodeHttpTests : IDisposable
             await AwaitAsync(port, "/readyz", HttpStatusCode.OK, "ok\n");
         }
 
-        Assert.Equal("[+]server ok\n[+]member ok\n[+]health ok\n[+]leader ok\n[+]applied ok\nok\n", await TextAsync(ports[0], "/readyz?verbose"));
+        Assert.Equal(
+            "[+]server ok\n[+]member ok\n[+]health ok\n[+]leader ok\n[+]applied ok\nok\n", await TextAsync(ports[0], "/readyz?verbose"));
         await cluster.SetAsync("a", "b");
         foreach (var contact in cluster.Contacts)
         {

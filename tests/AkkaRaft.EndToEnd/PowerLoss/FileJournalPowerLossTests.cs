@@ -5,7 +5,8 @@ namespace AkkaRaft.EndToEnd.PowerLoss;
 
 /// <summary>The same of a node with a file journal. Its log is opened on many states, and a whole node started on some.</summary>
 [Trait("Lane", "nightly-power-loss")]
-public sealed class FileJournalPowerLossTests(FileJournalPowerLossTests.Recorded recorded) : IClassFixture<FileJournalPowerLossTests.Recorded>
+public sealed class FileJournalPowerLossTests(FileJournalPowerLossTests.Recorded recorded)
+    : IClassFixture<FileJournalPowerLossTests.Recorded>
 {
     private const int Seed = 20261128;
 

@@ -10,7 +10,8 @@ public sealed class ReplicaTableTests
     private static readonly PlacedNode[] Nodes =
         [.. Enumerable.Range(1, 4).Select(node => new PlacedNode(new NodeId((uint)node), $"{node}", RegionNodeState.Active))];
 
-    private readonly NodeContext _node = new(new RaftRegionOptions { Groups = 1 }, new RaftOptions(), StateMachineVersion: 1, new NoPeers());
+    private readonly NodeContext _node =
+        new(new RaftRegionOptions { Groups = 1 }, new RaftOptions(), StateMachineVersion: 1, new NoPeers());
     private readonly ReplicaTable _table;
 
     public ReplicaTableTests()

@@ -32,7 +32,8 @@ internal sealed class GroupWorld
     private uint _disks;
 
     /// <summary>Starts a region whose first placement is on the disk of its founder.</summary>
-    public GroupWorld(ulong seed, int nodes, RegionMutation mutation = RegionMutation.None, RaftRegionOptions? options = null, bool isRestored = false)
+    public GroupWorld(
+        ulong seed, int nodes, RegionMutation mutation = RegionMutation.None, RaftRegionOptions? options = null, bool isRestored = false)
     {
         Random = new SimulationRandom(seed);
         Mutation = mutation;

@@ -57,7 +57,8 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
         _pausedUntil = TimeSpan.Zero;
         Replicas.Clear();
         Peers = new SimulatedPeers(world, this);
-        Core = new NodeCore(new NodeContext(world.Options, GroupWorld.Protocol, StateMachineVersion, Peers), Disk.Map, [.. Disk.Replicas.Keys]);
+        Core = new NodeCore(
+            new NodeContext(world.Options, GroupWorld.Protocol, StateMachineVersion, Peers), Disk.Map, [.. Disk.Replicas.Keys]);
         if (Disk.Map is { } map)
         {
             Peers.OnMap(map);
@@ -343,6 +344,8 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
             return report with { Configuration = new(members.Voters, members.OutgoingVoters, members.Learners, addresses) };
         }
 
-        return report is not null && world.Mutation == RegionMutation.HidesLag ? report with { IsCaughtUp = report.Leader is not null } : report;
+        return report is not null && world.Mutation == RegionMutation.HidesLag
+            ? report with { IsCaughtUp = report.Leader is not null }
+            : report;
     }
 }

@@ -41,6 +41,7 @@ internal sealed class DecisionsHold : Invariant
     {
         var index = entry.Index.Value;
         var (used, active) = (server.StateMachine.Rules, Ledger.VersionAfter(index - 1));
-        Require(used == active, server, $"it applies entry {index} with version {used} of the state machine, and version {active} is active");
+        Require(
+            used == active, server, $"it applies entry {index} with version {used} of the state machine, and version {active} is active");
     }
 }

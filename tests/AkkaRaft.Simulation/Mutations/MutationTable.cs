@@ -62,14 +62,17 @@ internal static class MutationTable
         ],
 
         // Health
-        CoreMutation.UnhealthyLeaderStays => [new("Leader/LeadershipTransfers.cs", "state.Health.IsHealthy || Current is not null", "true")],
-        CoreMutation.UnhealthyFollowerTakesOver => [new("Engine/HealthMonitor.cs", "if (!IsHealthy && !OnlyWaitsForDecision)", "if (false)")],
+        CoreMutation.UnhealthyLeaderStays =>
+            [new("Leader/LeadershipTransfers.cs", "state.Health.IsHealthy || Current is not null", "true")],
+        CoreMutation.UnhealthyFollowerTakesOver =>
+            [new("Engine/HealthMonitor.cs", "if (!IsHealthy && !OnlyWaitsForDecision)", "if (false)")],
         CoreMutation.HandOverToEquallySlow => [new("Engine/HealthMonitor.cs", "IsDraining || wasSlow", "IsDraining")],
 
         // Snapshots
         CoreMutation.SnapshotWithoutSessions =>
             [new("Replicated/ReplicatedState.cs", "_sessions.Capture()", "new SessionTable<TAnswer>().Capture()")],
-        CoreMutation.SnapshotWithoutVersion => [new("Replicated/ReplicatedState.cs", "UseVersion(capture.StateMachineVersion);", "UseVersion(1);")],
+        CoreMutation.SnapshotWithoutVersion =>
+            [new("Replicated/ReplicatedState.cs", "UseVersion(capture.StateMachineVersion);", "UseVersion(1);")],
         CoreMutation.SnapshotWithoutLeaderBuildId => [new("Replicated/ReplicatedState.cs", "Leader = _leader,", "Leader = NoOp.Instance,")],
         CoreMutation.SnapshotWithoutTimers => [new("Replicated/CommandContext.cs", "Timers.Capture()", "[]")],
 

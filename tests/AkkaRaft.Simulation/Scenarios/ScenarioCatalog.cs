@@ -20,7 +20,8 @@ internal static class ScenarioCatalog
         $"dotnet run --project tests/AkkaRaft.Simulation -- --scenario {name} --seed {seed}";
 
     /// <summary>Plays a scenario with a seed; null if all is as it must be.</summary>
-    public static InvariantBrokenException? Play(Scenario scenario, ulong seed, Trace? trace = null, CoreMutation mutation = CoreMutation.None)
+    public static InvariantBrokenException? Play(
+        Scenario scenario, ulong seed, Trace? trace = null, CoreMutation mutation = CoreMutation.None)
     {
         try
         {

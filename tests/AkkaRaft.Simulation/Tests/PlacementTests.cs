@@ -50,7 +50,8 @@ public class PlacementTests
     }
 
     [Fact]
-    public void A_leader_with_an_old_placement_does_not_resume_a_move_that_was_given_up() => GiveUpBehindTheLeadersBack(RegionMutation.None);
+    public void A_leader_with_an_old_placement_does_not_resume_a_move_that_was_given_up() =>
+        GiveUpBehindTheLeadersBack(RegionMutation.None);
 
     /// <summary>The random faults miss this one, because it needs several nodes that miss a placement.</summary>
     [Fact]

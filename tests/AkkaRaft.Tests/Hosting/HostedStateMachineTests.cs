@@ -97,7 +97,8 @@ public sealed class HostedStateMachineTests : IDisposable
                 akka.WithRaftClient(client => client.Timeout = TimeSpan.FromMinutes(1)).WithRaft(_ => create(), raft =>
                 {
                     (raft.ClusterId, raft.ServerId) = (_cluster, $"node{id}");
-                    raft.AddMembers(_ports.Take(members).Select((port, i) => $"node{i}=127.0.0.1:{port}")).UseFileJournal($"{_folder}/{id}");
+                    raft.AddMembers(_ports.Take(members).Select((port, i) => $"node{i}=127.0.0.1:{port}"))
+                        .UseFileJournal($"{_folder}/{id}");
                 });
             },
             services => services.AddHealthChecks().AddRaft());

@@ -94,7 +94,8 @@ public sealed class RoleListTests
         Assert.Equal(before, Describe(core));
 
         static string Describe(RaftServer core) =>
-            $"{core.Role} {core.CurrentTerm} {core.VotedFor} {core.Leader} {core.CommitIndex} {core.UnhealthyReasons} {core.ElectionDeadline}";
+            $"{core.Role} {core.CurrentTerm} {core.VotedFor} {core.Leader} {core.CommitIndex} {core.UnhealthyReasons}"
+            + $" {core.ElectionDeadline}";
     }
 
     private static MessageReceived Received(RaftMessage message) => new(Later, message) { Incarnation = 1, History = History };

@@ -165,7 +165,8 @@ internal static class GroupsCommand
     private static IEnumerable<string> LinesOf(RegionStatus status, bool all)
     {
         var moving = status.Groups.Count(group => group.IsMoving);
-        yield return $"{status.Name}: {status.EntityGroups.Count()} groups, {moving} moving, {status.GroupsWithProblems.Count()} with a problem";
+        var withProblems = status.GroupsWithProblems.Count();
+        yield return $"{status.Name}: {status.EntityGroups.Count()} groups, {moving} moving, {withProblems} with a problem";
         foreach (var wait in status.Waits)
         {
             yield return $"Waiting: {wait}.";

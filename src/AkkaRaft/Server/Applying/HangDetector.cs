@@ -22,7 +22,8 @@ internal sealed class HangDetector(RaftSettings settings, ServerContext server, 
     public void OnTick()
     {
         // A server that has failed or diverged is waiting for an operator or a download. A large snapshot may take any time to restore.
-        var reasons = server.Protocol.UnhealthyReasons & (UnhealthyReasons.ApplyLagging | UnhealthyReasons.StateMachineHalted | UnhealthyReasons.Diverged);
+        var reasons = server.Protocol.UnhealthyReasons & (
+            UnhealthyReasons.ApplyLagging | UnhealthyReasons.StateMachineHalted | UnhealthyReasons.Diverged);
         if (reasons != UnhealthyReasons.ApplyLagging || queue.IsRestoring || server.Protocol.AwaitsDecision)
         {
             _progressAt = server.Now;

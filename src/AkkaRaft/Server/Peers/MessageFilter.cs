@@ -39,7 +39,8 @@ internal sealed class MessageFilter(RaftSettings settings, ServerContext server,
             directory.NoteLeader(message.From, sender);
         }
 
-        return directory.MatchesSender(message.From, sender) || Accepts($"that claims to be from {message.From} but came from {sender.Path}");
+        return directory.MatchesSender(message.From, sender)
+            || Accepts($"that claims to be from {message.From} but came from {sender.Path}");
     }
 
     public bool Accepts(Forwarding forwarding) => Accepts(

@@ -277,12 +277,14 @@ internal sealed class PendingAsks(
             ConnectionFailures = DialResults.Of(context.System).Explain(silentNodes.Select(member => member.Node)),
         };
         var rejection = failure is Rejection rejected ? rejected.Explain(server.Value) : null;
-        var why = $"{rejection?.Explanation ?? failure.Detail ?? $"{server} lost its leadership before the entry was committed"} ({facts}).";
+        var why =
+            $"{rejection?.Explanation ?? failure.Detail ?? $"{server} lost its leadership before the entry was committed"} ({facts}).";
         var unknown = "It is not known whether the proposal is committed";
         var what = ask.Request is ServerRequest ? "request" : "proposal";
         Reply(ask, (ask.Request, failure) switch
         {
-            (QueryRequest, _) => new Raft.QueryFailed(rejection?.Reason, $"The query failed: {why}", facts) { LeaderAddress = leaderAddress },
+            (QueryRequest, _) =>
+                new Raft.QueryFailed(rejection?.Reason, $"The query failed: {why}", facts) { LeaderAddress = leaderAddress },
             (_, UnknownOutcome doubt) => new Raft.Indeterminate(doubt.Reason, $"{unknown}: {why}", facts) { LeaderAddress = leaderAddress },
             _ => new Raft.Rejected(rejection!.Reason, $"The {what} was rejected: {why}", facts)
             {

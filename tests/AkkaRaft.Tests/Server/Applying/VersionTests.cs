@@ -47,7 +47,8 @@ public sealed class VersionTests : LedgerKit
         Assert.Equal(1 + 2, await Deposit(1));
 
         await Upgrade(Members[0], () => new Ledger());
-        Assert.EndsWith(advice, (await Assert.ThrowsAsync<UnsupportedVersionException>(() => Raft.WhenStarted(RaftOf(Members[0])))).Message);
+        Assert.EndsWith(
+            advice, (await Assert.ThrowsAsync<UnsupportedVersionException>(() => Raft.WhenStarted(RaftOf(Members[0])))).Message);
     }
 }
 
@@ -62,7 +63,8 @@ public sealed class ManualActivationTests() : LedgerKit("akka-raft.auto-activate
 
         await Upgrade(Members[0], () => new Ledger());
         Assert.Equal(1, await BalanceOn(Members[0]));
-        Assert.Equal([(1, 1), (1, 2), (1, 2)], Members.Select(server => (Status(server).StateMachineVersion, Status(server).LatestVersion)));
+        Assert.Equal(
+            [(1, 1), (1, 2), (1, 2)], Members.Select(server => (Status(server).StateMachineVersion, Status(server).LatestVersion)));
         Assert.Contains("node1 supports only version 1", await Refusal(2));
 
         await Upgrade(Members[0], () => new Ledger(latestVersion: 2));
