@@ -14,6 +14,9 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
     private const int MinWindowBytes = 8 * BackupPartBytes;
     public const int MaxWindowBytes = 8 << 20;
 
+    /// <summary>A download waits at least this long for its next part. After a loss, TCP can deliver nothing for seconds.</summary>
+    public static readonly TimeSpan MaxStall = TimeSpan.FromSeconds(20);
+
     /// <summary>How much a download may delay other messages. In a region, it shares its link with the heartbeats.</summary>
     private static readonly TimeSpan QueueDelay = TimeSpan.FromMilliseconds(200);
 

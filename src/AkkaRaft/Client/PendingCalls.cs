@@ -25,9 +25,6 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     /// <summary>How long a call goes unanswered before the client asks whether its server has it. That costs a few bytes.</summary>
     private static readonly TimeSpan OverdueAfter = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>While a download has stalled for less than this on an open connection, its timeout starts again.</summary>
-    private static readonly TimeSpan MaxDownloadStall = TimeSpan.FromSeconds(20);
-
     // Local reads may go to a follower. Its frames differ from the leader's while an operator raises them on one server at a time.
     private readonly KnownFrameSize _leaderFrames = new(settings);
     private readonly KnownFrameSize _localFrames = new(settings);
@@ -327,7 +324,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
             // Such a link also drops much of the window, and TCP delivers nothing for seconds while it repairs that. After a connection
             // has ended, the part is in a later attempt.
             var answeredAt = part.Queue!.AnsweredAt!.Value;
-            var mayBeRecovering = part.Attempt.Count == 1 && now - answeredAt < MaxDownloadStall;
+            var mayBeRecovering = part.Attempt.Count == 1 && now - answeredAt < BackupDownload.MaxStall;
             part.Deadline = (mayBeRecovering ? now : answeredAt) + settings.Timeout;
         }
 

@@ -19,6 +19,7 @@ namespace AkkaRaft.Node.Commands.Administration;
 internal sealed class RegionBackupCommand(ActorSelection region, TimeSpan timeout, CancellationTokenSource silence)
 {
     private readonly long _token = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
+    private readonly TimeSpan _timeout = timeout > BackupDownload.MaxStall ? timeout : BackupDownload.MaxStall;
 
     public static async Task RunAsync(ClientCall call, string name, string path)
     {
@@ -64,14 +65,14 @@ internal sealed class RegionBackupCommand(ActorSelection region, TimeSpan timeou
     /// <summary>All queries share one timeout, which each answer restarts. On a slow link, the last parts of a window take long.</summary>
     private async Task<object> SendAsync(IRaftWireMessage query)
     {
-        silence.CancelAfter(timeout);
+        silence.CancelAfter(_timeout);
         var answer = await region.Ask<object>(query, silence.Token);
-        silence.CancelAfter(timeout);
+        silence.CancelAfter(_timeout);
         return answer;
     }
 
     /// <summary>Sends a query about the backup, and asks again for as long as the node answers that it is still writing.</summary>
-    private async Task<T> AskAsync<T>(IRaftWireMessage query)
+    public async Task<T> AskAsync<T>(IRaftWireMessage query)
     {
         try
         {
@@ -92,7 +93,7 @@ internal sealed class RegionBackupCommand(ActorSelection region, TimeSpan timeou
         catch (OperationCanceledException silent)
         {
             throw new NodeException(
-                $"The node has not answered for {timeout.TotalSeconds:0.#} s, so no backup was saved.", ExitCodes.Failure, silent);
+                $"The node has not answered for {_timeout.TotalSeconds:0.#} s, so no backup was saved.", ExitCodes.Failure, silent);
         }
     }
 }

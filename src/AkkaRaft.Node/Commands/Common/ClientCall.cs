@@ -221,7 +221,7 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
         new Option<string?>(ClusterOption) { Description = "Use only nodes of this cluster (default: the first cluster to respond)." },
         Parameters.TextOption(UserOption, $"Log in as NAME[:PASSWORD] (default: ${UserVariable}). Prompts if the password is missing."),
         Parameters.Flag(JsonOption, "Print one JSON object instead of text."),
-        Parameters.NumberOption(TimeoutOption, "Timeout in seconds (default: 10).", 0.001, 3600),
+        Parameters.NumberOption(TimeoutOption, "Timeout in seconds (default: 10). A stalled download gets at least 20.", 0.001, 3600),
         Parameters.TextOption(TlsCa, $"Use TLS, and trust the CA in this PEM file (default: ${VariableOf(TlsCa)})."),
         Parameters.TextOption(TlsCertificate, $"The client's own certificate, a PEM file (default: ${VariableOf(TlsCertificate)})."),
         Parameters.TextOption(TlsKey, $"The key of the client's certificate, a PEM file (default: ${VariableOf(TlsKey)})."),
