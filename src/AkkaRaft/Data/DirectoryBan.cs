@@ -17,7 +17,7 @@ internal static class DirectoryBan
 
     public static string HasLostWrites(string proof) =>
         $"it has acknowledged writes that the other members have lost: {proof}. One of them has probably started from an old copy of its"
-        + " disk. Keep this directory, and choose whose writes stay: see \"Lost writes\" in docs/guide/concepts/disks.md";
+        + " disk. Keep this directory, and choose whose writes stay: see \"Lost writes\" in docs/guide/reference/disks.md";
 
     public static string Abandoned() =>
         "an operator has declared its node lost, and the region was recovered without it. It may have writes that the region lacks."
