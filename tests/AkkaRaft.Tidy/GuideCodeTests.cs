@@ -42,7 +42,13 @@ public partial class GuideCodeTests
 
     [Theory]
     [MemberData(nameof(Pages))]
-    public void Every_code_block_compiles(string page) => Findings.AssertNone(ErrorsIn(page, Repository.Read(page)));
+    public void Every_code_block_compiles(string page)
+    {
+        const string shop = "docs/guide/tutorial/2-state-machine.md";
+        var usesShop = page.Contains("/tutorial/") && page != shop;
+
+        Findings.AssertNone(ErrorsIn(page, Repository.Read(page) + (usesShop ? Repository.Read(shop) : "")));
+    }
 
     [Theory]
     [InlineData("record A(Missing B);")]

@@ -4,17 +4,17 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Machines;
 
-/// <summary>Follows "From the template to three machines", from the packages. Only <c>scp</c> is replaced, by a local copy.</summary>
+/// <summary>Follows the tutorial's last page, from the packages. Only <c>scp</c> is replaced, by a local copy.</summary>
 [Trait("Lane", "nightly-machines")]
 [Collection(nameof(Site))]
 public sealed class ThreeMachinesTests
 {
-    private const string Page = "docs/guide/host/three-machines.md";
+    private const string Page = "docs/guide/tutorial/6-three-machines.md";
 
     [Fact]
     public async Task The_steps_give_a_cluster_that_one_forwarded_port_is_enough_for()
     {
-        if (Site.BlocksIn(Page, "sh") is not [var create, var sign, var configure, var copy, var run, var add, var status, var list])
+        if (Site.BlocksIn(Page, "sh") is not [var sign, var configure, var copy, var run, var add, var status, var list])
         {
             throw new InvalidOperationException($"{Page} has other steps than this test.");
         }
@@ -23,10 +23,13 @@ public sealed class ThreeMachinesTests
         await using var site = new Site();
         await site.CreateAsync("a", "b", "c");
         await user.CloneAsync();
-        await user.RunAsync(user.Clone, NewUser.CommandsIn(PackageFeed.GettingStarted)[0].Split("\n\n")[0]);
+        await user.RunAsync(user.Clone, Tutorial.CommandsIn(1)[0]);
         var homes = Path.GetDirectoryName(site.Workstation.Folder);
         var scp = $$"""scp() { cp "$1" "$2" "$3" "$4" "$5" "{{homes}}/${6%.example.com:}"; }""";
-        await user.RunAsync(user.Home, string.Join('\n', scp, create, sign, configure, copy));
+        await user.RunAsync(user.Home, Tutorial.CommandsIn(1)[1]);
+        var shop = Path.Combine(user.Home, "Shop");
+        await Tutorial.WriteCodeAsync(shop);
+        await user.RunAsync(shop, string.Join('\n', scp, Tutorial.CommandsIn(5)[0], sign, configure, copy));
 
         await AssertMistakesAreNamedAsync(site, run.TrimEnd());
         var hosts = site.Nodes.ToDictionary(node => node.Key, node => site.Start(node.Value, run.TrimEnd()[..^1] + node.Key));
@@ -37,7 +40,7 @@ public sealed class ThreeMachinesTests
 
         Assert.Equal("5", await site.Nodes["b"].RunAsync(add));
         Assert.Contains("Akka.Remote at [::]:5001", hosts["a"].Output);
-        var shell = $"cd {user.Home}/Shop\nPATH={user.Tools}:$PATH\n";
+        var shell = $"cd {shop}\nPATH={user.Tools}:$PATH\n";
         var table = await site.Workstation.RunAsync(shell + status);
         var followers = Regex.Matches(table, @"(\w)\.example\.com:5001 +\S follower").Select(row => row.Groups[1].Value).ToList();
         Assert.True(followers.Count == 2, table);

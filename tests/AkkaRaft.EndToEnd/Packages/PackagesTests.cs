@@ -23,7 +23,7 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
 
     /// <summary>The fixture has run the page's first commands.</summary>
     [Fact]
-    public async Task Getting_started_works_as_printed_on_an_untagged_clone()
+    public async Task The_setup_of_a_host_works_as_printed_on_an_untagged_clone()
     {
         Assert.All(feed.Files, file => Assert.Contains("-alpha.", file));
         var run = feed.Printed("dotnet run --no-build a");
@@ -50,7 +50,7 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
         await feed.User.CommitAsync();
 
         // The commit changes no code, so this saves the minutes of a second build.
-        await feed.User.RunAsync(feed.User.Clone, $"export NoBuild=true\n{NewUser.CommandsIn(PackageFeed.GettingStarted)[2]}");
+        await feed.User.RunAsync(feed.User.Clone, $"export NoBuild=true\n{NewUser.CommandsIn(PackageFeed.SetupPage)[1]}");
 
         var newer = Directory.GetFiles(Path.Combine(feed.User.Clone, "packages"), "AkkaRaft.Core.*.nupkg").Except(feed.Files);
         var version = Path.GetFileNameWithoutExtension(Assert.Single(newer))["AkkaRaft.Core.".Length..];
@@ -61,9 +61,9 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
     }
 
     [Fact]
-    public async Task The_template_builds_passes_and_runs_as_created()
+    public async Task The_template_and_the_tutorial_work_as_printed()
     {
-        var create = NewUser.CommandsIn(PackageFeed.GettingStarted)[1];
+        var create = Tutorial.CommandsIn(1)[1];
         Assert.Equal(create, NewUser.CommandsIn("src/AkkaRaft.Templates/README.md")[0]);
         var output = await feed.User.RunAsync(feed.User.Home, create);
         Assert.Matches("Passed!.* Passed: +21,", output);
@@ -76,7 +76,7 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
         foreach (var name in new[] { "README.md", "Shop/appsettings.Development.json", "Shop/Properties/launchSettings.json" })
         {
             var text = await File.ReadAllTextAsync(Path.Combine(shop, name));
-            await File.WriteAllTextAsync(Path.Combine(shop, name), text.Replace(":500", $":{raftPorts}").Replace(":501", $":{httpPorts}"));
+            await File.WriteAllTextAsync(Path.Combine(shop, name), WithFreePorts(text));
         }
 
         var printed = File.ReadLines(Path.Combine(shop, "README.md")).Select(line => line.Trim()).ToList();
@@ -97,6 +97,11 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
         {
             nodes.ForEach(node => node.Dispose());
         }
+
+        Directory.Delete(Path.Combine(shop, "data"), recursive: true);
+        await new Tutorial(feed.User, shop, WithFreePorts).FollowAsync();
+
+        string WithFreePorts(string text) => text.Replace(":500", $":{raftPorts}").Replace(":501", $":{httpPorts}");
     }
 
     [Fact]
