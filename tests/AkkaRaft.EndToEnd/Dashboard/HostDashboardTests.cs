@@ -196,7 +196,7 @@ public sealed class HostDashboardTests : IAsyncLifetime, IDisposable
             {
                 raft.ServerId = $"node{node + 1}";
                 raft.AddMembers(Enumerable.Range(0, 3).Select(member => $"node{member + 1}=127.0.0.1:{_port + member}"))
-                    .UseFileJournal(data);
+                    .UseFileJournal(Path.Combine(data, "bank"));
             })
             .WithRaft<KeyValueStore>(raft => raft.UseFileJournal(Path.Combine(data, "store")))
             .WithRaft<Alarms>(raft => raft.UseFileJournal(Path.Combine(data, "alarms")))
