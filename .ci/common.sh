@@ -84,8 +84,10 @@ report() {
 
 # lane MINUTES NAME: runs the tests with that trait. `dotnet test` would succeed if there were none.
 lane() {
-    local before
+    local before projects
+    # Starting a runner takes seconds, even for a project without such a test.
+    projects=$(grep -rlF --include='*.cs' "Trait(\"Lane\", \"$2\")" tests | cut -d/ -f2 | sort -u | tr '\n' /)
     before=$(count Passed)
-    step "$1" dotnet test AkkaRaft.sln -p:Lane="$2" --no-build --logger trx
+    step "$1" dotnet test AkkaRaft.sln -p:Lane="$2" -p:LaneProjects="/$projects" --no-build --logger trx
     [ "$(count Passed)" -gt "$before" ] || { echo "No test has run in the lane $2."; return 1; }
 }
