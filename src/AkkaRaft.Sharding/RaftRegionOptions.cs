@@ -75,8 +75,8 @@ public sealed class RaftRegionOptions : IJournalOptions
     public long MaxEntityCopyBytes { get; set; } = 64 << 10;
 
     /// <summary>
-    /// About how long a command may wait on its caller's node, from zero to one second. It waits only while that node has commands under
-    /// way in several groups, so that many share each sync and each message. Its timeout begins afterwards. Zero sends each command at
+    /// About how long a command may wait on its caller's node, from zero to one second. It waits only while that node has commands in
+    /// flight in several groups, so that many share each sync and each message. Its timeout begins afterwards. Zero sends each command at
     /// once, which costs more CPU time.
     /// </summary>
     public TimeSpan MaxCommandDelay { get; set; } = TimeSpan.FromMilliseconds(50);
