@@ -30,7 +30,7 @@ internal sealed class RaftOnlyAdapter(ExtendedActorSystem system) : IWriteEventA
         }
 
         throw new RaftJournalException(
-            $"A {evt.GetType()} cannot be stored in the journal of a Raft server. Give the application's persistent actors another plugin"
-            + " on another file, and select the server's plugin with akka-raft.journal-plugin-id.");
+            $"An event of type {evt.GetType()} cannot be stored in the journal of a Raft server. Give the application's persistent actors"
+            + " another plugin on another file, and select the server's plugin with akka-raft.journal-plugin-id.");
     }
 }

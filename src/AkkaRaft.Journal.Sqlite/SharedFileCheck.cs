@@ -52,11 +52,19 @@ internal static class SharedFileCheck
         {
             throw SharedWith(file, $"the plugin {other}");
         }
+
+        // The application's own adapter would take its events past RaftOnlyAdapter.
+        var adapters = config.GetConfig($"{plugin}.event-adapters")?.AsEnumerable().Select(adapter => adapter.Key) ?? [];
+        if (adapters.FirstOrDefault(name => name is not ("serializing" or "raft-only")) is { } foreign)
+        {
+            throw SharedWith(file, $"the actors that use {plugin}.event-adapters.{foreign}");
+        }
     }
 
     private static RaftJournalException SharedWith(string file, string other) => new(
-        $"A server needs its SQLite file to itself, but this one shares {file} with {other}. Move the application's data to another file,"
-        + " and change the application's connection string.");
+        $"A server needs its SQLite file to itself, but this one shares {file} with {other}. Give the application another plugin on"
+        + " another file, move its data there, and select the server's plugin with akka-raft.journal-plugin-id. Remove a section that"
+        + " nothing uses.");
 
     private static IEnumerable<string> SectionsOn(string file, HoconValue? section, string path)
     {

@@ -153,6 +153,16 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
+    public void The_applications_event_adapter_on_the_servers_plugin_is_refused()
+    {
+        var config = Sys.Settings.Config.WithFallback($"""{_sqlite.Plugin}.event-adapters.tagger = "Shop.Tagger, Shop" """);
+
+        var failure = Assert.Throws<RaftJournalException>(() => _sqlite.Files!.RefuseShared(Id, _sqlite.Plugin, config));
+
+        Assert.Contains("event-adapters.tagger", failure.Message);
+    }
+
+    [Fact]
     public void Another_actor_cannot_write_through_the_servers_plugin()
     {
         _journal.Tell(new WriteMessages([new AtomicWrite(new Persistent("an item", 1, "cart"))], TestActor, actorInstanceId: 1));
