@@ -21,9 +21,11 @@ internal static class WriteReplies
                 continue;
             }
 
-            var written = batch[next++];
-            var rejection = rejections?.GetValueOrDefault(written);
-            foreach (var message in (IEnumerable<IPersistentRepresentation>)written.Payload)
+            var rejection = rejections?.GetValueOrDefault(batch[next]);
+            next++;
+
+            // The actor needs its original events. Those in the batch have passed the adapters, and have lost their sender.
+            foreach (var message in (IEnumerable<IPersistentRepresentation>)envelope.Payload)
             {
                 object answer = (failure, rejection) switch
                 {

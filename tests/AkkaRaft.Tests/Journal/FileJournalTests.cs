@@ -119,6 +119,16 @@ public sealed class FileJournalTests : JournalProbe
     }
 
     [Fact]
+    public void A_confirmation_has_the_sender_of_its_command()
+    {
+        Send(Id, 1, ["a"]);
+
+        Writer.ExpectMsg<WriteMessagesSuccessful>();
+        Writer.ExpectMsg<WriteMessageSuccess>();
+        Assert.Equal(Writer.Ref, Writer.LastSender);
+    }
+
+    [Fact]
     public void An_atomic_write_with_an_event_that_cannot_be_serialized_is_rejected_whole_and_the_others_are_written()
     {
         Send(Id, 1, ["kept"], ["good", new Tagged("tagged", ["tag"])], ["kept too"]);

@@ -80,7 +80,7 @@ internal sealed class FileJournal(Config config) : WriteJournalBase
         Exception? failure = null;
         var rejections = new Dictionary<AtomicWrite, Exception>(ReferenceEqualityComparer.Instance);
 
-        // If an event adapter throws, the replies name the original events.
+        // An event adapter may throw, and the replies still need the batch.
         var batch = envelopes.OfType<AtomicWrite>().ToList();
         try
         {
