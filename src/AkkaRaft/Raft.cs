@@ -197,7 +197,7 @@ public sealed class Raft
         return await SurvivorRecovery.RunAsync(system, empty, settings, survivor).ConfigureAwait(false);
     }
 
-    /// <summary>Waits until a server has read its journal and is ready.</summary>
+    /// <summary>Waits until a server has read its journal. Its cluster may have no leader yet.</summary>
     /// <exception cref="RaftConfigurationException">The journal belongs to another server or cluster. The server stays down.</exception>
     /// <exception cref="DataDamagedException">The journal or the snapshots are damaged. The server stays down.</exception>
     /// <exception cref="UnsupportedVersionException">The state machine's code is older than the active version.</exception>

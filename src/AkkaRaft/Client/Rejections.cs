@@ -28,7 +28,8 @@ internal static class Rejections
                 + "If the limit is set to auto, raise akka.remote.dot-netty.tcp.maximum-frame-size",
             RejectionReason.Unreadable =>
                 $"the request is unreadable on {server}. Servers and clients need the same type and the same serializer",
-            RejectionReason.NotAMember => $"{server} does not belong to the cluster. Ask a member",
+            RejectionReason.NotAMember =>
+                $"{server} does not belong to the cluster, or waits for it to form. Ask a member, or try again",
             RejectionReason.ShuttingDown => $"{server} is not running",
             RejectionReason.LeaderNotReady => $"{server} has just become leader, and is not ready yet. Try again in a moment",
             RejectionReason.ChangeInProgress => "another administrative operation must finish first",
