@@ -73,15 +73,15 @@ internal static class RegionPicture
 
     private static string ConditionCell(RegionGroup[] column)
     {
-        if (column.MaxBy(group => group.Condition) is not { } gravest)
+        if (column.MaxBy(group => group.Condition) is not { } worst)
         {
             return "<span></span>";
         }
 
         var counts = Describe(column.Select(MarkOf), column);
-        var problem = gravest.Problem is { Length: > MaxProblemLength } text ? $"{text[..MaxProblemLength]}…" : gravest.Problem;
-        var details = column.Length == 1 ? $"{counts}, term {gravest.Term}" : counts;
-        return Cell([MarkOf(gravest)], problem is null ? $"{NameOf(column)}: {details}" : $"{NameOf(column)}: {details}\n{problem}");
+        var problem = worst.Problem is { Length: > MaxProblemLength } text ? $"{text[..MaxProblemLength]}…" : worst.Problem;
+        var details = column.Length == 1 ? $"{counts}, term {worst.Term}" : counts;
+        return Cell([MarkOf(worst)], problem is null ? $"{NameOf(column)}: {details}" : $"{NameOf(column)}: {details}\n{problem}");
     }
 
     private static string ReplicaCell(RegionNode node, RegionGroup[] column)

@@ -26,7 +26,7 @@ public sealed record RegionStatus(string Name, string Node, IReadOnlyList<Region
     /// <summary>Why replicas that should move do not move, with repairs first. Empty if nothing is held up.</summary>
     public IReadOnlyList<string> Waits { get; init; } = [];
 
-    /// <summary>The groups that have a problem, with the gravest first.</summary>
+    /// <summary>The groups that have a problem, with the worst first.</summary>
     public IEnumerable<RegionGroup> GroupsWithProblems => Groups.Where(group => group.Condition != GroupHealth.Healthy)
         .OrderByDescending(group => group.Condition)
         .ThenBy(group => group.WorkingVoters);
@@ -54,7 +54,7 @@ public sealed record RegionNode(string Id, string Address, RegionNodeState State
     /// <summary>The node's build (see <see cref="RaftStatus.Build"/>). Empty if the node is unreachable.</summary>
     public string Build { get; init; } = "";
 
-    /// <summary>The node's gravest problem, such as a full disk, a wrong certificate or backups that fail; otherwise null.</summary>
+    /// <summary>The node's worst problem, such as a full disk, a wrong certificate or backups that fail; otherwise null.</summary>
     public string? Problem { get; init; }
 }
 
@@ -103,7 +103,7 @@ public sealed record RegionGroup(int Number, IReadOnlyList<string> Nodes, string
     /// <summary>How grave the group's <see cref="Problem"/> is.</summary>
     public GroupHealth Condition { get; init; }
 
-    /// <summary>The group's gravest problem; null if the group is healthy.</summary>
+    /// <summary>The group's worst problem; null if the group is healthy.</summary>
     public string? Problem { get; init; }
 }
 

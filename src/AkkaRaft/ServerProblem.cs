@@ -19,9 +19,9 @@ public sealed record ServerProblem(ProblemKind Kind, string Description)
         || Kind is ProblemKind.EventBacklogFull or ProblemKind.JournalFails or ProblemKind.CommandLost or ProblemKind.Alarm;
 
     /// <summary>
-    /// A rank that orders problems from the mildest to the gravest. Those that make a server unhealthy are declared in that order.
+    /// A rank that orders problems from the mildest to the worst. Those that make a server unhealthy are declared in that order.
     /// </summary>
-    internal int Gravity => MakesUnhealthy ? 2 + (int)Kind : IsGrave ? 1 : 0;
+    internal int Severity => MakesUnhealthy ? 2 + (int)Kind : IsGrave ? 1 : 0;
 }
 
 /// <summary>The kinds of <see cref="ServerProblem"/>. Those up to <see cref="ServerDown"/> make a server unhealthy.</summary>

@@ -32,7 +32,7 @@ public sealed class RegionPictureTests
     }
 
     [Fact]
-    public void An_unreachable_node_has_no_followers_and_a_problem_of_many_groups_is_listed_once_after_graver_ones()
+    public void An_unreachable_node_has_no_followers_and_a_problem_of_many_groups_is_listed_once_after_worse_ones()
     {
         var region = Region(nodes: 3, groups: 6);
         region = region with

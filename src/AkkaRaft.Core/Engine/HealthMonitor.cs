@@ -164,7 +164,7 @@ internal sealed class HealthMonitor(ServerState state)
 
     private static UnhealthyReasons When(bool condition, UnhealthyReasons reason) => condition ? reason : UnhealthyReasons.None;
 
-    /// <summary>Names the gravest reason, which is the highest flag.</summary>
+    /// <summary>Names the worst reason, which is the highest flag.</summary>
     private string Describe() => Enum.GetValues<UnhealthyReasons>().Last(reason => Reasons.HasFlag(reason)) switch
     {
         UnhealthyReasons.SecondCluster => "its cluster was formed next to an older one, and has stopped",

@@ -34,14 +34,14 @@ internal static class RegionStatusCollector
         var problems = 0;
 
         // Only the first problems are spelled out.
-        foreach (var replica in node.Replicas.All.OrderByDescending(replica => replica.State?.WorstProblem?.Gravity))
+        foreach (var replica in node.Replicas.All.OrderByDescending(replica => replica.State?.WorstProblem?.Severity))
         {
             if (replica.State is not { } state)
             {
                 continue;
             }
 
-            var problem = state.WorstProblem is { } gravest ? $"{gravest.Kind}: {gravest.Description}" : report.JournalFailure;
+            var problem = state.WorstProblem is { } worst ? $"{worst.Kind}: {worst.Description}" : report.JournalFailure;
             if (problem.Length > 0)
             {
                 problems++;
@@ -54,7 +54,7 @@ internal static class RegionStatusCollector
                 Term = state.Term.Value,
                 Leads = replica.Leads,
                 Problem = problem,
-                Gravity = Math.Max(state.WorstProblem?.Gravity ?? 0, journalFailure is null ? 0 : 1),
+                Severity = Math.Max(state.WorstProblem?.Severity ?? 0, journalFailure is null ? 0 : 1),
                 IsNotWorking = !replica.Works || !node.Health.TakesEntries,
                 OnlyVoters = replica is { Leads: true, LacksVoters: true } ? state.Configuration.Voters.Length : 0,
             });
@@ -157,19 +157,19 @@ internal static class RegionStatusCollector
             .FirstOrDefault();
 
         var working = reachable.Count(replica => replica.Report is { IsNotWorking: false });
-        var gravest = placement.All.Select(replica => FindingOf(number, placement, replica, reports, working))
-            .MaxBy(finding => (finding.Condition, finding.Gravity))!;
+        var worst = placement.All.Select(replica => FindingOf(number, placement, replica, reports, working))
+            .MaxBy(finding => (finding.Condition, finding.Severity))!;
         var whyNoMajority = map.IsStranded(placement) ? Stranded : noMajority;
         var whyNoLeader = reachable.Count > placement.Replicas.Length / 2 ? "it has no leader" : whyNoMajority;
-        var cause = gravest.Condition == GroupHealth.Faulty ? $"; {gravest.Text}" : "";
+        var cause = worst.Condition == GroupHealth.Faulty ? $"; {worst.Text}" : "";
         return new RegionGroup(number, [.. placement.Replicas.Select(replica => $"{replica.Node}")], leader, new Term(term))
         {
             IsMoving = placement.IsMoving,
             Arriving = [.. placement.Replicas.Where(placement.IsArriving).Select(replica => $"{replica.Node}")],
             Leaving = [.. placement.Leaving.Select(replica => $"{replica.Node}")],
             WorkingVoters = working,
-            Condition = leader is null ? GroupHealth.Leaderless : gravest.Condition,
-            Problem = leader is null ? whyNoLeader + cause : gravest.Text,
+            Condition = leader is null ? GroupHealth.Leaderless : worst.Condition,
+            Problem = leader is null ? whyNoLeader + cause : worst.Text,
         };
     }
 
@@ -190,16 +190,16 @@ internal static class RegionStatusCollector
             _ when isLeaving && report is not { IsNotWorking: false } => Finding.None,
             null when node is not null && !isArriving =>
                 new(GroupHealth.Faulty, $"its replica on {replica.Node} is not running; {node.NextExplanation()}"),
-            { Gravity: > 0 } => new(GroupHealth.Faulty, $"on {replica.Node}: {report.Problem}", report.Gravity),
+            { Severity: > 0 } => new(GroupHealth.Faulty, $"on {replica.Node}: {report.Problem}", report.Severity),
             { OnlyVoters: > 0 } => new(GroupHealth.Faulty, Replica.TooFewVoters(report.OnlyVoters)),
-            null when node is null && isShort => new(GroupHealth.Degraded, $"{has}: {replica.Node} is unreachable", Gravity: 1),
+            null when node is null && isShort => new(GroupHealth.Degraded, $"{has}: {replica.Node} is unreachable", Severity: 1),
             null or { IsNotWorking: true } when isShort => new(GroupHealth.Degraded, $"{has}: {replica.Node} is catching up"),
             { Problem.Length: > 0 } => new(GroupHealth.Warning, $"on {replica.Node}: {report.Problem}"),
             _ => Finding.None,
         };
     }
 
-    private sealed record Finding(GroupHealth Condition, string? Text, int Gravity = 0)
+    private sealed record Finding(GroupHealth Condition, string? Text, int Severity = 0)
     {
         public static readonly Finding None = new(GroupHealth.Healthy, Text: null);
     }

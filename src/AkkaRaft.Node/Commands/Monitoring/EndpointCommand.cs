@@ -48,8 +48,8 @@ internal static class EndpointCommand
 
     private static async Task<string?> WhyUnhealthyAsync(ClientCall call, string contact, RaftStatus status)
     {
-        var gravest = status.Problems.LastOrDefault(problem => problem.MakesUnhealthy);
-        var unhealthy = gravest is null ? null : $"It is unhealthy: {gravest.Description}.";
+        var worst = status.Problems.LastOrDefault(problem => problem.MakesUnhealthy);
+        var unhealthy = worst is null ? null : $"It is unhealthy: {worst.Description}.";
         try
         {
             // A read without a query returns only an index, so it works for any state machine and needs no login.

@@ -74,7 +74,7 @@ internal sealed class ProblemMonitor(
         return all;
     }
 
-    /// <summary>Describes the protocol's verdict, with the gravest reason last.</summary>
+    /// <summary>Describes the protocol's verdict, with the worst reason last.</summary>
     private IEnumerable<ServerProblem> Unhealthy()
     {
         var reasons = server.Protocol.UnhealthyReasons;

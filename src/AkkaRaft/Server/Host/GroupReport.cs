@@ -34,5 +34,5 @@ internal sealed record GroupReport(
     public IReadOnlyList<HandlerProgress> Handlers { get; init; } = [];
 
     /// <summary>The problem to show if there is room for only one.</summary>
-    public ServerProblem? WorstProblem => Problems.MaxBy(problem => problem.Gravity);
+    public ServerProblem? WorstProblem => Problems.MaxBy(problem => problem.Severity);
 }
