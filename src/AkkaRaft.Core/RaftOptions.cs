@@ -66,7 +66,7 @@ internal sealed record RaftOptions
     public TimeSpan MaxWriteStall { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>
-    /// How long a committed entry may wait for the state machine before the server counts as unhealthy to lead and to serve.
+    /// How long a committed entry may wait for the state machine before the server counts as unhealthy.
     /// </summary>
     public TimeSpan MaxApplyDelay { get; init; } = TimeSpan.FromSeconds(3);
 

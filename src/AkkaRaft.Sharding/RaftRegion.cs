@@ -125,18 +125,18 @@ public sealed class RaftRegion
     /// </summary>
     /// <param name="system">The host's actor system.</param>
     /// <param name="target">Receives a ZIP file.</param>
-    /// <param name="withoutMajority">What to do with a group that has no majority.</param>
+    /// <param name="noQuorumPolicy">What to do with a group that has no majority.</param>
     /// <param name="cancellationToken">Cancels the backup.</param>
     /// <returns>What the backup holds of each region, in the order of their names.</returns>
     /// <inheritdoc cref="BackupAsync(Stream, NoQuorumPolicy, CancellationToken)" path="/exception" />
     public static Task<IReadOnlyList<RegionBackupSummary>> BackupAllAsync(
-        ActorSystem system, Stream target, NoQuorumPolicy withoutMajority = NoQuorumPolicy.Fail,
+        ActorSystem system, Stream target, NoQuorumPolicy noQuorumPolicy = NoQuorumPolicy.Fail,
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(system);
         ArgumentNullException.ThrowIfNull(target);
         return AllOf(system) is [_, ..] regions
-            ? new RegionBackup(regions).DeliverAsync(target, withoutMajority, cancellationToken)
+            ? new RegionBackup(regions).DeliverAsync(target, noQuorumPolicy, cancellationToken)
             : throw new InvalidOperationException("The host is not a node of any region, and a proxy takes no backups. Use a node.");
     }
 
@@ -315,18 +315,18 @@ public sealed class RaftRegion
     /// again. A stream that cannot seek, such as the body of an HTTP response, gets nothing until the backup is complete. The data
     /// directory then needs room for it.
     /// </param>
-    /// <param name="withoutMajority">What to do with a group that has no majority. The default is to fail.</param>
+    /// <param name="noQuorumPolicy">What to do with a group that has no majority. The default is to fail.</param>
     /// <param name="cancellationToken">Cancels the backup.</param>
     /// <exception cref="RaftRequestException">A group did not answer.</exception>
     /// <exception cref="InvalidOperationException">
     /// The region is not formed yet, a group has no majority, or a node that did not pause its handlers may have led a group.
     /// </exception>
     public async Task<RegionBackupSummary> BackupAsync(
-        Stream target, NoQuorumPolicy withoutMajority, CancellationToken cancellationToken = default)
+        Stream target, NoQuorumPolicy noQuorumPolicy, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(target);
         RequireNode();
-        return (await new RegionBackup([this]).DeliverAsync(target, withoutMajority, cancellationToken).ConfigureAwait(false))[0];
+        return (await new RegionBackup([this]).DeliverAsync(target, noQuorumPolicy, cancellationToken).ConfigureAwait(false))[0];
     }
 
     /// <inheritdoc cref="HostedRegions.WithData" />

@@ -22,7 +22,7 @@ public enum NoQuorumPolicy
     Fail,
 
     /// <summary>The group is left out. After a restore, it is empty.</summary>
-    LeaveOut,
+    Omit,
 
     /// <summary>
     /// The backup has what the group's survivor has applied, and leaves out a group that has none. It fails if a survivor has restarted,

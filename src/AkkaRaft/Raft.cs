@@ -360,7 +360,7 @@ public sealed class Raft
         if (settings.SnapshotDirectory.Length == 0)
         {
             throw new RaftConfigurationException(
-                "akka-raft.snapshot-directory", "empty", "UseStateOnDisk keeps the rows there. Choose a folder, and turn snapshots on");
+                "akka-raft.snapshot-directory", "empty", "UseStateOnDisk keeps the rows there. Choose a folder");
         }
 
         if (settings.StateMachineDispatcher == "akka.remote.default-remote-dispatcher")

@@ -96,7 +96,7 @@ public sealed record RegionGroup(int Number, IReadOnlyList<string> Nodes, string
     public IReadOnlyList<string> Leaving { get; init; } = [];
 
     /// <summary>
-    /// How many of the group's voters are reachable, caught up with the leader, and healthy. The group needs three to be healthy.
+    /// How many of the group's voters are reachable, caught up with the leader, and healthy. A healthy group has three.
     /// </summary>
     public int WorkingVoters { get; init; }
 

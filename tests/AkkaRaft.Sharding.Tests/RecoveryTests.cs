@@ -142,14 +142,14 @@ public sealed class RecoveryTests
         Assert.Equal([0], (await cluster[1].RecoverAsync(lost)).StillDown);
 
         await Task.WhenAll(all.Select(node => cluster.AwaitHealthAsync(node, HealthStatus.Healthy)));
-        Assert.Contains("NoQuorumPolicy.LeaveOut", (await cluster[1].StatusAsync()).EntityGroups.First().Problem);
-        Assert.Equal([0], (await cluster[1].BackupAsync(Stream.Null, NoQuorumPolicy.LeaveOut)).OmittedGroups);
+        Assert.Contains("NoQuorumPolicy.Omit", (await cluster[1].StatusAsync()).EntityGroups.First().Problem);
+        Assert.Equal([0], (await cluster[1].BackupAsync(Stream.Null, NoQuorumPolicy.Omit)).OmittedGroups);
     }
 
     [Theory]
     [Trait("Lane", "nightly-regions")]
     [InlineData(NoQuorumPolicy.UseSurvivor, 5)]
-    [InlineData(NoQuorumPolicy.LeaveOut, 0)]
+    [InlineData(NoQuorumPolicy.Omit, 0)]
     public async Task A_backup_says_which_groups_had_no_majority_and_is_restored_only_on_request(NoQuorumPolicy policy, decimal kept)
     {
         await using var cluster = new RegionCluster(groups: 4);
@@ -169,7 +169,7 @@ public sealed class RecoveryTests
         await using (var file = File.Create(backup))
         {
             var summary = await cluster[1].BackupAsync(file, policy);
-            Assert.Equal(stricken, policy == NoQuorumPolicy.LeaveOut ? summary.OmittedGroups : summary.FromSurvivor);
+            Assert.Equal(stricken, policy == NoQuorumPolicy.Omit ? summary.OmittedGroups : summary.FromSurvivor);
         }
 
         var inspected = Assert.Single(RaftRegionData.InspectBackup(backup));
@@ -190,7 +190,7 @@ public sealed class RecoveryTests
     [Trait("Lane", "nightly-regions")]
     [InlineData(NoQuorumPolicy.UseSurvivor, "")]
     [InlineData(NoQuorumPolicy.UseSurvivor, "akka-raft.snapshot-entries = 10")]
-    [InlineData(NoQuorumPolicy.LeaveOut, "")]
+    [InlineData(NoQuorumPolicy.Omit, "")]
     public async Task A_restarted_survivor_gives_no_empty_or_outdated_backup(NoQuorumPolicy policy, string hocon)
     {
         await using var cluster = new RegionCluster(groups: 2) { Hocon = hocon };

@@ -112,8 +112,8 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
     public void ActivateIfSupported()
     {
         var machine = state.Machine;
-        var hasNewerRules = machine.Profile.ActivatesVersions && machine.Profile.LatestVersion > ActiveVersion;
-        if (!hasNewerRules || !machine.IsCurrent || machine.UpTo < _lastActivation || state.Failures.Current is not null)
+        var hasNewerVersion = machine.Profile.ActivatesVersions && machine.Profile.LatestVersion > ActiveVersion;
+        if (!hasNewerVersion || !machine.IsCurrent || machine.UpTo < _lastActivation || state.Failures.Current is not null)
         {
             return;
         }

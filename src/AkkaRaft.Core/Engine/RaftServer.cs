@@ -196,7 +196,7 @@ internal sealed class RaftServer
     public bool IsStateCurrent => _state.Machine.IsCurrent;
 
     /// <summary>
-    /// Whether this is a leader that may activate a newer version in a moment, so that commands which need them should wait.
+    /// Whether this is a leader that may activate a newer version in a moment, so that commands which need it should wait.
     /// </summary>
     public bool IsActivatingVersion => _role is LeaderState { IsActivatingVersion: true };
 

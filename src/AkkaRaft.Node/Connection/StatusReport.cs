@@ -261,14 +261,14 @@ internal static class StatusReport
     {
         var status = report.Status;
         var refused = string.Join(", ", status?.OtherHistories.Select(found => $"{found.Member} ({found.History:x})") ?? []);
-        var newerRules = status?.LatestVersion > status?.StateMachineVersion ? $" (supports up to {status?.LatestVersion})" : "";
+        var newerVersion = status?.LatestVersion > status?.StateMachineVersion ? $" (supports up to {status?.LatestVersion})" : "";
         string?[] notes =
         [
             status is { Formation: { } formation } ? FormationText.Of(status.Server, formation, status.Members) : null,
             status is { OtherHistories.Count: > 0 } ? $"its cluster history ({status.History:x}) differs from that of {refused}" : null,
             status is { Down: null } && status.Problems.Any(problem => problem.MakesUnhealthy) ? "unhealthy" : null,
             status is { LastFailure: { } failure } ? $"has failed: {failure}" : null,
-            status is { LatestVersion: > 1 } ? $"uses state machine version {status.StateMachineVersion}{newerRules}" : null,
+            status is { LatestVersion: > 1 } ? $"uses state machine version {status.StateMachineVersion}{newerVersion}" : null,
             report.LastOutput,
             report.WhyUnreachable,
             .. status?.ConnectionFailures ?? [],

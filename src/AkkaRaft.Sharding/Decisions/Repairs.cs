@@ -165,7 +165,7 @@ internal sealed class Repairs(RegionFacts facts, RaftRegionOptions options, Plan
     }
 
     /// <summary>The version of the state machine that a node must support to take a replica of a group.</summary>
-    /// <remarks>The group's active version is not known here. But each working replica supports them, so the lowest will do.</remarks>
+    /// <remarks>The group's active version is not known here. But each working replica supports it, so the lowest will do.</remarks>
     private int VersionNeeded(PlacementMap map, int number)
     {
         if (number == RegionGroup.Placement)

@@ -60,7 +60,7 @@ internal sealed class RegionCapture(RaftRegion region)
             throw new InvalidOperationException(
                 $"No backup can be taken, because {down.Count} of the groups of '{region.Name}' have no majority, such as group"
                 + $" {first.Number}. Start their nodes, or pass {nameof(NoQuorumPolicy)}.{nameof(NoQuorumPolicy.UseSurvivor)} or"
-                + $" {nameof(NoQuorumPolicy.LeaveOut)}.");
+                + $" {nameof(NoQuorumPolicy.Omit)}.");
         }
 
         foreach (var group in status.EntityGroups.Except(down))
@@ -183,7 +183,7 @@ internal sealed class RegionCapture(RaftRegion region)
         if (best.LastApplied <= best.SnapshotIndex && best.LastApplied < best.LastLogIndex)
         {
             throw WithoutSource(
-                $"the survivor of group {group} has not applied its log, as after a restart. {nameof(NoQuorumPolicy.LeaveOut)} would save"
+                $"the survivor of group {group} has not applied its log, as after a restart. {nameof(NoQuorumPolicy.Omit)} would save"
                 + " only the groups that have a majority");
         }
 

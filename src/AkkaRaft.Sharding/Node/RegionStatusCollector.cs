@@ -22,7 +22,7 @@ internal static class RegionStatusCollector
     private const string NoPlanner = "no replica is replaced or moved while the placement group has no leader";
 
     private const string Stranded = "a recovery has found no running replica with its data. Repeat the recovery if one runs now."
-        + " Otherwise restore a backup: an earlier one, or a new one with NoQuorumPolicy.LeaveOut";
+        + " Otherwise restore a backup: an earlier one, or a new one with NoQuorumPolicy.Omit";
 
     /// <summary>How long a node has to answer before it is shown as unreachable.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);

@@ -185,7 +185,7 @@ internal sealed class RaftServerLogger(BoundedLog log, RaftSettings settings, Lo
     public void StateWouldChange(Term term, string problem) =>
         _log.Warning("{Server} term {Term}: the state would not survive a snapshot: {Problem}", _server, term.Value, problem);
 
-    public void UsesRules(Term term, int version) => Info(term, "version {Version} of the state machine is active", version);
+    public void UsesVersion(Term term, int version) => Info(term, "version {Version} of the state machine is active", version);
 
     public void RestartsIn(TimeSpan backoff, string why) => _log.Warning(
         "{Server} term unknown: is down ({Why}); restarting from its journal in {Milliseconds} ms", _server, why, Milliseconds(backoff));

@@ -12,7 +12,7 @@ internal sealed record Listener(string Name, string Address, string Audience)
     public const string AllMembers = $"{Certified}, each as a member, because no CA for clients is set";
     public const string ByRole = $"{Certified}, as members or as clients";
 
-    /// <summary>How to close the listener, if it gives data to unauthenticated callers on other machines; otherwise null.</summary>
+    /// <summary>How to secure the listener, if it gives data to unauthenticated callers on other machines; otherwise null.</summary>
     public string? Remedy { get; init; }
 
     /// <summary>Whether the store's authentication is enough to close the listener.</summary>

@@ -30,7 +30,7 @@ internal sealed class FileJournal(Config config) : WriteJournalBase
     private readonly Dictionary<string, long> _closedAt = [];
     private readonly ArrayBufferWriter<byte> _records = new(SegmentedLog.UsualBatchBytes);
 
-    /// <summary>The plugin's defaults. Add them as a fallback to the system's configuration.</summary>
+    /// <summary>The plugin's defaults.</summary>
     public static Config DefaultConfig { get; } =
         ConfigurationFactory.FromResource("AkkaRaft.file-journal.conf", typeof(FileJournal).Assembly);
 

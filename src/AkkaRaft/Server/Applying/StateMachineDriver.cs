@@ -112,7 +112,7 @@ internal sealed class StateMachineDriver
     {
         if (applied.State.StateMachineVersion > _server.State.StateMachineVersion)
         {
-            _server.Logger.UsesRules(_server.CurrentTerm, applied.State.StateMachineVersion);
+            _server.Logger.UsesVersion(_server.CurrentTerm, applied.State.StateMachineVersion);
         }
 
         _applied = applied.UpTo;
