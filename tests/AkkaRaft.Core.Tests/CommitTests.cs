@@ -88,7 +88,7 @@ public class CommitTests
         Assert.Equal((I(1), I(0)), (scene.Server.CommitIndex, scene.Server.LastApplied));
 
         scene.Step(new Applied(scene.Now, I(1))).ShouldBe(
-            "to s2: append [] behind 1/2, commit 1, term 2", "to s3: append [] behind 1/2, commit 1, term 2");
+            "to s2: append [] after 1/2, commit 1, term 2", "to s3: append [] after 1/2, commit 1, term 2");
         scene.Step(new Applied(scene.Now, I(0))).ShouldBe();
 
         Assert.Equal(I(1), scene.Server.LastApplied);

@@ -13,7 +13,7 @@ public class DiskFullTests
     [Fact]
     public void A_leader_whose_disk_runs_full_hands_over_to_one_who_has_room()
     {
-        Scene.ReadyLeader().DiskIsFull().ShouldBe("to s2: campaign now, term 2");
+        Scene.ReadyLeader().DiskIsFull().ShouldBe("to s2: timeout now, term 2");
     }
 
     [Fact]

@@ -33,10 +33,10 @@ public class ElectionTests
             "Leader in term 2, leader s1",
             "write 2: entries [2/2]",
             "timer Heartbeat",
-            "to s2: append [2/2] behind 1/1, commit 0, term 2",
-            "to s3: append [2/2] behind 1/1, commit 0, term 2",
-            "to s4: append [2/2] behind 1/1, commit 0, term 2",
-            "to s5: append [2/2] behind 1/1, commit 0, term 2");
+            "to s2: append [2/2] after 1/1, commit 0, term 2",
+            "to s3: append [2/2] after 1/1, commit 0, term 2",
+            "to s4: append [2/2] after 1/1, commit 0, term 2",
+            "to s5: append [2/2] after 1/1, commit 0, term 2");
     }
 
     [Fact]

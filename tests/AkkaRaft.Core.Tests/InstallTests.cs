@@ -52,7 +52,7 @@ public class InstallTests
         var scene = LeaderBehindSnapshot();
         RefuseAll(scene, S3);
 
-        Installed(scene, S3).ShouldBe("to s3: append [10/2] behind 9/1, commit 10, term 2");
+        Installed(scene, S3).ShouldBe("to s3: append [10/2] after 9/1, commit 10, term 2");
         Assert.Null(MemberOf(scene, S3).Installing);
     }
 
@@ -64,8 +64,8 @@ public class InstallTests
 
         scene.HeartbeatTimeout().ShouldBe(
             "timer Heartbeat",
-            "to s2: append [] behind 10/2, commit 10, term 2",
-            "to s3: append [] behind 9/1, commit 10, term 2");
+            "to s2: append [] after 10/2, commit 10, term 2",
+            "to s3: append [] after 9/1, commit 10, term 2");
         scene.Refuse(S3, rejected: 9, hint: 0, conflictTerm: 0).ShouldBe();
     }
 
@@ -75,7 +75,7 @@ public class InstallTests
         var scene = LeaderBehindSnapshot();
         RefuseAll(scene, S3);
 
-        scene.Accept(S3, 9).ShouldBe("to s3: append [10/2] behind 9/1, commit 10, term 2");
+        scene.Accept(S3, 9).ShouldBe("to s3: append [10/2] after 9/1, commit 10, term 2");
     }
 
     [Fact]

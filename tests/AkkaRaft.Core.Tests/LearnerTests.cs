@@ -18,8 +18,8 @@ public class LearnerTests
 
         scene.Change(7, AddS4).ShouldBe(
             "write 3: entries [2/2]",
-            "to s2: append [2/2] behind 1/2, commit 1, term 2",
-            "to s3: append [2/2] behind 1/2, commit 1, term 2");
+            "to s2: append [2/2] after 1/2, commit 1, term 2",
+            "to s3: append [2/2] after 1/2, commit 1, term 2");
         Assert.Equal("voters {s1, s2, s3}, learners {s4}, to be promoted {s4}", scene.Server.Configuration.ToString());
 
         scene.DiskCatchesUp();

@@ -53,7 +53,7 @@ public class LeaseTests
         scene.Apply();
 
         scene.Receive(new ReadIndexRequest(S3, S1, T(2), 8)).ShouldBe(
-            "to s3: append [] behind 2/2, commit 2, term 2", "to s3: read index 2, term 2");
+            "to s3: append [] after 2/2, commit 2, term 2", "to s3: read index 2, term 2");
         Assert.Empty(scene.Receive(new ReadIndexRequest(S3, S1, T(2), 9)).Sent<AppendEntries>());
     }
 
@@ -89,7 +89,7 @@ public class LeaseTests
     public void There_is_none_any_more_once_another_was_told_to_campaign_even_if_nothing_comes_of_it()
     {
         var scene = LeaderWithLease();
-        scene.Transfer(9, S3).ShouldBe("to s3: campaign now, term 2");
+        scene.Transfer(9, S3).ShouldBe("to s3: timeout now, term 2");
         Assert.Empty(scene.Read(5).OfType<Serve>());
 
         foreach (var _ in Enumerable.Range(0, 5))

@@ -32,8 +32,8 @@ public class MembershipTests
         scene.Accept(S2, 2).ShouldBe(
             "write 4: entries [3/2]",
             "apply [2/2]",
-            "to s2: append [3/2] behind 2/2, commit 2, term 2",
-            "to s3: append [3/2] behind 2/2, commit 2, term 2");
+            "to s2: append [3/2] after 2/2, commit 2, term 2",
+            "to s3: append [3/2] after 2/2, commit 2, term 2");
         Assert.Equal("voters {s1, s2}", scene.Server.Configuration.ToString());
 
         scene.DiskCatchesUp();
@@ -145,7 +145,7 @@ public class MembershipTests
         scene.Accept(S2, 2);
         scene.DiskCatchesUp();
 
-        Assert.Contains("to s3: append [] behind 3/2, commit 3, term 2", scene.Accept(S2, 3).Select(EffectText.Of));
+        Assert.Contains("to s3: append [] after 3/2, commit 3, term 2", scene.Accept(S2, 3).Select(EffectText.Of));
 
         scene.Accept(S3, 3).ShouldBe();
         Assert.DoesNotContain(scene.HeartbeatTimeout().Sent<AppendEntries>(), append => append.To == S3);
@@ -165,7 +165,7 @@ public class MembershipTests
         Assert.Empty(scene.Accept(S3, 3).Applied());
         Assert.Equal(RaftRole.Leader, scene.Server.Role);
         scene.Accept(S2, 3).ShouldBe(
-            "Follower in term 2, leader none", "apply [3/2] #7", "to s2: campaign now, term 2");
+            "Follower in term 2, leader none", "apply [3/2] #7", "to s2: timeout now, term 2");
 
         scene.Propose(9).ShouldBe("reject #9: NotAMember, leader none");
         scene.ElectionTimeout().ShouldBe("timer Election");

@@ -48,8 +48,8 @@ public class ProposalTests
             scene.Now, [new Proposal(R(1), Put(new string('x', 31)), false), new Proposal(R(2), Put("small"), false)])).ShouldBe(
             "write 3: entries [2/2]",
             "reject #1: TooLarge, leader s1",
-            "to s2: append [2/2] behind 1/2, commit 1, term 2",
-            "to s3: append [2/2] behind 1/2, commit 1, term 2");
+            "to s2: append [2/2] after 1/2, commit 1, term 2",
+            "to s3: append [2/2] after 1/2, commit 1, term 2");
     }
 
     [Fact]

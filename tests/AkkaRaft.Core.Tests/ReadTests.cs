@@ -86,7 +86,7 @@ public class ReadTests
         var effects = scene.Accept(S2, 1, first);
 
         effects.ShouldBe(
-            "serve #5 at 1", "to s2: append [] behind 1/2, commit 1, term 2", "to s3: append [] behind 1/2, commit 1, term 2");
+            "serve #5 at 1", "to s2: append [] after 1/2, commit 1, term 2", "to s3: append [] after 1/2, commit 1, term 2");
         scene.Accept(S3, 1, HeartbeatSequence(effects)).ShouldBe("serve #6 at 1", "serve #7 at 1");
     }
 

@@ -15,8 +15,8 @@ public class ReplicationTests
 
         scene.Propose(1, 2).ShouldBe(
             "write 3: entries [2/2 3/2]",
-            "to s2: append [2/2 3/2] behind 1/2, commit 1, term 2",
-            "to s3: append [2/2 3/2] behind 1/2, commit 1, term 2");
+            "to s2: append [2/2 3/2] after 1/2, commit 1, term 2",
+            "to s3: append [2/2 3/2] after 1/2, commit 1, term 2");
     }
 
     [Fact]
@@ -82,7 +82,7 @@ public class ReplicationTests
 
         Assert.Empty(scene.Propose(1).Sent<AppendEntries>());
 
-        scene.Accept(S2, 2).ShouldBe("apply [1/1 2/2]", "to s2: append [3/2] behind 2/2, commit 2, term 2");
+        scene.Accept(S2, 2).ShouldBe("apply [1/1 2/2]", "to s2: append [3/2] after 2/2, commit 2, term 2");
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public class ReplicationTests
         var scene = Scene.Leader(members: 3, term: 8, log: [1, 1, 1, 4, 4, 5, 5, 6, 6, 6]);
 
         scene.Refuse(S2, rejected: 10, hint: 10, conflictTerm: 3).ShouldBe(
-            "to s2: append [4/4 5/4 6/5 7/5 8/6 9/6 10/6 11/8] behind 3/1, commit 0, term 8");
+            "to s2: append [4/4 5/4 6/5 7/5 8/6 9/6 10/6 11/8] after 3/1, commit 0, term 8");
     }
 
     [Fact]
@@ -99,7 +99,7 @@ public class ReplicationTests
     {
         var scene = Scene.Leader(members: 3, term: 8, log: [1, 1, 4, 4]);
 
-        scene.Refuse(S2, rejected: 4, hint: 2, conflictTerm: 1).ShouldBe("to s2: append [3/4 4/4 5/8] behind 2/1, commit 0, term 8");
+        scene.Refuse(S2, rejected: 4, hint: 2, conflictTerm: 1).ShouldBe("to s2: append [3/4 4/4 5/8] after 2/1, commit 0, term 8");
     }
 
     [Fact]
@@ -257,8 +257,8 @@ public class ReplicationTests
         scene.DiskCatchesUp();
 
         scene.Accept(S2, 2).ShouldBe("apply [2/2] #1");
-        scene.Apply().ShouldBe("to s2: append [] behind 2/2, commit 2, term 2");
-        scene.Accept(S3, 2).ShouldBe("to s3: append [] behind 2/2, commit 2, term 2");
+        scene.Apply().ShouldBe("to s2: append [] after 2/2, commit 2, term 2");
+        scene.Accept(S3, 2).ShouldBe("to s3: append [] after 2/2, commit 2, term 2");
         scene.Accept(S2, 2).ShouldBe();
     }
 
@@ -274,7 +274,7 @@ public class ReplicationTests
         scene.Apply().ShouldBe("timer CommitNotice");
         scene.Accept(S3, 2).ShouldBe();
         scene.CommitNoticeTimeout().ShouldBe(
-            "to s2: append [] behind 2/2, commit 2, term 2", "to s3: append [] behind 2/2, commit 2, term 2");
+            "to s2: append [] after 2/2, commit 2, term 2", "to s3: append [] after 2/2, commit 2, term 2");
         scene.Accept(S2, 2).ShouldBe();
         scene.CommitNoticeTimeout().ShouldBe();
     }
@@ -290,7 +290,7 @@ public class ReplicationTests
         scene.Apply();
 
         scene.Propose(2).ShouldBe(
-            "write 4: entries [3/2]", "to s2: append [3/2] behind 2/2, commit 2, term 2", "to s3: append [3/2] behind 2/2, commit 2, term 2");
+            "write 4: entries [3/2]", "to s2: append [3/2] after 2/2, commit 2, term 2", "to s3: append [3/2] after 2/2, commit 2, term 2");
         scene.CommitNoticeTimeout().ShouldBe();
         scene.DiskCatchesUp();
         scene.Accept(S2, 3).ShouldBe("apply [3/2] #2");
@@ -308,7 +308,7 @@ public class ReplicationTests
         scene.Accept(S2, 2).ShouldBe("apply [2/2] #1");
         scene.Accept(S3, 2).ShouldBe();
         scene.HeartbeatTimeout().ShouldBe(
-            "timer Heartbeat", "to s2: append [] behind 2/2, commit 2, term 2", "to s3: append [] behind 2/2, commit 2, term 2");
+            "timer Heartbeat", "to s2: append [] after 2/2, commit 2, term 2", "to s3: append [] after 2/2, commit 2, term 2");
     }
 
     [Fact]
@@ -328,7 +328,7 @@ public class ReplicationTests
         var scene = Scene.SettledLeader(members: 3, term: 2);
 
         scene.HeartbeatTimeout().ShouldBe(
-            "timer Heartbeat", "to s2: append [] behind 1/2, commit 1, term 2", "to s3: append [] behind 1/2, commit 1, term 2");
+            "timer Heartbeat", "to s2: append [] after 1/2, commit 1, term 2", "to s3: append [] after 1/2, commit 1, term 2");
         scene.Pass(200);
         scene.HeartbeatTimeout();
 

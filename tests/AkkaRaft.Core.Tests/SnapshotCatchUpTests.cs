@@ -49,7 +49,7 @@ public class SnapshotCatchUpTests
     {
         var scene = LeaderWithTwoSnapshots();
 
-        scene.Refuse(S3, rejected: 6, hint: 5, conflictTerm: 2).ShouldBe("to s3: append [6/2] behind 5/2, commit 6, term 2");
+        scene.Refuse(S3, rejected: 6, hint: 5, conflictTerm: 2).ShouldBe("to s3: append [6/2] after 5/2, commit 6, term 2");
     }
 
     [Fact]

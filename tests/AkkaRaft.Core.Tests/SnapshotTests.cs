@@ -287,8 +287,8 @@ public class SnapshotTests
             "Leader in term 2, leader s1",
             "write 2: entries [10/2]",
             "timer Heartbeat",
-            "to s2: append [10/2] behind 9/1, commit 9, term 2",
-            "to s3: append [10/2] behind 9/1, commit 9, term 2");
+            "to s2: append [10/2] after 9/1, commit 9, term 2",
+            "to s3: append [10/2] after 9/1, commit 9, term 2");
     }
 
     [Fact]

@@ -15,7 +15,7 @@ public class TransferTests
     {
         var scene = Scene.ReadyLeader();
 
-        scene.Transfer(9, S3).ShouldBe("to s3: campaign now, term 2");
+        scene.Transfer(9, S3).ShouldBe("to s3: timeout now, term 2");
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public class TransferTests
         scene.DiskCatchesUp();
         scene.Accept(S3, 2);
 
-        scene.Transfer(9).ShouldBe("to s3: campaign now, term 2");
+        scene.Transfer(9).ShouldBe("to s3: timeout now, term 2");
     }
 
     [Fact]
@@ -63,7 +63,7 @@ public class TransferTests
         AcceptWithPriority(scene, S3, match: 1, priority: -1);
 
         scene.Transfer(8).ShouldBe("reject #8: TransferFailed, leader s1");
-        scene.Transfer(9, S2).ShouldBe("to s2: campaign now, term 2");
+        scene.Transfer(9, S2).ShouldBe("to s2: timeout now, term 2");
     }
 
     [Fact]
@@ -74,7 +74,7 @@ public class TransferTests
         scene.Accept(S2, 1);
         scene.Pass(100);
 
-        scene.Transfer(9).ShouldBe("to s2: campaign now, term 2");
+        scene.Transfer(9).ShouldBe("to s2: timeout now, term 2");
     }
 
     [Fact]
@@ -199,7 +199,7 @@ public class TransferTests
         scene.Receive(new TimeoutNow(S2, S1, T(1))).ShouldBe(
             "Candidate in term 2, leader none", "write 1: term 2 vote s1");
         scene.DiskCatchesUp().ShouldBe(
-            "to s2: vote in 2? last 1/1, as the leader wants", "to s3: vote in 2? last 1/1, as the leader wants");
+            "to s2: vote in 2? last 1/1, for a transfer", "to s3: vote in 2? last 1/1, as the leader wants");
     }
 
     [Fact]

@@ -50,7 +50,7 @@ public class UnhealthyServerTests
         Report(scene, S2, HealthLevel.Unhealthy);
         Report(scene, S3, HealthLevel.Degraded);
 
-        scene.Step(new DivergenceChanged(scene.Now, HasDiverged: true)).ShouldBe("to s3: campaign now, term 2");
+        scene.Step(new DivergenceChanged(scene.Now, HasDiverged: true)).ShouldBe("to s3: timeout now, term 2");
     }
 
     [Fact]

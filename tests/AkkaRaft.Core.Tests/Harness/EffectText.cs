@@ -48,16 +48,16 @@ internal static class EffectText
         PreVote ask => $"pre-vote in {ask.Term}? last {ask.LastLogIndex}/{ask.LastLogTerm}",
         PreVoteReply answer => $"pre-vote {(answer.Granted ? "yes" : "no")} for {answer.RequestTerm}, term {answer.Term}",
         RequestVote ask =>
-            $"vote in {ask.Term}? last {ask.LastLogIndex}/{ask.LastLogTerm}{(ask.LeadershipTransfer ? ", as the leader wants" : "")}",
+            $"vote in {ask.Term}? last {ask.LastLogIndex}/{ask.LastLogTerm}{(ask.LeadershipTransfer ? ", for a transfer" : "")}",
         RequestVoteReply answer => $"vote {(answer.Granted ? "yes" : "no")}, term {answer.Term}",
         AppendEntries append =>
-            $"append {Positions(append.Entries)} behind {append.PrevLogIndex}/{append.PrevLogTerm}, commit {append.LeaderCommit}, "
+            $"append {Positions(append.Entries)} after {append.PrevLogIndex}/{append.PrevLogTerm}, commit {append.LeaderCommit}, "
             + $"term {append.Term}",
         AppendEntriesReply { Success: true } answer => $"match {answer.MatchIndex}, term {answer.Term}",
         AppendEntriesReply answer => $"no match at {answer.RejectedIndex}, conflict {answer.ConflictIndex}/{answer.ConflictTerm}, term {answer.Term}",
         InstallSnapshotReply { Installed: true } answer => $"installed {answer.SnapshotIndex}, term {answer.Term}",
         InstallSnapshotReply answer => $"{answer.NextOffset} bytes of snapshot {answer.SnapshotIndex} stored, term {answer.Term}",
-        TimeoutNow => $"campaign now, term {message.Term}",
+        TimeoutNow => $"timeout now, term {message.Term}",
         ReadIndexRequest => $"read index in {message.Term}?",
         ReadIndexReply answer => $"read index {answer.ReadIndex}, term {answer.Term}",
         JoinRequest ask => $"join? members {string.Join(" ", ask.Members)}",

@@ -89,13 +89,13 @@ internal sealed class ScriptRun
         }
     }
 
-    /// <summary>Hands a message over, or has it lost where the way is cut or the addressee down.</summary>
+    /// <summary>Hands a message over, or has it lost where the link is cut or the addressee down.</summary>
     public void Deliver(RaftMessage message)
     {
         var text = ScriptMessages.Of(message);
         if (Cluster.IsCut(message))
         {
-            Output.AddHeader($"{text} (lost: the way is cut)");
+            Output.AddHeader($"{text} (lost: the link is cut)");
         }
         else if (!Has(message.To) || this[message.To].Server is null)
         {
