@@ -31,7 +31,7 @@ public sealed class RaftRegionOptions : IJournalOptions
 
     /// <summary>
     /// Whether the region runs on this node alone, for development and tests. It then needs neither Akka.Cluster nor remoting.
-    /// <b>It has one copy of the data</b>, which its log, its status and its readiness check say. The host stops with an error if it meets
+    /// It has only one copy of the data, as its log, its status and its readiness check say. The host stops with an error if it meets
     /// another node. To move the data between one node and three, restore a backup.
     /// </summary>
     public bool SingleNode { get; set; }
@@ -69,8 +69,8 @@ public sealed class RaftRegionOptions : IJournalOptions
     public long LogMemoryBytes { get; set; } = 512L << 20;
 
     /// <summary>
-    /// Up to how many bytes a mutable entity is copied before each command, so that an exception concerns no other entity. If a command
-    /// throws on a larger one, its whole group is rebuilt. The default keeps a copy well below a millisecond.
+    /// The size in bytes up to which a mutable entity is copied before each command, so that an exception affects no other entity. If a
+    /// command throws on a larger one, its whole group is rebuilt. The default keeps a copy well below a millisecond.
     /// </summary>
     public long MaxEntityCopyBytes { get; set; } = 64 << 10;
 

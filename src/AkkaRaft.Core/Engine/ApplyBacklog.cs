@@ -22,7 +22,7 @@ internal sealed class ApplyBacklog(ServerState state)
     public bool IsFull => (_entries / 2 >= state.Options.MaxUnappliedEntries || _sizeBytes / 2 >= state.Options.MaxUnappliedBytes)
         && (state.Failures.Current is null || state.Failures.IsLeftBehind);
 
-    /// <summary>Whether the state machine is less than twice as fast as one that is unhealthy.</summary>
+    /// <summary>Whether the delay has reached half of the limit for an unhealthy server, or the state machine is rarely idle.</summary>
     /// <remarks>A follower gets its batches at the leader's pace. If both are slow, it has no backlog, but it is rarely idle.</remarks>
     public bool IsDegraded => 2 * Delay >= state.Options.MaxApplyDelay
         || (_round is { } round && 2 * round.Elapsed >= state.Options.MaxApplyDelay && 2 * round.Busy >= round.Elapsed);

@@ -202,7 +202,7 @@ internal sealed class NodeCore
         }
     }
 
-    /// <summary>Stops all replicas at once and permanently, and keeps their data.</summary>
+    /// <summary>Permanently stops all replicas at once, and keeps their data.</summary>
     public void Abandon()
     {
         IsAbandoned = true;

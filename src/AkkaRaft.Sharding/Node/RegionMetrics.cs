@@ -22,7 +22,7 @@ internal sealed class RegionMetrics : IDisposable
         Count("leaders", "Groups that this node leads.", replica => replica.Leads);
         Count("leaderless", "Replicas on this node that have no leader, or do not run.", replica => replica.State?.Leader is null);
         Count("problems", "Replicas on this node that report a problem.", replica => replica.State?.WorstProblem is not null);
-        Count("moving", "Groups that this node leads and that move a replica.", replica => replica.Leads && replica.Placement.IsMoving);
+        Count("moving", "Groups led by this node that are moving a replica.", replica => replica.Leads && replica.Placement.IsMoving);
         Count("degraded", "Groups that this node leads and that have fewer than three working voters.", replica => replica.IsDegraded);
         _meter.CreateObservableCounter(
             "raft.region.messages", () => new Measurement<long>(peers.Sent, series.Attributes), "{message}", "Messages to other nodes.");

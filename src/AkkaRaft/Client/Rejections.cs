@@ -48,7 +48,7 @@ internal static class Rejections
                 $"{server} belongs to another cluster. Correct the contact points or akka-raft.client.cluster-id",
             RejectionReason.Unhealthy => $"{server} is unhealthy. Ask another server",
             RejectionReason.OtherHistory =>
-                $"{server} belongs to another history of the cluster. A client moves there only once its own history is gone",
+                $"{server} belongs to another history of the cluster. A client switches to it only when its current history is gone",
             RejectionReason.CommandFailed => "the state machine threw an exception, so the command had no effect",
             RejectionReason.EventBacklog =>
                 "an event handler is too far behind. Fix it, skip its event or remove it, or raise akka-raft.max-event-backlog",

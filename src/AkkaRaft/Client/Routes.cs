@@ -17,7 +17,7 @@ internal sealed class Routes(Gateway? given)
 
     private readonly List<Address> _gateways = given is null ? [] : [given.Dialed];
 
-    /// <summary>For each address with a connection: the own address of the node that answers there.</summary>
+    /// <summary>For each address with a connection: the advertised address of the node that answers there.</summary>
     private readonly Dictionary<Address, Address> _leadsTo = given is null ? [] : new() { [given.Dialed] = given.Node };
     private readonly Dictionary<Address, Route> _routes = [];
 
@@ -122,5 +122,5 @@ internal sealed class Routes(Gateway? given)
     }
 }
 
-/// <summary>An address that a client can reach, and the own address of the node that answers there.</summary>
+/// <summary>An address that a client can reach, and the advertised address of the node that answers there.</summary>
 internal sealed record Gateway(Address Dialed, Address Node);

@@ -115,7 +115,7 @@ internal static class RaftMetrics
             each => each.StateMachine.DivergedAt?.Value ?? 0);
         Meter.CreateObservableGauge<int>("raft.server.role", MeasureRoles, "{server}", "1 for the server's role, 0 for the others.");
         Meter.CreateObservableGauge<int>(
-            "raft.server.problem", MeasureProblems, "{problem}", "1 for each kind of problem that lasts, else 0.");
+            "raft.server.problem", MeasureProblems, "{problem}", "1 for each kind of active problem, else 0.");
         Meter.CreateObservableGauge<double>(
             "raft.certificate.remaining", MeasureCertificates, "s", "Time until the first of the server's TLS certificates expires.");
         Meter.CreateObservableGauge<long>(

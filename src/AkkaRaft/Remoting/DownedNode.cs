@@ -15,7 +15,7 @@ internal static class DownedNode
         + " are ready";
 
     /// <summary>
-    /// Whether Akka.Cluster has downed this node. Akka.Cluster ends in a graceful shutdown too, which does not count. Thread-safe.
+    /// Whether Akka.Cluster has downed this node. A graceful shutdown also stops Akka.Cluster, but does not count. Thread-safe.
     /// </summary>
     public static bool Is(ActorSystem system) =>
         system.Settings.HasCluster && HasClusterEnded(system) && CoordinatedShutdown.Get(system).ShutdownReason is null;
