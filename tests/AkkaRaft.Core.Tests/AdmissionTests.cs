@@ -2,7 +2,7 @@ using AkkaRaft.Core.Admission;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>The limits of the queues and windows. The actors' tests cover what they do under a lasting load.</summary>
+/// <summary>The limits of the queues and windows. The actor tests cover their behavior under sustained load.</summary>
 public sealed class AdmissionTests
 {
     private readonly List<string> _dropped = [];

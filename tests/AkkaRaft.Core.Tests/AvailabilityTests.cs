@@ -4,7 +4,7 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>Elections on damaged networks, with timers that run.</summary>
+/// <summary>Elections on faulty networks, with the timers running.</summary>
 public class AvailabilityTests
 {
     private static readonly TimeSpan OneTimeout = new RaftOptions().ElectionTimeoutMax;

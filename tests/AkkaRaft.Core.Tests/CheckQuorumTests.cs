@@ -6,12 +6,12 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 namespace AkkaRaft.Core.Tests;
 
 /// <summary>
-/// A leader that no quorum answers gives up, and who hears a leader helps nobody else (dissertation, sections 6.2 and 4.2.3).
+/// A leader without a quorum steps down, and a server that has a leader refuses to vote for another (dissertation, sections 6.2 and 4.2.3).
 /// </summary>
 public class CheckQuorumTests
 {
     [Fact]
-    public void A_leader_that_nobody_answers_for_an_election_timeout_gives_up_in_the_same_term()
+    public void A_leader_without_replies_for_an_election_timeout_steps_down_in_the_same_term()
     {
         var scene = Scene.SettledLeader(term: 2);
 
@@ -98,7 +98,7 @@ public class CheckQuorumTests
     }
 
     [Fact]
-    public void A_leader_of_one_has_its_quorum_always()
+    public void A_single_server_leader_always_has_a_quorum()
     {
         var scene = Scene.Leader(members: 1, term: 2);
 

@@ -5,8 +5,8 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 namespace AkkaRaft.Core.Tests;
 
 /// <summary>
-/// What becomes of a configuration, as tables (dissertation, chapter 4). Configurations are written "voters|outgoing|learners", a learner
-/// that is to be promoted with a "+".
+/// Table-driven tests of configuration changes (dissertation, chapter 4). A configuration is written "voters|outgoing|learners", and "+"
+/// marks a learner that is to be promoted.
 /// </summary>
 public class ConfigurationChangerTests
 {
@@ -43,7 +43,7 @@ public class ConfigurationChangerTests
     [InlineData("s1", "remove s1", "no voter would be left")]
     [InlineData("s1 s2||s3+", "remove s1, remove s2", "no voter would be left")]
     [InlineData("s1 s2 s3", "remove s3, add s3", "it names s3 more than once: make these changes one at a time")]
-    public void Changes_that_make_no_sense_are_refused_in_words(string from, string changes, string why)
+    public void Invalid_changes_are_refused_with_a_reason(string from, string changes, string why)
     {
         Assert.Null(ConfigurationChanger.Apply(Parse(from), ParseChanges(changes), out var said));
         Assert.Equal(why, said);
@@ -56,7 +56,7 @@ public class ConfigurationChangerTests
     [InlineData("s1 s2 s3", "s1 s2", "s1 s2|s1 s2 s3|")]
     [InlineData("s1 s2 s3", "s1 s2||s4+", "s1 s2|s1 s2 s3|s4+")]
     [InlineData("s1 s2 s3 s4 s5 s6", "s4 s5 s6", "s4 s5 s6|s1 s2 s3 s4 s5 s6|")]
-    public void Where_the_voters_change_the_way_leads_through_a_joint_configuration(string from, string to, string next)
+    public void A_change_of_voters_goes_through_a_joint_configuration(string from, string to, string next)
     {
         var step = ConfigurationChanger.StepTowards(Parse(from), Parse(to));
 
@@ -92,7 +92,7 @@ public class ConfigurationChangerTests
     }
 
     [Fact]
-    public void Whatever_the_change_any_majority_of_a_step_meets_any_majority_of_the_next()
+    public void In_every_change_the_majorities_of_consecutive_steps_overlap()
     {
         string[] configurations = ["s1", "s1 s2", "s1 s2 s3", "s2 s3 s4", "s4 s5", "s1 s3 s5", "s1 s2 s3 s4 s5", "s5"];
         foreach (var from in configurations)
@@ -106,7 +106,7 @@ public class ConfigurationChangerTests
         }
     }
 
-    /// <summary>No set of servers decides in the one while those who are left decide in the other.</summary>
+    /// <summary>Asserts that every quorum of one configuration overlaps every quorum of the other.</summary>
     private static void AssertMeet(ClusterConfiguration one, ClusterConfiguration other)
     {
         for (var set = 0; set < 1 << 5; set++)

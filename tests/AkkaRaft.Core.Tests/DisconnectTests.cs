@@ -7,8 +7,8 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 namespace AkkaRaft.Core.Tests;
 
 /// <summary>
-/// A follower whose connection with its leader has ended asks at once whether it could win, and helps others who do. It is a hint and no
-/// proof. All election timeouts are 200 ms, heartbeats come every 50 ms.
+/// A follower whose connection to its leader closes starts a pre-vote right away, and grants those of others. The disconnect is a hint, not
+/// proof. All election timeouts are 200 ms, and the heartbeat interval is 50 ms.
 /// </summary>
 public class DisconnectTests
 {
@@ -98,7 +98,7 @@ public class DisconnectTests
         scene.Pass(200);
         Elapse(scene).ShouldBe("timer Election", "to s2: pre-vote in 1? last 0/0", "to s3: pre-vote in 1? last 0/0");
 
-        // Then a shortest election timeout has passed, and it waits as at any other time.
+        // By now the minimum election timeout has passed, so it goes back to its normal timeout.
         scene.Pass(199);
         Elapse(scene).ShouldBe("timer Election");
     }
@@ -172,7 +172,7 @@ public class DisconnectTests
     }
 
     [Fact]
-    public void The_connection_with_another_than_the_leader_says_nothing()
+    public void A_disconnect_from_a_server_other_than_the_leader_is_ignored()
     {
         Disconnect(Scene.FollowerOf(S2), S3).ShouldBe();
         Disconnect(Scene.Follower(), S2).ShouldBe();
@@ -181,17 +181,17 @@ public class DisconnectTests
         Disconnect(Scene.SettledLeader(), S2).ShouldBe();
     }
 
-    /// <summary>Without pre-vote nobody could keep a leader that lives.</summary>
+    /// <summary>Without pre-vote, the other servers could not protect a leader that is still alive.</summary>
     [Fact]
-    public void Without_pre_vote_it_says_nothing() =>
+    public void Without_pre_vote_a_disconnect_is_ignored() =>
         Disconnect(Scene.FollowerOf(S2, options: Settings with { PreVote = false }), S2).ShouldBe();
 
     /// <summary>
-    /// A leader relies on its lease for as long as a quorum has promised to help nobody else (dissertation, section 6.4.1). Each of them must
-    /// keep its word, for its own campaign too.
+    /// A leader relies on its lease for as long as a quorum has promised not to vote for another server (dissertation, section 6.4.1). That
+    /// promise also rules out a follower's own campaign.
     /// </summary>
     [Fact]
-    public void With_lease_reads_it_says_nothing()
+    public void With_lease_reads_a_disconnect_is_ignored()
     {
         var scene = Scene.FollowerOf(S2, options: Settings with { LeaseReads = true });
         scene.Pass(300);
@@ -204,7 +204,7 @@ public class DisconnectTests
     }
 
     [Fact]
-    public void One_that_does_not_campaign_helps_the_others_and_keeps_its_own_wait()
+    public void A_server_that_does_not_campaign_grants_pre_votes_and_keeps_its_own_timeout()
     {
         var scene = Scene.FollowerOf(S2, options: Settings with { Priority = -1 });
 
@@ -213,7 +213,7 @@ public class DisconnectTests
         scene.Receive(new PreVote(S3, S1, T(1), LogIndex.Zero, Term.Zero)).ShouldBe("to s3: pre-vote yes for 1, term 1");
     }
 
-    /// <summary>A wait that ends sooner anyway stays as it is.</summary>
+    /// <summary>A timeout that would expire sooner anyway is left unchanged.</summary>
     [Fact]
     public void It_never_makes_a_wait_longer()
     {
@@ -229,7 +229,7 @@ public class DisconnectTests
 
     private static IReadOnlyList<RaftEffect> Elapse(Scene scene) => scene.Step(new TimerElapsed(scene.Now, RaftTimer.Election));
 
-    /// <summary>A follower of s2, or of another, that has lost it and asks.</summary>
+    /// <summary>A follower that has lost the connection to its leader (s2 by default) and has started a pre-vote.</summary>
     private static Scene Asking(RaftOptions? options = null, ServerId? lost = null)
     {
         var scene = Scene.FollowerOf(lost ?? S2, term: 1, options: options);

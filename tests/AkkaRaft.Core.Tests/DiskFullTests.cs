@@ -7,7 +7,9 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>Scenario 42: a full disk refuses writes with that reason, reads go on, and all recovers when there is room.</summary>
+/// <summary>
+/// Scenario 42: a full disk rejects writes with that reason, reads continue, and everything recovers once there is space.
+/// </summary>
 public class DiskFullTests
 {
     [Fact]
@@ -60,7 +62,7 @@ public class DiskFullTests
     }
 
     [Fact]
-    public void But_what_a_new_leader_has_to_commit_before_it_answers_reads_it_takes()
+    public void A_full_follower_accepts_what_a_new_leader_must_commit_before_it_serves_reads()
     {
         var scene = Scene.ReadyFollower(log: [1]);
         scene.DiskIsFull();
@@ -72,7 +74,7 @@ public class DiskFullTests
     }
 
     [Fact]
-    public void Nor_parts_of_a_snapshot()
+    public void A_full_follower_accepts_no_snapshot_chunks()
     {
         var scene = Scene.ReadyFollower();
         scene.DiskIsFull();
@@ -82,7 +84,7 @@ public class DiskFullTests
     }
 
     [Fact]
-    public void It_votes_all_the_same()
+    public void A_server_with_a_full_disk_still_votes()
     {
         var scene = Scene.Follower(log: [1]);
         scene.DiskIsFull();
@@ -116,7 +118,7 @@ public class DiskFullTests
         Assert.All(Members(3).Voters, id => Assert.Single(cluster.AppliedBy(id), entry => entry.Payload is Command));
     }
 
-    /// <summary>A leader with a full disk from whom nobody has taken the lead.</summary>
+    /// <summary>A leader with a full disk that no other server has taken over from.</summary>
     private static Scene FullLeader()
     {
         var scene = Scene.ReadyLeader();

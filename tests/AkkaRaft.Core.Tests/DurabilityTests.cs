@@ -6,7 +6,7 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>Nothing is promised before it is on disk, and what was promised for another term is no longer said.</summary>
+/// <summary>Nothing is promised before it is on disk, and pending promises from an earlier term are dropped.</summary>
 public class DurabilityTests
 {
     [Fact]
@@ -94,7 +94,7 @@ public class DurabilityTests
     [Fact]
     public void A_candidate_asks_every_voter_even_if_fewer_messages_may_wait()
     {
-        // With a bound of 4, a candidate of seven asked the same four each time, and was never elected when others than those were alive.
+        // Regression: with a limit of 4, a candidate among seven always asked the same four, and never won if it needed the others.
         var scene = Scene.Follower(members: 7, term: 1, options: Settings with { PreVote = false, MaxHeldMessages = 4 });
         scene.ElectionTimeout();
 
@@ -106,7 +106,7 @@ public class DurabilityTests
     [InlineData(false)]
     public void Requests_for_votes_that_waited_for_the_disk_are_not_sent_once_a_leader_is_followed(bool preVote)
     {
-        // Held until the disk had caught up, they went out when the server had learnt from its leader that it no longer votes.
+        // Regression: they were sent once the disk caught up, even if the server had since learned that it was no longer a voter.
         var scene = Scene.Follower(term: 1, options: Settings with { PreVote = preVote });
         scene.Receive(scene.Append(S2, 0, 0, Nothing, term: 2));
         scene.ElectionTimeout();

@@ -7,9 +7,7 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>
-/// Terms, votes and candidates (sections 5.1, 5.2 and 5.4.1), with pre-vote and check-quorum off: the paper's own elections.
-/// </summary>
+/// <summary>Terms, votes and candidates (sections 5.1, 5.2 and 5.4.1), with pre-vote and check-quorum off, as in the paper.</summary>
 public class ElectionTests
 {
     private static readonly RaftOptions Plain = Settings with { PreVote = false, CheckQuorum = false };
@@ -213,7 +211,7 @@ public class ElectionTests
     }
 
     [Fact]
-    public void A_server_that_does_not_know_yet_that_it_votes_votes_all_the_same()
+    public void A_server_that_does_not_know_yet_that_it_is_a_voter_still_votes()
     {
         var scene = new Scene(Disk(new ClusterConfiguration([S2, S3], [], [S1], []), term: 1), Plain);
 

@@ -108,7 +108,7 @@ public class FollowerTests
     }
 
     [Fact]
-    public void An_old_request_whose_entries_are_held_already_cuts_nothing()
+    public void An_old_request_whose_entries_are_already_in_the_log_truncates_nothing()
     {
         var scene = Scene.FollowerOf(S2, term: 1, log: [1, 1, 1, 1]);
 
@@ -137,7 +137,7 @@ public class FollowerTests
     }
 
     [Fact]
-    public void Cutting_off_a_change_of_members_brings_the_members_before_it_back()
+    public void Truncating_a_membership_change_restores_the_previous_members()
     {
         var scene = Scene.FollowerOf(S2, term: 1, log: [1]);
         scene.Receive(scene.Append(S2, 1, 1, [new LogEntry(I(2), T(1), new ConfigurationChange(Members(5)))]));
@@ -149,7 +149,7 @@ public class FollowerTests
     }
 
     [Fact]
-    public void Answers_to_others_questions_are_ignored()
+    public void Replies_meant_for_other_roles_are_ignored()
     {
         var scene = Scene.FollowerOf(S2, term: 1);
 

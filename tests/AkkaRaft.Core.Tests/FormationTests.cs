@@ -320,7 +320,7 @@ public class FormationTests
         return cluster;
     }
 
-    /// <summary>s1 on a new data directory, 10, which begins the history 500 if it forms a cluster.</summary>
+    /// <summary>s1 with a new data directory (incarnation 10). If it forms a cluster, it starts history 500.</summary>
     private static Scene Founder(ClusterConfiguration members) =>
         new(new PersistentState(), members: members, incarnation: 10, newHistory: New);
 

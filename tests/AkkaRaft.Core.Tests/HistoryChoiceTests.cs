@@ -39,7 +39,7 @@ public class HistoryChoiceTests
 
     private static HistoryReport Report(ServerId server, long history) => new(server, history, [S1, S2, S3], I(9)) { HasLeader = true };
 
-    /// <summary>Returns the client's history after it has received these reports again and again.</summary>
+    /// <summary>Returns the client's history after it has received these reports repeatedly.</summary>
     private long After(ServerId? home, params HistoryReport[] reports)
     {
         var choice = new HistoryChoice(Timeout, home);

@@ -7,9 +7,7 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>
-/// Who may speak under a member's name: a data directory has a name of its own, and only the one that was admitted counts.
-/// </summary>
+/// <summary>Which process may act as a member: each data directory has its own incarnation, and only the admitted one counts.</summary>
 public class IncarnationTests
 {
     [Fact]
@@ -78,7 +76,7 @@ public class IncarnationTests
         scene.Receive(new PreVoteReply(S3, S1, T(2), T(3), Granted: false), incarnation: 31);
         Assert.Equal([S3], scene.Server.MembersWithoutData);
 
-        // Only the leader hears that the member has its disk back.
+        // Only the leader learns that the member has its disk back.
         RaftMessage fromLeader = getsSnapshot
             ? new InstallSnapshot(S2, S1, T(2), Snapshot(9, 2, Members(3)), 0, new byte[1], 1)
             : new AppendEntries(S2, S1, T(2), I(1), T(2), Nothing, I(1), 1);

@@ -6,10 +6,10 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>How a snapshot gets to a follower, and what becomes of the log there (section 7, figure 13).</summary>
+/// <summary>How a snapshot reaches a follower, and what happens to the follower's log (section 7, figure 13).</summary>
 public class InstallTests
 {
-    /// <summary>A snapshot of 100 bytes goes in parts of 10, at most two at a time.</summary>
+    /// <summary>A snapshot of 100 bytes is sent in chunks of 10, at most two at a time.</summary>
     private static readonly RaftOptions SmallParts = Settings with { SnapshotChunkBytes = 10, MinSnapshotChunksInFlight = 2 };
 
     private static readonly SnapshotMetadata Nine = Snapshot(9, 1, Members(3), size: 30);
@@ -122,7 +122,9 @@ public class InstallTests
         Stored(scene, S3, 0).ShouldBe("to s3: bytes 0 to 10 of snapshot 9/1", "to s3: bytes 10 to 20 of snapshot 9/1");
     }
 
-    /// <summary>Once nothing more was sent when all was stored: a follower that then lost it waited for ever.</summary>
+    /// <summary>
+    /// Regression: the leader stopped sending once all chunks were stored, so a follower that then lost them waited forever.
+    /// </summary>
     [Fact]
     public void The_last_chunk_is_resent_when_all_is_stored_and_no_reply_follows()
     {
@@ -137,7 +139,7 @@ public class InstallTests
         Stored(scene, S3, 0).ShouldBe("to s3: bytes 0 to 10 of snapshot 9/1", "to s3: bytes 10 to 20 of snapshot 9/1");
     }
 
-    /// <summary>Once a last part shorter than the others was sent from where it did not begin: seed 340 of the simulation.</summary>
+    /// <summary>Regression: a short last chunk was resent from the wrong offset (simulation seed 340).</summary>
     [Fact]
     public void A_short_last_part_that_was_lost_is_sent_again_from_where_it_begins()
     {
@@ -164,7 +166,7 @@ public class InstallTests
         Stored(scene, S3, 10).ShouldBe("to s3: bytes 10 to 20 of snapshot 9/1", "to s3: bytes 20 to 30 of snapshot 9/1");
     }
 
-    /// <summary>Once a snapshot that was damaged on the leader's disk was sent for ever, whatever newer one there was.</summary>
+    /// <summary>Regression: the leader kept sending a snapshot that was corrupt on its disk, even when it had a newer one.</summary>
     [Fact]
     public void A_follower_that_starts_over_gets_the_newest_snapshot()
     {
@@ -177,7 +179,7 @@ public class InstallTests
         Stored(scene, S3, 0).ShouldBe("to s3: bytes 0 to 10 of snapshot 10/2", "to s3: bytes 10 to 20 of snapshot 10/2");
     }
 
-    /// <summary>Once a server that came back was sent the snapshot of the time when it left, and then the newest.</summary>
+    /// <summary>Regression: a returning server was first sent the snapshot from when it left, and only then the newest.</summary>
     [Fact]
     public void A_follower_gets_the_newer_snapshot_taken_during_its_absence()
     {
@@ -197,7 +199,9 @@ public class InstallTests
         Assert.Equal([9L, 10L], sent.OfType<SendSnapshotChunk>().Select(chunk => chunk.Snapshot.LastIncludedIndex.Value).Distinct());
     }
 
-    /// <summary>Each newer snapshot used to restart the transfer. Its chunks waited for the earlier ones, so they were late too.</summary>
+    /// <summary>
+    /// Regression: each newer snapshot restarted the transfer. Its chunks queued up after the earlier ones, so they were late too.
+    /// </summary>
     [Theory]
     [InlineData(1_000_000, 10)]
     [InlineData(1, 19)]
@@ -271,9 +275,9 @@ public class InstallTests
         scene.DiskCatchesUp().ShouldBe("compact up to 10, keep snapshot 10/2, snapshot 11/2, snapshot 9/1");
     }
 
-    /// <summary>Once only a bound in bytes ended that, which need not be set.</summary>
+    /// <summary>Regression: only the byte limit, which is optional, stopped such a follower from blocking compaction.</summary>
     [Fact]
-    public void Nor_does_one_that_takes_so_long_that_the_log_has_grown_to_several_snapshots()
+    public void A_follower_whose_install_spans_several_snapshots_does_not_block_compaction()
     {
         var scene = LeaderBehindSnapshot(SmallParts with { SnapshotEntries = 2 });
         RefuseAll(scene, S3);
@@ -314,7 +318,7 @@ public class InstallTests
     }
 
     [Fact]
-    public void A_server_that_was_away_while_the_log_was_cut_gets_a_snapshot_and_then_entries()
+    public void A_server_that_was_away_while_the_log_was_compacted_gets_a_snapshot_and_then_entries()
     {
         foreach (var lost in new[] { 0, 3, 4, 5, 7 })
         {
@@ -330,7 +334,7 @@ public class InstallTests
     }
 
     [Fact]
-    public void And_it_does_when_it_is_restarted_again_and_again_and_the_leader_once()
+    public void A_lagging_server_catches_up_despite_repeated_restarts_and_a_leader_restart()
     {
         var cluster = Lagging(out var leader);
         cluster.SnapshotSize = 5000;
@@ -352,7 +356,7 @@ public class InstallTests
         Assert.Equal(cluster.AppliedBy(S1), cluster.AppliedBy(S3));
     }
 
-    /// <summary>S3 has missed so much that no other server has the entries.</summary>
+    /// <summary>S3 is so far behind that no other server still has the entries it needs.</summary>
     private static ScriptedCluster Lagging(out ServerId leader)
     {
         var options = new RaftOptions { SnapshotEntries = 5, SnapshotChunkBytes = 10, MinSnapshotChunksInFlight = 3 };
@@ -370,7 +374,7 @@ public class InstallTests
         return cluster;
     }
 
-    /// <summary>A leader in term 2 whose log begins behind entry 9 of term 1, and whose first own entry S2 has.</summary>
+    /// <summary>A leader in term 2 whose log starts after entry 9 of term 1. S2 has the leader's first entry of term 2.</summary>
     private static Scene LeaderBehindSnapshot(RaftOptions? options = null)
     {
         var disk = Disk(Members(3), 1, null, [1]);

@@ -7,7 +7,7 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>A server that meets what cannot be stops with the facts, in Release too.</summary>
+/// <summary>A server that detects a violated invariant stops and reports the details, in Release builds too.</summary>
 public class InvariantTests
 {
     [Fact]
@@ -55,7 +55,7 @@ public class InvariantTests
         Assert.True(Assert.Throws<InvariantViolationException>(() => other.Receive(probe)).IsLostWrite);
     }
 
-    /// <summary>With another hash, a rolling upgrade would make healthy followers stop.</summary>
+    /// <summary>If the hash changed, a rolling upgrade would make healthy followers stop.</summary>
     [Fact]
     public void The_hash_of_a_probed_entry_is_the_same_in_every_release()
     {

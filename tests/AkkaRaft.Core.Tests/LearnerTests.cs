@@ -6,7 +6,9 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>Members who receive the log and do not count, and how they become voters (dissertation, section 4.2.1).</summary>
+/// <summary>
+/// Members that receive the log but do not count for majorities, and how they become voters (dissertation, section 4.2.1).
+/// </summary>
 public class LearnerTests
 {
     private static readonly AddMember AddS4 = new(S4, "there", 0, AsLearner: false);
@@ -80,7 +82,7 @@ public class LearnerTests
     }
 
     [Fact]
-    public void And_not_when_each_round_takes_longer()
+    public void A_learner_is_not_promoted_while_each_round_takes_longer_than_an_election_timeout()
     {
         var scene = LeaderWithLearner();
         for (var index = 3; index < 10; index++)
@@ -134,7 +136,7 @@ public class LearnerTests
         return scene;
     }
 
-    /// <summary>Whoever is new answers what it was sent since it was added.</summary>
+    /// <summary>A new member replies to a request that was sent after it was added.</summary>
     private static IReadOnlyList<RaftEffect> AcceptOfS4(Scene scene, long match) => scene.Accept(S4, match, round: 99);
 
     private static void Heartbeat(Scene scene, long match)

@@ -5,13 +5,13 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>Reads by a lease (dissertation, section 6.4.1): 200 ms of election timeout and a drift of 10% leave 163 ms.</summary>
+/// <summary>Lease reads (dissertation, section 6.4.1). An election timeout of 200 ms and a drift of 10% leave a lease of 163 ms.</summary>
 public class LeaseTests
 {
     private static readonly RaftOptions Leases = Settings with { LeaseReads = true };
 
     [Fact]
-    public void A_leader_whom_a_quorum_has_answered_lately_answers_reads_at_once()
+    public void A_leader_that_recently_heard_from_a_quorum_serves_reads_at_once()
     {
         var scene = LeaderWithLease();
 
@@ -42,7 +42,9 @@ public class LeaseTests
         Assert.Empty(scene.Read(6).OfType<Serve>());
     }
 
-    /// <summary>A follower serves the read when it has applied what it must see, and once waited for that longer than for the answer.</summary>
+    /// <summary>
+    /// A follower serves a read once it has applied up to the read index. Regression: it waited longer for that than for the read index.
+    /// </summary>
     [Fact]
     public void A_follower_that_asks_for_the_read_index_learns_at_once_that_it_is_applied()
     {
@@ -86,7 +88,7 @@ public class LeaseTests
     }
 
     [Fact]
-    public void There_is_none_any_more_once_another_was_told_to_campaign_even_if_nothing_comes_of_it()
+    public void The_lease_ends_once_TimeoutNow_is_sent_even_if_the_transfer_fails()
     {
         var scene = LeaderWithLease();
         scene.Transfer(9, S3).ShouldBe("to s3: timeout now, term 2");
@@ -101,7 +103,7 @@ public class LeaseTests
     }
 
     [Fact]
-    public void The_next_lead_begins_without_one()
+    public void The_next_leadership_starts_without_a_lease()
     {
         var scene = LeaderWithLease();
         scene.Receive(scene.Append(S2, 1, 2, Nothing, term: 3));
@@ -143,12 +145,12 @@ public class LeaseTests
     }
 
     [Fact]
-    public void Reads_by_lease_need_a_leader_that_gives_up_when_no_quorum_answers()
+    public void Lease_reads_require_check_quorum()
     {
         Assert.Throws<ArgumentException>(() => Scene.Follower(options: Leases with { CheckQuorum = false }));
     }
 
-    /// <summary>A leader whose lease has begun just now.</summary>
+    /// <summary>A leader whose lease has just started.</summary>
     private static Scene LeaderWithLease(RaftOptions? options = null)
     {
         var scene = Scene.ReadyLeader(options: options ?? Leases);

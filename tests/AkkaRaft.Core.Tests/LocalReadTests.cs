@@ -20,7 +20,7 @@ public class LocalReadTests
     }
 
     [Fact]
-    public void And_at_once_where_it_is_already()
+    public void A_follower_answers_at_once_if_the_read_index_is_already_committed_here()
     {
         var scene = Scene.ReadyFollower(log: [1, 1], commit: 2);
 
@@ -28,7 +28,7 @@ public class LocalReadTests
     }
 
     [Fact]
-    public void Reads_that_come_while_a_question_is_out_share_the_next_one()
+    public void Reads_that_arrive_while_a_request_is_in_flight_share_the_next_one()
     {
         var scene = Scene.ReadyFollower(log: [1, 1], commit: 2);
         var first = ReadContext(LocalRead(scene, 5));
@@ -52,7 +52,9 @@ public class LocalReadTests
         Answer(scene, second, 2).ShouldBe();
     }
 
-    /// <summary>Once questions were counted from 1 in each life, so that an old answer in the same term served a stale read.</summary>
+    /// <summary>
+    /// Regression: read index requests were numbered from 1 after each restart, so an old reply in the same term served a stale read.
+    /// </summary>
     [Fact]
     public void A_reply_to_a_request_from_before_a_restart_serves_no_read()
     {
@@ -62,9 +64,9 @@ public class LocalReadTests
         Assert.NotEqual(FirstQuestion(former), FirstQuestion(present));
     }
 
-    /// <summary>Once it was asked again under another number, so that no read came to an end where answers took two heartbeats.</summary>
+    /// <summary>Regression: a retry got a new number, so no read ever completed if replies took two heartbeat intervals.</summary>
     [Fact]
-    public void A_question_without_an_answer_is_asked_again_and_the_answer_to_either_counts()
+    public void An_unanswered_request_is_retried_and_the_reply_to_either_counts()
     {
         var scene = Scene.ReadyFollower(log: [1], commit: 1);
         var first = ReadContext(LocalRead(scene, 5));
@@ -79,7 +81,7 @@ public class LocalReadTests
         Answer(scene, second + 1, 1).ShouldBe("serve #6 at 1");
     }
 
-    /// <summary>Once the answer was that no leader is known, and named one.</summary>
+    /// <summary>Regression: the rejection said that no leader was known, and yet named one.</summary>
     [Fact]
     public void A_read_that_the_leader_does_not_answer_is_given_up_with_that_reason()
     {
@@ -140,7 +142,7 @@ public class LocalReadTests
     }
 
     [Fact]
-    public void A_server_that_has_become_leader_answers_itself_what_it_had_not_been_told()
+    public void A_server_that_becomes_leader_serves_its_pending_reads_itself()
     {
         var scene = Scene.ReadyFollower(log: [1], commit: 1);
         LocalRead(scene, 5);

@@ -7,7 +7,7 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>Changes of members at one server (dissertation, chapter 4).</summary>
+/// <summary>Membership changes, as seen by one server (dissertation, chapter 4).</summary>
 public class MembershipTests
 {
     private static readonly AddMember AddS4 = new(S4, "there", 0, AsLearner: false);
@@ -108,7 +108,7 @@ public class MembershipTests
             Assert.IsType<Rejection>(Assert.Single(effects.OfType<Reply>()).Failure).Detail);
     }
 
-    /// <summary>Once such a change was begun, could never be committed, and let nothing else be.</summary>
+    /// <summary>Regression: such a change was started, could never commit, and blocked all other commits.</summary>
     [Fact]
     public void A_change_that_leaves_a_majority_of_voters_who_cannot_be_reached_is_refused()
     {
@@ -137,7 +137,7 @@ public class MembershipTests
     }
 
     [Fact]
-    public void A_follower_that_is_removed_is_told_and_then_sent_nothing_more()
+    public void A_removed_follower_is_notified_and_then_sent_nothing_more()
     {
         var scene = Scene.ReadyLeader(members: 3);
         scene.Change(7, new RemoveMember(S3));
@@ -171,7 +171,7 @@ public class MembershipTests
         scene.ElectionTimeout().ShouldBe("timer Election");
     }
 
-    /// <summary>Once the one of the highest priority was asked, though it could not be elected.</summary>
+    /// <summary>Regression: the leader chose the server with the highest priority, even if that server could not be elected.</summary>
     [Fact]
     public void A_leader_that_leaves_asks_a_server_with_all_of_the_log()
     {
@@ -188,7 +188,7 @@ public class MembershipTests
         Assert.Equal(S2, Assert.Single(scene.Accept(S2, 3).Sent<TimeoutNow>()).To);
     }
 
-    /// <summary>Once such a server waited without end, and with it the cluster: nobody else could be elected.</summary>
+    /// <summary>Regression: such a server waited forever, and so did the cluster, because no other server could be elected.</summary>
     [Fact]
     public void A_server_whose_removal_may_not_be_committed_campaigns_as_it_may_be_the_only_one_that_has_the_change()
     {
@@ -210,11 +210,11 @@ public class MembershipTests
     }
 
     /// <summary>
-    /// Once a server that had begun again from a snapshot of before it voted waited without end, if it had been removed since: seed 26037
-    /// of the simulation.
+    /// Regression: a server that restarted from a snapshot taken before its promotion waited forever if it had since been removed
+    /// (simulation seed 26037).
     /// </summary>
     [Fact]
-    public void So_does_one_that_knows_neither_its_removal_nor_its_promotion_to_be_committed()
+    public void A_server_campaigns_if_neither_its_removal_nor_its_promotion_is_known_to_be_committed()
     {
         var disk = Disk(ClusterConfiguration.Of([S2]), 1);
         var joint = Joint([S2], [S1, S2]);
@@ -268,7 +268,7 @@ public class MembershipTests
     }
 
     [Fact]
-    public void A_configuration_that_is_cut_off_gives_way_to_the_one_before()
+    public void A_truncated_configuration_reverts_to_the_previous_one()
     {
         var scene = Scene.ReadyFollower(log: [1]);
         scene.Receive(scene.Append(S2, 1, 1, [Changed(2, 1, Members(5))]));
@@ -301,7 +301,7 @@ public class MembershipTests
         return scene;
     }
 
-    /// <summary>A new member answers what it was sent since it was added.</summary>
+    /// <summary>A new member replies to a request that was sent after it was added.</summary>
     private static IReadOnlyList<RaftEffect> AcceptOfS4(Scene scene, long match) => scene.Accept(S4, match, round: 99);
 
     private static void Vote(Scene scene, ServerId voter) =>

@@ -65,7 +65,7 @@ public class PersistentStateTests
         Assert.Equal((I(5), I(6)), (state.LastIncludedIndex, state.LastIndex));
     }
 
-    /// <summary>A replay used to take the first snapshot's index for the end of the log, and refused the next record.</summary>
+    /// <summary>Regression: replay mistook the first snapshot's index for the end of the log, and rejected the next record.</summary>
     [Fact]
     public void A_journal_may_be_trimmed_at_any_record_that_its_snapshots_cover()
     {
@@ -114,7 +114,7 @@ public class PersistentStateTests
         Assert.Equal((I(9), I(10)), (state.LastIncludedIndex, state.LastIndex));
     }
 
-    /// <summary>Once the journal could not be replayed: the snapshot ahead of the installed one seemed to be the log's base.</summary>
+    /// <summary>Regression: replay failed, because it mistook the snapshot before the installed one for the base of the log.</summary>
     [Fact]
     public void A_log_that_an_installed_snapshot_replaced_does_not_reach_back_to_the_snapshot_before()
     {
@@ -126,8 +126,8 @@ public class PersistentStateTests
     }
 
     /// <summary>
-    /// Once the record said only that the snapshot came from the leader. With the entry at its index trimmed, the journal could not tell
-    /// that what followed was to stay, and acknowledged entries were gone.
+    /// Regression: the record said only that the snapshot came from the leader. Once the entry at its index was trimmed, replay could not
+    /// tell that the later entries had to be kept, and acknowledged entries were lost.
     /// </summary>
     [Fact]
     public void What_followed_a_snapshot_from_the_leader_stays_when_the_head_of_the_journal_is_gone()
@@ -144,9 +144,9 @@ public class PersistentStateTests
         Assert.Equal((I(2), I(4)), (state.LastIncludedIndex, state.LastIndex));
     }
 
-    /// <summary>Once such a journal was refused.</summary>
+    /// <summary>Regression: such a journal was rejected.</summary>
     [Fact]
-    public void A_trimmed_journal_may_begin_with_entries_that_were_replaced_from_further_ahead()
+    public void A_trimmed_journal_may_begin_with_entries_that_were_replaced_from_an_earlier_index()
     {
         var state = new PersistentState();
         state.Replay(new EntriesAppended(LogAt(9, 1)));
@@ -163,7 +163,7 @@ public class PersistentStateTests
         Assert.Equal(LogAt(9, 2), state.Entries);
     }
 
-    /// <summary>Once the damaged snapshot was what the log was cut behind.</summary>
+    /// <summary>Regression: the log was compacted up to the corrupt snapshot.</summary>
     [Fact]
     public void A_snapshot_that_was_taken_after_a_later_one_could_not_be_read_takes_its_place()
     {

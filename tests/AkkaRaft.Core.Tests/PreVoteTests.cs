@@ -6,10 +6,10 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>Pre-vote (dissertation, section 9.6): asking does not cost a term.</summary>
+/// <summary>Pre-vote (dissertation, section 9.6): a server asks whether it could win without incrementing its term.</summary>
 public class PreVoteTests
 {
-    /// <summary>Once two servers without a memory, one of them waiting to be added, elected a leader: seed 162 of the simulation.</summary>
+    /// <summary>Regression: two servers without data, one of them waiting to be added, elected a leader (simulation seed 162).</summary>
     [Fact]
     public void A_server_that_waits_to_be_added_votes_for_nobody()
     {
@@ -87,7 +87,7 @@ public class PreVoteTests
     }
 
     [Fact]
-    public void An_answer_of_a_later_term_is_learned_from()
+    public void A_reply_with_a_later_term_updates_the_term()
     {
         var scene = Scene.PreCandidate(members: 3, term: 3);
 
@@ -113,7 +113,7 @@ public class PreVoteTests
     [InlineData(3, 2, 2, false)]
     [InlineData(3, 9, 1, false)]
     [InlineData(3, 1, 3, true)]
-    public void It_is_granted_to_one_of_this_term_at_least_whose_log_is_up_to_date(long term, long lastIndex, long lastTerm, bool granted)
+    public void A_pre_vote_needs_at_least_the_current_term_and_an_up_to_date_log(long term, long lastIndex, long lastTerm, bool granted)
     {
         var scene = Scene.Follower(term: 3, log: [1, 2, 2]);
 

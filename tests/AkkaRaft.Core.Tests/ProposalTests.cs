@@ -5,7 +5,7 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>What becomes of a proposal, and what its client is told.</summary>
+/// <summary>What happens to a proposal, and which reply its client gets.</summary>
 public class ProposalTests
 {
     [Fact]
@@ -129,7 +129,7 @@ public class ProposalTests
     }
 
     [Fact]
-    public void A_leader_that_gives_up_says_of_uncommitted_proposals_that_their_fate_is_not_known()
+    public void A_leader_that_steps_down_reports_uncommitted_proposals_as_indeterminate()
     {
         var scene = Scene.SettledLeader(members: 3, term: 2);
         scene.Propose(1, 2);

@@ -3,7 +3,7 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>Majority arithmetic by tables. Servers are written by number: "123" are s1, s2 and s3.</summary>
+/// <summary>Table-driven tests of majority arithmetic. Servers are written as digits: "123" means s1, s2 and s3.</summary>
 public class QuorumTests
 {
     [Theory]

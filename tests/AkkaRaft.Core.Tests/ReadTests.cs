@@ -38,7 +38,7 @@ public class ReadTests
         Assert.Contains(new Serve(R(5), I(1)), scene.Refuse(S2, rejected: 1, hint: 0, conflictTerm: 0, round));
     }
 
-    /// <summary>Once the answer to a lease's round began one for reads that still had to wait: seed 166 of the simulation.</summary>
+    /// <summary>Regression: the reply to a lease round started a round for reads that still had to wait (simulation seed 166).</summary>
     [Fact]
     public void A_leases_round_serves_no_read_before_the_first_commit_of_the_term()
     {
@@ -104,7 +104,7 @@ public class ReadTests
     }
 
     [Fact]
-    public void A_lost_round_is_made_good_by_the_next_heartbeat()
+    public void The_next_heartbeat_makes_up_for_a_lost_round()
     {
         var scene = Scene.SettledLeader(members: 3, term: 2);
         scene.Read(5);
@@ -119,7 +119,7 @@ public class ReadTests
     public void A_leader_of_one_serves_at_once() => Scene.Leader(members: 1, term: 2).Read(5).ShouldBe("serve #5 at 1");
 
     [Fact]
-    public void A_leader_that_gives_up_rejects_its_reads_which_are_safe_to_try_again()
+    public void A_leader_that_steps_down_rejects_its_reads_which_are_safe_to_retry()
     {
         var scene = Scene.SettledLeader(members: 3, term: 2);
         scene.Read(5);
@@ -195,7 +195,7 @@ public class ReadTests
     [Fact]
     public void The_answer_to_a_request_of_an_earlier_term_names_no_round()
     {
-        // Its sender may have been restarted since, lead again and count its rounds from the start.
+        // The sender may since have restarted and been re-elected, and so be numbering its rounds from the start again.
         var scene = Scene.Follower(term: 4);
 
         var reply = scene.Receive(scene.Append(S2, 0, 0, Nothing, term: 3, round: 17)).Sent<AppendEntriesReply>().Single();

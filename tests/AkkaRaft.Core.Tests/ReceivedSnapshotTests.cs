@@ -6,7 +6,7 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>A snapshot from the leader: how its parts come in, and what becomes of the log (section 7, figure 13).</summary>
+/// <summary>A snapshot from the leader: how its chunks arrive, and what happens to the log (section 7, figure 13).</summary>
 public class ReceivedSnapshotTests
 {
     private static readonly SnapshotMetadata Nine = Snapshot(9, 1, Members(3), size: 30);
@@ -55,7 +55,7 @@ public class ReceivedSnapshotTests
     }
 
     [Fact]
-    public void A_part_keeps_an_election_away_as_a_heartbeat_does()
+    public void A_chunk_postpones_the_election_like_a_heartbeat()
     {
         var scene = Scene.ReadyFollower();
         scene.Pass(150);
@@ -75,7 +75,7 @@ public class ReceivedSnapshotTests
     }
 
     [Fact]
-    public void Another_snapshot_takes_the_place_of_the_one_that_has_come_in_part()
+    public void Another_snapshot_replaces_a_partially_received_one()
     {
         var scene = Scene.ReadyFollower();
         Part(scene, 0);
@@ -167,7 +167,7 @@ public class ReceivedSnapshotTests
         Assert.Equal(Members(5), scene.Server.Configuration);
     }
 
-    /// <summary>Once the file of one was let go when two more had come before the state machine had read it.</summary>
+    /// <summary>Regression: a snapshot's file was deleted if two more snapshots arrived before the state machine had read it.</summary>
     [Fact]
     public void A_snapshot_stays_until_the_state_machine_has_restored_it()
     {
@@ -198,11 +198,11 @@ public class ReceivedSnapshotTests
     }
 
     /// <summary>
-    /// Once the next leader was told of it with a round of the last one's, and took that for the answer to a read: seed 5829 of the
-    /// simulation.
+    /// Regression: the reply went to the new leader with the old leader's round number, and the new leader counted it as confirming a read
+    /// (simulation seed 5829).
     /// </summary>
     [Fact]
-    public void What_came_from_another_leader_is_not_answered_to_the_next_before_that_asks()
+    public void Chunks_from_the_previous_leader_are_not_acknowledged_to_the_next_until_it_asks()
     {
         var scene = UnderTheNextLeader();
 
@@ -213,7 +213,7 @@ public class ReceivedSnapshotTests
     }
 
     [Fact]
-    public void Nor_is_the_next_leader_told_that_the_whole_is_installed()
+    public void An_install_from_the_previous_leader_is_not_reported_to_the_next()
     {
         var scene = UnderTheNextLeader();
 
@@ -238,7 +238,7 @@ public class ReceivedSnapshotTests
     private static IReadOnlyList<RaftEffect> Part(Scene scene, long offset) =>
         scene.Receive(new InstallSnapshot(S2, S1, T(1), Nine, offset, new byte[10], HeartbeatSequence: 1));
 
-    /// <summary>All parts have come from S2, and S3 leads before they are stored.</summary>
+    /// <summary>All chunks have arrived from S2, and S3 becomes leader before they are stored.</summary>
     private static Scene UnderTheNextLeader()
     {
         var scene = Scene.ReadyFollower();

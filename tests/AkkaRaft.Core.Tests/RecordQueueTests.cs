@@ -31,7 +31,7 @@ public sealed class RecordQueueTests
     }
 
     [Fact]
-    public void A_queue_without_spare_chunks_lets_go_of_removed_records()
+    public void A_queue_without_spare_chunks_releases_removed_records()
     {
         var queue = new RecordQueue(0, maxSpareChunks: 0);
         for (var chunk = 0; chunk < 5; chunk++)

@@ -5,7 +5,7 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>Changes of members in whole clusters (dissertation, chapter 4).</summary>
+/// <summary>Membership changes in whole clusters (dissertation, chapter 4).</summary>
 public class ReplacementTests
 {
     [Fact]

@@ -157,7 +157,7 @@ public class ReplicationTests
     }
 
     [Fact]
-    public void A_lost_answer_is_made_good_by_the_answer_to_the_next_heartbeat()
+    public void The_reply_to_the_next_heartbeat_makes_up_for_a_lost_reply()
     {
         var cluster = new ScriptedCluster(2, new RaftOptions { MaxInFlight = 1 });
         cluster.Elect(S1);
@@ -280,7 +280,7 @@ public class ReplicationTests
     }
 
     [Fact]
-    public void And_nothing_then_where_entries_have_told_them()
+    public void No_delayed_commit_notice_is_sent_if_entries_have_carried_it()
     {
         var scene = Scene.SettledLeader(members: 3, term: 2, options: Settings with { CommitNoticeDelay = TimeSpan.FromMilliseconds(10) });
         scene.Propose(1);

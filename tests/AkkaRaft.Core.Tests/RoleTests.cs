@@ -5,7 +5,8 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 namespace AkkaRaft.Core.Tests;
 
 /// <summary>
-/// What each role does with what was meant for another: answers that come late, timers of a lead that is over, votes that it cannot give.
+/// How each role handles inputs that were meant for another: late replies, timers from an earlier leadership, and vote requests that it
+/// cannot grant.
 /// </summary>
 public class RoleTests
 {

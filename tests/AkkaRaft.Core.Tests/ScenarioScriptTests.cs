@@ -2,7 +2,7 @@ using AkkaRaft.Core.Tests.Scripts;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>Each script of the folder Scenarios gives what was recorded (docs/internals/testing.md, "Scenario scripts").</summary>
+/// <summary>Each script in the Scenarios folder produces its recorded output (docs/internals/testing.md, "Scenario scripts").</summary>
 public class ScenarioScriptTests
 {
     public static TheoryData<string> Files =>
@@ -10,9 +10,11 @@ public class ScenarioScriptTests
 
     [Theory]
     [MemberData(nameof(Files))]
-    public void A_script_gives_what_was_recorded(string file) => ScriptRunner.RunFile(file);
+    public void A_script_produces_its_recorded_output(string file) => ScriptRunner.RunFile(file);
 
-    /// <summary>Do the scripts bite? A core with a fault (docs/internals/testing.md) does not give what was recorded.</summary>
+    /// <summary>
+    /// The scripts catch bugs: a core with an injected fault (docs/internals/testing.md) does not produce the recorded output.
+    /// </summary>
     [Theory]
     [InlineData(nameof(CoreMutation.CommitEarlierTerm), "figure-8-d.txt")]
     [InlineData(nameof(CoreMutation.AnswerBeforeWrite), "stalled-disk.txt")]

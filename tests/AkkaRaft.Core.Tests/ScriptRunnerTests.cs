@@ -2,7 +2,7 @@ using AkkaRaft.Core.Tests.Scripts;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>The runner of the scripts itself: it bites, and says where.</summary>
+/// <summary>The script runner itself: it detects failures and reports where they are.</summary>
 public class ScriptRunnerTests
 {
     private const string Script = """
@@ -24,10 +24,10 @@ public class ScriptRunnerTests
         """;
 
     [Fact]
-    public void A_script_that_gives_what_was_recorded_passes() => ScriptRunner.Check("script.txt", Script);
+    public void A_script_that_produces_its_recorded_output_passes() => ScriptRunner.Check("script.txt", Script);
 
     [Fact]
-    public void A_line_that_is_another_fails_with_its_place_both_texts_and_the_way_to_record_it()
+    public void A_different_line_fails_with_its_location_both_texts_and_how_to_record_it()
     {
         var failure = Assert.Throws<ScriptException>(
             () => ScriptRunner.Check("script.txt", Script.Replace("s1: Leader in term 1", "s1: Leader in term 2")));
@@ -43,7 +43,7 @@ public class ScriptRunnerTests
     [InlineData("s1      Leader  1     s1    s1      1     1       1\n", "", "expected: (the output ends)")]
     [InlineData("leader s1\n", "leader s1\none more\n", "expected: one more")]
     [InlineData("----\nok\n", "", "expected: (the output ends)")]
-    public void So_does_a_line_that_is_missing_or_too_much(string recorded, string changed, string message)
+    public void A_missing_or_extra_line_fails(string recorded, string changed, string message)
     {
         var failure = Assert.Throws<ScriptException>(() => ScriptRunner.Check("script.txt", Script.Replace(recorded, changed)));
 
@@ -89,7 +89,7 @@ public class ScriptRunnerTests
     [InlineData("change s1 drop s2", "'drop' is none of add, add-learner, promote, remove")]
     [InlineData("disk s1 slow", "'slow' is none of stall, catch-up, full, free")]
     [InlineData("elect s1 hastily", "'hastily' is too much\n  right would be: elect SERVER")]
-    public void What_cannot_be_run_is_an_error_that_says_what_would_be_right(string command, string message)
+    public void An_invalid_command_is_an_error_that_says_what_was_expected(string command, string message)
     {
         var failure = Assert.Throws<ScriptException>(() => ScriptRunner.Check("script.txt", $"servers 3\n----\nok\n\n{command}\n----\nok\n"));
 
@@ -97,14 +97,14 @@ public class ScriptRunnerTests
     }
 
     [Fact]
-    public void A_server_that_is_down_is_not_told_anything()
+    public void A_command_for_a_server_that_is_down_is_an_error()
     {
         var failure = Assert.Throws<ScriptException>(() => ScriptRunner.Check("script.txt", "servers 3\ncrash s1 quiet\ntimeout s1\n----\n"));
 
         Assert.StartsWith("script.txt:3: s1 is down; 'restart s1' starts it", failure.Message);
     }
 
-    /// <summary>Leader Completeness: a voter that does not compare logs elects one that lacks what is committed.</summary>
+    /// <summary>Leader Completeness: a voter that does not compare logs elects a candidate that lacks committed entries.</summary>
     [Fact]
     public void A_broken_property_of_figure_3_fails_whatever_was_recorded()
     {

@@ -5,7 +5,7 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>How much of the log stays in memory ahead of the last snapshot, while the journal reaches back to the one before.</summary>
+/// <summary>How many entries before the last snapshot stay in memory, while the journal reaches back to the previous snapshot.</summary>
 public class SnapshotCatchUpTests
 {
     private static readonly RaftOptions EachThreeEntries = WithoutNotices with { SnapshotEntries = 3, SnapshotCatchUpEntries = 1 };
@@ -82,7 +82,7 @@ public class SnapshotCatchUpTests
         return scene;
     }
 
-    /// <summary>Has proposals committed and applied, takes a snapshot of them, and gives the effects of its record being durable.</summary>
+    /// <summary>Commits and applies proposals, takes a snapshot, and returns the effects of its record becoming durable.</summary>
     private static IReadOnlyList<RaftEffect> CommitAndTake(Scene scene, int proposals, long index)
     {
         scene.Propose([.. Enumerable.Range(1, proposals).Select(request => index + request)]);

@@ -6,12 +6,12 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>When a snapshot is taken, and what may go once it is on disk (section 7; dissertation, section 5.1).</summary>
+/// <summary>When a snapshot is taken, and what can be discarded once it is on disk (section 7; dissertation, section 5.1).</summary>
 public class SnapshotTests
 {
     private static readonly RaftOptions EachThreeEntries = WithoutNotices with { SnapshotEntries = 3 };
 
-    /// <summary>Once its snapshot said that there were no members: seed 300385 of the simulation.</summary>
+    /// <summary>Regression: its snapshot had an empty member list (simulation seed 300385).</summary>
     [Fact]
     public void A_server_that_was_added_takes_no_snapshot_before_it_knows_the_members()
     {
@@ -56,7 +56,7 @@ public class SnapshotTests
     }
 
     [Fact]
-    public void One_that_somebody_wants_is_taken_though_none_is_due_and_only_once_and_of_something_new()
+    public void A_requested_snapshot_is_taken_even_if_none_is_due_but_only_once_and_only_of_new_entries()
     {
         var scene = Scene.ReadyLeader(options: WithoutNotices);
         Commit(scene, 1).ShouldBe();
@@ -111,7 +111,7 @@ public class SnapshotTests
     }
 
     [Fact]
-    public void The_first_snapshot_lets_nothing_go_as_it_may_turn_out_to_be_damaged()
+    public void The_first_snapshot_discards_nothing_as_it_may_turn_out_to_be_corrupt()
     {
         var scene = Scene.ReadyLeader(options: EachThreeEntries);
         Commit(scene, 1, 2);
@@ -179,7 +179,7 @@ public class SnapshotTests
     }
 
     [Fact]
-    public void A_snapshot_of_another_entry_than_the_logs_stops_the_server()
+    public void A_snapshot_whose_last_entry_differs_from_the_log_stops_the_server()
     {
         var scene = Scene.ReadyLeader(options: EachThreeEntries);
         Commit(scene, 1, 2);
@@ -198,7 +198,7 @@ public class SnapshotTests
     }
 
     [Fact]
-    public void A_snapshot_that_one_from_the_leader_has_overtaken_is_let_go()
+    public void A_snapshot_that_is_superseded_by_one_from_the_leader_is_discarded()
     {
         var scene = Scene.ReadyFollower(log: [1, 1, 1], commit: 3, options: EachThreeEntries);
         Install(scene, 9);
@@ -207,9 +207,9 @@ public class SnapshotTests
         scene.Step(new SnapshotTaken(scene.Now, Snapshot(3, 1, Members(3)))).ShouldBe("compact up to 0, keep snapshot 9/1");
     }
 
-    /// <summary>Once the snapshot before the last was let go on the word of one whose record was not durable yet.</summary>
+    /// <summary>Regression: the previous snapshot was deleted because of a newer one whose record was not durable yet.</summary>
     [Fact]
-    public void Nothing_is_let_go_while_the_record_of_the_last_snapshot_is_not_durable()
+    public void Nothing_is_discarded_while_the_record_of_the_last_snapshot_is_not_durable()
     {
         var scene = Scene.ReadyFollower(log: [1, 1, 1, 1], commit: 3, options: EachThreeEntries);
         scene.Step(new SnapshotTaken(scene.Now, Snapshot(2, 1, Members(3))));
@@ -237,8 +237,8 @@ public class SnapshotTests
     }
 
     /// <summary>
-    /// The journal used to go on naming the damaged snapshot. After the next snapshot and a restart, it was taken for the older of the
-    /// two, and the real one was deleted (seed 20261229601413 of the simulation).
+    /// Regression: the journal kept listing the corrupt snapshot. After the next snapshot and a restart, it was mistaken for the older of
+    /// the two, and the real one was deleted (simulation seed 20261229601413).
     /// </summary>
     [Fact]
     public void A_snapshot_that_a_server_has_fallen_back_to_is_still_its_fallback_after_the_next_restart()
@@ -381,7 +381,7 @@ public class SnapshotTests
         scene.Accept(S3, scene.Server.LastLogIndex.Value);
     }
 
-    /// <summary>Has proposals committed and applied, and gives the effects of the latter.</summary>
+    /// <summary>Commits and applies proposals, and returns the effects of applying them.</summary>
     private static IReadOnlyList<RaftEffect> Commit(Scene scene, params long[] requests)
     {
         Propose(scene, requests);

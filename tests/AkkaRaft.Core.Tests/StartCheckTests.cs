@@ -3,7 +3,7 @@ using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>What others have heard a server promise, and what its disk gives back at its next start.</summary>
+/// <summary>Compares what a server has promised its peers with what it recovers from disk at its next start.</summary>
 public sealed class StartCheckTests
 {
     private const long Directory = 7;
@@ -12,7 +12,7 @@ public sealed class StartCheckTests
     private static readonly ServerId C = new("c");
 
     [Fact]
-    public void A_start_with_all_that_was_promised_is_let_pass()
+    public void A_start_with_everything_that_was_promised_is_accepted()
     {
         var witness = Witness();
         Tell(witness, Acknowledges(term: 3, match: 10), start: 1);
@@ -43,7 +43,7 @@ public sealed class StartCheckTests
     [Theory]
     [InlineData(3, 9)]
     [InlineData(2, 40)]
-    public void A_start_with_less_is_proved_to_be_of_an_older_disk(long term, long last)
+    public void A_start_with_less_than_was_promised_proves_that_the_disk_is_older(long term, long last)
     {
         var witness = Witness();
         Tell(witness, Acknowledges(term: 3, match: 10), start: 1);

@@ -7,7 +7,7 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>Handing the lead over (dissertation, section 3.10).</summary>
+/// <summary>Leadership transfer (dissertation, section 3.10).</summary>
 public class TransferTests
 {
     [Fact]
@@ -101,7 +101,7 @@ public class TransferTests
     }
 
     [Fact]
-    public void A_follower_passes_the_wish_on()
+    public void A_follower_forwards_a_transfer_request()
     {
         Scene.ReadyFollower().Transfer(9, S3).ShouldBe("forward #9 to s2");
     }
@@ -139,7 +139,7 @@ public class TransferTests
         scene.Propose(1, 2, 3).ShouldBe("reject #3: Overloaded, leader s1");
     }
 
-    /// <summary>Once only the number was bounded, and so many large commands could fill the memory.</summary>
+    /// <summary>Regression: only the count was limited, so large commands could exhaust memory.</summary>
     [Fact]
     public void What_waits_is_bounded_in_bytes()
     {
@@ -149,7 +149,10 @@ public class TransferTests
         scene.Propose(1, 2, 3).ShouldBe("reject #2: Overloaded, leader s1", "reject #3: Overloaded, leader s1");
     }
 
-    /// <summary>Once whoever asked was told of success by any later term, and what had waited was refused for want of a leader.</summary>
+    /// <summary>
+    /// Regression: any later term was reported to the caller as success, and the waiting proposals were rejected because no leader was
+    /// known.
+    /// </summary>
     [Fact]
     public void When_the_target_wins_the_caller_is_notified_and_waiting_proposals_are_forwarded()
     {
@@ -213,7 +216,7 @@ public class TransferTests
     }
 
     [Fact]
-    public void The_word_of_an_earlier_term_is_void()
+    public void A_TimeoutNow_from_an_earlier_term_is_ignored()
     {
         Scene.ReadyFollower(term: 3).Receive(new TimeoutNow(S2, S1, T(2))).ShouldBe();
     }

@@ -6,7 +6,7 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>A snapshot on the leader's disk that turns out to be damaged when a follower is to be sent it.</summary>
+/// <summary>A snapshot on the leader's disk turns out to be corrupt when the leader tries to send it to a follower.</summary>
 public class UnreadableSnapshotTests
 {
     private static readonly RaftOptions SmallParts = Settings with { SnapshotChunkBytes = 10, MinSnapshotChunksInFlight = 2 };

@@ -5,7 +5,7 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>The plain course of things: three servers elect, replicate, commit, read, and carry on when one of them dies.</summary>
+/// <summary>The happy path: three servers elect a leader, replicate, commit, read, and carry on when one of them crashes.</summary>
 public class WholeClusterTests
 {
     [Fact]

@@ -8,8 +8,8 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 namespace AkkaRaft.Core.Tests.Decisions;
 
 /// <summary>
-/// The decision about a command that throws. Entry 2 is the command, from s2 in term 1. Entry 3 begins the term 2 of s3, and
-/// s1 leads term 3 from entry 4.
+/// The decision about a command that throws. Entry 2 is the command, from s2 in term 1. Entry 3 starts s3's term 2, and s1 leads term 3
+/// from entry 4.
 /// </summary>
 public class FailedCommandTests
 {
@@ -247,7 +247,9 @@ public class FailedCommandTests
         Assert.Equal((I(5), I(4)), (heartbeat.LeaderCommit, heartbeat.LeaderApplied));
     }
 
-    /// <summary>The follower has the command, but its replies are lost. It used to take the command for a success, and to halt.</summary>
+    /// <summary>
+    /// The follower has the command, but its replies are lost. Regression: it assumed that the command had succeeded, and halted.
+    /// </summary>
     [Fact]
     public void A_follower_learns_no_outcome_from_a_leader_that_has_compacted_a_skip_that_it_lacks()
     {
@@ -333,7 +335,7 @@ public class FailedCommandTests
 
         Assert.Equal(handsOver, effects.Any(effect => effect is Send { Message: TimeoutNow }));
 
-        // A leader that stays appends the command that it has held back.
+        // A leader that stays in office appends the command that it held back.
         Assert.Equal(handsOver ? I(1) : I(2), scene.Server.LastLogIndex);
     }
 
@@ -447,7 +449,7 @@ public class FailedCommandTests
         return scene;
     }
 
-    /// <summary>Here s2 has another build, and all entries are applied.</summary>
+    /// <summary>Here s2 runs a different build, and all entries are applied.</summary>
     private static Scene LeaderOfMixedBuilds(int priorityOfOther = 0)
     {
         var scene = Leader(Ours, Ours, leaderApplied: 0, Settings with { CommitNoticeDelay = TimeSpan.FromMilliseconds(10) });
@@ -516,7 +518,7 @@ public class FailedCommandTests
             Priority = priority,
         });
 
-    /// <summary>The followers answer each heartbeat, and the alarm rings at least as often as it is set.</summary>
+    /// <summary>The followers answer each heartbeat, and the alarm fires at least as often as it is set.</summary>
     private static List<RaftEffect> Wait(Scene scene, double seconds, ServerId? silent = null, long last = 4)
     {
         List<RaftEffect> effects = [];

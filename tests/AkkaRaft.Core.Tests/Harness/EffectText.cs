@@ -4,7 +4,7 @@ using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Core.Tests.Harness;
 
-/// <summary>Effects as lines that a person reads. Times are left out: they are drawn at random.</summary>
+/// <summary>Formats effects as readable lines. Times are omitted, because they are random.</summary>
 internal static class EffectText
 {
     public static string Of(RaftEffect effect) => effect switch

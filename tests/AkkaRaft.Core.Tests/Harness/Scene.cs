@@ -6,7 +6,7 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests.Harness;
 
-/// <summary>One server, s1, whose peers, clock and disk are in the test's hand. Writes are durable only when the test says so.</summary>
+/// <summary>One server, s1, whose peers, clock and disk the test controls. Writes are durable only when the test says so.</summary>
 internal sealed class Scene
 {
     private long _issued;
@@ -28,7 +28,7 @@ internal sealed class Scene
     public static Scene Follower(int members = 3, long term = 1, ServerId? vote = null, long[]? log = null, RaftOptions? options = null) =>
         new(Disk(Members(members), term, vote, log ?? []), options);
 
-    /// <summary>A follower that has heard the leader of its term just now.</summary>
+    /// <summary>A follower that has just heard from the leader of its term.</summary>
     public static Scene FollowerOf(ServerId leader, int members = 3, long term = 1, long[]? log = null, RaftOptions? options = null)
     {
         var scene = Follower(members, term, vote: null, log, options);
@@ -54,7 +54,7 @@ internal sealed class Scene
         return scene;
     }
 
-    /// <summary>A leader in the given term whose first entry is on its own disk and on no other.</summary>
+    /// <summary>A leader in the given term whose first entry is only on its own disk.</summary>
     public static Scene Leader(int members = 3, long term = 2, long[]? log = null, RaftOptions? options = null)
     {
         var scene = Candidate(members, term, log, options);
@@ -67,7 +67,7 @@ internal sealed class Scene
         return scene;
     }
 
-    /// <summary>A leader all of whose followers have its first entry.</summary>
+    /// <summary>A leader whose first entry has reached all followers.</summary>
     public static Scene SettledLeader(int members = 3, long term = 2, long[]? log = null, RaftOptions? options = null)
     {
         var scene = Leader(members, term, log, options);
@@ -93,7 +93,7 @@ internal sealed class Scene
         return scene;
     }
 
-    /// <summary>A follower that has heard the leader of its term, s2, just now, and has applied what is committed.</summary>
+    /// <summary>A follower that has just heard from the leader of its term, s2, and has applied all committed entries.</summary>
     public static Scene ReadyFollower(int members = 3, long term = 1, long[]? log = null, long commit = 0, RaftOptions? options = null)
     {
         var scene = Follower(members, term, vote: null, log, options);
@@ -120,7 +120,7 @@ internal sealed class Scene
     public IReadOnlyList<RaftEffect> Receive(RaftMessage message, long incarnation, long history = 0) =>
         Step(new MessageReceived(Now, message) { Incarnation = incarnation, History = history });
 
-    /// <summary>The state machine has applied all that is committed.</summary>
+    /// <summary>The state machine has applied all committed entries.</summary>
     public IReadOnlyList<RaftEffect> Apply() => Step(new Applied(Now, Server.CommitIndex));
 
     public IReadOnlyList<RaftEffect> Change(long request, params MemberChange[] changes) =>
@@ -168,7 +168,7 @@ internal sealed class Scene
             LeaderApplied = I(commit),
         };
 
-    /// <summary>A follower acknowledges up to an index, in answer to the leader's latest round unless told otherwise.</summary>
+    /// <summary>A follower acknowledges up to an index. By default it replies to the leader's latest round.</summary>
     public IReadOnlyList<RaftEffect> Accept(ServerId follower, long match, long round = 1) =>
         Receive(new AppendEntriesReply(follower, S1, Server.CurrentTerm, round, true, I(match), I(0), I(0), T(0)));
 

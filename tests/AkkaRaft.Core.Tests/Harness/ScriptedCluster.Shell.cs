@@ -5,25 +5,25 @@ using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Core.Tests.Harness;
 
-// What a shell does around a server: a journal that can be trimmed, files with snapshots, a state machine.
+// What a shell provides around a server: a journal that can be trimmed, snapshot files and a state machine.
 internal sealed partial class ScriptedCluster
 {
-    /// <summary>What the state machine of a snapshot's maker had applied, by the snapshot.</summary>
+    /// <summary>For each snapshot, the entries that the state machine had applied when it was taken.</summary>
     private readonly Dictionary<SnapshotMetadata, LogEntry[]> _contents = [];
 
-    /// <summary>The size of the snapshots that are taken from here on.</summary>
+    /// <summary>The size of the snapshots that are taken from now on.</summary>
     public long SnapshotSize { get; set; } = 100;
 
     /// <summary>The snapshots on a server's disk, the oldest first.</summary>
     public IReadOnlyList<SnapshotMetadata> SnapshotsOf(ServerId id) => _nodes[id].Files;
 
-    /// <summary>How many records a server's journal has lost at its head.</summary>
+    /// <summary>How many records have been trimmed from the head of a server's journal.</summary>
     public int TrimmedOf(ServerId id) => _nodes[id].Trimmed;
 
-    /// <summary>Has a server's disk hold other bytes than were written for a snapshot.</summary>
+    /// <summary>Corrupts a snapshot on a server's disk.</summary>
     public void DamageSnapshot(ServerId id, SnapshotMetadata snapshot) => _nodes[id].Files.Remove(snapshot);
 
-    /// <summary>Starts a server without data. It asks the members that it is configured with, or waits until it is added.</summary>
+    /// <summary>Starts a server without data. It contacts its configured members, or waits until it is added.</summary>
     public void StartNew(ServerId id, long incarnation = 0, ClusterConfiguration? members = null)
     {
         if (_nodes.ContainsKey(id))
@@ -35,7 +35,7 @@ internal sealed partial class ScriptedCluster
         Start(id);
     }
 
-    /// <summary>Carries out an effect, and adds what the shell then tells the server to <paramref name="results"/>.</summary>
+    /// <summary>Carries out an effect, and adds the shell's resulting inputs for the server to <paramref name="results"/>.</summary>
     private void Interpret(ScriptedNode node, RaftEffect effect, List<RaftInput> results)
     {
         switch (effect)

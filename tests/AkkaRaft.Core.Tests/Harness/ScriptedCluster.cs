@@ -7,8 +7,7 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 namespace AkkaRaft.Core.Tests.Harness;
 
 /// <summary>
-/// Several servers, and between them a bag of messages that the test delivers, holds or drops. Disks are quick unless the test stalls
-/// them.
+/// Several servers, and a bag of in-flight messages that the test delivers, holds or drops. Disks are fast unless the test stalls them.
 /// </summary>
 internal sealed partial class ScriptedCluster
 {
@@ -63,7 +62,7 @@ internal sealed partial class ScriptedCluster
 
     public IReadOnlyDictionary<ServerId, ScriptedNode> Nodes => _nodes;
 
-    /// <summary>Messages on their way, in the order in which they were sent.</summary>
+    /// <summary>The messages in flight, in the order in which they were sent.</summary>
     public List<RaftMessage> Bag { get; } = [];
 
     public TimeSpan Now { get; private set; } = TimeSpan.FromSeconds(1);
@@ -76,13 +75,13 @@ internal sealed partial class ScriptedCluster
 
     public IReadOnlyList<RaftEffect> AnswersOf(ServerId id) => _nodes[id].Answers;
 
-    /// <summary>The terms of a server's log, one after another.</summary>
+    /// <summary>The terms of the entries in a server's log, in order.</summary>
     public string TermsOf(ServerId id) =>
         string.Join(" ", Enumerable.Range(1, (int)this[id].LastLogIndex.Value).Select(i => this[id].EntryAt(I(i))!.Term));
 
     public void StallDisk(ServerId id) => _nodes[id].DiskIsStalled = true;
 
-    /// <summary>Writes all that waits, and reports that to the server at once.</summary>
+    /// <summary>Completes all pending writes, and reports that to the server immediately.</summary>
     public void ResumeDisk(ServerId id)
     {
         var node = _nodes[id];
@@ -96,7 +95,7 @@ internal sealed partial class ScriptedCluster
     /// <summary>Adds a server that is down, or replaces the one with its id.</summary>
     public void Add(ScriptedNode node) => _nodes[node.Id] = node;
 
-    /// <summary>The process dies, and with it what was not durable and every message that it had not sent.</summary>
+    /// <summary>Kills the process. Writes that were not durable and messages that were not sent are lost.</summary>
     public void Crash(ServerId id)
     {
         _nodes[id].Server = null;
@@ -112,7 +111,7 @@ internal sealed partial class ScriptedCluster
         Start(id);
     }
 
-    /// <summary>Cuts the way from one server to another; messages on it are lost.</summary>
+    /// <summary>Cuts the link from one server to another, in that direction only. Messages on it are lost.</summary>
     public void CutWay(ServerId from, ServerId to) => _cut.Add((from, to));
 
     public void Cut(ServerId one, ServerId other)
@@ -139,7 +138,7 @@ internal sealed partial class ScriptedCluster
         _cut.Remove((other, one));
     }
 
-    /// <summary>From here on messages that match are lost.</summary>
+    /// <summary>Drops matching messages from now on.</summary>
     public void LoseOnTheWay(Func<RaftMessage, bool> which) => _isLost = which;
 
     public void Propose(ServerId id, params long[] requests) =>
@@ -158,7 +157,7 @@ internal sealed partial class ScriptedCluster
 
     public void DiskIsFull(ServerId id, bool isFull = true) => Step(id, new DiskSpaceChanged(Now, isFull));
 
-    /// <summary>Delivers messages, those that they lead to as well, until none is left or the bound is reached.</summary>
+    /// <summary>Delivers messages, including those that they trigger, until none is left or the limit is reached.</summary>
     public void Settle(int bound = 10_000)
     {
         while (Bag.Count > 0)
@@ -168,7 +167,7 @@ internal sealed partial class ScriptedCluster
         }
     }
 
-    /// <summary>Delivers the message that has been on its way for the longest time, if there is one.</summary>
+    /// <summary>Delivers the oldest message in flight, if there is one.</summary>
     public void DeliverNext()
     {
         if (Bag.Count > 0)
@@ -177,7 +176,7 @@ internal sealed partial class ScriptedCluster
         }
     }
 
-    /// <summary>Delivers the messages that are in the bag now and match, not those that they lead to.</summary>
+    /// <summary>Delivers the matching messages that are in the bag now, but not those that they trigger.</summary>
     public void Deliver(Func<RaftMessage, bool> which)
     {
         foreach (var message in Bag.Where(which).ToArray())
@@ -190,7 +189,7 @@ internal sealed partial class ScriptedCluster
 
     public void DropAll() => Bag.Clear();
 
-    /// <summary>Counts, from here on, how often each server refuses an append.</summary>
+    /// <summary>Counts how often each server rejects an AppendEntries from now on.</summary>
     public IReadOnlyDictionary<ServerId, int> CountRefusals()
     {
         var refusals = _nodes.Keys.ToDictionary(id => id, _ => 0);
@@ -198,7 +197,7 @@ internal sealed partial class ScriptedCluster
         return refusals;
     }
 
-    /// <summary>Hands a message to its addressee, be it in the bag or not.</summary>
+    /// <summary>Delivers a message to its recipient, whether or not it is in the bag.</summary>
     public void Hand(RaftMessage message)
     {
         _onDelivery?.Invoke(message);
@@ -212,7 +211,7 @@ internal sealed partial class ScriptedCluster
 
     public void Pass(TimeSpan time) => Now += time;
 
-    /// <summary>So much time passes that this server campaigns, and it alone.</summary>
+    /// <summary>Advances the clock by an election timeout, and lets only this server campaign.</summary>
     public void ElectionTimeout(ServerId id)
     {
         Pass(_optionsOf(id).ElectionTimeoutMax);
@@ -225,7 +224,7 @@ internal sealed partial class ScriptedCluster
         Step(id, new TimerElapsed(Now, RaftTimer.Heartbeat));
     }
 
-    /// <summary>Lets time pass: timers fire when they are due, and messages take no time at all.</summary>
+    /// <summary>Advances the clock. Timers fire when they are due, and messages arrive instantly.</summary>
     public void RunFor(TimeSpan time)
     {
         var end = Now + time;
@@ -241,14 +240,14 @@ internal sealed partial class ScriptedCluster
         Now = end;
     }
 
-    /// <summary>Those that lead in the latest term that any server has seen.</summary>
+    /// <summary>The leaders of the highest term that any server has seen.</summary>
     public IEnumerable<ServerId> Leaders()
     {
         var latest = Servers.Max(server => server.CurrentTerm);
         return Servers.Where(server => server.Role == RaftRole.Leader && server.CurrentTerm == latest).Select(server => server.Id);
     }
 
-    /// <summary>The server campaigns and everything that follows is delivered.</summary>
+    /// <summary>The server campaigns, and all resulting messages are delivered.</summary>
     public void Elect(ServerId id)
     {
         ElectionTimeout(id);
@@ -256,7 +255,7 @@ internal sealed partial class ScriptedCluster
         Assert.Equal(RaftRole.Leader, this[id].Role);
     }
 
-    /// <summary>The server campaigns until it has caught up with the others' terms and leads.</summary>
+    /// <summary>The server campaigns until it has caught up with the others' terms and is elected.</summary>
     public void ElectEventually(ServerId id)
     {
         for (var attempts = 0; this[id].Role != RaftRole.Leader; attempts++)
@@ -267,7 +266,7 @@ internal sealed partial class ScriptedCluster
         }
     }
 
-    /// <summary>Starts a server that is down, with what its disk has.</summary>
+    /// <summary>Starts a server that is down, from the state on its disk.</summary>
     public void Start(ServerId id)
     {
         var node = _nodes[id];
@@ -280,7 +279,7 @@ internal sealed partial class ScriptedCluster
         Step(id, new Started(Now));
     }
 
-    /// <summary>Gives a server an input, and then the inputs with which its shell answers the effects.</summary>
+    /// <summary>Gives a server an input, and then the inputs that its shell produces in response to the effects.</summary>
     public void Step(ServerId id, RaftInput input)
     {
         var node = _nodes[id];

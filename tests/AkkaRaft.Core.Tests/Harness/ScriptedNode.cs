@@ -4,7 +4,7 @@ using AkkaRaft.Core.Membership;
 
 namespace AkkaRaft.Core.Tests.Harness;
 
-/// <summary>A server's disk, timers and state machine in a <see cref="ScriptedCluster"/>, and while it runs the server itself.</summary>
+/// <summary>A server's disk, timers and state machine in a <see cref="ScriptedCluster"/>, plus the server itself while it is up.</summary>
 internal sealed class ScriptedNode
 {
     public ScriptedNode(ServerId id, PersistentState disk)
@@ -49,7 +49,7 @@ internal sealed class ScriptedNode
 
     public Queue<Persist> Unwritten { get; } = new();
 
-    /// <summary>All that the state machine has applied, including what came with its snapshot.</summary>
+    /// <summary>Everything that the state machine has applied, including the contents of its snapshot.</summary>
     public List<LogEntry> Applied { get; } = [];
 
     public ClusterConfiguration AppliedConfiguration =>
@@ -63,7 +63,7 @@ internal sealed class ScriptedNode
 
     public bool DiskIsStalled { get; set; }
 
-    /// <summary>The log as the running server has it, durable or not.</summary>
+    /// <summary>The running server's log, including entries that are not durable yet.</summary>
     public IEnumerable<LogEntry> Log()
     {
         for (var index = Server!.LastIncludedIndex.Next; index <= Server.LastLogIndex; index = index.Next)

@@ -6,7 +6,7 @@ using AkkaRaft.Core.Replicated;
 
 namespace AkkaRaft.Core.Tests.Harness;
 
-/// <summary>Short words for what tests talk about: servers s1, s2, ..., terms, indexes, entries.</summary>
+/// <summary>Shorthand for the tests: servers s1, s2, ..., terms, indexes and entries.</summary>
 internal static class Story
 {
     public static readonly ServerId S1 = new("s1");
@@ -18,8 +18,7 @@ internal static class Story
     public static readonly IReadOnlyList<LogEntry> Nothing = [];
 
     /// <summary>
-    /// Every election timeout is 200 ms, so that a single server's effects are the same whatever the seed, and what is committed is told at
-    /// once.
+    /// Every election timeout is 200 ms, so that a single server's effects do not depend on the seed. Commit notices are sent immediately.
     /// </summary>
     public static readonly RaftOptions Settings = new()
     {
@@ -28,7 +27,7 @@ internal static class Story
         ElectionTimeoutMax = TimeSpan.FromMilliseconds(200),
     };
 
-    /// <summary>For tests of what else follows from an applied entry: the followers learn of it with the next heartbeat.</summary>
+    /// <summary>For tests of the other effects of an applied entry: followers learn of it only from the next heartbeat.</summary>
     public static readonly RaftOptions WithoutNotices = Settings with { CommitNoticeDelay = Settings.HeartbeatInterval };
 
     public static ServerId S(int number) => new($"s{number}");
@@ -45,20 +44,20 @@ internal static class Story
 
     public static EntryFailure Failure(long index) => new(I(index), new InvalidOperationException(), "it threw", "it threw");
 
-    /// <summary>A log with an entry for each term given, from index 1 on.</summary>
+    /// <summary>A log with one entry for each given term, starting at index 1.</summary>
     public static IReadOnlyList<LogEntry> LogOfTerms(params long[] terms) => LogFrom(1, terms);
 
     /// <summary>
-    /// Entries with an entry for each term given, from an index on. Entries of one index and term are equal wherever they are made.
+    /// One entry for each given term, starting at the given index. Entries with the same index and term are always equal.
     /// </summary>
     public static IReadOnlyList<LogEntry> LogFrom(long first, params long[] terms) =>
         [.. terms.Select((term, i) => new LogEntry(I(first + i), T(term), Put($"{first + i}/{term}")))];
 
-    /// <summary>A snapshot behind an entry.</summary>
+    /// <summary>A snapshot that covers the log up to the given entry.</summary>
     public static SnapshotMetadata Snapshot(long index, long term, ClusterConfiguration configuration, long size = 100) =>
         new(I(index), T(term), configuration, size, $"sum of {index}/{term}");
 
-    /// <summary>What a journal gives back.</summary>
+    /// <summary>The state that a journal recovers.</summary>
     public static PersistentState Disk(ClusterConfiguration members, long term = 0, ServerId? vote = null, params long[] log)
     {
         var state = new PersistentState();
@@ -85,7 +84,7 @@ internal static class Story
     public static IEnumerable<LogIndex> Applied(this IEnumerable<RaftEffect> effects) =>
         effects.OfType<Apply>().SelectMany(apply => apply.Entries).Select(entry => entry.Index);
 
-    /// <summary>The effects, exactly and in order, in the words of <see cref="EffectText"/>.</summary>
+    /// <summary>Asserts the exact effects, in order, as <see cref="EffectText"/> formats them.</summary>
     public static void ShouldBe(this IReadOnlyList<RaftEffect> effects, params string[] lines) =>
         Assert.Equal(string.Join("\n", lines), string.Join("\n", effects.Select(EffectText.Of)));
 }

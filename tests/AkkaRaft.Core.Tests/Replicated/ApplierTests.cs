@@ -286,7 +286,7 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
 
     void IApplierShell<string>.Store(AppliedMark mark) => _stored = mark;
 
-    /// <summary>Answers leave here.</summary>
+    /// <summary>This is where replies are sent.</summary>
     void IApplierShell<string>.AfterBatch(EntryBatch batch) => Assert.True(_stored.Applied >= _state.LastApplied);
 
     void IApplierShell<string>.Compare(LogIndex index) => _told.Add($"digest at {index}");

@@ -6,7 +6,7 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests.Scripts;
 
-/// <summary>What a script may say. docs/internals/testing.md has the same list, in words.</summary>
+/// <summary>The commands that a script can use. docs/internals/testing.md describes the same list.</summary>
 internal static class ScriptCommands
 {
     private static readonly Dictionary<string, (string Usage, Action<ScriptLine, ScriptRun> Run)> All = new()
@@ -81,7 +81,7 @@ internal static class ScriptCommands
         ? run[id]
         : throw line.Error($"there is no {id}; there are {string.Join(", ", run.Servers.Select(server => server.Id))}");
 
-    /// <summary>The next word is a server that runs.</summary>
+    /// <summary>Reads the next word, which must name a running server.</summary>
     private static ScriptedNode Up(ScriptLine line, ScriptRun run)
     {
         var server = Known(line, run, line.Server());
@@ -168,11 +168,11 @@ internal static class ScriptCommands
         }
     }
 
-    /// <summary>A copy is another message, though it is the same object.</summary>
+    /// <summary>Removes only one occurrence: a duplicate is a separate message, although it is the same object.</summary>
     private static void Remove(List<RaftMessage> messages, RaftMessage message) =>
         messages.RemoveAt(messages.FindIndex(each => ReferenceEquals(each, message)));
 
-    /// <summary>The messages that a command is about; that there is none is an error.</summary>
+    /// <summary>The messages that a command selects. It is an error if there are none.</summary>
     private static IReadOnlyList<RaftMessage> Chosen(ScriptLine line, List<RaftMessage> messages)
     {
         var (from, to) = line.Take("all") ? (null, null) : line.Way();

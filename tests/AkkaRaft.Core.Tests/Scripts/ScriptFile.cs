@@ -1,8 +1,8 @@
 namespace AkkaRaft.Core.Tests.Scripts;
 
 /// <summary>
-/// A script: prose, which is kept as it is, and blocks. A block is one or more commands, then <c>----</c>, then the output that was
-/// recorded, up to an empty line. A command that ends with a backslash goes on in the next line.
+/// A script consists of prose, which is kept as it is, and blocks. A block is one or more commands, then <c>----</c>, then the recorded
+/// output, up to an empty line. A command that ends with a backslash continues on the next line.
 /// </summary>
 internal sealed class ScriptFile
 {
@@ -25,12 +25,12 @@ internal sealed class ScriptFile
         }
     }
 
-    /// <summary>The file as messages name it.</summary>
+    /// <summary>The file name to use in error messages.</summary>
     public string Name { get; }
 
     public IEnumerable<Block> Blocks => _parts.OfType<Block>();
 
-    /// <summary>The same script with other outputs, one for each block.</summary>
+    /// <summary>The same script with new outputs, one for each block.</summary>
     public string With(IReadOnlyList<IReadOnlyList<string>> outputs)
     {
         List<string> lines = [];
@@ -83,7 +83,7 @@ internal sealed class ScriptFile
             throw new ScriptException(Name, at + 1, $"there is no command above {Separator}");
         }
 
-        // A block that is new has no output yet.
+        // A new block has no output yet.
         at += at < lines.Length && lines[at] == Separator ? 1 : 0;
         var firstLine = at + 1;
         var output = lines.Skip(at).TakeWhile(line => !string.IsNullOrWhiteSpace(line)).ToList();
@@ -91,7 +91,7 @@ internal sealed class ScriptFile
         return at + output.Count;
     }
 
-    /// <summary>Commands, and what they gave when the script was recorded.</summary>
+    /// <summary>Commands and their recorded output.</summary>
     /// <param name="Head">The lines above the separator.</param>
     /// <param name="Commands">The commands among them.</param>
     /// <param name="OutputLine">The number of the first line of output.</param>

@@ -3,10 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace AkkaRaft.Core.Tests.Scripts;
 
-/// <summary>
-/// A command of a script, whose words are taken one after another. What cannot be taken is an error that names file and line and says
-/// what would be right.
-/// </summary>
+/// <summary>One command of a script, parsed word by word. A parse error names the file and line, and says what was expected.</summary>
 internal sealed class ScriptLine
 {
     private static readonly Regex ServerPattern = new("^s[1-9]$");
@@ -31,13 +28,13 @@ internal sealed class ScriptLine
 
     public string Text { get; }
 
-    /// <summary>Only changes of roles and answers to clients are wanted: the last word is "quiet".</summary>
+    /// <summary>Whether the last word is "quiet", which limits the output to role changes and replies to clients.</summary>
     public bool IsQuiet { get; }
 
     /// <summary>The command's name, its first word.</summary>
     public string Name { get; }
 
-    /// <summary>How the command is written; known once the name is.</summary>
+    /// <summary>The command's syntax, which is set once its name is known.</summary>
     public string Usage { get; set; } = "";
 
     public bool HasMore => _words.Count > 0;
@@ -48,7 +45,7 @@ internal sealed class ScriptLine
     /// <summary>The next word, whatever it is.</summary>
     public string Word(string what) => _words.TryDequeue(out var word) ? word : throw Error($"'{Name}' lacks {what}");
 
-    /// <summary>Takes the next word if it is this one.</summary>
+    /// <summary>Consumes the next word if it matches.</summary>
     public bool Take(string word)
     {
         var isNext = _words.TryPeek(out var next) && next == word;
@@ -60,7 +57,7 @@ internal sealed class ScriptLine
         return isNext;
     }
 
-    /// <summary>One of some words.</summary>
+    /// <summary>The next word, which must be one of those given.</summary>
     public string OneOf(params string[] words)
     {
         var word = Word($"one of {string.Join(", ", words)}");
@@ -88,7 +85,7 @@ internal sealed class ScriptLine
         return servers;
     }
 
-    /// <summary>A way from one server to another; <c>*</c> stands for any, and is null.</summary>
+    /// <summary>A link from one server to another. <c>*</c> stands for any server, and is returned as null.</summary>
     public (ServerId? From, ServerId? To) Way()
     {
         var word = Word("a way such as s1->s2, s1->* or *->s2");
@@ -98,7 +95,7 @@ internal sealed class ScriptLine
             : throw Error($"'{word}' is no way; ways are s1->s2, s1->*, *->s2 and *->*");
     }
 
-    /// <summary>Whether the next word is a way.</summary>
+    /// <summary>Whether the next word is a link.</summary>
     public bool IsAtWay() => _words.TryPeek(out var word) && word.Contains("->");
 
     /// <summary>A word of the form key=value.</summary>
@@ -122,7 +119,7 @@ internal sealed class ScriptLine
 
     public long[] Terms(string word) => word.Length == 0 ? [] : [.. word.Split(',').Select(Number)];
 
-    /// <summary>Nothing may follow.</summary>
+    /// <summary>Fails if any words are left.</summary>
     public void End()
     {
         if (HasMore)

@@ -4,10 +4,10 @@ using AkkaRaft.Core.Tests.Harness;
 
 namespace AkkaRaft.Core.Tests.Scripts;
 
-/// <summary>The words with which scripts name and show messages.</summary>
+/// <summary>How scripts name and display messages.</summary>
 internal static class ScriptMessages
 {
-    /// <summary>What messages are, as scripts call it.</summary>
+    /// <summary>The kinds of message, as scripts name them.</summary>
     public static readonly string[] Kinds =
     [
         "pre-vote", "pre-vote-reply", "vote", "vote-reply", "heartbeat", "append", "append-reply", "snapshot", "snapshot-reply",

@@ -1,16 +1,16 @@
 namespace AkkaRaft.Core.Tests.Scripts;
 
-/// <summary>What a block's commands have given, line by line. No line is empty, as an empty line ends an output.</summary>
+/// <summary>The output of a block's commands, line by line. No line is empty, because an empty line ends the output.</summary>
 internal sealed class ScriptOutput
 {
     private List<string> _lines = [];
 
-    /// <summary>Only changes of roles and answers to clients are told.</summary>
+    /// <summary>Whether to print only role changes and replies to clients.</summary>
     public bool IsQuiet { get; set; }
 
     public void Add(string line) => _lines.Add(line.TrimEnd());
 
-    /// <summary>Why the lines that follow come about: an input.</summary>
+    /// <summary>Adds the input that caused the following lines.</summary>
     public void AddHeader(string line)
     {
         if (!IsQuiet)
@@ -19,7 +19,7 @@ internal sealed class ScriptOutput
         }
     }
 
-    /// <summary>What a server does.</summary>
+    /// <summary>Adds an effect of a server.</summary>
     public void AddEffect(ServerId server, string line, bool matters)
     {
         if (!IsQuiet)
@@ -32,7 +32,7 @@ internal sealed class ScriptOutput
         }
     }
 
-    /// <summary>A table whose columns are as wide as they must be.</summary>
+    /// <summary>Adds a table, with each column sized to fit.</summary>
     public void AddTable(IReadOnlyList<IReadOnlyList<string>> rows)
     {
         foreach (var row in rows)
@@ -41,7 +41,7 @@ internal sealed class ScriptOutput
         }
     }
 
-    /// <summary>All since the last call; "ok" if there is nothing.</summary>
+    /// <summary>Everything since the last call, or "ok" if there is nothing.</summary>
     public IReadOnlyList<string> TakeAll()
     {
         var lines = _lines.Count == 0 ? ["ok"] : _lines;

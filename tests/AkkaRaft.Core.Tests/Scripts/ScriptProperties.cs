@@ -11,7 +11,7 @@ internal sealed class ScriptProperties
     /// <summary>What the leader of a term had in its log at the last step.</summary>
     private readonly Dictionary<Term, List<LogEntry>> _leadersLogs = [];
 
-    /// <summary>What is committed, and the term in which that was seen first.</summary>
+    /// <summary>The committed entries, each with the term in which it was first seen to be committed.</summary>
     private readonly Dictionary<LogIndex, (LogEntry Entry, Term Since)> _committed = [];
 
     public void Check(IEnumerable<ScriptedNode> running)
@@ -73,7 +73,9 @@ internal sealed class ScriptProperties
         _leadersLogs[term] = [.. log.Values];
     }
 
-    /// <summary>A leader that was elected by votes that came late may be of an earlier term than what was committed since.</summary>
+    /// <summary>
+    /// A leader that was elected by delayed votes may have an earlier term than entries that were committed in the meantime.
+    /// </summary>
     private void CheckLeaderCompleteness(ScriptedNode leader)
     {
         var (term, gone) = (leader.Server!.CurrentTerm, leader.Server.LastIncludedIndex);

@@ -3,7 +3,7 @@ using AkkaRaft.Core.Tests.Harness;
 
 namespace AkkaRaft.Core.Tests.Scripts;
 
-/// <summary>Tables of what servers are and have.</summary>
+/// <summary>Tables that show the state of the servers.</summary>
 internal static class ScriptReports
 {
     /// <summary>Roles, terms, votes and positions.</summary>
@@ -38,7 +38,7 @@ internal static class ScriptReports
         run.Output.AddTable(rows);
     }
 
-    /// <summary>The entries of one server, with what they carry.</summary>
+    /// <summary>The entries of one server, with their payloads.</summary>
     public static void Log(ScriptRun run, ScriptedNode server)
     {
         foreach (var entry in server.Log())
@@ -56,7 +56,7 @@ internal static class ScriptReports
         }
     }
 
-    /// <summary>What a leader knows of the others.</summary>
+    /// <summary>The leader's matchIndex and nextIndex for each other member.</summary>
     public static void Progress(ScriptRun run, ScriptedNode leader)
     {
         List<IReadOnlyList<string>> rows = [["member", "match", "next"]];

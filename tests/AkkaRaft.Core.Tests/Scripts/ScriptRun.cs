@@ -4,7 +4,7 @@ using AkkaRaft.Core.Tests.Harness;
 
 namespace AkkaRaft.Core.Tests.Scripts;
 
-/// <summary>One run of a script. It writes down what its cluster does, and checks the paper's five properties after each step.</summary>
+/// <summary>One run of a script. It records what its cluster does, and checks the paper's five properties after each step.</summary>
 internal sealed class ScriptRun
 {
     private readonly Dictionary<ServerId, RaftOptions> _optionsOf = [];
@@ -23,10 +23,10 @@ internal sealed class ScriptRun
 
     public ScriptOutput Output { get; } = new();
 
-    /// <summary>Messages that are held back. They are on their way again once they are released.</summary>
+    /// <summary>Messages that are held back. They are in flight again once they are released.</summary>
     public List<RaftMessage> Late { get; } = [];
 
-    /// <summary>The settings of servers that start from here on and have none of their own.</summary>
+    /// <summary>The settings for servers that start from now on and have none of their own.</summary>
     public RaftOptions Options { get; set; } = Story.Settings;
 
     public TimeSpan Now => Cluster.Now;
@@ -37,7 +37,7 @@ internal sealed class ScriptRun
 
     public bool Has(ServerId id) => Cluster.Nodes.ContainsKey(id);
 
-    /// <summary>Names the disk of a server; 0 if there is none yet.</summary>
+    /// <summary>The id of a server's disk, or 0 if it has none yet.</summary>
     public long IncarnationOf(ServerId id) => Cluster.Nodes.GetValueOrDefault(id)?.Incarnation ?? 0;
 
     public RequestId NextRequest() => new(++_requests);
@@ -74,8 +74,8 @@ internal sealed class ScriptRun
     }
 
     /// <summary>
-    /// Lets time pass until a server's timer is due, and fires it. The core moves an election deadline without setting the timer again, so
-    /// a timer that was only early fires once more.
+    /// Advances the clock until a server's timer is due, and fires it. The core moves an election deadline without resetting the timer, so
+    /// a timer that fired too early is fired again.
     /// </summary>
     public void FireTimer(ServerId id, RaftTimer timer, string header)
     {
@@ -89,7 +89,7 @@ internal sealed class ScriptRun
         }
     }
 
-    /// <summary>Hands a message over, or has it lost where the link is cut or the addressee down.</summary>
+    /// <summary>Delivers a message, or drops it if the link is cut or the recipient is down.</summary>
     public void Deliver(RaftMessage message)
     {
         var text = ScriptMessages.Of(message);

@@ -3,23 +3,21 @@ using AkkaRaft.Core.Engine;
 
 namespace AkkaRaft.Core.Tests.Scripts;
 
-/// <summary>
-/// Runs a script and compares what it gives with what was recorded; or records it, when the environment says so.
-/// </summary>
+/// <summary>Runs a script and compares its output with the recorded output, or records it if an environment variable says so.</summary>
 internal static class ScriptRunner
 {
     public const string RecordVariable = "AKKARAFT_RECORD";
 
     private const string RecordCommand = $"{RecordVariable}=1 dotnet test tests/AkkaRaft.Core.Tests --filter FullyQualifiedName~ScenarioScriptTests";
 
-    /// <summary>The lines around a difference that are shown.</summary>
+    /// <summary>How many lines of context to show around a difference.</summary>
     private const int Around = 3;
 
     public static string Folder { get; } = Path.GetFullPath(Path.Combine(Path.GetDirectoryName(SourceFile())!, "..", "Scenarios"));
 
     private static bool IsRecording => Environment.GetEnvironmentVariable(RecordVariable) == "1";
 
-    /// <summary>Runs a file of the folder.</summary>
+    /// <summary>Runs a file in the Scenarios folder.</summary>
     public static void RunFile(string name)
     {
         var path = Path.Combine(Folder, name);
@@ -27,7 +25,7 @@ internal static class ScriptRunner
         var shown = $"tests/AkkaRaft.Core.Tests/Scenarios/{name}";
         if (IsRecording)
         {
-            // What came before an error is recorded too, so that its author sees where it stands.
+            // The output before an error is recorded too, so that the author can see how far the script got.
             var (recorded, error) = Record(shown, text);
             if (recorded != text)
             {
@@ -45,7 +43,7 @@ internal static class ScriptRunner
         }
     }
 
-    /// <summary>Runs a script, and fails at the first line that is another than was recorded.</summary>
+    /// <summary>Runs a script, and fails at the first line that differs from the recorded output.</summary>
     public static void Check(string name, string text, ProtocolRules? rules = null)
     {
         var file = new ScriptFile(name, text);
@@ -56,7 +54,7 @@ internal static class ScriptRunner
         }
     }
 
-    /// <summary>Runs a script, and gives it back with the output that it has now, and the error that has ended it early.</summary>
+    /// <summary>Runs a script. Returns it with its current output, and the error that ended it early, if any.</summary>
     public static (string Text, ScriptException? Error) Record(string name, string text)
     {
         var file = new ScriptFile(name, text);

@@ -5,10 +5,10 @@ using AkkaRaft.Core.Tests.Harness;
 
 namespace AkkaRaft.Core.Tests.Scripts;
 
-/// <summary>Effects in the words of <see cref="EffectText"/>, and what those leave out: members, the reason of a refusal, the state.</summary>
+/// <summary>Formats effects as <see cref="EffectText"/> does, and adds what that omits: members, rejection reasons and state.</summary>
 internal static class ScriptText
 {
-    /// <summary>The line for an effect, or null for one that is not told: timers are the script's, and their times are drawn.</summary>
+    /// <summary>The line for an effect, or null if it is not printed: the script controls the timers, and their times are random.</summary>
     public static string? Of(RaftEffect effect, ScriptedNode server)
     {
         if (effect is SetTimer)
@@ -26,7 +26,7 @@ internal static class ScriptText
         };
     }
 
-    /// <summary>Whether an effect is told in quiet too: another role, or an answer to a client.</summary>
+    /// <summary>Whether an effect is printed even in quiet mode: a role change, or a reply to a client.</summary>
     public static bool Matters(RaftEffect effect, RaftRole former) =>
         effect is Serve or Reply or Done or Forward || (effect is RoleChanged changed && changed.Role != former);
 
