@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// Runs seeds on several threads, goes on after a failure, and shows how far it is. One in a hundred is run twice: both runs must give the
-/// same trace, byte for byte.
+/// Runs seeds on several threads, continues after a failure, and reports progress. One seed in a hundred runs twice: both runs must produce
+/// the same trace, byte for byte.
 /// </summary>
 internal sealed class Campaign(CommandLine line, TextWriter output)
 {

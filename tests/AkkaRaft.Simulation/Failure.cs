@@ -1,12 +1,12 @@
 namespace AkkaRaft.Simulation;
 
-/// <summary>Tells a person what a run has found.</summary>
+/// <summary>Reports what a run has found.</summary>
 internal static class Failure
 {
-    /// <summary>How many steps are shown unless it is said.</summary>
+    /// <summary>How many steps are shown by default.</summary>
     public const int ShownSteps = 60;
 
-    /// <summary>Shrinks the run if that is asked for, plays it once more for its trace, and prints all.</summary>
+    /// <summary>Shrinks the run if requested, replays it for its trace, and prints the result.</summary>
     public static void Show(RunReport report, CommandLine line, TextWriter output)
     {
         var shown = line.Shrink ? new Shrinker(report, output).Shrink() : report;

@@ -1,8 +1,8 @@
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// Looks for a shorter run that breaks the same invariant: less time, fewer servers, fewer faults. What is left out may change all that
-/// follows, so every candidate is simply tried.
+/// Looks for a shorter run that breaks the same invariant: less time, fewer servers, fewer faults. Removing anything may change all that
+/// follows, so every candidate is simply run.
 /// </summary>
 internal sealed class Shrinker
 {
@@ -40,7 +40,7 @@ internal sealed class Shrinker
             $"{Duration.Text(report.EndedAt)} s with {report.Begun.Count} faults and {report.Servers} servers";
     }
 
-    /// <summary>What a run asks of its reader: a fault, a server and a second weigh the same.</summary>
+    /// <summary>How hard a run is to read. A fault, a server and a second weigh the same.</summary>
     public static double Weight(RunReport report) => report.Begun.Count + report.Servers + (report.EndedAt / (double)Duration.Second);
 
     private void ShortenTime()
@@ -50,7 +50,7 @@ internal sealed class Shrinker
         {
             while (_best.Settings.SafetyTime - cut > 0 && Try(_best.Settings with { SafetyTime = _best.Settings.SafetyTime - cut }))
             {
-                // As long as it still fails, the same is cut off again.
+                // Keep cutting the same amount while the run still fails.
             }
         }
     }

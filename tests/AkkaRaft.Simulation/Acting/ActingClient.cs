@@ -8,8 +8,8 @@ namespace AkkaRaft.Simulation;
 /// Sends a few <see cref="Act"/>s at a time. Like the library's client, it sends all unanswered ones again when the leader changes, and
 /// then ignores the answers of earlier terms.
 /// </summary>
-/// <param name="world">Where it is.</param>
-/// <param name="random">Its source.</param>
+/// <param name="world">The simulated world.</param>
+/// <param name="random">Its source of randomness.</param>
 /// <param name="usesSession">Whether it has a session. Without one, it never sends a command again.</param>
 /// <param name="host">The server in whose process it runs and with which it dies, or null.</param>
 internal sealed class ActingClient(World world, SimulationRandom random, bool usesSession, SimulatedServer? host = null)
@@ -30,7 +30,7 @@ internal sealed class ActingClient(World world, SimulationRandom random, bool us
     /// <summary>The answer to the last command, or null.</summary>
     public Answer? LastAnswer { get; private set; }
 
-    /// <param name="next">Gives the next commands.</param>
+    /// <param name="next">Supplies the next commands.</param>
     public void TakeTurn(Func<IEnumerable<Act>> next)
     {
         FindLeader();

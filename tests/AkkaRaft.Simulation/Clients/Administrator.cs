@@ -4,12 +4,12 @@ using AkkaRaft.Core.Membership;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// Changes the cluster's members and transfers its leadership, as a careful person would: it asks for nothing that would leave the cluster
-/// without a majority that has data. A request of the administrator is an attempt like any other, of a client that nobody waits for.
+/// Changes the cluster's membership and transfers leadership like a careful operator: it requests nothing that would leave the cluster
+/// without a majority that has data. Its requests are ordinary attempts, from a client that nobody waits for.
 /// </summary>
 internal sealed class Administrator(World world)
 {
-    /// <summary>By which its answers are told from those of clients.</summary>
+    /// <summary>The client number that distinguishes its answers from those of clients.</summary>
     public const int Number = -1;
 
     private const int MostVoters = 7;
@@ -18,10 +18,10 @@ internal sealed class Administrator(World world)
     private long _replaceUntil;
     private long _giveUpAt;
 
-    /// <summary>Something that it asked for may still be on its way.</summary>
+    /// <summary>Whether one of its requests may still be in flight.</summary>
     public bool IsWaiting => _waitingFor is not null && world.Now < _giveUpAt;
 
-    /// <summary>What it was told last.</summary>
+    /// <summary>The last answer that it received.</summary>
     public Answer? LastAnswer { get; private set; }
 
     public void Receive(Answer answer, long attempt)
@@ -40,11 +40,11 @@ internal sealed class Administrator(World world)
     public void Transfer(SimulatedServer asked, ServerId? target) =>
         Ask(asked, new Administration { IsTransfer = true, Target = target });
 
-    /// <summary>Asks a server for a change of members.</summary>
+    /// <summary>Asks a server for a membership change.</summary>
     public void Change(SimulatedServer asked, params IReadOnlyList<MemberChange> changes) =>
         Ask(asked, new Administration { Changes = changes });
 
-    /// <summary>Begins to remove a follower, to empty its disk and to add it again under its name, all as fast as possible.</summary>
+    /// <summary>Starts to remove a follower, wipe its disk and add it again under the same name, all as fast as possible.</summary>
     public void Replace(SimulatedServer server)
     {
         if (IsWaiting || _replaced is not null || world.Leader is not { } leader || leader == server
@@ -59,7 +59,7 @@ internal sealed class Administrator(World world)
         ScheduleTurn();
     }
 
-    /// <summary>Goes on with a replacement.</summary>
+    /// <summary>Continues a replacement.</summary>
     public void TakeTurn()
     {
         if (_replaced is not { } server || world.Now > _replaceUntil)
@@ -86,7 +86,7 @@ internal sealed class Administrator(World world)
     private void ScheduleTurn() =>
         world.Schedule(world.Now + (2 * Duration.Millisecond), new SimulatedEvent(EventKind.AdministratorTurn, 0));
 
-    /// <summary>Draws a change of members and asks for it, unless it would be careless.</summary>
+    /// <summary>Requests a random membership change, unless it would be unsafe.</summary>
     public void ChangeSomething(SimulationRandom random)
     {
         if (IsWaiting || world.Leader is not { } leader)
@@ -185,12 +185,12 @@ internal sealed class Administrator(World world)
     }
 }
 
-/// <summary>What an administrator asks for: a leadership transfer, or a change of members.</summary>
+/// <summary>An administrator's request: a leadership transfer or a membership change.</summary>
 internal sealed record Administration
 {
     public bool IsTransfer { get; init; }
 
-    /// <summary>Who is to lead; null for the voter that is placed best.</summary>
+    /// <summary>The transfer target; null for the best-placed voter.</summary>
     public ServerId? Target { get; init; }
 
     public IReadOnlyList<MemberChange> Changes { get; init; } = [];

@@ -6,8 +6,8 @@ using AkkaRaft.Testing.Linearizability;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// One try of a client. Without a session a retry could apply twice, so a retry is an operation of the history of its own; in a session it
-/// is the same. The value that an operation writes is its number, so that every value tells where it comes from.
+/// One try by a client. Without a session, a retry could apply twice, so it is a separate operation in the history; in a session, it is the
+/// same operation. An operation writes its own number, so every value identifies its origin.
 /// </summary>
 internal sealed class Attempt
 {
@@ -35,7 +35,7 @@ internal sealed class Attempt
 
     public int Client { get; }
 
-    /// <summary>What is asked of the registers; null for what opens a session.</summary>
+    /// <summary>The register operation; null for a request that opens a session.</summary>
     public RegisterInput? Input { get; }
 
     /// <summary>The first try of the same operation.</summary>
@@ -44,7 +44,7 @@ internal sealed class Attempt
     /// <summary>The history that the client believed in.</summary>
     public ClusterHistory? History { get; set; }
 
-    /// <summary>What an administrator asks for; null for all others.</summary>
+    /// <summary>An administrator's request; null for all other attempts.</summary>
     public Administration? Administration { get; init; }
 
     public bool IsRead => Input is ReadRegister;
@@ -60,40 +60,40 @@ internal sealed class Attempt
     /// <summary>Whether the answer belongs to the history that must be linearizable.</summary>
     public bool IsLinearizable => Consistency is ReadConsistency.Linearizable or ReadConsistency.LinearizableLocal;
 
-    /// <summary>When it was asked.</summary>
+    /// <summary>When it was sent.</summary>
     public long AskedAt { get; set; }
 
-    /// <summary>For a read in a search, where the time stands still: the last entry that was committed when it was asked.</summary>
+    /// <summary>For a read in a search, where time stands still: the last entry that was committed when the read was sent.</summary>
     public long? MustSee { get; set; }
 
-    /// <summary>Of a first try: the operation in the history of its clients.</summary>
+    /// <summary>On the first try: the operation in the client history.</summary>
     public Operation<RegisterInput, RegisterOutput>? Operation { get; set; }
 
-    /// <summary>Of a first try: how often the operation was sent.</summary>
+    /// <summary>On the first try: how many times the operation was sent.</summary>
     public int Tries { get; private set; }
 
-    /// <summary>Of a first try: how many of the tries a server has promised never to take effect.</summary>
+    /// <summary>On the first try: how many tries were rejected, and so must never take effect.</summary>
     public int Rejections { get; set; }
 
-    /// <summary>Of a first try: how often it is in the log.</summary>
+    /// <summary>On the first try: how many times the operation appears in the log.</summary>
     public int Commits { get; set; }
 
-    /// <summary>Of a first try: the entry by which it took effect; 0 while it has not.</summary>
+    /// <summary>On the first try: the index at which the operation took effect; 0 until it has.</summary>
     public long CommittedAt { get; set; }
 
-    /// <summary>Of a first try: what it was answered with when it took effect.</summary>
+    /// <summary>On the first try: the operation's result when it took effect.</summary>
     public RegisterOutput Output { get; set; }
 
-    /// <summary>What the client was told; null as long as it waits, and permanently if it gave up.</summary>
+    /// <summary>The answer that the client received; null while it waits, and stays null if it gave up.</summary>
     public Answer? Answer { get; set; }
 
-    /// <summary>What goes through the log; null for a read.</summary>
+    /// <summary>The payload of the log entry; null for a read.</summary>
     public EntryPayload? Payload { get; private set; }
 
     /// <summary>Null unless the state machine fails at this command.</summary>
     public Remedy? Remedy { get; private set; }
 
-    /// <summary>Of a first try: what the command does with timers and events; null for all other requests.</summary>
+    /// <summary>On the first try: what the command does with timers and events; null for all other requests.</summary>
     public Act? Act { get; init; }
 
     /// <summary>The term in which the client sends the command again; 0 if no earlier try can be in a log.</summary>
@@ -110,12 +110,12 @@ internal sealed class Attempt
     /// <summary>How long it has waited for its admission.</summary>
     public TimeSpan QueueDelay { get; set; }
 
-    /// <summary>Takes the answer in place of <see cref="Client"/>.</summary>
+    /// <summary>Receives the answer instead of <see cref="Client"/>.</summary>
     public Action<Answer>? OnAnswer { get; set; }
 
     public static long NumberOf(Command command) => BinaryPrimitives.ReadInt64LittleEndian(command.Data.Span);
 
-    /// <summary>Another try of the same.</summary>
+    /// <summary>A retry of the same operation.</summary>
     public Attempt Again(long number) => new(number, First);
 
     /// <summary>A command: the number, and padding so that sizes differ.</summary>
@@ -141,7 +141,7 @@ internal sealed class Attempt
     public override string ToString() => $"client {Client} attempt {Number} ({(object?)Input ?? (object?)Payload ?? Administration})";
 }
 
-/// <summary>What a server tells a client: a result, or a failure.</summary>
+/// <summary>A server's answer to a client: a result or a failure.</summary>
 /// <param name="Output">The result.</param>
 /// <param name="Failure">Why there is none.</param>
 /// <param name="Index">The entry that gave the result, or the last one that the answer to a read includes.</param>

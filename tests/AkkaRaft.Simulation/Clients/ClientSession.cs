@@ -2,22 +2,22 @@ using AkkaRaft.Core;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>A client's session: it numbers the commands, and says up to where the answers are not needed any more.</summary>
+/// <summary>A client's session: it numbers the commands, and acknowledges the answers that are no longer needed.</summary>
 internal sealed class ClientSession(SessionId id, SimulationRandom random)
 {
     private long _sequence;
     private long _acknowledged;
 
-    /// <summary>What it is known by.</summary>
+    /// <summary>The session's id.</summary>
     public SessionId Id { get; } = id;
 
-    /// <summary>Numbers a command that is asked for the first time.</summary>
+    /// <summary>Assigns a sequence number to a new command.</summary>
     public void Number(Attempt attempt, int padding)
     {
         _sequence++;
         if (random.Chance(0.5))
         {
-            // Now and then late, so that servers keep several answers.
+            // The acknowledgement sometimes lags, so that servers keep several answers.
             _acknowledged = _sequence - 1;
         }
 

@@ -5,14 +5,14 @@ using AkkaRaft.Testing.Linearizability;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// A client in a closed loop: it asks, waits for the answer or gives it up, thinks, and asks again, at whichever server it believes in.
+/// A closed-loop client: it sends a request to the server of its choice, waits for the answer or times out, thinks, and repeats.
 /// </summary>
 internal sealed class SimulatedClient(World world, int number, SimulationRandom random)
 {
     private const int Registers = 3;
     private const int MaxTries = 12;
 
-    /// <summary>Registers are left for new ones now and then, so that the history of each stays short enough to be judged fast.</summary>
+    /// <summary>Clients move to new registers periodically, so that each register's history stays short enough to check quickly.</summary>
     private const int AttemptsPerRegisterAge = 150;
 
     private readonly string _name = $"client{number}";
@@ -33,18 +33,18 @@ internal sealed class SimulatedClient(World world, int number, SimulationRandom 
     /// <summary>The share of reads among the operations.</summary>
     public double Reads { get; set; } = 0.4;
 
-    /// <summary>The most that is added to a command's size.</summary>
+    /// <summary>The maximum padding of a command.</summary>
     public int MaxPadding { get; set; }
 
-    /// <summary>Whether its commands belong to a session and are tried again until they are answered.</summary>
+    /// <summary>Whether its commands belong to a session and are retried until they are answered.</summary>
     public bool UsesSession { get; set; }
 
     public TimeSpan SessionTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>The share of reads that are not answered by the leader's word of the moment.</summary>
+    /// <summary>The share of reads with a consistency other than the default linearizable read.</summary>
     public double OtherReads { get; set; }
 
-    /// <summary>It stays with a server as long as that answers, and follows nobody's word of who leads.</summary>
+    /// <summary>Whether it ignores leader hints, and stays with a server as long as that server answers.</summary>
     public bool IsStubborn { get; set; }
 
     public bool IsStopped { get; set; }
@@ -82,7 +82,7 @@ internal sealed class SimulatedClient(World world, int number, SimulationRandom 
         Ask(attempt, Knows.Contains(_server) ? _server : random.Pick(Knows));
     }
 
-    /// <summary>Sends an attempt to a server and begins to wait.</summary>
+    /// <summary>Sends an attempt to a server and starts to wait.</summary>
     public void Ask(Attempt attempt, int server)
     {
         _server = server;
@@ -146,7 +146,7 @@ internal sealed class SimulatedClient(World world, int number, SimulationRandom 
         Rest();
     }
 
-    /// <summary>What it asks for next.</summary>
+    /// <summary>Creates its next request.</summary>
     private Attempt Next()
     {
         if (UsesSession && _session is null)
@@ -231,7 +231,7 @@ internal sealed class SimulatedClient(World world, int number, SimulationRandom 
         }
     }
 
-    /// <summary>The fate of a write is left open unless no try of it entered a log; a read that was not answered says nothing.</summary>
+    /// <summary>A write is indeterminate unless none of its tries entered a log. An unanswered read proves nothing.</summary>
     private void GiveUp(Attempt attempt)
     {
         var first = attempt.First;
@@ -242,12 +242,12 @@ internal sealed class SimulatedClient(World world, int number, SimulationRandom 
         }
     }
 
-    /// <summary>To the next server in turn, so that those that are gone hold nobody up for long.</summary>
+    /// <summary>Moves to the next server, round-robin, so that dead servers do not block a client for long.</summary>
     private void GoOn() => _server = Knows[(Knows.ToList().IndexOf(_server) + 1) % Knows.Count];
 
     private void GoTo(ServerId? leader)
     {
-        // Not always: a client whose list of servers is old, or which is not told, asks any of them.
+        // Not always: a client with an outdated server list, or without a leader hint, asks any server.
         if (leader is { } known && !IsStubborn && random.Chance(0.8))
         {
             _server = world.IndexOf(known);
@@ -266,7 +266,7 @@ internal sealed class SimulatedClient(World world, int number, SimulationRandom 
     private RegisterInput DrawInput()
     {
         var next = world.NextAttempt;
-        // Each history has registers of its own: what is in those of the former is not known.
+        // Each history has its own registers, because the values in the previous history's registers are unknown.
         var key = $"r{random.Below(Registers)}.{_history!.Number}.{next / AttemptsPerRegisterAge}";
         if (random.Chance(Reads))
         {

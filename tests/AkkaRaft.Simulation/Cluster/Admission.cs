@@ -3,7 +3,7 @@ using AkkaRaft.Core.Membership;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>Who may speak under a member's name.</summary>
+/// <summary>Decides which incarnation may act as a member.</summary>
 internal static class Admission
 {
     /// <summary>Whether a server of this incarnation is the one that was admitted.</summary>

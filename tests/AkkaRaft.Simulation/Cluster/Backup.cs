@@ -11,8 +11,8 @@ internal sealed record Backup(SimulatedDisk Disk, Term Term, LogIndex LastIndex,
         new(server.Disk.Copy(), server.DurableTerm, new LogIndex(server.DurableLog.LastIndex), server.HistoryName);
 
     /// <summary>
-    /// A disk for a server that begins a new history with these data: their last entry lets it vote alone, and the other members as soon as
-    /// they have caught up.
+    /// A disk from which a server starts a new history with this data. Its last entry makes that server the only voter, and the other
+    /// members become voters once they have caught up.
     /// </summary>
     public SimulatedDisk RestoreFor(ServerId server, IReadOnlyList<ServerId> members)
     {

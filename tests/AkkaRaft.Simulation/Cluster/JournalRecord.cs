@@ -2,7 +2,7 @@ using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>One write in a journal's file, with what a real one carries to tell a torn record and a flipped bit.</summary>
+/// <summary>One write in a journal file. Like a real record, it carries enough to detect a torn write or a flipped bit.</summary>
 internal sealed class JournalRecord
 {
     private uint _checksum;
@@ -20,17 +20,17 @@ internal sealed class JournalRecord
 
     public IReadOnlyList<RaftEvent> Events { get; }
 
-    /// <summary>Only a part of it got onto the disk.</summary>
+    /// <summary>Only part of it reached the disk.</summary>
     public bool IsTorn => _writtenLength < Length;
 
-    /// <summary>All of it is there, and something in it is not what was written.</summary>
+    /// <summary>It is complete, but differs from what was written.</summary>
     public bool IsCorrupt => !IsTorn && _checksum != Checksum();
 
     private int Length => 32 * Events.Count;
 
     public void Tear(SimulationRandom random) => _writtenLength = random.Below(Length);
 
-    /// <summary>A bit of the file flips; it does not matter here which, as the checksum covers itself.</summary>
+    /// <summary>Flips a bit. Which one does not matter here, because the checksum covers itself too.</summary>
     public void FlipBit(SimulationRandom random) => _checksum ^= 1u << random.Below(32);
 
     private uint Checksum()

@@ -1,6 +1,6 @@
 namespace AkkaRaft.Simulation;
 
-/// <summary>A server's monotonic clock: with an origin of its own, and a rate that may be off and may change.</summary>
+/// <summary>A server's monotonic clock. It has its own origin, and a rate that may drift and change.</summary>
 internal sealed class LocalClock(long origin)
 {
     /// <summary>The fastest that any clock is made to run.</summary>
@@ -9,12 +9,12 @@ internal sealed class LocalClock(long origin)
     private long _since;
     private long _at = origin;
 
-    /// <summary>How fast it runs; 1 is right.</summary>
+    /// <summary>Its rate; 1 means no drift.</summary>
     public double Rate { get; private set; } = 1;
 
     public TimeSpan At(long now) => TimeSpan.FromTicks(_at + (long)((now - _since) * Rate));
 
-    /// <summary>Moves this clock alone, while the time of the world stands still.</summary>
+    /// <summary>Advances only this clock, while the world's time stands still.</summary>
     public void Advance(long time) => _at += time;
 
     public void SetRate(long now, double rate)
@@ -24,6 +24,6 @@ internal sealed class LocalClock(long origin)
         Rate = rate;
     }
 
-    /// <summary>How long it really takes until the clock has gone on by a time, rounded up: a timer never fires early.</summary>
+    /// <summary>The real time until this clock has advanced by a duration, rounded up so that a timer never fires early.</summary>
     public long RealTime(TimeSpan after) => (long)Math.Ceiling(after.Ticks / Rate) + 1;
 }

@@ -4,7 +4,7 @@ using AkkaRaft.Core.Membership;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>Who decides, counted apart from the core: a majority of the voters and, while two sets vote, one of each.</summary>
+/// <summary>Counts quorums independently of the core: a majority of the voters, or of both sets in a joint configuration.</summary>
 internal static class Majorities
 {
     public static bool Has(ClusterConfiguration configuration, Func<ServerId, bool> has) =>

@@ -3,32 +3,32 @@ using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Simulation;
 
-// Snapshots are files beside the journal: written to a temporary name, synced, renamed, and the directory synced.
+// Snapshots are files next to the journal. Each is written under a temporary name, synced and renamed; then the directory is synced.
 internal sealed partial class SimulatedDisk
 {
     private readonly List<SnapshotFile> _snapshots = [];
     private readonly List<byte> _part = [];
     private SnapshotFile? _temporary;
 
-    /// <summary>The files that bear their final names.</summary>
+    /// <summary>The files that have their final names.</summary>
     public IReadOnlyList<SnapshotFile> Snapshots => _snapshots;
 
-    /// <summary>How many bytes of a snapshot that comes in are stored.</summary>
+    /// <summary>How many bytes of an incoming snapshot are stored.</summary>
     public int PartLength => _part.Count;
 
     public SnapshotFile? Find(SnapshotMetadata snapshot) => _snapshots.Find(file => file.Is(snapshot));
 
-    /// <summary>A file is begun, under a temporary name.</summary>
+    /// <summary>Starts a file under a temporary name.</summary>
     public void BeginSnapshot(SnapshotMetadata snapshot, byte[] content) => _temporary = new SnapshotFile(snapshot, content);
 
-    /// <summary>The file that was begun is synced and renamed, and the directory is synced.</summary>
+    /// <summary>Syncs and renames the temporary file, and syncs the directory.</summary>
     public void EndSnapshot()
     {
         Put(_temporary!);
         _temporary = null;
     }
 
-    /// <summary>Stores a part of a snapshot that comes in; one at the beginning begins anew.</summary>
+    /// <summary>Stores a chunk of an incoming snapshot. A chunk at offset 0 restarts the file.</summary>
     public void StorePart(long offset, ReadOnlySpan<byte> data)
     {
         if (offset == 0)
@@ -39,7 +39,7 @@ internal sealed partial class SimulatedDisk
         _part.AddRange(data);
     }
 
-    /// <summary>The last part is stored: the file is checked, synced and renamed; false if it is not what it should be.</summary>
+    /// <summary>Verifies, syncs and renames the file after its last chunk; false if the verification fails.</summary>
     public bool EndParts(SnapshotMetadata snapshot)
     {
         var file = new SnapshotFile(snapshot, [.. _part]);
@@ -53,7 +53,7 @@ internal sealed partial class SimulatedDisk
         return true;
     }
 
-    /// <summary>Deletes all snapshots but these, and but newer ones.</summary>
+    /// <summary>Deletes all snapshots except these and newer ones.</summary>
     public void KeepSnapshots(IReadOnlyList<SnapshotMetadata> keep)
     {
         var newest = keep.Count == 0 ? LogIndex.Zero : keep.Max(snapshot => snapshot.LastIncludedIndex);
@@ -61,8 +61,8 @@ internal sealed partial class SimulatedDisk
     }
 
     /// <summary>
-    /// Deletes what the journal need not say any more: no record that goes holds an entry behind <paramref name="upTo"/>, nor is one of
-    /// them, or behind, that of the oldest snapshot that the server may begin with.
+    /// Deletes the prefix of the journal that is no longer needed. It stops at the first record with an entry after
+    /// <paramref name="upTo"/>, and at the record of the oldest snapshot that the server may start from.
     /// </summary>
     public void Trim(LogIndex upTo, SnapshotMetadata? oldestBase)
     {
@@ -91,7 +91,7 @@ internal sealed partial class SimulatedDisk
         _snapshots.Add(file);
     }
 
-    /// <summary>What was being written is gone, or was renamed at the last moment and nobody knows of it.</summary>
+    /// <summary>A file that was being written is lost, or was renamed at the last moment without the server knowing.</summary>
     private void LeaveUnfinishedFiles()
     {
         if (_temporary is { } temporary && random.Chance(0.3))

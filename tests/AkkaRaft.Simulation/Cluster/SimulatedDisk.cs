@@ -8,7 +8,7 @@ internal enum Recovery
 {
     Whole,
 
-    /// <summary>The last record was torn, and was cut off.</summary>
+    /// <summary>The last record was torn, and was truncated.</summary>
     TornEndCutOff,
 
     /// <summary>A record is not what was written: the server must not start.</summary>
@@ -16,8 +16,8 @@ internal enum Recovery
 }
 
 /// <summary>
-/// A server's journal on a disk. Writes go to the file's cached pages and count as durable only when an fsync is done; several that wait
-/// share one. A killed process leaves what is in the cache, a power loss takes what was not synced, whole or in part.
+/// A server's journal on a disk. Writes go to the page cache and are durable only after an fsync; pending writes share one. A killed
+/// process leaves the cache intact. A power loss drops some or all of the unsynced writes.
 /// </summary>
 internal sealed partial class SimulatedDisk(SimulationRandom random)
 {
@@ -26,7 +26,7 @@ internal sealed partial class SimulatedDisk(SimulationRandom random)
     private int _syncedRecords;
     private long _stalledUntil;
 
-    /// <summary>Names the data directory. Each new one draws a name.</summary>
+    /// <summary>Identifies the data directory. Each new directory gets a random value.</summary>
     public long Incarnation { get; private set; } = random.Between(1, long.MaxValue - 1);
 
     /// <summary>The usual time of an fsync.</summary>
@@ -38,7 +38,7 @@ internal sealed partial class SimulatedDisk(SimulationRandom random)
     /// <summary>Not a byte can be written.</summary>
     public bool IsFull { get; set; }
 
-    /// <summary>There is so little room that the server is to take nothing more, and still enough for what it must write.</summary>
+    /// <summary>Space is so low that the server must accept no new requests, but there is enough for what it must write.</summary>
     public bool IsLow { get; set; }
 
     public bool IsSyncing { get; private set; }
@@ -46,19 +46,19 @@ internal sealed partial class SimulatedDisk(SimulationRandom random)
     /// <summary>The next fsync fails.</summary>
     public bool NextSyncFails { get; set; }
 
-    /// <summary>A bit has flipped, and what it was in may be gone by now: the journal may still name it.</summary>
+    /// <summary>A bit has flipped. The damaged file may have been deleted since, but the journal may still refer to it.</summary>
     public bool WasDamaged { get; private set; }
 
     public bool IsDamaged => _file.Exists(record => record.IsCorrupt) || _snapshots.Exists(file => !file.IsWhole);
 
-    /// <summary>Puts a journal there before the server's first life.</summary>
+    /// <summary>Writes a journal before the server's first start.</summary>
     public void Prepare(params IReadOnlyList<RaftEvent> events)
     {
         _file.Add(new JournalRecord(0, events));
         _syncedRecords = _file.Count;
     }
 
-    /// <summary>Another disk with what is durable on this one; under a name of its own if it is to be a new data directory.</summary>
+    /// <summary>A copy of what is durable on this disk. It gets a new incarnation if it is to be a new data directory.</summary>
     public SimulatedDisk Copy(bool isNew = false)
     {
         var copy = Empty();
@@ -69,10 +69,10 @@ internal sealed partial class SimulatedDisk(SimulationRandom random)
         return copy;
     }
 
-    /// <summary>Another disk with nothing on it.</summary>
+    /// <summary>A new, empty disk.</summary>
     public SimulatedDisk Empty() => new(random.Fork()) { MeanLatency = MeanLatency };
 
-    /// <summary>Takes a write; false when there is no room.</summary>
+    /// <summary>Accepts a write; false if the disk is full.</summary>
     public bool TryWrite(long sequence, IReadOnlyList<RaftEvent> events)
     {
         if (IsFull)
@@ -84,7 +84,7 @@ internal sealed partial class SimulatedDisk(SimulationRandom random)
         return true;
     }
 
-    /// <summary>Starts an fsync of all that waits, unless one is in progress; says when it will be done.</summary>
+    /// <summary>Starts an fsync of all pending writes, unless one is in progress, and returns when it will complete.</summary>
     public bool TryStartSync(long now, out long doneAt)
     {
         doneAt = 0;
@@ -100,7 +100,7 @@ internal sealed partial class SimulatedDisk(SimulationRandom random)
         return true;
     }
 
-    /// <summary>The fsync in progress is done; false when it failed. Gives the records that have become durable.</summary>
+    /// <summary>Completes the fsync in progress and collects the records that became durable; false if it failed.</summary>
     public bool FinishSync(List<JournalRecord> durable)
     {
         IsSyncing = false;
@@ -116,10 +116,10 @@ internal sealed partial class SimulatedDisk(SimulationRandom random)
         return true;
     }
 
-    /// <summary>An fsync that begins now is done no earlier than that.</summary>
+    /// <summary>An fsync that starts now completes no earlier than this time.</summary>
     public void StallUntil(long time) => _stalledUntil = time;
 
-    /// <summary>The process is gone. What it had not handed over is lost, and the last write may have got there in part.</summary>
+    /// <summary>The process dies. Writes that had not reached the kernel are lost, and the last write may be torn.</summary>
     public void ProcessKilled()
     {
         Forget();
@@ -129,7 +129,7 @@ internal sealed partial class SimulatedDisk(SimulationRandom random)
         }
     }
 
-    /// <summary>The power is gone, and with it what was not synced: all of it, or all after some record, which may be torn.</summary>
+    /// <summary>The power fails. Unsynced writes are lost: all of them, or all after some record, which may be torn.</summary>
     public void PowerLost()
     {
         Forget();
@@ -143,7 +143,7 @@ internal sealed partial class SimulatedDisk(SimulationRandom random)
         }
     }
 
-    /// <summary>A write that had begun when the process went is on the disk in part.</summary>
+    /// <summary>Leaves a torn record, as from a write that was in progress when the process died.</summary>
     public void TearNext()
     {
         var torn = new JournalRecord(0, [new TermAndVote(Term.Zero, null)]);
@@ -170,7 +170,7 @@ internal sealed partial class SimulatedDisk(SimulationRandom random)
         return true;
     }
 
-    /// <summary>Reads the file from the start and syncs what it keeps; gives the records unless one is corrupt.</summary>
+    /// <summary>Reads the file from the start, syncs what it keeps, and returns the records unless one is corrupt.</summary>
     public Recovery Recover(out IReadOnlyList<JournalRecord> records)
     {
         var isTorn = _file.Count > 0 && _file[^1].IsTorn;

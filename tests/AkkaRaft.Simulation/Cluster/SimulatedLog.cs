@@ -5,15 +5,14 @@ using AkkaRaft.Core.Membership;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// A copy of a server's log, kept apart from the core's: entries behind a base, which a snapshot stands for, and the configurations along
-/// them.
+/// A copy of a server's log, independent of the core's: the entries after a base, which a snapshot covers, and their configurations.
 /// </summary>
 internal sealed class SimulatedLog
 {
     private readonly List<LogEntry> _entries = [];
     private readonly List<(long Index, ClusterConfiguration Configuration)> _configurations = [(0, ClusterConfiguration.Empty)];
 
-    /// <summary>The entry ahead of the first; 0 when the log is whole.</summary>
+    /// <summary>The base: the last discarded entry; 0 if the log is complete.</summary>
     public long LastIncludedIndex { get; private set; }
 
     public Term LastIncludedTerm { get; private set; }
@@ -24,31 +23,31 @@ internal sealed class SimulatedLog
 
     public IReadOnlyList<LogEntry> Entries => _entries;
 
-    /// <summary>The configuration in force: the latest, be it committed or not (dissertation, section 4.1).</summary>
+    /// <summary>The current configuration: the latest in the log, committed or not (dissertation, section 4.1).</summary>
     public ClusterConfiguration Configuration => _configurations[^1].Configuration;
 
-    /// <summary>Where the configuration in force stands; the base or less if the base brought it.</summary>
+    /// <summary>The index of the current configuration; at most the base if it came from the snapshot.</summary>
     public long ConfigurationIndex => _configurations[^1].Index;
 
     /// <summary>The configuration at an index, and all later ones.</summary>
     public IEnumerable<ClusterConfiguration> ConfigurationsSince(long index) => _configurations
         .Where((_, i) => i + 1 == _configurations.Count || _configurations[i + 1].Index > index).Select(each => each.Configuration);
 
-    /// <summary>The configuration that was in force ahead of an index, and where it stands.</summary>
+    /// <summary>The configuration that was in effect before an index, and its own index.</summary>
     public (long Index, ClusterConfiguration Configuration) ConfigurationBefore(long index) =>
         _configurations.FindLast(each => each.Index < index);
 
-    /// <summary>The entry at an index behind the base.</summary>
+    /// <summary>The entry at an index after the base.</summary>
     public LogEntry this[long index] => _entries[(int)(index - LastIncludedIndex) - 1];
 
-    /// <summary>The term at the base or behind it.</summary>
+    /// <summary>The term at the base or at a later index.</summary>
     public Term TermAt(long index) => index == LastIncludedIndex ? LastIncludedTerm : this[index].Term;
 
-    /// <summary>Whether the log, or what its base stands for, has the committed entry of this index and term.</summary>
+    /// <summary>Whether the log or its snapshot contains the committed entry with this index and term.</summary>
     public bool Covers(long index, Term term) =>
         index < LastIncludedIndex || (index <= LastIndex && TermAt(index) == term);
 
-    /// <summary>Begins anew with what was read from disk.</summary>
+    /// <summary>Resets the log to what was read from disk.</summary>
     public void Load(long lastIncludedIndex, Term lastIncludedTerm, ClusterConfiguration configuration, IReadOnlyList<LogEntry> entries)
     {
         _entries.Clear();
@@ -58,7 +57,7 @@ internal sealed class SimulatedLog
         Add(entries);
     }
 
-    /// <summary>Writes entries from the index of the first of them on; whatever stood there or behind is replaced.</summary>
+    /// <summary>Truncates the log at the index of the first of these entries, and appends them.</summary>
     public void Replace(IReadOnlyList<LogEntry> entries)
     {
         var first = entries[0].Index.Value;
@@ -70,7 +69,7 @@ internal sealed class SimulatedLog
         Add(entries);
     }
 
-    /// <summary>Takes a snapshot from the leader in, which replaces the log unless that holds the entry at its index.</summary>
+    /// <summary>Installs a snapshot from the leader. It replaces the log, unless the log contains the snapshot's last entry.</summary>
     public void Install(SnapshotMetadata snapshot)
     {
         var index = snapshot.LastIncludedIndex.Value;
@@ -82,7 +81,7 @@ internal sealed class SimulatedLog
         Load(index, snapshot.LastIncludedTerm, snapshot.Configuration, []);
     }
 
-    /// <summary>What lies ahead of an index is let go.</summary>
+    /// <summary>Discards the entries up to and including an index.</summary>
     public void TrimTo(long index)
     {
         if (index <= LastIncludedIndex)

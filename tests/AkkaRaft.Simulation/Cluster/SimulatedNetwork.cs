@@ -17,23 +17,23 @@ internal sealed class Link
     /// <summary>How many faults cut it at the moment.</summary>
     public int Cuts;
 
-    /// <summary>When the last message that kept its order arrives.</summary>
+    /// <summary>When the last in-order message arrives.</summary>
     public long LastArrival;
 }
 
-/// <summary>A message on its way, and what its sender says of itself.</summary>
+/// <summary>A message in flight, with its sender's identity.</summary>
 internal sealed record Letter(RaftMessage Message, long Incarnation, long Start, long History);
 
 /// <summary>
-/// Links between servers, and between clients and servers. A message in order comes after those sent before, as on one connection; one
-/// that is reordered, or a copy, comes at any time. What arrives at a server that is not there is lost.
+/// Links between servers, and between clients and servers. In-order messages arrive in the order they were sent, as on one connection. A
+/// reordered or duplicated message arrives at any time. Messages to a server that is down are lost.
 /// </summary>
 internal sealed class SimulatedNetwork(World world, int servers, SimulationRandom random)
 {
     private readonly Link[] _links = [.. Enumerable.Range(0, servers * servers).Select(_ => new Link())];
     private readonly int[] _clientCuts = new int[servers];
 
-    /// <summary>Lost requests and answers of clients.</summary>
+    /// <summary>The loss rate of client requests and answers.</summary>
     public double ClientLoss { get; set; }
 
     /// <summary>Whether clients that look for their history get answers only from the founders.</summary>
@@ -41,7 +41,7 @@ internal sealed class SimulatedNetwork(World world, int servers, SimulationRando
 
     public long ClientMeanDelay { get; set; } = 300 * Duration.Microsecond;
 
-    /// <summary>A scenario's say over a message: true to drop it.</summary>
+    /// <summary>A scenario's message filter: true drops the message.</summary>
     public Func<RaftMessage, bool>? Drops { get; set; }
 
     public bool DropsReports { get; set; }
@@ -61,11 +61,11 @@ internal sealed class SimulatedNetwork(World world, int servers, SimulationRando
         Transmit(from, to, new SimulatedEvent(EventKind.Message, to, 0, LetterOf(message, world.Servers[from])), mayBeDuplicated: true);
     }
 
-    /// <summary>A message as a server sends it now.</summary>
+    /// <summary>Wraps a message with its sender's current identity.</summary>
     public static Letter LetterOf(RaftMessage message, SimulatedServer sender) =>
         new(message, sender.Disk.Incarnation, sender.LatestStart, sender.Core?.History ?? 0);
 
-    /// <summary>A client's request that a server passes on. It is delivered at most once, as Akka delivers.</summary>
+    /// <summary>Forwards a client's request to another server. As in Akka, delivery is at most once.</summary>
     public void Forward(Attempt attempt, int from, int to) =>
         Transmit(from, to, new SimulatedEvent(EventKind.ForwardedRequest, to, 0, attempt), mayBeDuplicated: false);
 
@@ -93,11 +93,11 @@ internal sealed class SimulatedNetwork(World world, int servers, SimulationRando
     }
 
     /// <summary>
-    /// The connections of a server end, as they do when its process does: the others are told, most of them at once. Where its machine has
-    /// lost power, nobody tells them.
+    /// Closes a server's connections, as when its process exits. The other servers are notified, most of them immediately. After a power
+    /// loss, they get no notification.
     /// </summary>
     /// <param name="server">The server.</param>
-    /// <param name="share">How many of the others are told.</param>
+    /// <param name="share">The share of the other servers that are notified.</param>
     public void EndConnectionsOf(int server, double share = 0.9)
     {
         for (var other = 0; other < servers; other++)
@@ -135,7 +135,7 @@ internal sealed class SimulatedNetwork(World world, int servers, SimulationRando
         world.Schedule(at, arrival);
         if (mayBeDuplicated && random.Chance(link.Duplication))
         {
-            // Right after the first, or when nobody expects it any longer.
+            // Right after the original, or long after it.
             world.Schedule(at + random.Exponential(random.Chance(0.5) ? Duration.Millisecond : 100 * Duration.Millisecond), arrival);
         }
     }

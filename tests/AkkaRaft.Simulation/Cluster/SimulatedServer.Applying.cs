@@ -16,13 +16,13 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
     private Applier<StoredAnswer> _applier = null!;
     private AppliedMark _mark;
 
-    /// <summary>What a loss of power leaves of the mark, at least.</summary>
+    /// <summary>The part of the mark that is guaranteed to survive a power loss.</summary>
     private AppliedMark _syncedMark;
 
     /// <summary>It changes whenever the server may have forgotten what it has applied.</summary>
     public long MarkId => _mark.Id;
 
-    /// <summary>How long the state machine usually takes to get to what is handed to it.</summary>
+    /// <summary>The mean delay before the state machine processes its next item.</summary>
     public long MeanApplyTime { get; set; } = 300 * Duration.Microsecond;
 
     /// <summary>How far its wall clock is ahead.</summary>
@@ -57,7 +57,7 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
         MaxEventBacklogBytes = _world.Acting?.MaxBacklogBytes ?? long.MaxValue,
     };
 
-    /// <summary>The server hands out events. If it no longer has them, its answer shows the position of its last one.</summary>
+    /// <summary>The server delivers events. If it no longer has them, its answer exposes the position of its last one.</summary>
     public void OnShown(IReadOnlyList<StoredEvent>? events)
     {
         if (events is not [])
@@ -91,7 +91,7 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
     {
     }
 
-    /// <summary>The client hears nothing, and gives up or tries again.</summary>
+    /// <summary>The client gets no answer, and gives up or retries.</summary>
     void IApplierShell<StoredAnswer>.Abandon(LogEntry entry, object request, string? haltedBecause)
     {
     }

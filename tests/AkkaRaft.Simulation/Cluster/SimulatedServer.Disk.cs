@@ -3,20 +3,20 @@ using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Simulation;
 
-// What is written, when it is durable, and what becomes of it.
+// Writes, their durability, and the loss or replacement of the disk.
 internal sealed partial class SimulatedServer
 {
     private readonly List<(long Incarnation, SimulatedLog Log)> _lostLogs = [];
     private long _historyOnDisk;
 
-    /// <summary>Names the history that its log belongs to; 0 if it has no log, or restored data with which no history has begun.</summary>
+    /// <summary>The id of its log's history; 0 if it has no log, or has restored data that has not started a history yet.</summary>
     public long HistoryName => DurableLog.Configuration.Voters.IsEmpty ? 0 : _historyOnDisk;
 
-    /// <summary>Whether it has restored data with which no history has begun.</summary>
+    /// <summary>Whether it has restored data that has not started a history yet.</summary>
     public bool HoldsRestoredData => HistoryName == 0 && !DurableLog.Configuration.Voters.IsEmpty;
 
     /// <summary>
-    /// The history by which it is judged: its own; for restored data the one that they are from; the latest if it has no data.
+    /// The history that it is checked against: its own, the one that its restored data came from, or the latest if it has no data.
     /// </summary>
     public ClusterHistory History => _world.Histories.Named(Core is { History: > 0 and var name } ? name : HistoryName)
         ?? _world.Histories.Named(DurableLog.Configuration.History) ?? _world.Histories.Latest;
@@ -33,14 +33,14 @@ internal sealed partial class SimulatedServer
     /// <summary>Whether the disk of an incarnation has the entry that admitted it, or had it when it was lost.</summary>
     public bool KnowsItsAdmission(long incarnation) => LogsOf(incarnation).Any(log => log.Configuration.Admits(Id, incarnation));
 
-    /// <summary>The disk is lost and an empty one takes its place.</summary>
+    /// <summary>Replaces the disk with an empty one.</summary>
     public void Wipe(long restartAfter)
     {
         _world.Statistics.Wipes++;
         Replace(Disk.Empty(), "its disk is lost", restartAfter);
     }
 
-    /// <summary>The process ends, and another disk is put in the place of its own.</summary>
+    /// <summary>Stops the process and replaces its disk.</summary>
     public void Replace(SimulatedDisk disk, string why, long restartAfter)
     {
         Stop(why, restartAfter, powerLost: true);

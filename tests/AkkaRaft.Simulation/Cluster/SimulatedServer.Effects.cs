@@ -5,7 +5,7 @@ using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Simulation;
 
-// One step of the core and what has to be done after it.
+// One step of the core, and the execution of its effects.
 internal sealed partial class SimulatedServer
 {
     private readonly Dictionary<long, Attempt> _requests = [];
@@ -13,10 +13,10 @@ internal sealed partial class SimulatedServer
     private readonly long[] _timerSettings = new long[Enum.GetValues<RaftTimer>().Length];
     private long _nextRequest;
 
-    /// <summary>How long proposals are gathered to be handed in together; 0 for not at all.</summary>
+    /// <summary>How long proposals are collected into one batch; 0 disables batching.</summary>
     public long BatchTime { get; set; }
 
-    /// <summary>Some timers that were set again meanwhile fire all the same, as they may.</summary>
+    /// <summary>Whether some timers still fire after they were reset, as real timers may.</summary>
     public bool HasLateTimers { get; set; }
 
     public static RaftTimer TimerOf(long setting) => (RaftTimer)(setting & 7);
@@ -58,7 +58,7 @@ internal sealed partial class SimulatedServer
     {
         if (attempt.History != History || _downTimeAfterStop is not null)
         {
-            // A client accepts no answer from another history than its own, and a stopping server takes no requests.
+            // A client accepts answers only from its own history, and a stopping server accepts no requests.
             return;
         }
 
@@ -145,7 +145,7 @@ internal sealed partial class SimulatedServer
         Interpret(effects);
     }
 
-    /// <summary>Notes a history that this server has begun.</summary>
+    /// <summary>Records a history that this server has started.</summary>
     private void NoteHistory(RaftInput input)
     {
         var name = Core!.History;
@@ -298,7 +298,7 @@ internal sealed partial class SimulatedServer
 
     private void Set(SetTimer timer)
     {
-        // The number has the time, and in its lowest bits the timer. A counter would make equal states of a search differ.
+        // The number holds the due time, with the timer in its lowest bits. A counter would make equal states of a search differ.
         var due = _world.Now + Clock.RealTime(timer.After);
         var number = (due << 3) | (long)timer.Timer;
         _timerSettings[(int)timer.Timer] = number;

@@ -6,12 +6,12 @@ using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Simulation;
 
-// Snapshots: taken, sent, stored and restored, all of it off the protocol's way.
+// Snapshots are taken, sent, stored and restored without blocking the protocol.
 internal sealed partial class SimulatedServer
 {
     private readonly Queue<StoreSnapshotChunk> _toStore = new();
 
-    /// <summary>Parts that arrive are of no use until one begins the snapshot again.</summary>
+    /// <summary>Incoming chunks are useless until the transfer restarts from the beginning.</summary>
     private bool _receptionHasFailed;
 
     /// <summary>How long it usually takes to write a snapshot's file.</summary>
@@ -23,7 +23,7 @@ internal sealed partial class SimulatedServer
     /// <summary>The next snapshot that is taken cannot be written.</summary>
     public bool NextSnapshotFails { get; set; }
 
-    /// <summary>Whether the server stands for one with state on disk. A run asks for that with a low limit for transfers.</summary>
+    /// <summary>Whether it simulates a server with state on disk. A run selects that with a low limit for transfers.</summary>
     private bool LinksSnapshots => Options.MaxTransferLogBytes < 1 << 20;
 
     private void Capture(TakeSnapshot asked)
@@ -58,7 +58,7 @@ internal sealed partial class SimulatedServer
     private void OnSnapshotFailed(SnapshotMetadata? unreadable) =>
         Step(unreadable is null ? new SnapshotFailed(LocalTime) : new SnapshotUnreadable(LocalTime, unreadable));
 
-    /// <summary>The whole file is checked before its first part is sent. One that is damaged later is sent as it is.</summary>
+    /// <summary>The whole file is verified before its first chunk is sent. A file that is damaged later is sent as it is.</summary>
     private void SendChunk(SendSnapshotChunk chunk)
     {
         var file = History.Invariants.Snapshots.FileOf(this, chunk);
@@ -119,7 +119,7 @@ internal sealed partial class SimulatedServer
         }
     }
 
-    /// <summary>Now and then long: a server may hear much before a part of a snapshot is on its disk.</summary>
+    /// <summary>Sometimes long, so that a server may receive many messages before a snapshot chunk is on its disk.</summary>
     private long StoreTime() => (20 * Duration.Microsecond)
         + _random.Exponential(SlowStores > 0 && _random.Chance(SlowStores) ? 20 * MeanSnapshotTime : MeanSnapshotTime / 10);
 
@@ -167,7 +167,7 @@ internal sealed partial class SimulatedServer
         return null;
     }
 
-    /// <summary>First the files, and the journal later: the process may die between them.</summary>
+    /// <summary>Deletes the files first and trims the journal later. The process may die in between.</summary>
     private void StartCompacting(Compact compact)
     {
         History.Invariants.Snapshots.OnCompact(this, compact);
@@ -183,8 +183,8 @@ internal sealed partial class SimulatedServer
     }
 
     /// <summary>
-    /// The state that the journal and the snapshots give; null if neither of the last two snapshots can be read, or the journal does not
-    /// reach back to the one that can.
+    /// Recovers the state from the journal and the snapshots; null if neither of the last two snapshots is readable, or the journal does
+    /// not reach back to the readable one.
     /// </summary>
     private PersistentState? Recover(IReadOnlyList<JournalRecord> records)
     {

@@ -2,12 +2,12 @@ using AkkaRaft.Core.Engine;
 
 namespace AkkaRaft.Simulation;
 
-// The room on the disk.
+// Free disk space.
 internal sealed partial class SimulatedServer
 {
     private bool _toldFull;
 
-    /// <summary>The room on the disk has changed; the server notices within a second.</summary>
+    /// <summary>The free disk space has changed. The server notices within a second.</summary>
     public void DiskHasChanged() => _world.Schedule(
         _world.Now + _random.Between(0, Duration.Second), new SimulatedEvent(EventKind.DiskCheck, Index, Life));
 

@@ -4,30 +4,30 @@ using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Simulation;
 
-// Between the journal and the first step: do other servers remember more than the disk has?
+// The start check, between recovery and the first step: do other servers remember more than the disk has?
 internal sealed partial class SimulatedServer
 {
     private StartCheck? _startCheck;
 
-    /// <summary>Names its latest start.</summary>
+    /// <summary>Identifies its latest start.</summary>
     public long LatestStart => _startCheck?.Start ?? 0;
 
-    /// <summary>It has read its journal, and asks the others what it has promised.</summary>
+    /// <summary>Whether it has read its journal, and is asking the others what it has promised.</summary>
     public bool IsAsking { get; private set; }
 
-    /// <summary>Its disk went back to an earlier state.</summary>
+    /// <summary>Whether its disk was rolled back to an earlier state.</summary>
     public bool IsOlder { get; private set; }
 
-    /// <summary>It is taken away if it is about to vote, or to campaign, before that is found.</summary>
+    /// <summary>Whether it is stopped permanently if it is about to vote or campaign before the rollback is detected.</summary>
     public bool StopsBeforeItVotes { get; set; }
 
-    /// <summary>It was proved to it that its disk went back, and it is down permanently.</summary>
+    /// <summary>Whether it has received proof of the rollback, and is down permanently.</summary>
     public bool KnowsThatItIsOlder { get; private set; }
 
     private IEnumerable<ServerId> OtherVoters =>
         Core!.Configuration.Voters.Union(Core.Configuration.OutgoingVoters).Where(voter => voter != Id);
 
-    /// <summary>The process ends, and starts from a copy of its disk that was made earlier.</summary>
+    /// <summary>Restarts the process from an earlier copy of its disk.</summary>
     public void StartFrom(SimulatedDisk copy)
     {
         Replace(copy, "its disk goes back to an earlier state", restartAfter: 0);
@@ -36,7 +36,7 @@ internal sealed partial class SimulatedServer
 
     private void AskForPromises(Promise onDisk, bool isNew)
     {
-        // The time names it, and goes on from one life to the next.
+        // The time identifies the start, and increases across restarts.
         var start = Math.Max(_world.Now, 1 + (_startCheck?.Start ?? 0));
         _startCheck = new StartCheck(Id, start, onDisk, isNew);
         if (_startCheck.IsAnsweredBy(OtherVoters))
@@ -67,7 +67,7 @@ internal sealed partial class SimulatedServer
         }
     }
 
-    /// <summary>The protocol has not begun: requests wait, and what else comes is lost.</summary>
+    /// <summary>The protocol has not started yet: requests are queued, and other messages are dropped.</summary>
     private void HandleWhileAsking(in SimulatedEvent simulatedEvent)
     {
         switch (simulatedEvent.Kind)

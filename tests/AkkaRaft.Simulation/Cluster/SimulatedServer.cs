@@ -10,21 +10,21 @@ namespace AkkaRaft.Simulation;
 /// <summary>Whether a server's process runs.</summary>
 internal enum ProcessState
 {
-    /// <summary>It is not there: not started yet, killed, or stopped by itself.</summary>
+    /// <summary>It is down: not started yet, killed, or stopped by itself.</summary>
     Stopped,
 
     Running,
 
-    /// <summary>Its process is held: nothing happens in it, and all that comes waits.</summary>
+    /// <summary>Its process is suspended: nothing runs, and all incoming events are queued.</summary>
     Paused,
 
-    /// <summary>Its journal is corrupt: it stays down, as it may neither vote nor lead with data that may be wrong.</summary>
+    /// <summary>Its journal is corrupt. It stays down, because it must not vote or lead with data that may be wrong.</summary>
     Refused,
 }
 
 /// <summary>
-/// The shell around one server of the core, as the actors are in the product: it hands inputs in, interprets the effects one by one, and
-/// can die between any two of them. It keeps a copy of the log, in memory and on disk, which the invariants look at.
+/// The shell around one server of the core, like the actors in the product. It feeds in inputs, executes the effects one by one, and can
+/// crash between any two of them. For the invariants, it keeps a copy of the log in memory and on disk.
 /// </summary>
 internal sealed partial class SimulatedServer
 {
@@ -33,17 +33,17 @@ internal sealed partial class SimulatedServer
     private readonly List<SimulatedEvent> _backlog = [];
     private readonly List<JournalRecord> _synced = [];
 
-    /// <summary>Rises when the fsync in progress gets another time, which makes its first event void.</summary>
+    /// <summary>Incremented when the fsync in progress is rescheduled, which invalidates its earlier event.</summary>
     private long _sync;
 
     /// <summary>How long it will be down after the graceful shutdown that is in progress; null if there is none.</summary>
     private long? _downTimeAfterStop;
 
-    /// <param name="world">Where it is.</param>
+    /// <param name="world">The simulated world.</param>
     /// <param name="index">Its number, from 0.</param>
     /// <param name="members">The members that it is configured with; none if it waits to be added.</param>
     /// <param name="options">The protocol's settings.</param>
-    /// <param name="random">Its own source.</param>
+    /// <param name="random">Its own source of randomness.</param>
     public SimulatedServer(World world, int index, IReadOnlyList<ServerId> members, RaftOptions options, SimulationRandom random)
     {
         _world = world;
@@ -71,14 +71,14 @@ internal sealed partial class SimulatedServer
 
     public SimulatedDisk Disk { get; private set; }
 
-    /// <summary>When its disk took the place of another.</summary>
+    /// <summary>When its disk was last replaced.</summary>
     public long HasDiskSince { get; private set; } = long.MinValue / 2;
 
     public LocalClock Clock { get; }
 
     public ProcessState Process { get; private set; }
 
-    /// <summary>Rises with each start and each end of the process: what was scheduled for an earlier life is void.</summary>
+    /// <summary>Incremented at each process start and exit. Events that were scheduled for an earlier value are dropped.</summary>
     public int Life { get; private set; }
 
     public long StartedAt { get; private set; }
@@ -92,7 +92,7 @@ internal sealed partial class SimulatedServer
     /// <summary>Whether it belongs to a second cluster, and a server that its founders did not know has reached it since it started.</summary>
     public bool HasMetOlderHistory { get; set; }
 
-    /// <summary>The server itself; null while the process is not there.</summary>
+    /// <summary>The server itself; null while the process is down.</summary>
     public RaftServer? Core { get; private set; }
 
     public StateMachine StateMachine { get; private set; } = null!;
@@ -116,10 +116,10 @@ internal sealed partial class SimulatedServer
     /// <summary>How long it is down after a crash of that kind.</summary>
     public long DownTimeAfterCrash { get; set; }
 
-    /// <summary>Its process is to run, or has run.</summary>
+    /// <summary>Whether its process should be running, or has run before.</summary>
     public bool IsInUse => Life > 0;
 
-    /// <summary>Whether its disk is what it wrote.</summary>
+    /// <summary>Whether its disk still holds what it wrote.</summary>
     public bool IsIntact => !Disk.IsDamaged && !IsOlder && Process != ProcessState.Refused;
 
     public bool IsUp => Process is ProcessState.Running or ProcessState.Paused;
@@ -178,7 +178,7 @@ internal sealed partial class SimulatedServer
         CheckDisk();
     }
 
-    /// <summary>Sees to it that the server runs and waits to be added.</summary>
+    /// <summary>Ensures that the server is running and waiting to be added.</summary>
     public void BeAdded()
     {
         if (!IsInUse)
@@ -187,7 +187,7 @@ internal sealed partial class SimulatedServer
         }
     }
 
-    /// <summary>The process is gone. It is started again after a time, or not at all if that is negative.</summary>
+    /// <summary>Kills the process. It restarts after a delay, or never if the delay is negative.</summary>
     public void Stop(string why, long restartAfter, bool powerLost = false)
     {
         if (!IsUp)
@@ -230,7 +230,7 @@ internal sealed partial class SimulatedServer
         _toStore.Clear();
     }
 
-    /// <summary>Clears what is left of a process that has ended, so that a search takes servers with equal disks for equal.</summary>
+    /// <summary>Clears the memory of a dead process, so that a search treats servers with equal disks as equal.</summary>
     public void ClearMemory()
     {
         StateMachine = null!;
@@ -242,7 +242,7 @@ internal sealed partial class SimulatedServer
     }
 
     /// <summary>Begins a graceful shutdown. The process ends when the protocol says so.</summary>
-    /// <param name="restartAfter">How long it is down then.</param>
+    /// <param name="restartAfter">How long it then stays down.</param>
     /// <param name="killedAfter">When an impatient supervisor kills it, or null.</param>
     public void BeginStop(long restartAfter, long? killedAfter = null)
     {
@@ -283,7 +283,7 @@ internal sealed partial class SimulatedServer
         Stop("it has stopped on purpose", _downTimeAfterStop ?? 0);
     }
 
-    /// <summary>A stopped process is not started when it was to be, but after another time; not at all if that is negative.</summary>
+    /// <summary>Reschedules the restart of a stopped process. A negative delay cancels the restart.</summary>
     public void RestartAfter(long time)
     {
         if (Process != ProcessState.Stopped)
@@ -298,7 +298,7 @@ internal sealed partial class SimulatedServer
         }
     }
 
-    /// <summary>The disk answers again, also to the fsync that is in progress.</summary>
+    /// <summary>Ends a disk stall, including for the fsync in progress.</summary>
     public void EndStall()
     {
         Disk.StallUntil(0);
@@ -338,7 +338,7 @@ internal sealed partial class SimulatedServer
         }
     }
 
-    /// <summary>Something happens to the server.</summary>
+    /// <summary>Delivers an event to the server.</summary>
     public void Receive(in SimulatedEvent simulatedEvent)
     {
         var isOfThisLife = simulatedEvent.Life == Life;

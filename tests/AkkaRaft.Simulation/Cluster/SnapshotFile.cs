@@ -24,7 +24,7 @@ internal sealed class SnapshotFile(SnapshotMetadata snapshot, byte[] content)
 
     public void FlipBit(SimulationRandom random)
     {
-        // A copy: what was read before is what it was.
+        // Copy first, so that content that was already read does not change.
         content = [.. content];
         content[random.Below(content.Length)] ^= (byte)(1 << random.Below(8));
         _isWhole = null;

@@ -43,7 +43,7 @@ internal sealed class StateMachine : IStateMachineCode<StoredAnswer>
     /// <summary>A hash of the entries that were skipped. Two tallies can be compared only if it is the same.</summary>
     public ulong Lineage { get; private set; }
 
-    /// <summary>The entries with a bug that have succeeded since the state was last shown to anybody.</summary>
+    /// <summary>The entries with a bug that have succeeded since the state was last exposed.</summary>
     public List<LogIndex> Unshown { get; } = [];
 
     public int Rules { get; private set; } = 1;
@@ -167,7 +167,7 @@ internal sealed class StateMachine : IStateMachineCode<StoredAnswer>
         return (snapshot, content);
     }
 
-    /// <summary>Replaces the user's state by a snapshot's, and returns the rest. Without content, that is the initial state.</summary>
+    /// <summary>Replaces the user's state with a snapshot's, and returns the rest. Null content means the initial state.</summary>
     public ReplicatedCapture<StoredAnswer> Restore(SnapshotMetadata snapshot, byte[]? content)
     {
         _registers.Clear();

@@ -5,7 +5,7 @@ using AkkaRaft.Core.Membership;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>What one step changed: the server as it was before, and where its log is another since. Used again for each step.</summary>
+/// <summary>What one step changed: the server's previous state, and the changes to its log. Reused for each step.</summary>
 internal sealed class StepChange
 {
     private readonly List<LogEntry> _removed = [];
@@ -17,7 +17,7 @@ internal sealed class StepChange
 
     public Term Term { get; private set; }
 
-    /// <summary>The configuration that was in force.</summary>
+    /// <summary>The configuration that was in effect.</summary>
     public ClusterConfiguration Configuration { get; private set; } = ClusterConfiguration.Empty;
 
     public ServerId? Vote { get; private set; }
@@ -31,7 +31,7 @@ internal sealed class StepChange
     /// <summary>The first index at which entries were written; the maximum if none were.</summary>
     public long FirstWritten { get; private set; }
 
-    /// <summary>Entries that were in the log before the step and were replaced or cut off.</summary>
+    /// <summary>Entries that the step overwrote or truncated.</summary>
     public IReadOnlyList<LogEntry> Removed => _removed;
 
     public void Begin(RaftServer core, SimulatedLog log)
@@ -48,7 +48,7 @@ internal sealed class StepChange
         _removed.Clear();
     }
 
-    /// <summary>Something is about to be written over a log.</summary>
+    /// <summary>Records a write that is about to be applied to a log.</summary>
     public void Note(SimulatedLog log, RaftEvent written)
     {
         switch (written)

@@ -3,7 +3,7 @@ using AkkaRaft.Testing.Linearizability;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// One history of the cluster, seen from outside: what is committed in it, what its clients were told, and the invariants that watch it.
+/// One history of the cluster, seen from outside: its committed entries, the answers to its clients, and the invariants that check it.
 /// </summary>
 internal sealed class ClusterHistory
 {
@@ -24,6 +24,6 @@ internal sealed class ClusterHistory
 
     public InvariantSet Invariants { get; }
 
-    /// <summary>What its clients asked for and were told.</summary>
+    /// <summary>Its clients' requests and their answers.</summary>
     public History<RegisterInput, RegisterOutput> Operations { get; } = new();
 }

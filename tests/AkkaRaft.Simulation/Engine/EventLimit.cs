@@ -1,6 +1,6 @@
 namespace AkkaRaft.Simulation;
 
-/// <summary>Ends a run whose cluster spins, so that virtual time hardly goes on. That is a finding too.</summary>
+/// <summary>Ends a run whose cluster spins, so that virtual time barely advances. That is a finding too.</summary>
 internal sealed class EventLimit
 {
     private const int MaxEventsInASecond = 500_000;

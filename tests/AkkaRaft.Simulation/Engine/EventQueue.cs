@@ -1,6 +1,6 @@
 namespace AkkaRaft.Simulation;
 
-/// <summary>What will happen, by time and, at the same time, in the order in which it was scheduled. A binary heap.</summary>
+/// <summary>A binary heap of future events, ordered by time and then by the order in which they were scheduled.</summary>
 internal sealed class EventQueue
 {
     private Entry[] _heap = new Entry[256];

@@ -3,24 +3,24 @@ using AkkaRaft.Core;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// Ends all faults and heals random servers. If these can serve, they must do so within a bound, and stay with one leader. If no majority
-/// with data is left among them, they must commit nothing.
+/// Ends all faults and heals a random set of servers. If they can serve, they must do so within a time limit, and keep one leader. If they
+/// have no majority with data, they must commit nothing.
 /// </summary>
 internal sealed class Healing(World world, FaultInjector faults, SimulationRandom random)
 {
     /// <summary>How long healed servers may take to elect, to catch up and to serve: many election timeouts.</summary>
     private const long Bound = 15 * Duration.Second;
 
-    /// <summary>How often they are given that time while one of them still catches up.</summary>
+    /// <summary>How many times that limit is granted while a server is still catching up.</summary>
     private const int MostBounds = 20;
 
     /// <summary>
-    /// After the last message has arrived that was on its way, a leadership transfer that was asked for before may unsettle them for so
-    /// long: its leader gives it up after an election timeout, and the request to campaign may come twice.
+    /// How long an earlier leadership transfer may disrupt the servers after the last in-flight message has arrived. The leader aborts the
+    /// transfer after an election timeout, and TimeoutNow may arrive twice.
     /// </summary>
     private const long TransferTime = 2 * Duration.Second;
 
-    /// <summary>How long they must then stay with their leader.</summary>
+    /// <summary>How long they must then keep their leader.</summary>
     private const long CalmTime = 2 * Duration.Second;
 
     private readonly int[] _completedBefore = [.. world.Clients.Select(client => client.Completed)];
@@ -30,10 +30,10 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
 
     private List<SimulatedServer> _healed = [];
 
-    /// <summary>Whether all ask before they campaign, so that a server that cannot win unsettles nobody.</summary>
+    /// <summary>Whether all servers use pre-vote and check-quorum, so that a server that cannot win disrupts nobody.</summary>
     private bool IsProtected => world.Servers.All(each => each.Options is { PreVote: true, CheckQuorum: true });
 
-    /// <summary>Heals, and checks what comes of it.</summary>
+    /// <summary>Heals the cluster and checks the outcome.</summary>
     public void Check()
     {
         faults.EndAll();
@@ -72,8 +72,8 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
         var slowest = Slowest();
         for (var tries = 1; !world.RunUntil(IsLive, world.Now + Bound); tries++)
         {
-            // A member that lags by thousands of entries takes its time, as long as it catches up. Clients may wait for it no longer than
-            // until it has what was committed at the healing.
+            // A member that lags by thousands of entries gets more time, as long as it makes progress. Clients may have to wait for it only
+            // until it has the entries that were committed at the healing.
             var slowestBefore = slowest;
             slowest = Slowest();
             var mayWait = slowestBefore < commitBefore || HaveServedAll();
@@ -103,7 +103,7 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
         }
     }
 
-    /// <summary>Without a majority that has the data nothing is committed, and who checks its quorum does not lead.</summary>
+    /// <summary>Without a majority with data, nothing is committed, and no server with check-quorum remains leader.</summary>
     private void RequireStandstill(long settledFrom)
     {
         world.RunUntil(settledFrom);
@@ -126,14 +126,14 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
         }
     }
 
-    /// <summary>How far the member has come that lags most.</summary>
+    /// <summary>The progress of the member that lags most.</summary>
     private long Slowest() =>
         _healed.Where(server => world.Ledger.Configuration.IsMember(server.Id) && !server.History.IsSecond)
             .Select(server => _mostApplied[server.Index]).DefaultIfEmpty().Min();
 
     /// <summary>
-    /// Whether no change of members is in progress, all members that are healed follow the leader and have what was committed, and none of
-    /// them is wanted more as leader.
+    /// Whether no membership change is in progress, all healed members follow the leader and have the committed entries, and none of them
+    /// is preferred as leader.
     /// </summary>
     private bool IsSettled(SimulatedServer leader, long commitBefore)
     {
@@ -159,8 +159,8 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
     private bool HasBeenServed(SimulatedClient client) => client.Completed >= _completedBefore[client.Number] + 2;
 
     /// <summary>
-    /// Picks random servers that are majorities of all configurations that may be in force, and have their data. One with data of another
-    /// history, or with restored data, cannot join them: it has to wait for an operator.
+    /// Picks random servers that have their data, and form a majority of every configuration that may be in effect. A server with data of
+    /// another history, or with restored data, cannot join them: it has to wait for an operator.
     /// </summary>
     private List<SimulatedServer> PickMajority(List<SimulatedServer> intact)
     {
@@ -183,7 +183,7 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
         bool IsHealed(ServerId id) => healed.Exists(server => server.Id == id);
     }
 
-    /// <summary>Mends everything for some servers. The others go away or are cut off, permanently.</summary>
+    /// <summary>Clears all faults for some servers. The others are stopped or isolated permanently.</summary>
     private void Heal(List<SimulatedServer> healed)
     {
         _healed = healed;
@@ -211,10 +211,10 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
         }
     }
 
-    /// <summary>Takes a server from those that are healed: it is gone, or cut off from them in both directions or in one.</summary>
+    /// <summary>Excludes a server from the healed ones: it is stopped, or partitioned from them in one or both directions.</summary>
     private void Exclude(SimulatedServer server)
     {
-        // One that still speaks, or hears, may unsettle servers that ask nobody before they campaign: nothing is promised then.
+        // A server that can still send or receive may disrupt servers without pre-vote, so liveness is not guaranteed then.
         var fate = random.Below(IsProtected ? 4 : 2);
 
         // A restore that needs none of the healed servers would begin a later history, in which they could not be required to serve.

@@ -1,7 +1,7 @@
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// Tries a healed cluster with slow state machines. If all are equally slow, the leader must stay. If only the leader's hangs, another
+/// Tests a healed cluster with slow state machines. If all are equally slow, the leader must stay. If only the leader's hangs, another
 /// server must take over and serve the clients.
 /// </summary>
 internal sealed class HealthTrial(World world, IReadOnlyList<SimulatedServer> healed, SimulationRandom random)

@@ -26,16 +26,18 @@ internal sealed class Histories
     /// <summary>Who has applied each command that has a bug. A restored history has the entries of the former, so all share this.</summary>
     public Dictionary<LogEntry, HashSet<Success>> Successes { get; } = [];
 
-    /// <summary>Those of these commands whose effect is in a snapshot, or in an event that was handed out.</summary>
+    /// <summary>The subset of those commands whose effect is in a snapshot or in a delivered event.</summary>
     public HashSet<LogEntry> Shown { get; } = [];
 
-    /// <summary>A name that is larger than all before.</summary>
+    /// <summary>A history id that is larger than all earlier ones.</summary>
     public long NewName() => ++_lastName;
 
-    /// <summary>The history of a name; null if none has it.</summary>
+    /// <summary>The history with this id; null if there is none.</summary>
     public ClusterHistory? Named(long name) => _byName.GetValueOrDefault(name);
 
-    /// <summary>A cluster is formed. The first history is there already, as clients ask before it has begun.</summary>
+    /// <summary>
+    /// Records that a cluster was formed. The first history already exists, because clients send requests before it begins.
+    /// </summary>
     public void Begin(long name, ClusterConfiguration initial)
     {
         if (_byName.Count > 0)
@@ -48,7 +50,7 @@ internal sealed class Histories
         _byName.Add(name, _all[^1]);
     }
 
-    /// <summary>A history begins with restored data. All that they have is committed by that, and what came later is lost.</summary>
+    /// <summary>Begins a history from restored data. That commits all restored entries, and later ones are lost.</summary>
     public void BeginRestored(long name, ClusterHistory former, SimulatedLog restored, IEnumerable<ServerId> awaited)
     {
         // Empty founders may have just formed a cluster of their own. If the restored server waits for none of them, it cannot know.

@@ -4,7 +4,7 @@ using AkkaRaft.Core.Membership;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>What is committed, as any server was the first to say so. Nothing in it may ever be otherwise.</summary>
+/// <summary>The committed entries, each as first reported by any server. Nothing in it may ever change.</summary>
 internal sealed class Ledger
 {
     private readonly List<LogEntry> _entries = [];
@@ -18,7 +18,7 @@ internal sealed class Ledger
     {
     }
 
-    /// <summary>Begins with restored data. Entries that a snapshot stands for are those of the former history.</summary>
+    /// <summary>Starts from restored data. The entries that a snapshot covers come from the former history.</summary>
     public Ledger(Ledger former, SimulatedLog restored, long now)
     {
         _configurations = [former._configurations[0]];
@@ -48,7 +48,7 @@ internal sealed class Ledger
     /// <summary>A cluster is formed.</summary>
     public void Begin(ClusterConfiguration initial) => _configurations[0] = (0, initial);
 
-    /// <summary>Notes the next committed entry the term of the leader that committed it, and when.</summary>
+    /// <summary>Records the next committed entry, the term of the leader that committed it, and the time.</summary>
     public void Add(LogEntry entry, Term committedIn, long now)
     {
         _committedWhen.Add(now);
@@ -104,10 +104,10 @@ internal sealed class Ledger
 
     public long ConfigurationIndex => _configurations[^1].Index;
 
-    /// <summary>The configuration that was committed at an index or last before it.</summary>
+    /// <summary>The last committed configuration at or before an index.</summary>
     public ClusterConfiguration ConfigurationAt(long index) => _configurations.FindLast(each => each.Index <= index).Configuration;
 
-    /// <summary>The hash of the state after an entry: noted by the first server that applies it, and given to all others.</summary>
+    /// <summary>The state hash after an entry. The first server that applies the entry records it, and all others get that value.</summary>
     public ulong StateHashAt(long index, ulong hash)
     {
         _stateHashes.TryAdd(index, hash);

@@ -9,15 +9,13 @@ internal enum Prospect
     /// <summary>They are a majority with data: they serve.</summary>
     Serves,
 
-    /// <summary>No member has a history: a cluster is formed, with restored data if there are any, and serves.</summary>
+    /// <summary>No member has a history: a cluster forms, from restored data if there is any, and serves.</summary>
     Forms,
 
-    /// <summary>There is no majority with data, and a member keeps what there is: nothing is committed.</summary>
+    /// <summary>There is no majority with data, and a member keeps the remaining data: nothing is committed.</summary>
     Stops,
 
-    /// <summary>
-    /// It depends on which of several configurations comes into force, or on which messages arrive before a cluster is formed.
-    /// </summary>
+    /// <summary>It depends on which of several configurations takes effect, or on which messages arrive before a cluster forms.</summary>
     Open,
 }
 
@@ -33,7 +31,7 @@ internal sealed class Prospects(World world)
             return Prospect.Serves;
         }
 
-        // A damaged disk does no harm before the next start, and an older one may be taken for the present one.
+        // A damaged disk does no harm before the next start, and a rolled-back disk may be mistaken for the current one.
         if (configurations.Exists(configuration => Majorities.Has(configuration, id => MayCount(ServerOf(id), configuration))))
         {
             return Prospect.Open;
@@ -50,7 +48,7 @@ internal sealed class Prospects(World world)
             return servers.Any(server => Forms(server.Members, [.. world.Servers])) ? Prospect.Open : Prospect.Stops;
         }
 
-        // A server with data that is not on the list stops the forming if it reaches a member in time, or has done so.
+        // An unlisted server with data prevents the formation if it reaches a member in time, or already has.
         var mayBeStopped = world.Servers.Any(other => !founder.Members.Contains(other.Id) && other.IsInUse);
         return mayBeStopped ? Prospect.Open : Prospect.Forms;
 
@@ -68,21 +66,21 @@ internal sealed class Prospects(World world)
             && (!configuration.IsVoter(id) || server.DurableLog.Configuration.Admits(id, server.Disk.Incarnation));
     }
 
-    /// <summary>Whether servers with data are majorities of all configurations that may be in force, even without some of them.</summary>
+    /// <summary>Whether servers with data remain a majority of every configuration that may be in effect, without these servers.</summary>
     public bool MayLose(params IReadOnlyList<SimulatedServer> lost) => !world.Administrator.IsWaiting
         && ConfigurationsInForce().TrueForAll(configuration => KeepsMajority(configuration, configuration.Learners, lost));
 
     /// <summary>Whether servers with data are a majority of a configuration, whichever of some learners become voters too.</summary>
     public bool KeepsMajority(ClusterConfiguration configuration, IEnumerable<ServerId> learners, params IReadOnlyList<SimulatedServer> without)
     {
-        // It is worst when only those learners become voters that have no data.
+        // In the worst case, only the learners without data become voters.
         return Majorities.Has(configuration, IsThere)
             && Majorities.Has(ClusterConfiguration.Of(configuration.Voters.Union(learners.Where(id => !IsThere(id)))), IsThere);
 
         bool IsThere(ServerId id) => without.All(lost => lost.Id != id) && HasData(id, configuration);
     }
 
-    /// <summary>Of the latest history: the last that was committed, and all later ones in logs, in memory or on disk.</summary>
+    /// <summary>The latest history's last committed configuration, and all later ones in any log, in memory or on disk.</summary>
     public List<ClusterConfiguration> ConfigurationsInForce()
     {
         var (latest, ledger) = (world.Histories.Latest, world.Ledger);
@@ -99,14 +97,14 @@ internal sealed class Prospects(World world)
         return all;
     }
 
-    /// <summary>Whether servers are majorities, also when a learner becomes a voter whose last word was that it has caught up.</summary>
+    /// <summary>Whether the servers are a quorum, even if a learner is promoted because it last reported that it had caught up.</summary>
     public static bool IsEnough(ClusterConfiguration configuration, Func<ServerId, bool> isThere) =>
         Majorities.Has(configuration, isThere)
         && Majorities.Has(
             ClusterConfiguration.Of(configuration.Voters.Union(configuration.Promotable.Where(id => !isThere(id)))), isThere);
 
     /// <summary>
-    /// Whether members form a cluster: they agree on who they are, none has a history, and one at most has restored data.
+    /// Whether members form a cluster: they agree on the member list, none has a history, and at most one has restored data.
     /// </summary>
     private bool Forms(IReadOnlyList<ServerId> members, IReadOnlyCollection<SimulatedServer> servers)
     {

@@ -2,7 +2,7 @@ using AkkaRaft.Core;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>What came of a run.</summary>
+/// <summary>The result of a run.</summary>
 /// <param name="Settings">Which run it was.</param>
 /// <param name="Broken">The invariant that did not hold, or null.</param>
 /// <param name="EndedAt">The virtual time at its end.</param>
@@ -13,8 +13,8 @@ internal sealed record RunReport(
     RunSettings Settings, InvariantBrokenException? Broken, long EndedAt, int Servers, IReadOnlyList<Fault> Begun, Statistics Statistics);
 
 /// <summary>
-/// One run of a seed: a cluster under load and faults, whose invariants hold at every step; then a random majority is healed and has to
-/// serve its clients within a bound, and to stay with one leader.
+/// One run of a seed. A cluster runs under load and faults, and its invariants must hold at every step. Then a random majority is healed,
+/// and must serve its clients within a time limit and keep one leader.
 /// </summary>
 internal sealed class Run
 {
@@ -114,11 +114,11 @@ internal sealed class Run
             settings, broken, world.Now, world.InitialServers, [.. run._plan.Where(fault => fault.At <= world.Now)], world.Statistics);
     }
 
-    /// <summary>The simulator itself has met what it did not expect. That is a finding like any other, and needs its seed.</summary>
+    /// <summary>Wraps an unexpected exception in the simulator itself. That is a finding like any other, and needs its seed.</summary>
     public static InvariantBrokenException Unexpected(Exception cause) => new("Unexpected", cause.ToString());
 
     /// <summary>
-    /// Settings that all of the cluster's servers have, small bounds among them; in some clusters they differ in pre-vote.
+    /// Draws the settings that all servers share, including small limits. In some clusters, the servers differ in pre-vote.
     /// </summary>
     private static Func<int, RaftOptions> DrawOptions(SimulationRandom random, CoreMutation mutation)
     {
@@ -164,11 +164,11 @@ internal sealed class Run
         bool IsSet(int bit) => (differing >> bit & 1) != 0;
     }
 
-    /// <summary>Without leases there is nothing to be found; the seeds of such a run are worth more with them.</summary>
+    /// <summary>These mutations cannot be found without leases, so their runs enable them.</summary>
     private static bool IsOfLeases(CoreMutation mutation) =>
         mutation is CoreMutation.LeaseWithoutBound or CoreMutation.LeaseOutlivesTransfer or CoreMutation.DoubtLeaderDespiteLease;
 
-    /// <summary>These are found when the leader changes while a snapshot is on its way.</summary>
+    /// <summary>These are found when the leader changes while a snapshot is in flight.</summary>
     private static bool IsOfSnapshots(CoreMutation mutation) =>
         mutation is CoreMutation.InstallOverNewerCommit or CoreMutation.AnswerFormerLeadersRound;
 
@@ -178,7 +178,7 @@ internal sealed class Run
     private static bool IsOfDecisions(CoreMutation mutation) =>
         mutation is CoreMutation.ApplyBeforeSkip or CoreMutation.SnapshotWithoutVersion or CoreMutation.ActivateWithoutAll;
 
-    /// <summary>A third of the seeds have acts, and the kinds of change of code share those.</summary>
+    /// <summary>A third of the seeds have acts. The kinds of code change are spread over those seeds.</summary>
     private static CodeChanges? ActsOf(RunSettings settings) => settings.Mutation switch
     {
         CoreMutation.IgnoreKnownSuccess or CoreMutation.IgnoreFormerLeaders or CoreMutation.ForgetMarkAtRestart => CodeChanges.WithBuilds,
@@ -200,7 +200,7 @@ internal sealed class Run
 
     private void SetPace(SimulationRandom random)
     {
-        // Leases are judged by what is read while another server leads already: that takes many reads, and clients who wait for neither.
+        // A lease bug shows in a read while another server already leads. That takes many reads, and clients that wait for neither leader.
         var isEager = _world.Servers[0].Options.LeaseReads;
         var think = isEager
             ? random.Between(5 * Duration.Millisecond, 50 * Duration.Millisecond)

@@ -2,12 +2,12 @@ using AkkaRaft.Core;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>Which run: the seed says all, unless something is set here.</summary>
+/// <summary>Identifies a run. The seed determines everything that is not set here.</summary>
 internal sealed record RunSettings
 {
     public required ulong Seed { get; init; }
 
-    /// <summary>How long faults are put in, before the cluster is healed and has to make progress.</summary>
+    /// <summary>How long faults are injected, before the cluster is healed and must make progress.</summary>
     public long SafetyTime { get; init; } = 60 * Duration.Second;
 
     /// <summary>How many servers; null to draw it.</summary>
@@ -16,7 +16,7 @@ internal sealed record RunSettings
     /// <summary>The faults of the plan that happen, by number; null for all.</summary>
     public IReadOnlySet<int>? OnlyFaults { get; init; }
 
-    /// <summary>Faults put into the core on purpose.</summary>
+    /// <summary>The bug that is deliberately injected into the core.</summary>
     public CoreMutation Mutation { get; init; }
 
     /// <summary>Whether the run has timers, events and failing commands even if its seed would not choose them.</summary>

@@ -6,58 +6,58 @@ internal enum EventKind : byte
     /// <summary>To a server: a message from a peer.</summary>
     Message,
 
-    /// <summary>To a server: its connection with the server of the number has ended, or seems to have.</summary>
+    /// <summary>To a server: its connection to the server with this number has closed, or seems to have.</summary>
     Disconnected,
 
     /// <summary>To a server: a client's request.</summary>
     Request,
 
-    /// <summary>To a server: a request that another server passed on.</summary>
+    /// <summary>To a server: a request that another server forwarded.</summary>
     ForwardedRequest,
 
-    /// <summary>To a server, in one life: a timer; the number says which setting of it.</summary>
+    /// <summary>To one run of a server: a timer fires. The number identifies which setting of the timer.</summary>
     Timer,
 
-    /// <summary>To a server, in one life: its disk has finished the fsync in progress.</summary>
+    /// <summary>To one run of a server: its disk has finished the fsync in progress.</summary>
     DiskSynced,
 
-    /// <summary>To a server, in one life: writes up to the number are durable.</summary>
+    /// <summary>To one run of a server: writes up to the number are durable.</summary>
     Persisted,
 
-    /// <summary>To a server, in one life: the state machine has got to the next thing in its queue.</summary>
+    /// <summary>To one run of a server: the state machine processes the next item in its queue.</summary>
     StateMachine,
 
-    /// <summary>To a server, in one life: it learns whether its state has diverged.</summary>
+    /// <summary>To one run of a server: it learns whether its state has diverged.</summary>
     StatesCompared,
 
-    /// <summary>To a server, in one life: look how much room the disk has.</summary>
+    /// <summary>To one run of a server: check the free disk space.</summary>
     DiskCheck,
 
-    /// <summary>To a server, in one life: its graceful shutdown ends. The number is the time until it starts again.</summary>
+    /// <summary>To one run of a server: its graceful shutdown ends. The number is the time until it restarts.</summary>
     StopEnds,
 
-    /// <summary>To a server, in one life: the snapshot's file is there.</summary>
+    /// <summary>To one run of a server: the snapshot file is written.</summary>
     SnapshotWritten,
 
-    /// <summary>To a server, in one life: the snapshot could not be written, or the one of the payload could not be read.</summary>
+    /// <summary>To one run of a server: the snapshot could not be written, or the one in the payload could not be read.</summary>
     SnapshotFailed,
 
-    /// <summary>To a server, in one life: the oldest of the chunks that wait is stored.</summary>
+    /// <summary>To one run of a server: the oldest pending chunk is stored.</summary>
     ChunkStored,
 
-    /// <summary>To a server, in one life: what is needed no more goes from the journal.</summary>
+    /// <summary>To one run of a server: delete the journal records that are no longer needed.</summary>
     Trim,
 
-    /// <summary>To a server, in one life: the proposals that were gathered go to the core.</summary>
+    /// <summary>To one run of a server: the batched proposals go to the core.</summary>
     Batch,
 
-    /// <summary>To a server, in one life: start again.</summary>
+    /// <summary>To one run of a server: restart.</summary>
     Restart,
 
-    /// <summary>To a server, in one life: it has asked the others long enough what it has promised.</summary>
+    /// <summary>To one run of a server: the start check times out.</summary>
     StartCheckTimeout,
 
-    /// <summary>To the administrator: time to look how far a replacement is.</summary>
+    /// <summary>To the administrator: check the progress of a replacement.</summary>
     AdministratorTurn,
 
     DeveloperTurn,
@@ -65,7 +65,7 @@ internal enum EventKind : byte
     /// <summary>To the <see cref="ActingWorkload"/>.</summary>
     ActingTurn,
 
-    /// <summary>To a server, in one life: the reports of its state machine reach the protocol.</summary>
+    /// <summary>To one run of a server: the reports of its state machine reach the protocol.</summary>
     Progress,
 
     /// <summary>To a server: another member's report on its state machine.</summary>
@@ -77,20 +77,20 @@ internal enum EventKind : byte
     /// <summary>To a client: an answer.</summary>
     ClientAnswer,
 
-    /// <summary>To a client: it waits no longer for the attempt of the number.</summary>
+    /// <summary>To a client: the attempt with this number times out.</summary>
     ClientTimeout,
 
-    /// <summary>The fault of the number begins.</summary>
+    /// <summary>The fault with this number begins.</summary>
     FaultBegins,
 
-    /// <summary>The fault of the number ends.</summary>
+    /// <summary>The fault with this number ends.</summary>
     FaultEnds,
 }
 
-/// <summary>Something scheduled.</summary>
-/// <param name="Kind">What.</param>
+/// <summary>A scheduled event.</summary>
+/// <param name="Kind">The kind of event.</param>
 /// <param name="Target">Which server or client.</param>
-/// <param name="Life">Which life of the server, where it matters.</param>
+/// <param name="Life">Which run of the server, where that matters.</param>
 /// <param name="Payload">The message, request or answer.</param>
-/// <param name="Number">As the kind says.</param>
+/// <param name="Number">Its meaning depends on the kind.</param>
 internal readonly record struct SimulatedEvent(EventKind Kind, int Target, int Life = 0, object? Payload = null, long Number = 0);

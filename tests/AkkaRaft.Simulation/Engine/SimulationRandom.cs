@@ -45,12 +45,12 @@ internal sealed class SimulationRandom
 
     public bool Chance(double probability) => probability > 0 && Fraction() < probability;
 
-    /// <summary>A waiting time of an exponential distribution.</summary>
+    /// <summary>An exponentially distributed delay.</summary>
     public long Exponential(long mean) => (long)(-Math.Log(1.0 - Fraction()) * mean);
 
     public T Pick<T>(IReadOnlyList<T> choices) => choices[Below(choices.Count)];
 
-    /// <summary>A stream of its own.</summary>
+    /// <summary>Creates an independent stream.</summary>
     public SimulationRandom Fork() => new(NextULong());
 
     private static ulong SplitMix(ref ulong state)

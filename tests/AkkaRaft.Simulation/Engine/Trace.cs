@@ -7,8 +7,8 @@ using AkkaRaft.Core.Engine;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// What happens, a line each. The last lines are kept for a person, and all of them go into a hash, by which two runs of a seed are
-/// compared. The hash numbers the names by their first use, so renaming a type or a reason does not change it.
+/// One line for each event. The last lines are kept for the reader, and all go into a hash that compares two runs of a seed. The hash
+/// numbers the names by their first use, so renaming a type or a reason does not change it.
 /// </summary>
 internal sealed partial class Trace(int keptLines) : IDisposable
 {
@@ -19,7 +19,7 @@ internal sealed partial class Trace(int keptLines) : IDisposable
 
     public long LineCount { get; private set; }
 
-    /// <summary>What happens later is not kept.</summary>
+    /// <summary>Lines after this time are not kept.</summary>
     public long KeepUntil { get; init; } = long.MaxValue;
 
     public IEnumerable<string> LastLines => _lines;

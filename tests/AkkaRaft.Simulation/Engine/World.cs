@@ -40,13 +40,13 @@ internal sealed class World
     /// <summary>The time since the beginning of the world.</summary>
     public long Now { get; private set; }
 
-    /// <summary>All servers that there are, members or not, started or not.</summary>
+    /// <summary>All servers, including non-members and those that have not started.</summary>
     public IReadOnlyList<SimulatedServer> Servers { get; set; }
 
     /// <summary>How many servers the cluster began with; they are the first.</summary>
     public int InitialServers { get; }
 
-    /// <summary>Those whose processes are to run: all but spare ones that were not needed yet.</summary>
+    /// <summary>The servers that should be running: all except unused spares.</summary>
     public IReadOnlyList<SimulatedServer> Running => [.. Servers.Where(server => server.IsInUse)];
 
     public Administrator Administrator { get; }
@@ -65,7 +65,7 @@ internal sealed class World
     /// <summary>The entries with an <see cref="Act"/> whose session had expired, or had forgotten the command.</summary>
     public HashSet<LogEntry> RefusedBySession { get; } = [];
 
-    /// <summary>How far clocks may be off in faults; null for any.</summary>
+    /// <summary>The maximum clock drift in faults; null for no limit.</summary>
     public double? MaxClockDrift { get; set; }
 
     public IReadOnlyList<SimulatedClient> Clients { get; }
@@ -84,13 +84,13 @@ internal sealed class World
     /// <summary>Null unless someone wants to read what happens.</summary>
     public Trace? Trace { get; }
 
-    /// <summary>The faults that were put into the core on purpose.</summary>
+    /// <summary>The bug that was deliberately injected into the core.</summary>
     public CoreMutation Mutation { get; }
 
-    /// <summary>Takes the begin and the end of faults.</summary>
+    /// <summary>Handles the start and the end of each fault.</summary>
     public Action<SimulatedEvent>? OnFault { get; set; }
 
-    /// <summary>A scenario's say over an effect: true to kill the server before it is carried out.</summary>
+    /// <summary>A scenario's hook: true kills the server before it executes the effect.</summary>
     public Func<SimulatedServer, RaftEffect, bool>? CrashesBefore { get; set; }
 
     /// <summary>The number of the next attempt; they begin at 1.</summary>
@@ -139,7 +139,7 @@ internal sealed class World
         return attempt;
     }
 
-    /// <summary>Another try of an operation.</summary>
+    /// <summary>A retry of an operation.</summary>
     public Attempt TryAgain(Attempt attempt) => NewAttempt(attempt.Again);
 
     /// <summary>Where a command comes from; null if no client sent it.</summary>
@@ -175,7 +175,7 @@ internal sealed class World
         }
     }
 
-    /// <summary>The run is over: what holds for each history as a whole is checked.</summary>
+    /// <summary>Checks, at the end of the run, the invariants that cover a whole history.</summary>
     public void CheckAtEnd()
     {
         foreach (var history in Histories.All)
@@ -184,7 +184,7 @@ internal sealed class World
         }
     }
 
-    /// <summary>Lets everything happen that is scheduled up to a time, and makes it that time.</summary>
+    /// <summary>Runs all events that are scheduled up to a time, and advances the clock to that time.</summary>
     public void RunUntil(long time)
     {
         while (_events.NextTime <= time)

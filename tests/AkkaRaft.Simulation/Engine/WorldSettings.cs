@@ -9,7 +9,7 @@ internal sealed record WorldSettings
 
     public int Servers { get; init; } = 3;
 
-    /// <summary>Servers that are there to be added.</summary>
+    /// <summary>How many spare servers can be added.</summary>
     public int Spares { get; init; }
 
     public int Clients { get; init; }
@@ -17,7 +17,7 @@ internal sealed record WorldSettings
     /// <summary>A server's settings, by its number from 0.</summary>
     public Func<int, RaftOptions> OptionsOf { get; init; } = _ => new RaftOptions();
 
-    /// <summary>Faults put into the core on purpose.</summary>
+    /// <summary>The bug that is deliberately injected into the core.</summary>
     public CoreMutation Mutation { get; init; }
 
     /// <summary>Null unless the state machines have time, timers, events and commands that throw.</summary>

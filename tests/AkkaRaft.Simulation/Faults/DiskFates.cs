@@ -3,15 +3,15 @@ using AkkaRaft.Core;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// What becomes of disks: they are lost, or copies take their place that are older, another member's, or restored from a backup; and what
-/// an operator does about it.
+/// Disk faults, and an operator's response to them. A disk is lost, or is replaced by an older copy, by another member's disk, or by a
+/// restored backup.
 /// </summary>
 internal sealed class DiskFates(World world)
 {
-    /// <summary>The share of faults that may take the last majority with data.</summary>
+    /// <summary>The share of faults that may destroy the last majority with data.</summary>
     private const double Reckless = 0.05;
 
-    /// <summary>No fault begins any longer.</summary>
+    /// <summary>Whether no further faults may begin.</summary>
     public bool IsOver { get; set; }
 
     /// <summary>Begins a fault.</summary>
@@ -38,8 +38,8 @@ internal sealed class DiskFates(World world)
     }
 
     /// <summary>
-    /// Now and then an operator looks after what cannot go on by itself: a server that refuses its disk or waits with data that are of no
-    /// use, or a cluster without a majority.
+    /// Sometimes an operator repairs what cannot recover by itself: a server that refuses its disk or waits with unusable data, or a
+    /// cluster without a majority.
     /// </summary>
     public void Repair(SimulationRandom random)
     {
@@ -84,11 +84,12 @@ internal sealed class DiskFates(World world)
 
     private bool MayTake(SimulatedServer target, SimulationRandom random) => world.Prospects.MayLose(target) || random.Chance(Reckless);
 
-    /// <summary>Whether its disk is of use as a copy.</summary>
+    /// <summary>Whether its disk is worth copying.</summary>
     private bool HasData(SimulatedServer server) => server.IsIntact && server.HistoryName != 0 && server.CanJoin;
 
     /// <summary>
-    /// A disk is lost. Unless its server keeps its file, it is configured with the present members, or waits to be added if it is not one.
+    /// Wipes a disk. Unless the server keeps its configuration file, it is configured with the current members, or waits to be added if it
+    /// is not one of them.
     /// </summary>
     private void Wipe(SimulatedServer target, long restartAfter, bool keepsItsFile)
     {
@@ -112,8 +113,8 @@ internal sealed class DiskFates(World world)
     }
 
     /// <summary>
-    /// An earlier copy of a server's disk takes its place. That is found only if another server answers that remembers more. If none has
-    /// when the server is about to vote, it is taken away.
+    /// Replaces a server's disk with an earlier copy. That is detected only if another server that remembers more answers. If none has
+    /// answered by the time the server is about to vote, the server is stopped permanently.
     /// </summary>
     private void PutBack(SimulatedDisk older, SimulatedServer target, SimulationRandom random)
     {
@@ -153,8 +154,8 @@ internal sealed class DiskFates(World world)
     private bool IsDead() => world.Prospects.Of([.. world.Running.Where(server => server.IsIntact)]) == Prospect.Stops;
 
     /// <summary>
-    /// The cluster begins again from backups, each on a member of its own. The others are emptied. Now and then one of them is away, and
-    /// comes back with the data that it has: the operator does without it, or forgets it.
+    /// Restarts the cluster from backups, each on a different member, and wipes the others. Sometimes one of those is down, and returns
+    /// with its old data: the operator either declares it absent or forgets it.
     /// </summary>
     private void BeginFrom(Backup[] backups, SimulationRandom random)
     {

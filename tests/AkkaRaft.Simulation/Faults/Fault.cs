@@ -15,7 +15,7 @@ internal enum FaultKind
     /// <summary>All machines lose power at once.</summary>
     PowerLossEverywhere,
 
-    /// <summary>A process is held, as SIGSTOP does.</summary>
+    /// <summary>A process is suspended, as by SIGSTOP.</summary>
     Pause,
 
     /// <summary>A clock runs too fast or too slow.</summary>
@@ -24,16 +24,16 @@ internal enum FaultKind
     /// <summary>A server is cut off from all others.</summary>
     Isolate,
 
-    /// <summary>A server hears and cannot speak, or speaks and cannot hear.</summary>
+    /// <summary>A server can receive but not send, or send but not receive.</summary>
     OneWay,
 
-    /// <summary>The servers fall into two groups.</summary>
+    /// <summary>The servers are partitioned into two groups.</summary>
     Partition,
 
     /// <summary>Some links are cut, in one direction or both.</summary>
     PartialPartition,
 
-    /// <summary>All links lose, double and reorder messages.</summary>
+    /// <summary>All links drop, duplicate and reorder messages.</summary>
     BadLinks,
 
     /// <summary>A link is slow.</summary>
@@ -48,31 +48,31 @@ internal enum FaultKind
     /// <summary>An fsync fails.</summary>
     FsyncError,
 
-    /// <summary>A disk has no room.</summary>
+    /// <summary>A disk is full.</summary>
     DiskFull,
 
     /// <summary>A bit of a journal flips.</summary>
     BitFlip,
 
-    /// <summary>A disk has so little room that its server takes nothing more.</summary>
+    /// <summary>A disk is so low on space that its server accepts no new requests.</summary>
     DiskLow,
 
     /// <summary>Members are added, removed or promoted.</summary>
     ChangeMembers,
 
-    /// <summary>A follower is removed, emptied and added again, while its answers are slow.</summary>
+    /// <summary>A follower is removed, wiped and added again, while its replies are delayed.</summary>
     Replace,
 
-    /// <summary>Leadership is to be transferred, and now and then the former leader does not hear of the outcome in time.</summary>
+    /// <summary>A leadership transfer is requested. Sometimes the former leader does not learn the outcome in time.</summary>
     Transfer,
 
-    /// <summary>A disk is lost and an empty one takes its place.</summary>
+    /// <summary>A disk is replaced with an empty one.</summary>
     Wipe,
 
-    /// <summary>A copy of another member's disk takes the place of a server's own.</summary>
+    /// <summary>A server's disk is replaced with a copy of another member's.</summary>
     OtherDisk,
 
-    /// <summary>A disk goes back to what it was when the fault began.</summary>
+    /// <summary>A disk is rolled back to its state at the start of the fault.</summary>
     OlderDisk,
 
     /// <summary>A backup from when the fault began is restored, on one member or on two.</summary>
@@ -81,7 +81,7 @@ internal enum FaultKind
     /// <summary>A snapshot cannot be written.</summary>
     SnapshotFails,
 
-    /// <summary>Connections of a server end although it lives; now and then it hears the others late as well.</summary>
+    /// <summary>A live server's connections close. Sometimes its incoming messages are delayed as well.</summary>
     Disconnect,
 
     /// <summary>Requests and answers of clients get lost.</summary>
@@ -93,7 +93,7 @@ internal enum FaultKind
     /// <summary>A state machine is slow.</summary>
     SlowApply,
 
-    /// <summary>A server is told that its state has diverged, and later that it is repaired.</summary>
+    /// <summary>A server is notified that its state has diverged, and later that it is repaired.</summary>
     Divergence,
 
     /// <summary>A server that is not a member is added.</summary>
@@ -109,8 +109,8 @@ internal enum FaultKind
     GracefulShutdownEverywhere,
 }
 
-/// <summary>One fault of a run. Whom it hits is drawn, from its own stream, when it begins.</summary>
-/// <param name="Number">Its place in the plan, by which a run can be replayed with some faults only.</param>
+/// <summary>One fault of a run. Its target is drawn from its own random stream when it begins.</summary>
+/// <param name="Number">Its position in the plan, so that a run can be replayed with a subset of the faults.</param>
 /// <param name="Kind">What goes wrong.</param>
 /// <param name="At">When it begins.</param>
 /// <param name="Length">How long it lasts.</param>

@@ -2,7 +2,7 @@ using AkkaRaft.Core;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>Lets a plan's faults happen, and ends them.</summary>
+/// <summary>Starts and ends the faults of a plan.</summary>
 internal sealed class FaultInjector
 {
     private const double AimAtLeader = 0.4;
@@ -25,7 +25,7 @@ internal sealed class FaultInjector
         }
     }
 
-    /// <summary>Ends all faults that last, and lets no further one begin.</summary>
+    /// <summary>Ends all active faults, and prevents new ones.</summary>
     public void EndAll()
     {
         _isOver = true;
@@ -91,7 +91,7 @@ internal sealed class FaultInjector
 
     private Action? BeginOnProcess(Fault fault, SimulatedServer target, SimulationRandom random)
     {
-        // Often it is back at once, while what it did before is still in progress.
+        // It often restarts immediately, while its earlier work is still in flight.
         var downTime = random.Chance(0.4) ? random.Between(Duration.Millisecond, 30 * Duration.Millisecond) : fault.Length;
         switch (fault.Kind)
         {

@@ -1,8 +1,8 @@
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// Draws what goes wrong in a run. Each run has some kinds of faults only, and its own pace: runs in which everything goes wrong at once
-/// all look alike, and hide what one kind alone would show.
+/// Draws the faults of a run. Each run has only some kinds of faults, and its own pace. Runs in which everything fails at once all look
+/// alike, and hide what one kind alone would show.
 /// </summary>
 internal static class FaultPlan
 {
@@ -23,7 +23,7 @@ internal static class FaultPlan
         return faults;
     }
 
-    /// <summary>Leases are tried by leads that are handed over, or are taken for lost: a plan has few of both.</summary>
+    /// <summary>Adds leadership transfers and spurious disconnects. They stress leases, and a plan has few of either.</summary>
     public static IReadOnlyList<Fault> WithTransfers(IReadOnlyList<Fault> plan, SimulationRandom random, long until)
     {
         var faults = plan.ToList();

@@ -72,7 +72,7 @@ internal sealed class GroupLedger(GroupWorld world, PlacementMap first)
         world.Require(!isNeeded, "NoVoterIsDeleted", $"{name} is deleted, but group {group} has the {MembersOf(group)}");
     }
 
-    /// <summary>The planner must not choose a node that it should have known to be of no use.</summary>
+    /// <summary>The planner must not choose a node that it should have known to be unusable.</summary>
     public void OnPlanned(PlacementMap known, PlacementMap changed)
     {
         foreach (var group in known.Numbers)

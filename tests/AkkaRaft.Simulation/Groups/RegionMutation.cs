@@ -5,13 +5,13 @@ public enum RegionMutation
 {
     None,
 
-    /// <summary>A follower is not told that a live node has stopped leading its group.</summary>
+    /// <summary>A follower is not notified that a live node has stopped leading its group.</summary>
     IgnoresLeaderGone,
 
-    /// <summary>A sleeping leader is not told that a member does not follow it.</summary>
+    /// <summary>A sleeping leader is not notified that a member does not follow it.</summary>
     IgnoresLeaderMissed,
 
-    /// <summary>Groups are not told that a link has gone down.</summary>
+    /// <summary>Groups are not notified that a link has gone down.</summary>
     IgnoresLinkDown,
 
     /// <summary>A node does not tell the others that its disk is full.</summary>
@@ -29,12 +29,12 @@ public enum RegionMutation
     /// <summary>A replica counts as caught up as soon as it has a leader.</summary>
     HidesLag,
 
-    /// <summary>The placement forgets that an operator has removed a node, once that has been silent for long.</summary>
+    /// <summary>The placement forgets that an operator has removed a node, once that node has been silent for a long time.</summary>
     ForgetsRemoval,
 
-    /// <summary>A leader reports a move as complete as soon as it hears of it.</summary>
+    /// <summary>A leader reports a move as complete as soon as it learns of it.</summary>
     EndsMovesEarly,
 
-    /// <summary>A leader takes its own placement for the generation of its group, without committing that.</summary>
+    /// <summary>A leader takes its group's generation from its own placement, without committing it.</summary>
     SkipsGeneration,
 }

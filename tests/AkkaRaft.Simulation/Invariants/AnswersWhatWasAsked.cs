@@ -4,12 +4,12 @@ using AkkaRaft.Core.Messages;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// An answer is to a request of the term that it is given in: its round is one that the leader has begun by then. A round of another term
-/// would confirm reads and leases that nobody was asked for.
+/// A reply answers a request of the same term: its heartbeat round is one that the leader has already started. A round from another term
+/// would confirm reads and leases that no follower was asked about.
 /// </summary>
 internal sealed class AnswersWhatWasAsked : Invariant
 {
-    /// <summary>The last round that each member was sent, and the term of it.</summary>
+    /// <summary>The last heartbeat round that each member was sent, and its term.</summary>
     private readonly Dictionary<ServerId, (Term Term, long HeartbeatSequence)> _asked = [];
 
     public override void OnSend(SimulatedServer server, RaftMessage message)

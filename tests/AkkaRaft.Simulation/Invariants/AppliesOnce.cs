@@ -4,8 +4,9 @@ using AkkaRaft.Testing.Linearizability;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// In each life every entry is applied once and in order. A bare command is in the log once, as the network delivers a request at most
-/// once; a command in a session may be there several times, takes effect once, at the same entry on all servers, and is answered as then.
+/// Between restarts, every entry is applied once and in order. A command without a session is in the log once, because the network delivers
+/// a request at most once. A command in a session may be there several times, but takes effect once, at the same entry on all servers, and
+/// always gets the same answer.
 /// </summary>
 internal sealed class AppliesOnce : Invariant
 {
@@ -47,7 +48,7 @@ internal sealed class AppliesOnce : Invariant
             $"{attempt} takes effect at {entry.Index}, and did so before at {attempt.CommittedAt}");
     }
 
-    /// <summary>A command in a session is answered, from the log or from what was kept.</summary>
+    /// <summary>A command in a session is answered, from the log or from its stored answer.</summary>
     public void OnSessionAnswer(SimulatedServer server, Attempt attempt, RegisterOutput output) => Require(
         output == attempt.First.Output,
         server,

@@ -4,7 +4,7 @@ using AkkaRaft.Core.Engine;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// Only entries of the leader's current term are committed by counting replicas; those ahead of them are committed with them (Raft paper,
+/// Only entries of the leader's current term are committed by counting replicas; earlier entries are committed with them (Raft paper,
 /// section 5.4.2).
 /// </summary>
 internal sealed class CommitsOwnTerm : Invariant

@@ -6,8 +6,8 @@ using AkkaRaft.Core.Membership;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// A committed entry is on the disks of a majority of the voters when it is called committed, by the configuration in force at the leader,
-/// and is replaced in no log from then on.
+/// When an entry is declared committed, it is on the disks of a majority of the voters in the leader's configuration. From then on, no log
+/// overwrites it.
 /// </summary>
 internal sealed class CommittedOnQuorum : Invariant
 {

@@ -4,8 +4,8 @@ using AkkaRaft.Core.Log;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// No server applies an entry that the cluster has skipped, and every server applies an entry with the rules of its time. A leader
-/// activates only rules that all its members support.
+/// No server applies an entry that the cluster has skipped, and every server applies an entry with the version that was active at that
+/// entry. A leader activates only versions that all its members support.
 /// </summary>
 internal sealed class DecisionsHold : Invariant
 {

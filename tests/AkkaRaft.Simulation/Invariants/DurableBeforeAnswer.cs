@@ -3,7 +3,7 @@ using AkkaRaft.Core.Messages;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// A vote, and the receipt of entries, are on the server's disk before it answers (Raft paper, figure 2: "updated on stable storage before
+/// A vote or received entries are on the server's disk before it replies (Raft paper, figure 2: "updated on stable storage before
 /// responding").
 /// </summary>
 internal sealed class DurableBeforeAnswer : Invariant

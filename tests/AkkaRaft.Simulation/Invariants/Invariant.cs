@@ -6,26 +6,26 @@ using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>Something that must hold whatever happens. It is told what happens, and looks only at what that may have changed.</summary>
+/// <summary>A property that must always hold. It is notified of each event, and checks only what that event may have changed.</summary>
 internal abstract class Invariant
 {
     /// <summary>The world that is watched.</summary>
     public required World World { get; init; }
 
     /// <summary>
-    /// The history that is watched. It is told what happens to servers of this history, and of none while this is the latest.
+    /// The history that is checked. The invariant sees its servers and, while it is the latest, the servers without a history.
     /// </summary>
     public required ClusterHistory History { get; init; }
 
     /// <summary>What is committed in the history.</summary>
     protected Ledger Ledger => History.Ledger;
 
-    /// <summary>A server has begun a life with what its journal gave back.</summary>
+    /// <summary>A server has started with the state that it recovered from its journal.</summary>
     public virtual void AfterStart(SimulatedServer server)
     {
     }
 
-    /// <summary>A server has taken an input; what changed is in its <see cref="SimulatedServer.Change"/>.</summary>
+    /// <summary>A server has processed an input. Its <see cref="SimulatedServer.Change"/> holds what changed.</summary>
     public virtual void AfterStep(SimulatedServer server, RaftInput input)
     {
     }
@@ -35,17 +35,17 @@ internal abstract class Invariant
     {
     }
 
-    /// <summary>An entry was said to be committed for the first time.</summary>
+    /// <summary>An entry was reported as committed for the first time.</summary>
     public virtual void OnFirstCommitted(SimulatedServer server, LogEntry entry)
     {
     }
 
-    /// <summary>A server says that an entry is committed, be it the first or not.</summary>
+    /// <summary>A server reports an entry as committed, whether or not it is the first to do so.</summary>
     public virtual void OnCommitted(SimulatedServer server, LogEntry entry)
     {
     }
 
-    /// <summary>A message is about to leave.</summary>
+    /// <summary>A message is about to be sent.</summary>
     public virtual void OnSend(SimulatedServer server, RaftMessage message)
     {
     }
@@ -60,12 +60,12 @@ internal abstract class Invariant
     {
     }
 
-    /// <summary>A client is about to be told that its command is committed and applied.</summary>
+    /// <summary>A server is about to acknowledge a client's command as committed and applied.</summary>
     public virtual void OnAcknowledged(SimulatedServer server, Attempt attempt, LogEntry entry)
     {
     }
 
-    /// <summary>A client is about to be told that its request never takes effect.</summary>
+    /// <summary>A server is about to reject a client's request, which must then never take effect.</summary>
     public virtual void OnRejected(SimulatedServer server, Attempt attempt)
     {
     }
@@ -87,7 +87,7 @@ internal abstract class Invariant
 
     protected InvariantBrokenException Broken(SimulatedServer server, string facts) => new(GetType().Name, $"{server.Id}: {facts}");
 
-    /// <summary>The text of what was seen, which costs nothing as long as all is well.</summary>
+    /// <summary>Builds the failure message, at no cost while the condition holds.</summary>
     [InterpolatedStringHandler]
     protected readonly ref struct Facts
     {

@@ -1,9 +1,9 @@
 namespace AkkaRaft.Simulation;
 
-/// <summary>An invariant does not hold: the run has found a fault.</summary>
-/// <param name="invariant">Which.</param>
+/// <summary>An invariant does not hold: the run has found a bug.</summary>
+/// <param name="invariant">The invariant's name.</param>
 /// <param name="facts">What was seen.</param>
-/// <param name="page">A drawing of what was seen, as a page; null if there is none.</param>
+/// <param name="page">An HTML page that visualizes the failure; null if there is none.</param>
 internal sealed class InvariantBrokenException(string invariant, string facts, string? page = null) : Exception($"{invariant}: {facts}")
 {
     public string? Page { get; } = page;

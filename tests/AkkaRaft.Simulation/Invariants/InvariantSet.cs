@@ -5,7 +5,7 @@ using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>All invariants of a history, and the one place where they are told what happens.</summary>
+/// <summary>All invariants of a history, and the one place that notifies them of events.</summary>
 internal sealed class InvariantSet
 {
     private readonly World _world;
@@ -177,7 +177,7 @@ internal sealed class InvariantSet
     {
         if (index <= server.Log.LastIncludedIndex)
         {
-            // A snapshot that was installed stands for it, and is judged as such.
+            // An installed snapshot covers it, and is checked separately.
             return;
         }
 

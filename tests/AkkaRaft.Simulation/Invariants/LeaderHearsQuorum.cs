@@ -5,8 +5,8 @@ using AkkaRaft.Core.Messages;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// A leader that checks its quorum gives up when none has answered for two election timeouts (dissertation, section 6.2). A member that
-/// has just come in counts as heard then, and when other members count it looks again after an election timeout.
+/// With check-quorum, a leader steps down when no quorum has replied for two election timeouts (dissertation, section 6.2). A new member
+/// counts as having replied when it joins. After a configuration change, the leader gets at least one more election timeout.
 /// </summary>
 internal sealed class LeaderHearsQuorum : Invariant
 {
@@ -56,7 +56,7 @@ internal sealed class LeaderHearsQuorum : Invariant
 
         if (input is not TimerElapsed)
         {
-            // A leader's timers fire often enough to look only then.
+            // A leader's timers fire often enough that it suffices to check only then.
             return;
         }
 

@@ -6,8 +6,8 @@ namespace AkkaRaft.Simulation;
 
 /// <summary>
 /// If two logs contain an entry with the same index and term, then the logs are identical in all entries up through the given index (Raft
-/// paper, figure 3). It follows by induction if such entries, and the terms of the entries ahead of them, are equal; so only what was
-/// written is looked at.
+/// paper, figure 3). This follows by induction if such entries, and the terms of their predecessors, are equal. So only newly written
+/// entries are checked.
 /// </summary>
 internal sealed class LogMatching : Invariant
 {

@@ -5,9 +5,9 @@ using AkkaRaft.Core.Messages;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// What a leader believes to be on a member's disk is there: not only what was said under an earlier membership, or from a disk that is
-/// gone. Looked at when that member answers the latest leader, in runs in which disks were lost: a former one does not know yet what the
-/// next has changed.
+/// The entries that a leader believes to be on a member's disk are there, and were not just acknowledged under an earlier membership or
+/// from a lost disk. This is checked in runs that lose disks, when the member replies to the latest leader. A former leader does not know
+/// yet what its successor has changed.
 /// </summary>
 internal sealed class MatchIsOnDisk : Invariant
 {

@@ -5,14 +5,14 @@ using AkkaRaft.Core.Messages;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// What a leader knows to be on a follower's disk never becomes less within its term (Raft paper, figure 2: matchIndex "increases
-/// monotonically"). Looked at when an answer comes that is older than one before.
+/// A follower's match index never decreases within a leader's term (Raft paper, figure 2: matchIndex "increases monotonically"). This is
+/// checked when a reply arrives out of order.
 /// </summary>
 internal sealed class MatchNeverFalls : Invariant
 {
     private readonly Dictionary<int, long[]> _acknowledged = [];
 
-    /// <summary>Members that were added or admitted again since: what they said before does not count.</summary>
+    /// <summary>Members that have been added or readmitted since. Their earlier replies do not count.</summary>
     private readonly Dictionary<int, bool[]> _isNew = [];
 
     public override void OnLeader(SimulatedServer server)

@@ -5,8 +5,8 @@ using AkkaRaft.Core.Messages;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// Term, vote within a term, commit index and applied index only move forward within a life; the terms that a server speaks in never fall,
-/// and it votes for one candidate a term, across all lives of one disk (Raft paper, figure 2 and section 5.2).
+/// Between restarts, the term, the vote within a term, the commit index and the applied index only move forward. Across all restarts on one
+/// disk, the terms of a server's messages never decrease, and it votes for one candidate per term (Raft paper, figure 2 and section 5.2).
 /// </summary>
 internal sealed class Monotonic : Invariant
 {

@@ -3,8 +3,8 @@ using AkkaRaft.Core.Log;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// What a client was told to be committed is, and stays: it is in the ledger, which no server may contradict, and at the end of the run in
-/// the log of the server that leads.
+/// An acknowledged write is committed and stays committed. It is in the ledger, which no server may contradict, and in the leader's log at
+/// the end of the run.
 /// </summary>
 internal sealed class NoLostAcknowledgedWrite : Invariant
 {

@@ -2,7 +2,7 @@ using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>What is committed was asked for by a client, as it is, and nobody has promised that client that it never would be.</summary>
+/// <summary>Every committed command was sent by a client in exactly that form, and was not rejected.</summary>
 internal sealed class NoPhantom : Invariant
 {
     public override void OnFirstCommitted(SimulatedServer server, LogEntry entry)

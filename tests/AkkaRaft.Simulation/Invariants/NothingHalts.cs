@@ -34,7 +34,7 @@ internal sealed class NothingHalts : Invariant
         _ => World.Histories.Successes.ContainsKey(Ledger.EntryAt(index.Value)),
     };
 
-    /// <summary>Whether a former leader ran another build, and has forgotten what it did, was removed, or is away.</summary>
+    /// <summary>Whether a former leader ran another build, and has forgotten what it did, was removed, or is unreachable.</summary>
     private bool CannotTell(SimulatedServer server, NoOp leader) =>
         leader.LeaderBuildId != server.Build.Number && !History.Invariants.Outcomes.PresentFor(server).Contains(leader.LeaderMark);
 

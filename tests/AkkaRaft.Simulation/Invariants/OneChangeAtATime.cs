@@ -5,8 +5,8 @@ using AkkaRaft.Core.Membership;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// No two majorities can decide apart from each other, at any step: a leader changes the voters through a joint configuration only, one
-/// change at a time, and not before it has committed an entry of its own term (dissertation, sections 4.1 and 4.3).
+/// At no step can two disjoint majorities decide. A leader changes the voters only through a joint configuration, one change at a time, and
+/// only after it has committed an entry of its own term (dissertation, sections 4.1 and 4.3).
 /// </summary>
 internal sealed class OneChangeAtATime : Invariant
 {

@@ -9,7 +9,7 @@ namespace AkkaRaft.Simulation;
 /// </summary>
 internal sealed class OneHistory : Invariant
 {
-    /// <summary>A member may have confirmed that it has no history, and have got another disk since.</summary>
+    /// <summary>A member may have confirmed that it has no history, and had its disk replaced since.</summary>
     private const long ConfirmationTime = 5 * Duration.Second;
 
     public override void AfterStep(SimulatedServer server, RaftInput input)

@@ -5,9 +5,9 @@ using AkkaRaft.Core.Messages;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// Who is no voter in its own log does not campaign, unless it does not know its removal to be committed (dissertation, section
-/// 4.2.2), or is a learner that a candidate with an older log has asked for its vote since it last had a leader. A server without data,
-/// or in whose place another data directory was admitted, grants no vote.
+/// A server that is not a voter in its own log does not campaign, unless it does not know that its removal is committed (dissertation,
+/// section 4.2.2), or it is a learner whose vote a candidate with an older log has requested since it last had a leader. A server grants no
+/// vote if it has no data, or if another data directory was admitted in its place.
 /// </summary>
 internal sealed class OnlyVotersCampaign : Invariant
 {

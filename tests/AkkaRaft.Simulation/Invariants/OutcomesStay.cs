@@ -5,8 +5,9 @@ using AkkaRaft.Core.Log;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// No leader skips a command that any server applies, whichever of the two happens first. The guide names one exception: the command is
-/// not deterministic, that server is away during the decision, and the log does not have the success. The server must then report the loss.
+/// No leader skips a command that any server applies, whichever happens first. The guide names one exception: the command is not
+/// deterministic, that server is unreachable during the decision, and the log does not record the success. The server must then report the
+/// loss.
 /// </summary>
 internal sealed class OutcomesStay : Invariant
 {
@@ -41,7 +42,7 @@ internal sealed class OutcomesStay : Invariant
         Check(server, entry);
     }
 
-    /// <summary>The effect of a server's entries up to an index leaves it in an event or a snapshot, which no rebuild can undo.</summary>
+    /// <summary>A server exposes the effect of its entries up to an index in an event or a snapshot. No rebuild can undo that.</summary>
     public void OnShown(SimulatedServer server, LogIndex upTo)
     {
         foreach (var entry in server.StateMachine.Unshown.Where(index => index <= upTo).Select(index => Ledger.EntryAt(index.Value)))

@@ -4,8 +4,8 @@ using AkkaRaft.Core.Engine;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// A linearizable answer has everything that was committed when it was asked for, a stale one what was committed a given time before, and
-/// one at an index has that entry. Every answer comes from a state that has what the core says it must see.
+/// A linearizable read sees everything that was committed when it was sent. A stale read sees what was committed a given time earlier, and
+/// a read at an index sees that entry. Every answer comes from a state that includes what the core says it must see.
 /// </summary>
 internal sealed class ReadFreshness : Invariant
 {

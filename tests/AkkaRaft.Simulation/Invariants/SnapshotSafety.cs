@@ -5,8 +5,8 @@ using AkkaRaft.Core.Log;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// A snapshot stands for what is committed and for nothing else; it is whole on disk before the journal names it and before anyone is told
-/// of it; it never takes a working state machine back; and what is still needed is not deleted (Raft paper, section 7).
+/// A snapshot covers only committed entries. It is complete on disk before the journal or any message refers to it. It never rolls back a
+/// working state machine, and nothing that is still needed is deleted (Raft paper, section 7).
 /// </summary>
 internal sealed class SnapshotSafety : Invariant
 {

@@ -12,13 +12,13 @@ internal enum CoreMutation
     /// <summary>A vote that arrives twice counts twice.</summary>
     CountVoteTwice,
 
-    /// <summary>A restarted server no longer knows its vote; the simulation takes it away.</summary>
+    /// <summary>A restarted server forgets its vote. The simulation erases it.</summary>
     ForgetVoteAtRestart,
 
     /// <summary>Votes and append replies go out before what they promise is durable.</summary>
     AnswerBeforeWrite,
 
-    /// <summary>A follower appends after an entry of another term than the leader's.</summary>
+    /// <summary>A follower appends after an entry whose term differs from the one in the leader's log.</summary>
     SkipLogCheck,
 
     /// <summary>A voter does not compare logs (against section 5.4.1).</summary>
@@ -27,7 +27,7 @@ internal enum CoreMutation
     /// <summary>A late answer lowers a follower's match index. It shows in the server's status and in nothing else.</summary>
     LetMatchFall,
 
-    /// <summary>An old request whose entries are a prefix of the log cuts off what follows them.</summary>
+    /// <summary>A stale request whose entries are a prefix of the log truncates the entries after them.</summary>
     CutOnPrefix,
 
     /// <summary>A leader serves reads without asking a quorum.</summary>
@@ -42,7 +42,7 @@ internal enum CoreMutation
     /// <summary>A follower acknowledges all that it holds instead of what the request covered.</summary>
     AcknowledgeBeyondRequest,
 
-    /// <summary>A leader that nobody answers does not give up.</summary>
+    /// <summary>A leader that gets no replies does not step down.</summary>
     KeepLeadingWithoutQuorum,
 
     /// <summary>A snapshot is installed over a log that has committed more.</summary>
@@ -57,25 +57,25 @@ internal enum CoreMutation
     /// <summary>A learner that campaigns counts its own vote. No other server counts it.</summary>
     LearnerCountsOwnVote,
 
-    /// <summary>A leader's lease has no end.</summary>
+    /// <summary>A leader's lease never expires.</summary>
     LeaseWithoutBound,
 
-    /// <summary>A lease goes on after the leader has told another server to campaign.</summary>
+    /// <summary>A lease stays valid after the leader has sent TimeoutNow.</summary>
     LeaseOutlivesTransfer,
 
-    /// <summary>A configuration comes into force when it is committed, not when it is in the log (against section 4.1).</summary>
+    /// <summary>A configuration takes effect when it is committed, not when it is appended (against section 4.1).</summary>
     ChangeAtCommit,
 
-    /// <summary>Nobody looks at incarnations: a server that lost its data votes and counts.</summary>
+    /// <summary>Incarnations are ignored: a server that lost its data votes and counts toward quorums.</summary>
     IgnoreIncarnations,
 
     /// <summary>A snapshot leaves the clients' sessions out.</summary>
     SnapshotWithoutSessions,
 
-    /// <summary>A follower tells a leader how far a snapshot has come in answer to a round of the leader before.</summary>
+    /// <summary>A follower reports snapshot progress to a new leader with a heartbeat round of the previous leader.</summary>
     AnswerFormerLeadersRound,
 
-    /// <summary>A follower doubts a leader whose connection has ended although that may rely on a lease.</summary>
+    /// <summary>A follower suspects its leader when their connection closes, although the leader may rely on a lease.</summary>
     DoubtLeaderDespiteLease,
 
     /// <summary>A cluster is formed as soon as a majority of its members has confirmed that it has no data.</summary>
@@ -135,13 +135,13 @@ internal enum CoreMutation
     /// <summary>A leader skips a command although a member reports its success.</summary>
     IgnoreKnownSuccess,
 
-    /// <summary>A leader skips a command without the word of the former leaders.</summary>
+    /// <summary>A leader skips a command without waiting for the former leaders' reports.</summary>
     IgnoreFormerLeaders,
 
     /// <summary>A snapshot leaves out the code of the leader, so that nobody can vouch for the rest of its term.</summary>
     SnapshotWithoutLeaderBuildId,
 
-    /// <summary>A server takes a second decision about an entry as proof that it has not skipped the entry.</summary>
+    /// <summary>A server treats a second decision about an entry as proof that it has not skipped the entry.</summary>
     StopAtRepeatedDecision,
 
     /// <summary>A server does not store how far it has applied, and denies its successes after a restart.</summary>

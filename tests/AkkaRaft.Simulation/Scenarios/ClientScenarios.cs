@@ -4,7 +4,7 @@ using AkkaRaft.Testing.Linearizability;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>Reads, and what clients are told.</summary>
+/// <summary>Reads, and the answers that clients get.</summary>
 internal static class ClientScenarios
 {
     public static readonly Scenario[] All =
@@ -19,7 +19,7 @@ internal static class ClientScenarios
 
     private static void CutOffLeaderReadsNothingStale(Script script)
     {
-        // Without check-quorum the old leader stays in its belief: the read itself has to find out.
+        // Without check-quorum, the old leader still believes that it leads. The read itself has to detect that.
         foreach (var checkQuorum in new[] { true, false })
         {
             var stage = script.Stage(3, new RaftOptions { CheckQuorum = checkQuorum }, salt: checkQuorum ? 1UL : 2UL);

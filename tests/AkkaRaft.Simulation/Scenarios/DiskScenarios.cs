@@ -18,8 +18,8 @@ internal static class DiskScenarios
     ];
 
     /// <summary>
-    /// A member's disk goes back while the others live on, at times with the one away that did not get what the member acknowledged, and
-    /// on links that lose, double and reorder.
+    /// A member's disk is rolled back while the others keep running, on links that drop, duplicate and reorder messages. In some rounds,
+    /// another follower was isolated and missed the entries that the member acknowledged.
     /// </summary>
     private static void OlderCopyOfADiskTakesNoPart(Script script)
     {
@@ -157,7 +157,7 @@ internal static class DiskScenarios
             leader.Stop("it has answered, and is killed before the core hears that it applied", 100 * Duration.Millisecond);
         }
 
-        // The next leader may be there before the one that was killed is back.
+        // The next leader may be elected before the killed one has restarted.
         stage.Await(
             () => stage.Servers.All(server => server.IsUp)
                 && stage.Servers.Select(server => server.StateMachine.Hash).Distinct().Count() == 1,

@@ -135,7 +135,7 @@ internal static class FailedCommandScenarios
     }
 
     /// <summary>
-    /// The fault of seed 88001000863: the command would succeed on one follower, which takes a snapshot after each entry, and whose
+    /// Regression for seed 88001000863: the command would succeed on one follower, which takes a snapshot after each entry, and whose
     /// messages take longer than the other follower's.
     /// </summary>
     private static void FollowerNeverSnapshotsFailedCommand(Script script)
@@ -219,7 +219,7 @@ internal static class FailedCommandScenarios
         stage.End();
     }
 
-    /// <summary>With few commands, the faulty member used to get the leadership back before its successor had tried one.</summary>
+    /// <summary>Regression: with few commands, the faulty member regained leadership before its successor had tried one.</summary>
     private static void PriorityWaitsUntilACommandSucceeds(Script script)
     {
         var stage = script.Stage(3, optionsOf: index => new RaftOptions { Priority = index == 0 ? 1 : 0 }, acts: CodeChanges.AtRandom);

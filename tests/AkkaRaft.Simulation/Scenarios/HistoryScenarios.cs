@@ -154,8 +154,8 @@ internal static class HistoryScenarios
     }
 
     /// <summary>
-    /// The file of one member lists itself alone, and that member starts first. The others are cut off from it, and an operator has them
-    /// formed without it.
+    /// One member's configuration file lists only itself, and that member starts first. The others are partitioned from it, and an operator
+    /// forms their cluster without it.
     /// </summary>
     private static void MemberFormedAloneKeepsItsData(Script script)
     {
@@ -227,7 +227,7 @@ internal static class HistoryScenarios
         RecoverFrom(stage, leader);
     }
 
-    /// <summary>Starts, and writes what must not be lost: x is 1.</summary>
+    /// <summary>Starts the cluster and writes x = 1, which must not be lost.</summary>
     private static SimulatedServer StartWithData(Stage stage)
     {
         var leader = stage.StartWithLeader();
@@ -248,7 +248,7 @@ internal static class HistoryScenarios
             $"{why}: nobody leads, nothing is committed, and no history begins");
     }
 
-    /// <summary>An operator begins a new history with the data of a survivor, and empties the other members.</summary>
+    /// <summary>An operator starts a new history from a survivor's data, and wipes the other members.</summary>
     private static void RecoverFrom(Stage stage, SimulatedServer survivor)
     {
         foreach (var other in stage.Others(survivor))

@@ -3,7 +3,7 @@ using AkkaRaft.Testing.Linearizability;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>Leases, leads that are handed over, and leaders without room on their disks.</summary>
+/// <summary>Leases, leadership transfers, and leaders that run out of disk space.</summary>
 internal static class LeadScenarios
 {
     private static readonly RaftOptions Leases = new() { LeaseReads = true, ElectionTimeoutMax = TimeSpan.FromMilliseconds(1000) };

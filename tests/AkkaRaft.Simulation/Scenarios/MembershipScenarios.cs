@@ -5,7 +5,7 @@ using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>Members who come and go.</summary>
+/// <summary>Membership changes.</summary>
 internal static class MembershipScenarios
 {
     public static readonly Scenario[] All =
@@ -39,7 +39,7 @@ internal static class MembershipScenarios
 
     private static void JointConsensusHolds(Script script)
     {
-        // The leader dies after any of the effects by which a change goes through its two configurations.
+        // The leader crashes at various effects while a change goes through its two configurations.
         for (var effects = 0; effects < 24; effects += 3)
         {
             var stage = script.Stage(3, spares: 3, salt: (ulong)effects);

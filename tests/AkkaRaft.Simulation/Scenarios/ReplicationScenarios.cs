@@ -17,8 +17,7 @@ internal static class ReplicationScenarios
     ];
 
     /// <summary>
-    /// An entry of term 2 comes to a majority under the leader of term 4 and is replaced by one of term 3 all the same: it was not
-    /// committed.
+    /// An entry of term 2 reaches a majority under the leader of term 4, and is still overwritten by one of term 3: it was not committed.
     /// </summary>
     private static void Figure8(Script script)
     {

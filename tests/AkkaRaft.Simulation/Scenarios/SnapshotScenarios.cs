@@ -4,7 +4,7 @@ using AkkaRaft.Testing.Linearizability;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>Snapshots on their way to others.</summary>
+/// <summary>Snapshot transfers.</summary>
 internal static class SnapshotScenarios
 {
     public static readonly Scenario[] All =
@@ -114,7 +114,7 @@ internal static class SnapshotScenarios
         stage.End();
     }
 
-    /// <summary>A learner was added while it was cut off, and the leader has cut its log since.</summary>
+    /// <summary>A learner was added while it was isolated, and the leader has since compacted its log.</summary>
     private static (Stage Stage, SimulatedServer Leader, SimulatedServer Learner) WithLearnerThatLacksACutLog(Script script)
     {
         var stage = script.Stage(3, new RaftOptions { SnapshotEntries = 10 }, spares: 1);
@@ -173,7 +173,7 @@ internal static class SnapshotScenarios
             server.MeanSnapshotTime = 3 * Duration.Millisecond;
         }
 
-        // It is heard, and gets neither entries nor snapshots.
+        // Its own messages arrive, but it gets neither entries nor snapshots.
         stage.World.Network.Drops = message => (message.To == conflicting.Id
             && (message is AppendEntries { Entries.Count: > 0 } or InstallSnapshot))
             || (message.From == conflicting.Id && (message is PreVote or RequestVote));
@@ -188,7 +188,7 @@ internal static class SnapshotScenarios
         stage.World.Network.Drops = null;
         for (var i = 0; i < 100; i++)
         {
-            // A snapshot every few writes, while one is on its way: the log is cut under it.
+            // The leader takes a snapshot every few writes while one is in flight, so the log is compacted during the transfer.
             stage.Write(stage.AwaitLeader(), "y", $"{i}");
         }
 

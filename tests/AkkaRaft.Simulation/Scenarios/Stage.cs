@@ -6,15 +6,15 @@ using AkkaRaft.Testing.Linearizability;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>A scripted run: what happens is said step by step, and the invariants watch as ever.</summary>
-/// <param name="Name">By which it is asked for.</param>
+/// <summary>A scripted run. The script specifies each step, and the invariants are checked as usual.</summary>
+/// <param name="Name">The name that selects it.</param>
 /// <param name="Play">What happens.</param>
 internal sealed record Scenario(string Name, Action<Script> Play);
 
-/// <summary>The seed of a scenario's play, from which its stages are made.</summary>
+/// <summary>The seed of one run of a scenario. It creates the scenario's stages.</summary>
 internal sealed record Script(ulong Seed, Trace? Trace, CoreMutation Mutation = CoreMutation.None)
 {
-    /// <summary>A cluster in the scenario's hands. Its clients ask only what the scenario says, unless they are let loose.</summary>
+    /// <summary>Creates a cluster that the scenario controls. Its clients send only scripted requests, until they are let loose.</summary>
     public Stage Stage(
         int servers, RaftOptions? options = null, Func<int, RaftOptions>? optionsOf = null, int clients = 4, ulong salt = 0,
         int spares = 0, CodeChanges? acts = null) =>
@@ -31,7 +31,7 @@ internal sealed record Script(ulong Seed, Trace? Trace, CoreMutation Mutation = 
         }));
 }
 
-/// <summary>A world and the words to write a scenario with.</summary>
+/// <summary>A world, and the helpers for writing a scenario.</summary>
 internal sealed class Stage
 {
     private static readonly Answer NoAnswer = new(default, new UnknownOutcome(default, null, IndeterminateReason.TimedOut), 0);
@@ -108,7 +108,7 @@ internal sealed class Stage
         return World.Leader!;
     }
 
-    /// <summary>Until all running servers follow one leader and have applied all that it has.</summary>
+    /// <summary>Runs until all running servers follow one leader and have applied its whole log.</summary>
     public SimulatedServer AwaitCommonLeader(long within = 5 * Duration.Second)
     {
         Await(
@@ -119,7 +119,7 @@ internal sealed class Stage
         return World.Leader!;
     }
 
-    /// <summary>Until all running members follow one leader; clients may go on.</summary>
+    /// <summary>Runs until all running members follow one leader. Clients may keep sending requests.</summary>
     public SimulatedServer AwaitCommonLeaderOfMembers(long within = 5 * Duration.Second)
     {
         Await(
@@ -153,7 +153,7 @@ internal sealed class Stage
         Check(attempt.Answer!.Failure is null, $"{attempt} failed: {attempt.Answer.Failure}");
     }
 
-    /// <summary>A client opens a session through a server; gives its number.</summary>
+    /// <summary>A client opens a session through a server. Returns the session's id.</summary>
     public SessionId OpenSession(SimulatedServer server)
     {
         var client = World.Clients[0];
@@ -165,7 +165,7 @@ internal sealed class Stage
         return session;
     }
 
-    /// <summary>A client asks for a command in a session.</summary>
+    /// <summary>A client sends a command in a session.</summary>
     public Attempt AskInSession(SimulatedServer server, RegisterInput input, SessionId session, long sequence)
     {
         var client = World.Clients[0];
@@ -175,7 +175,7 @@ internal sealed class Stage
         return attempt;
     }
 
-    /// <summary>The same client asks for the same once more.</summary>
+    /// <summary>The same client retries the same request.</summary>
     public Attempt AskAgain(SimulatedServer server, Attempt attempt)
     {
         var again = World.TryAgain(attempt);
@@ -183,7 +183,7 @@ internal sealed class Stage
         return again;
     }
 
-    /// <summary>The administrator asks a server for a change of members; gives what it is told.</summary>
+    /// <summary>The administrator asks a server for a membership change. Returns the answer.</summary>
     public Answer Change(SimulatedServer asked, params MemberChange[] changes)
     {
         foreach (var add in changes.OfType<AddMember>())
@@ -196,7 +196,7 @@ internal sealed class Stage
         return World.Administrator.LastAnswer ?? NoAnswer;
     }
 
-    /// <summary>Asks the leader for a change until it is done.</summary>
+    /// <summary>Retries a membership change on the leader until it succeeds.</summary>
     public void ChangeAtLast(params MemberChange[] changes)
     {
         for (var tries = 0; tries < 20; tries++)
@@ -210,7 +210,7 @@ internal sealed class Stage
         }
     }
 
-    /// <summary>Adding a server, as a voter unless it is to stay a learner.</summary>
+    /// <summary>A change that adds a server, as a voter unless it is to stay a learner.</summary>
     public AddMember Add(int server, bool asLearner = false) =>
         new(Servers[server].Id, $"{Servers[server].Id}:1", Servers[server].Disk.Incarnation, asLearner);
 
@@ -225,7 +225,7 @@ internal sealed class Stage
             $"the voters are {string.Join(", ", voters)}");
     }
 
-    /// <summary>Lets all clients ask on their own, and only these servers.</summary>
+    /// <summary>Lets all clients send requests on their own, only to these servers.</summary>
     public void LetClientsLoose(params int[] servers)
     {
         foreach (var client in World.Clients)
@@ -236,10 +236,10 @@ internal sealed class Stage
         }
     }
 
-    /// <summary>Delivers a message now, be it old, doubled or made up.</summary>
+    /// <summary>Delivers a message now. It may be stale, duplicated or fabricated.</summary>
     public void Inject(RaftMessage message) => Inject(SimulatedNetwork.LetterOf(message, Servers[World.IndexOf(message.From)]));
 
-    /// <summary>Delivers a message now, with what its sender said of itself.</summary>
+    /// <summary>Delivers a message now, with the sender's identity from the letter.</summary>
     public void Inject(Letter letter) =>
         World.Schedule(World.Now, new SimulatedEvent(EventKind.Message, World.IndexOf(letter.Message.To), 0, letter));
 
@@ -261,7 +261,7 @@ internal sealed class Stage
 
     public IEnumerable<SimulatedServer> Others(SimulatedServer server) => Servers.Where(other => other != server);
 
-    /// <summary>Ends the run: what was acknowledged is there, and the clients' history is linearizable.</summary>
+    /// <summary>Ends the run, and checks that no acknowledged write is lost and that the clients' history is linearizable.</summary>
     public void End() => World.CheckAtEnd();
 
     public void Check(bool condition, string what)

@@ -140,7 +140,7 @@ internal sealed class ModelChecker(SearchCase searched, CoreMutation mutation = 
     }
 }
 
-/// <summary>What came of a search.</summary>
+/// <summary>The result of a search.</summary>
 /// <param name="Case">The case.</param>
 /// <param name="Bounds">Its bounds, as text.</param>
 /// <param name="States">How many distinct states it has found.</param>

@@ -1,7 +1,7 @@
 namespace AkkaRaft.Simulation;
 
 /// <summary>A small case with three servers, which the model checker searches completely.</summary>
-/// <param name="Name">By which it is asked for.</param>
+/// <param name="Name">The name that selects it.</param>
 /// <param name="Prepare">Plays a scenario up to the first state, and says what can happen from there.</param>
 internal sealed record SearchCase(string Name, Func<Script, SearchBounds> Prepare);
 

@@ -185,7 +185,7 @@ internal sealed class StepRunner
                     sent.Add(Number(next, report.From));
                     break;
                 case { Kind: EventKind.ClientAnswer or EventKind.ForwardedRequest or EventKind.Disconnected }:
-                    // The invariants have judged an answer as it left. The other two are lost, as they may be.
+                    // The invariants checked an answer when it was sent. The other two are dropped, which is allowed.
                     break;
                 case var _ when Waits(next):
                     _servers[next.Target].Add(next, delay);
@@ -228,7 +228,7 @@ internal sealed class StepRunner
     }
 }
 
-/// <summary>What one step of a server has led to.</summary>
+/// <summary>The result of one step of a server.</summary>
 /// <param name="Server">Its next state.</param>
 /// <param name="Invariants">The next state of the invariants.</param>
 /// <param name="Sent">Its messages; null if the path ends at a <see cref="KnownLimitException"/>.</param>

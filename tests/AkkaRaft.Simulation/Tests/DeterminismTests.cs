@@ -1,6 +1,6 @@
 namespace AkkaRaft.Simulation;
 
-/// <summary>A seed says everything: two runs of it are the same, byte for byte.</summary>
+/// <summary>A seed determines everything: two runs of it are identical, byte for byte.</summary>
 public class DeterminismTests
 {
     [Theory]
@@ -47,7 +47,7 @@ public class DeterminismTests
     }
 
     [Fact]
-    public void Events_come_by_time_and_then_in_the_order_of_scheduling()
+    public void Events_run_in_order_of_time_and_then_of_scheduling()
     {
         var queue = new EventQueue();
         var random = new SimulationRandom(5);

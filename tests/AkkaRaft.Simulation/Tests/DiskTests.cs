@@ -65,7 +65,7 @@ public class DiskTests
     }
 
     [Fact]
-    public void A_torn_end_is_cut_off()
+    public void A_torn_tail_is_truncated()
     {
         var disk = DiskWithSynced(2, 1);
         disk.TearNext();
@@ -89,7 +89,7 @@ public class DiskTests
     }
 
     [Fact]
-    public void A_full_disk_takes_nothing_and_a_failed_fsync_promises_nothing()
+    public void A_full_disk_rejects_writes_and_a_failed_fsync_guarantees_nothing()
     {
         var disk = new SimulatedDisk(new SimulationRandom(1)) { IsFull = true };
         Assert.False(disk.TryWrite(1, Term(1)));
@@ -104,7 +104,7 @@ public class DiskTests
     }
 
     [Fact]
-    public void A_stalled_disk_answers_when_it_is_over()
+    public void A_stalled_disk_responds_when_the_stall_ends()
     {
         var disk = new SimulatedDisk(new SimulationRandom(1));
         disk.StallUntil(Duration.Second);
@@ -116,7 +116,7 @@ public class DiskTests
     }
 
     [Fact]
-    public void A_snapshot_that_was_not_renamed_is_gone_or_whole_when_the_process_goes()
+    public void A_snapshot_that_was_not_renamed_is_missing_or_complete_after_a_crash()
     {
         var counts = new HashSet<int>();
         for (var seed = 0UL; seed < 50; seed++)
@@ -134,7 +134,7 @@ public class DiskTests
     }
 
     [Fact]
-    public void Parts_that_are_not_what_was_sent_make_no_snapshot()
+    public void Corrupt_chunks_do_not_produce_a_snapshot()
     {
         var disk = new SimulatedDisk(new SimulationRandom(1));
         disk.StorePart(0, Content.AsSpan(0, 4));

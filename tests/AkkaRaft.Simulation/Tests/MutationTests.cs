@@ -31,7 +31,7 @@ public class MutationTests(ITestOutputHelper output)
     public void A_text_that_is_missing_or_ambiguous_is_refused(string source) =>
         Assert.Throws<InvalidOperationException>(() => new SourceEdit("File.cs", "a", "c").ApplyTo(source));
 
-    /// <summary>Otherwise a fault of the copy itself could pass for the catch of a mutation.</summary>
+    /// <summary>Otherwise a bug in the copy itself could be mistaken for a caught mutation.</summary>
     [Fact]
     [Trait("Lane", "nightly-mutations")]
     public void A_copy_without_a_bug_breaks_no_invariant() => Assert.Null(MutationSeeds.Find(CoreMutation.None, [1, 2, 3, 4]));

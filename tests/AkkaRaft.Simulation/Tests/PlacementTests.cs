@@ -134,7 +134,7 @@ public class PlacementTests
         var target = world.Nodes[^1];
         var leaving = world.Ledger.Map[moved].Replicas.First(replica => replica.Node != leader.Disk.Id);
 
-        // Only the leader misses the move, and then only the leader hears that it is given up.
+        // Only the leader misses the move, and then only the leader learns that it was aborted.
         leader.MissesMaps = true;
         Commit(world, moved, group => group.Move(leaving, target.Disk.Id));
         world.Nodes[moved..].ForEach(node => node.MissesMaps = true);

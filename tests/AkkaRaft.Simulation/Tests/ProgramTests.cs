@@ -2,7 +2,7 @@ using AkkaRaft.Core;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>What a person who runs the program is shown.</summary>
+/// <summary>The program's output.</summary>
 public sealed class ProgramTests : IDisposable
 {
     private readonly StringWriter _output = new();
@@ -52,7 +52,7 @@ public sealed class ProgramTests : IDisposable
 
     [Fact]
     [Trait("Lane", "ci")]
-    public void A_campaign_shows_how_far_it_is_and_runs_one_in_a_hundred_twice()
+    public void A_campaign_reports_progress_and_runs_one_seed_in_a_hundred_twice()
     {
         Assert.Equal(0, Execute("--seeds", "100", "--seconds", "0.5"));
 
@@ -63,7 +63,7 @@ public sealed class ProgramTests : IDisposable
     }
 
     [Fact]
-    public void A_campaign_goes_on_after_a_failure_and_counts_lost_commands_and_early_ends_apart()
+    public void A_campaign_continues_after_a_failure_and_counts_lost_commands_and_early_ends_separately()
     {
         var campaign = new Campaign(CommandLine.Parse(["--seeds", "6", "--seconds", "0.5"]), _output) { RunSeed = WithOutcomes };
 
@@ -118,7 +118,7 @@ public sealed class ProgramTests : IDisposable
 
     [Fact]
     [Trait("Lane", "nightly-simulator")]
-    public void A_failing_run_is_shrunk_to_a_shorter_one_that_breaks_the_same()
+    public void A_failing_run_is_shrunk_to_a_shorter_one_that_breaks_the_same_invariant()
     {
         var seed = MutationSeeds.Recorded()[nameof(CoreMutation.SkipUpToDateCheck)];
         var failing = Run.Of(new RunSettings { Seed = (ulong)seed, Mutation = CoreMutation.SkipUpToDateCheck });
@@ -141,7 +141,7 @@ public sealed class ProgramTests : IDisposable
     public void Wrong_use_is_told(params string[] arguments) => Assert.Throws<ArgumentException>(() => CommandLine.Parse(arguments));
 
     [Fact]
-    public void A_replay_command_says_all_that_makes_the_run()
+    public void A_replay_command_includes_every_setting_of_the_run()
     {
         var settings = new RunSettings
         {

@@ -38,7 +38,7 @@ public class ScenarioTests
     public void Names_are_unique() => Assert.Distinct(ScenarioCatalog.All.Select(scenario => scenario.Name));
 
     [Fact]
-    public void An_unknown_name_is_told_with_the_known_ones()
+    public void The_error_for_an_unknown_name_lists_the_known_ones()
     {
         var failure = Assert.Throws<ArgumentException>(() => ScenarioCatalog.Named("figure-9"));
 
