@@ -1,4 +1,4 @@
 namespace AkkaRaft.Benchmarks;
 
-/// <summary>Something is missing, or a process did not do what it should; the message is for the user.</summary>
+/// <summary>Something is missing, or a process misbehaved. The message is for the user.</summary>
 internal sealed class BenchmarkException(string message, Exception? cause = null) : Exception(message, cause);

@@ -10,12 +10,12 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>Clusters with a member that does not run.</summary>
+/// <summary>Clusters with a member that is not running.</summary>
 [Trait("Lane", "nightly-membership")]
 public sealed class AbsentMemberTests
 {
     [Fact]
-    public async Task New_nodes_say_whom_they_wait_for_and_form_does_without_that_member_until_it_starts()
+    public async Task New_nodes_name_the_member_they_wait_for_and_form_proceeds_without_it_until_it_starts()
     {
         var log = new ConcurrentQueue<string>();
         await using var cluster = TestCluster.Prepare(new TestClusterOptions { Output = (_, line) => log.Enqueue(line) });

@@ -82,7 +82,7 @@ public sealed class BadInputTests : IDisposable
         run.AssertRefused(ExitCodes.Failure, $"127.0.0.1:{port}", "in use");
     }
 
-    /// <summary>By Akka's default two nodes share a port on Linux, and connections go to either.</summary>
+    /// <summary>With Akka's default, two nodes can share a port on Linux, and connections go to either.</summary>
     [Fact]
     public async Task A_port_that_another_node_listens_on_is_named()
     {
@@ -118,7 +118,7 @@ public sealed class BadInputTests : IDisposable
     }
 
     [Fact]
-    public async Task No_node_reachable_tells_which_were_tried()
+    public async Task With_no_reachable_node_the_error_lists_those_that_were_tried()
     {
         var port = Ports.Free(1)[0];
         (await CommandLineRun.RunAsync("get", "key", "--contact", $"127.0.0.1:{port}", "--timeout", "2"))
@@ -126,7 +126,7 @@ public sealed class BadInputTests : IDisposable
     }
 
     [Fact]
-    public async Task No_quorum_tells_which_members_do_not_answer()
+    public async Task Without_a_quorum_the_error_names_the_members_that_do_not_answer()
     {
         await using var cluster = TestCluster.Start();
         await ClusterChecks.LeaderAsync(cluster);

@@ -6,7 +6,7 @@ using AkkaRaft.Node.Configuration;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>Nodes killed between two of their effects: they start again, and nothing acknowledged is lost or applied twice.</summary>
+/// <summary>Nodes are killed between two of their effects. They restart, and nothing acknowledged is lost or applied twice.</summary>
 [Trait("Lane", "nightly-kills")]
 public sealed class CrashPointTests
 {
@@ -48,7 +48,7 @@ public sealed class CrashPointTests
     }
 
     [Fact]
-    public async Task Nodes_killed_between_applying_and_noting_it_apply_once_and_have_the_same_state()
+    public async Task Nodes_killed_between_applying_and_recording_it_apply_once_and_have_the_same_state()
     {
         await using var cluster = TestCluster.Start();
         await using var writers = new Writers(cluster, clients: 4);

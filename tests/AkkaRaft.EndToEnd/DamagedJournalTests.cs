@@ -5,7 +5,7 @@ using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>Journals that were damaged on the disk: the server must neither vote nor lead on what it is not sure of.</summary>
+/// <summary>Journals that were damaged on disk. The server must neither vote nor lead with data that it cannot trust.</summary>
 public sealed class DamagedJournalTests
 {
     [Fact]

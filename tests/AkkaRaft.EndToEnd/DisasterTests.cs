@@ -5,7 +5,7 @@ using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>When all else has failed: a backup, or what one survivor has, becomes a new cluster.</summary>
+/// <summary>Disaster recovery: a backup, or the data of one survivor, becomes a new cluster.</summary>
 public sealed class DisasterTests
 {
     private static readonly TimeSpan LongTime = TimeSpan.FromHours(1);
@@ -69,7 +69,7 @@ public sealed class DisasterTests
 
     [Fact]
     [Trait("Lane", "ci")]
-    public async Task A_survivor_becomes_a_new_cluster_when_it_is_accepted_that_data_is_lost()
+    public async Task A_survivor_becomes_a_new_cluster_once_data_loss_is_accepted()
     {
         await using var cluster = TestCluster.Start(overrides: "akka-raft { snapshot-entries = 20 }");
         for (var i = 0; i < 50; i++)
@@ -134,8 +134,8 @@ public sealed class DisasterTests
     }
 
     /// <summary>
-    /// Revisions, and fencing tokens with them, lie behind all of the former cluster's, and who watches from one of those is told that events
-    /// are missing.
+    /// Revisions, and therefore fencing tokens, are higher than all those of the former cluster. A watch from an old revision fails,
+    /// because events are missing.
     /// </summary>
     private static async Task AssertNothingComesTwiceAsync(TestCluster cluster, long lastRevision)
     {
@@ -148,8 +148,8 @@ public sealed class DisasterTests
     }
 
     /// <summary>
-    /// Restored from the same backup once more, a cluster has the revisions of the time before once more, and they mean other events: a watch
-    /// from before is told, though the store alone could not know it.
+    /// A cluster that is restored from the same backup again reuses the revisions of the previous restore for different events. An existing
+    /// watch must fail, although the store alone could not detect this.
     /// </summary>
     private static async Task AssertWatchEndsWithItsHistoryAsync(TestCluster cluster, string file)
     {

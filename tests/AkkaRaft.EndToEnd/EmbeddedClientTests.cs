@@ -9,7 +9,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>Clients in systems that are configured as the pages say, and servers that are restarted under them.</summary>
+/// <summary>Clients in actor systems that are configured as the guide says, while their servers restart.</summary>
 [Trait("Lane", "nightly-hosts")]
 public sealed partial class EmbeddedClientTests
 {
@@ -43,7 +43,7 @@ public sealed partial class EmbeddedClientTests
     }
 
     [Fact]
-    public async Task A_system_with_Akkas_own_gate_is_warned_of()
+    public async Task A_system_with_Akkas_default_gate_gets_a_warning()
     {
         using var system = ActorSystem.Create("app", ConfigOfTheRecipes());
         var warning = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);

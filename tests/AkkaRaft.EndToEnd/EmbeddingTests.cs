@@ -5,7 +5,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>The programs that the guide prints, built and run as they stand there.</summary>
+/// <summary>The guide's programs, built and run exactly as printed.</summary>
 [Trait("Lane", "nightly-packages")]
 public sealed partial class EmbeddingTests
 {
@@ -51,7 +51,7 @@ public sealed partial class EmbeddingTests
         Assert.Contains(source[source.IndexOf("public sealed", StringComparison.Ordinal)..], ReadmeProgram.Read("docs/guide/testing.md"));
     }
 
-    /// <summary>Runs the program that asks, again as long as it says that this is safe: an election may be in progress.</summary>
+    /// <summary>Runs the client program, and retries while it says that this is safe. An election may be in progress.</summary>
     private static async Task<CommandLineRun> AskAsync(TemporaryFolder folder, string asker)
     {
         var waited = Stopwatch.StartNew();
@@ -65,13 +65,13 @@ public sealed partial class EmbeddingTests
         }
     }
 
-    /// <summary>The program again, as it is without the reference to the journal's package.</summary>
+    /// <summary>Runs the program again, as if it had no reference to the journal's package.</summary>
     private static async Task AssertNamesMissingPackage(TemporaryFolder folder, string server)
     {
         var output = Path.GetDirectoryName(server)!;
         File.Delete(Path.Combine(output, "AkkaRaft.Journal.Sqlite.dll"));
 
-        // It lists what there was. Without it the host takes what lies in the folder.
+        // This file lists the original dependencies. Without it, the host uses the assemblies in the folder.
         File.Delete(Path.ChangeExtension(server, ".deps.json"));
         var run = await CommandLineRun.RunInAsync(folder.Path, "dotnet", server, "node1.conf");
 
@@ -83,7 +83,7 @@ public sealed partial class EmbeddingTests
 
     private static void WriteFiles(TemporaryFolder folder, IReadOnlyList<int> ports)
     {
-        // A test machine is busy: nobody is to be elected because a process had to wait for a processor.
+        // Test machines are busy. A process that waits for the CPU must not cause an election.
         folder.File("cluster.conf", WithPorts(ReadmeProgram.BlockWith("hocon", "akka-raft {"), ports)
             + "akka-raft { election-timeout-min = 1s, election-timeout-max = 2s, client.timeout = 1m }\n");
         var printed = ReadmeProgram.BlockWith("hocon", "server-id = node1");
@@ -93,7 +93,7 @@ public sealed partial class EmbeddingTests
         }
     }
 
-    /// <summary>Other ports than those that are printed, which may be taken.</summary>
+    /// <summary>Replaces the printed ports, which may be taken.</summary>
     private static string WithPorts(string text, IReadOnlyList<int> ports) => text
         .Replace(":5001", $":{ports[0]}", StringComparison.Ordinal)
         .Replace(":5002", $":{ports[1]}", StringComparison.Ordinal)

@@ -12,7 +12,7 @@ public sealed class FailoverTests
     private const string ShortTimeouts = "akka-raft { election-timeout-min = 500ms, election-timeout-max = 1s }";
 
     [Fact]
-    public async Task A_leader_that_is_killed_is_followed_by_another_whatever_the_election_timeout()
+    public async Task A_killed_leader_is_replaced_regardless_of_the_election_timeout()
     {
         await using var cluster = TestCluster.Prepare(new TestClusterOptions { Overrides = ShortTimeouts });
         File.AppendAllText(cluster.Nodes[0].ConfigFile, "\nakka-raft.priority = 1\n");

@@ -4,14 +4,14 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>A node with a file journal from its first start to the recovery of its data by another cluster.</summary>
+/// <summary>A node with a file journal, from its first start until its data is recovered into a new cluster.</summary>
 [Trait("Lane", "nightly-kills")]
 public sealed class FileJournalNodeTests
 {
     private const int Keys = 40;
 
     [Fact]
-    public async Task Snapshots_remove_segments_a_stopped_node_starts_from_what_is_left_and_another_cluster_is_made_of_it()
+    public async Task Snapshots_remove_segments_and_the_rest_is_enough_to_restart_and_to_recover_a_new_cluster()
     {
         await using var cluster = TestCluster.Start(new TestClusterOptions
         {

@@ -7,7 +7,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>Disks that run full: nothing is lost, everybody is told, and nobody has to restart anything.</summary>
+/// <summary>Disks that fill up: nothing is lost, the problem is reported, and no restart is needed.</summary>
 public sealed class FullDiskTests
 {
     [FactWith(SystemPackage.Mount)]
@@ -70,14 +70,14 @@ public sealed class FullDiskTests
     [Trait("Lane", "nightly-power-loss")]
     [InlineData("sqlite")]
     [InlineData("file-journal")]
-    public async Task A_journal_that_meets_the_end_of_the_disk_itself_recovers_when_there_is_room(string journal)
+    public async Task A_journal_that_runs_out_of_disk_space_recovers_when_there_is_room(string journal)
     {
         using var disk = new SmallDisk();
         await using var cluster = StartOn(disk, nodes: 1, minFreeBytes: 1024 * 1024, JournalKinds.Parse(journal));
         await using var writers = new Writers(cluster, clients: 2);
         await writers.MoreAcknowledgementsAsync(50);
 
-        // To the last byte and under load, so that a write may well come before the next look at the disk.
+        // Fill the disk to the last byte under load, so that a write is likely to come before the next check of free space.
         disk.Fill(leaveBytes: 0);
         await Eventually.IsTrueAsync("the node to say that its disk is full", async () =>
             await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact) is { } status

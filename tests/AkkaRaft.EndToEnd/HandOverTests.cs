@@ -7,11 +7,11 @@ namespace AkkaRaft.EndToEnd;
 [Trait("Lane", "nightly-membership")]
 public sealed class HandOverTests(ITestOutputHelper output)
 {
-    /// <summary>One second is the aim, and what is measured is printed; busy machines need longer.</summary>
+    /// <summary>The target is one second, and the measured time is printed. Busy machines need longer.</summary>
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task A_leader_that_is_told_to_stop_under_load_hands_over_and_no_acknowledged_write_is_lost()
+    public async Task A_leader_that_stops_gracefully_under_load_transfers_leadership_and_loses_no_acknowledged_write()
     {
         await using var cluster = TestCluster.Start();
         await ClusterChecks.LeaderAsync(cluster);

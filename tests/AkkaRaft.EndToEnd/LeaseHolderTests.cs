@@ -25,7 +25,7 @@ public sealed class LeaseHolderTests
 
         for (var round = 0; round < 5; round++)
         {
-            // The renewals are so close together that one is in progress at the kill.
+            // The renewals are so close together that one is in flight at the kill.
             var leader = await ClusterChecks.LeaderAsync(cluster);
             await cluster.KillAsync(leader);
             await Eventually.IsTrueAsync("the other owner to hear that the lease is taken", () => IsTakenAsync(wanted));
@@ -73,7 +73,7 @@ public sealed class LeaseHolderTests
         null => false,
     };
 
-    /// <summary>Whether the lease is acquired, or null where the cluster did not say in time.</summary>
+    /// <summary>Whether the lease was acquired, or null if the cluster did not answer in time.</summary>
     private static async Task<bool?> TryAcquireAsync(Lease lease)
     {
         try

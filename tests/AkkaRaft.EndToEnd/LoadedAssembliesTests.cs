@@ -2,7 +2,7 @@ using AkkaRaft.EndToEnd.Harness;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>A process loads what it uses, and pays for nothing else at its start.</summary>
+/// <summary>A process loads only the assemblies that it uses, so nothing else slows its start.</summary>
 [Trait("Lane", "nightly-commands")]
 public sealed class LoadedAssembliesTests
 {

@@ -5,7 +5,7 @@ using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>A journal that another program holds the write lock of, as a backup tool may for a while.</summary>
+/// <summary>Another program holds the journal's write lock, as a backup tool may for a while.</summary>
 [Trait("Lane", "nightly-power-loss")]
 public sealed class LockedJournalTests
 {
@@ -42,7 +42,7 @@ public sealed class LockedJournalTests
             $"{count} lines with: {string.Join(", ", words)}", () => Task.FromResult(log.Count(line => words.All(line.Contains)) >= count));
     }
 
-    /// <summary>Takes the write lock, until what it gives back is disposed of.</summary>
+    /// <summary>Holds the write lock until the result is disposed.</summary>
     private static SqliteConnection Lock(string file)
     {
         var connection = new SqliteConnection($"Data Source={file};Pooling=False");

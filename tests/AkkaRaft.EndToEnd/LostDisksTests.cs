@@ -8,7 +8,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>Nodes whose disks are lost, damaged or exchanged: acknowledged writes stay, or the cluster stops and says why.</summary>
+/// <summary>Nodes whose disks are lost, damaged or swapped: acknowledged writes survive, or the cluster stops and says why.</summary>
 [Trait("Lane", "nightly-lost-disks")]
 public sealed class LostDisksTests
 {

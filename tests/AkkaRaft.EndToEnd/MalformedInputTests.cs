@@ -14,7 +14,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>What unauthenticated callers send to a node's port ends their connection and nothing else.</summary>
+/// <summary>Malformed input from unauthenticated callers closes their connection, and has no other effect.</summary>
 [Trait("Lane", "nightly-network")]
 public sealed class MalformedInputTests
 {
@@ -97,7 +97,7 @@ public sealed class MalformedInputTests
 
             ((ExtendedActorSystem)anonymous).Provider.ResolveActorRef(root + "/user/raft").Tell(new Version(1, 2));
 
-            // What was sent first has arrived first when this is answered.
+            // Messages arrive in order, so the earlier ones have arrived when this is answered.
             await anonymous.ActorSelection(root + "/user/raft").ResolveOne(TimeSpan.FromSeconds(30));
         }
         finally
@@ -148,12 +148,12 @@ public sealed class MalformedInputTests
     }
 }
 
-/// <summary>Notes when a payload that names it gets it built.</summary>
+/// <summary>Records when a payload that names this type causes it to be instantiated.</summary>
 public sealed class Tripwire
 {
-    /// <summary>Called by whoever builds what it is told to.</summary>
+    /// <summary>Called by a deserializer that instantiates any type that a payload names.</summary>
     public Tripwire() => Built++;
 
-    /// <summary>How many were built.</summary>
+    /// <summary>How many instances were created.</summary>
     public static int Built { get; private set; }
 }

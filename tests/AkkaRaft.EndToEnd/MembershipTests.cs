@@ -7,12 +7,12 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>Nodes that come, go, move and forget, as an operator meets them.</summary>
+/// <summary>Nodes that join, leave, move and lose their data, as an operator sees them.</summary>
 [Trait("Lane", "nightly-membership")]
 public sealed class MembershipTests
 {
     [Fact]
-    public async Task A_node_is_added_by_a_command_and_a_wrong_one_is_refused_with_words_that_say_why()
+    public async Task A_node_is_added_by_a_command_and_a_wrong_one_is_refused_with_the_reason()
     {
         await using var cluster = TestCluster.Start();
         await ClusterChecks.LeaderAsync(cluster);
@@ -35,7 +35,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
-    public async Task A_learner_that_was_out_of_reach_while_the_log_was_cut_gets_a_snapshot_and_is_promoted()
+    public async Task A_learner_that_was_unreachable_while_the_log_was_compacted_gets_a_snapshot_and_is_promoted()
     {
         await using var cluster = TestCluster.Start(overrides: "akka-raft.snapshot-entries = 20");
         await ClusterChecks.LeaderAsync(cluster);

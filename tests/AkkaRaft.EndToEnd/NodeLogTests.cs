@@ -15,7 +15,7 @@ public sealed class NodeLogTests
     private static readonly TimeSpan Outage = TimeSpan.FromSeconds(3);
 
     [Fact]
-    public async Task A_dead_member_is_one_line_and_its_return_another_and_a_client_that_ends_is_none()
+    public async Task A_members_death_and_its_return_each_log_one_line_and_a_clients_exit_logs_none()
     {
         var log = new ConcurrentQueue<(string Node, string Line)>();
         await using var cluster = TestCluster.Start(new TestClusterOptions { Output = (node, line) => log.Enqueue((node, line)) });

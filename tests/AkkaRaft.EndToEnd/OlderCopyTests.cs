@@ -3,7 +3,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>A data directory that goes back to an earlier state: a virtual machine's snapshot, or a folder that was copied.</summary>
+/// <summary>A data directory is rolled back to an earlier state, from a virtual machine's snapshot or a copied folder.</summary>
 [Trait("Lane", "nightly-lost-disks")]
 public sealed class OlderCopyTests
 {

@@ -30,7 +30,7 @@ public sealed class OwnJournalTests
             using var client = RaftClient.Create(system, "akka://app");
             Assert.Equal(5, (await client.ProposeAsync<long>(5L)).Result);
 
-            // Both are at the journal's beginning, so that the second one's record has the first one's number.
+            // Both start with an empty journal, so the second one's record gets the same sequence number as the first one's.
             var first = await StartAsync(system, "twin");
             var second = await StartAsync(system, "twin");
             var innocent = await StartAsync(system, "innocent");
@@ -86,7 +86,7 @@ public sealed class OwnJournalTests
         public object? Query(object query) => _value;
     }
 
-    /// <summary>Answers each text with how its write ended.</summary>
+    /// <summary>Replies to each string with the outcome of its write.</summary>
     private sealed class Writer : ReceivePersistentActor
     {
         private IActorRef _asker = ActorRefs.Nobody;

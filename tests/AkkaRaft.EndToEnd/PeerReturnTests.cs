@@ -6,11 +6,11 @@ using Xunit.Abstractions;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>Peers that were away are used again at once, and nobody has to be restarted for it.</summary>
+/// <summary>Peers that return are used again at once, without a restart.</summary>
 [Trait("Lane", "nightly-network")]
 public sealed class PeerReturnTests(ITestOutputHelper output)
 {
-    /// <summary>Two seconds are the aim, and what is measured is printed; busy machines need longer.</summary>
+    /// <summary>The target is two seconds, and the measured time is printed. Busy machines need longer.</summary>
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);
 
     [Fact]

@@ -6,7 +6,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>Journals in PostgreSQL: what holds of those in SQLite holds of them, when the database server is killed as well.</summary>
+/// <summary>Journals in PostgreSQL give the same guarantees as those in SQLite, even if the database server is killed too.</summary>
 public sealed class PostgresTests
 {
     private const string Sql = "akka.persistence.journal.sql";
@@ -77,7 +77,7 @@ public sealed class PostgresTests
         (await RunNodeAsync(server, folder, "node3", $"{Sql}.provider-name=MySql")).AssertRefused(2, "MySql", "SQLite.MS", "PostgreSQL.15");
     }
 
-    /// <summary>Runs a node by the file as it is shipped.</summary>
+    /// <summary>Runs a node with the shipped configuration file.</summary>
     private static Task<CommandLineRun> RunNodeAsync(PostgresServer server, TemporaryFolder folder, string node, params string[] settings)
     {
         string[] all =

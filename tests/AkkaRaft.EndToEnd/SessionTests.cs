@@ -7,7 +7,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>Sessions, reads and the change of leader, as the processes and the command line have them.</summary>
+/// <summary>Sessions, reads and leader changes, with real processes and the command line.</summary>
 [Trait("Lane", "nightly-kills")]
 public sealed class SessionTests
 {

@@ -7,7 +7,7 @@ using Microsoft.Data.Sqlite;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>
-/// Snapshots on real disks: nodes killed in the midst of them lose nothing, disks stay small, and who is far behind gets one.
+/// Snapshots on real disks: a node that is killed during one loses nothing, disk usage stays small, and a lagging follower gets one.
 /// </summary>
 [Trait("Lane", "nightly-membership")]
 public sealed class SnapshotTests
@@ -34,7 +34,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public async Task A_snapshot_is_taken_when_one_is_wanted_though_none_is_due()
+    public async Task A_snapshot_is_taken_on_request_although_none_is_due()
     {
         await using var cluster = TestCluster.Start();
         await cluster.SetAsync("a", "1");
@@ -52,7 +52,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public async Task A_node_that_was_away_while_the_log_was_cut_comes_back_by_a_snapshot()
+    public async Task A_node_that_was_down_while_the_log_was_compacted_catches_up_from_a_snapshot()
     {
         await using var cluster = TestCluster.Start(overrides: Often);
         await using var writers = new Writers(cluster, clients: 4);
@@ -66,7 +66,7 @@ public sealed class SnapshotTests
 
 #if CRASH_POINTS
     [Fact]
-    public async Task A_node_killed_while_it_takes_snapshots_and_cuts_its_log_has_lost_nothing()
+    public async Task A_node_killed_while_it_takes_snapshots_and_compacts_its_log_has_lost_nothing()
     {
         string[] points =
         [
@@ -120,7 +120,7 @@ public sealed class SnapshotTests
     }
 #endif
 
-    /// <summary>A node is away while so much is written that the others cut off the log that it would need.</summary>
+    /// <summary>A node is down while so much is written that the others compact the entries that it needs.</summary>
     private static async Task MissWritesAsync(TestCluster cluster, Writers writers)
     {
         // Snapshots then have several chunks.

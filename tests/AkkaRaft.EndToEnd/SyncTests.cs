@@ -6,7 +6,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>A node's answers and the syncs of its journal, seen from the operating system.</summary>
+/// <summary>The order of a node's replies and its journal's syncs, as the operating system sees them.</summary>
 public sealed class SyncTests
 {
     private const int DelayMilliseconds = 200;

@@ -10,7 +10,7 @@ namespace AkkaRaft.EndToEnd;
 public sealed class TlsRefusalTests
 {
     [Fact]
-    public async Task A_node_whose_key_is_another_s_ends_with_one_line()
+    public async Task A_node_with_another_nodes_key_exits_with_one_line()
     {
         using var authority = new TestAuthority("the CA");
         using var tls = new TestTls(authority);

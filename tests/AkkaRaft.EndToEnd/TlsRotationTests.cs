@@ -8,7 +8,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>New certificates are taken at the restart of one node after another, without an outage.</summary>
+/// <summary>A rolling restart installs new certificates without an outage.</summary>
 [Trait("Lane", "nightly-network")]
 public sealed class TlsRotationTests
 {
@@ -43,7 +43,7 @@ public sealed class TlsRotationTests
         await ClusterChecks.AssertNothingLostAndNothingInventedAsync(cluster, writers);
     }
 
-    /// <summary>Waits until a node that was started again hears a leader, and the leader hears all.</summary>
+    /// <summary>Waits until a restarted node follows a leader, and all members respond to that leader.</summary>
     private static Task AwaitHeardAsync(TestCluster cluster, int node) => Eventually.IsTrueAsync(
         "the node to follow, and the leader to hear all",
         async () => await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[node].Contact) is { Down: null, Leader: { } leader }
@@ -51,7 +51,7 @@ public sealed class TlsRotationTests
             && await ClusterChecks.TryStatusAsync(cluster, leading.Contact) is { UnresponsiveMembers.Count: 0 } status
             && status.Leader == leader);
 
-    /// <summary>Who signed what a node shows.</summary>
+    /// <summary>The issuer of the certificate that a node presents.</summary>
     private static async Task<string> IssuerAsync(TestTls tls, LocalNode node)
     {
         using var certificate = tls.Certificate("client");

@@ -13,7 +13,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>Three nodes that speak TLS, and what each of the tests of <see cref="TlsTests"/> needs besides.</summary>
+/// <summary>Three nodes with TLS, and everything else that the tests of <see cref="TlsTests"/> share.</summary>
 public sealed class TlsCluster : IAsyncLifetime, IDisposable
 {
     private readonly TestAuthority _authority = new("the CA");
@@ -36,7 +36,7 @@ public sealed class TlsCluster : IAsyncLifetime, IDisposable
 
     public Task InitializeAsync() => ClusterChecks.LeaderAsync(Cluster);
 
-    /// <summary>Waits for a line of a node's log that holds all of the words.</summary>
+    /// <summary>Waits for a line of a node's log that contains all the words.</summary>
     internal Task LineAsync(params string[] words) => Eventually.IsTrueAsync(
         $"a line with '{string.Join("' and '", words)}'",
         () => Task.FromResult(_lines.Any(line => words.All(word => line.Contains(word, StringComparison.Ordinal)))));
@@ -53,7 +53,7 @@ public sealed class TlsCluster : IAsyncLifetime, IDisposable
     }
 }
 
-/// <summary>Who may speak to nodes with certificates, and what those who may not are told.</summary>
+/// <summary>Which callers may connect to nodes with TLS, and which errors the others get.</summary>
 public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
 {
     private const string Timeout = "5";
@@ -80,25 +80,25 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
 
     [Fact]
     [Trait("Lane", "nightly-network")]
-    public async Task A_client_without_a_certificate_is_told_so() =>
+    public async Task A_client_without_a_certificate_gets_a_clear_error() =>
         (await RunAsync(["get", "colour"], ["--tls-ca", Tls.FileOf("ca.pem")]))
             .AssertRefused(ExitCodes.Failure, Contact, "refuses a caller without a certificate", "--tls-cert");
 
     [Fact]
     [Trait("Lane", "nightly-network")]
-    public async Task A_client_with_a_certificate_of_another_CA_is_told_so() =>
+    public async Task A_client_with_a_certificate_of_another_CA_gets_a_clear_error() =>
         (await RunAsync(["get", "colour"], Tls.Options("untrusted")))
             .AssertRefused(ExitCodes.Failure, Contact, "refuses the caller with this certificate (CN=untrusted, signed by CN=another CA)");
 
     [Fact]
     [Trait("Lane", "nightly-network")]
-    public async Task A_client_that_trusts_another_CA_is_told_so() =>
+    public async Task A_client_that_trusts_another_CA_gets_a_clear_error() =>
         (await RunAsync(["get", "colour"], ["--tls-ca", Tls.FileOf("other-ca.pem")]))
             .AssertRefused(ExitCodes.Failure, $"{Contact}: it presents a certificate from another CA (CN=node1, signed by CN=the CA)");
 
     [Fact]
     [Trait("Lane", "nightly-network")]
-    public async Task A_client_in_plaintext_is_told_so_and_its_frames_end_nothing()
+    public async Task A_plaintext_client_gets_a_clear_error_and_its_frames_stop_nothing()
     {
         (await RunAsync(["get", "colour"], [])).AssertRefused(ExitCodes.Failure, Contact, "may require TLS", "--tls-ca");
         await _fixture.LineAsync("node1", "Refused a TLS connection from", "it does not speak TLS");
@@ -111,7 +111,7 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
     [InlineData("expired", "presents a certificate that expired on ")]
     [InlineData(
         "elsewhere", "presents a certificate for another host name (CN=elsewhere is valid for elsewhere.example, not for 127.0.0.1)")]
-    public async Task Who_shows_a_wrong_certificate_is_neither_a_node_to_a_client_nor_a_peer_to_a_node(string name, string why)
+    public async Task A_server_with_a_wrong_certificate_is_refused_by_clients_and_by_nodes(string name, string why)
     {
         using var impostor = new TlsListener(Tls.Certificate(name));
         var run = await CommandLineRun.RunAsync(
@@ -145,7 +145,7 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
     [InlineData(null, "presents no certificate")]
     [InlineData("untrusted", "presents a certificate from another CA (CN=untrusted, signed by CN=another CA)")]
     [InlineData("expired", "presents a certificate that expired on ")]
-    public async Task Who_connects_with_a_wrong_certificate_is_refused_in_one_line(string? name, string why)
+    public async Task A_caller_with_a_wrong_certificate_is_refused_in_one_line(string? name, string why)
     {
         using var certificate = name is null ? null : Tls.Certificate(name);
         using var client = new TcpClient();
@@ -159,7 +159,7 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
         }
         catch (Exception refused) when (refused is IOException or AuthenticationException)
         {
-            // The refusal is what is wanted.
+            // The refusal is expected.
         }
 
         await _fixture.LineAsync("node1", "Refused a TLS connection from", $"it {why}");
@@ -173,7 +173,7 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
     [InlineData("a megabyte of zeros")]
     [InlineData("half a frame")]
     [InlineData("half a greeting")]
-    public async Task Nonsense_closes_the_connection_and_the_node_lives(string what)
+    public async Task Garbage_closes_the_connection_and_the_node_survives(string what)
     {
         var bytes = what == "half a greeting" ? Convert.FromHexString("1603010200010001FC0303") : MalformedInputTests.Nonsense[what];
 

@@ -34,7 +34,7 @@ internal sealed class RunLog(string folder, Action<string> print)
         }
     }
 
-    /// <summary>Runs an action, and records from when to when.</summary>
+    /// <summary>Runs an action, and records its start and end.</summary>
     public async Task DuringAsync(string kind, string details, Func<Task> action)
     {
         var start = Now;

@@ -24,7 +24,7 @@ internal sealed record SoakOptions(SubjectKind Subject, int Seed)
     public const int DefaultNodes = 3;
     public const int DefaultGroups = 16;
 
-    /// <summary>For how long faults begin. The verdict takes about a minute more.</summary>
+    /// <summary>How long new faults are injected. The verdict takes about a minute more.</summary>
     public TimeSpan Time { get; init; }
 
     /// <summary>How many nodes form the cluster.</summary>

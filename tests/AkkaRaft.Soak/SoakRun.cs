@@ -12,7 +12,7 @@ internal sealed class SoakRun(SoakOptions options, string folder, Action<string>
     /// <summary>A restart would hide a leak, so the faults of this last part of a run end no process.</summary>
     private const double SteadyShare = 0.3;
 
-    /// <summary>At first, the log and the store's history grow toward their limits. That is no leak.</summary>
+    /// <summary>At first, the log and the store's history grow toward their limits. That is not a leak.</summary>
     private static readonly TimeSpan WarmUp = TimeSpan.FromMinutes(2);
 
     private readonly RunLog _log = new(Directory.CreateDirectory(folder).FullName, print);
@@ -23,7 +23,7 @@ internal sealed class SoakRun(SoakOptions options, string folder, Action<string>
 
     private string BackupFile => Path.Combine(_log.Folder, "middle.backup");
 
-    /// <summary>A new folder for each run, also if it repeats a seed.</summary>
+    /// <summary>A new folder for each run, even if it repeats a seed.</summary>
     public static string FolderFor(SoakOptions options, string artifacts) =>
         Path.Combine(artifacts, "soak", $"{options.SubjectName}-{options.Seed}-{DateTime.UtcNow:MMdd-HHmmss}");
 

@@ -4,8 +4,8 @@ using System.Net.Sockets;
 namespace AkkaRaft.Testing;
 
 /// <summary>
-/// Free ports on the loopback interface, below those that systems draw from for outgoing connections: a node that is started again must
-/// find its port free. A process locks blocks of ports until it ends, so no other test, in any process, gets the same port.
+/// Free loopback ports below the ephemeral range, so that a restarted node finds its port still free. A process locks blocks of ports until
+/// it exits, so no other test in any process gets the same port.
 /// </summary>
 public static class Ports
 {
@@ -23,7 +23,7 @@ public static class Ports
 
     public static IReadOnlyList<int> Free(int count) => [.. Enumerable.Range(0, count).Select(_ => Take(count: 1, alignment: 1))];
 
-    /// <summary>Ports in a row, of which the first ends in 1.</summary>
+    /// <summary>Consecutive ports. The first one ends in 1.</summary>
     /// <returns>The first.</returns>
     public static int Row(int count) => Take(count + 1, alignment: 10) + 1;
 

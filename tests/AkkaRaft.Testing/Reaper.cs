@@ -34,7 +34,7 @@ internal static class Reaper
         // In a session of its own, the script survives a signal to our whole group.
         var script = Process.Start(new ProcessStartInfo("setsid", ["sh", file, mark, folder.FullName]) { RedirectStandardInput = true });
 
-        // A finalizer would close the pipe, which the script takes for our end.
+        // A finalizer would close the pipe, which the script interprets as our exit.
         GCHandle.Alloc(script);
 
         var variables = new Dictionary<string, string> { [mark] = "1", ["TMPDIR"] = folder.FullName };

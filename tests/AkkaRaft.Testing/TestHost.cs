@@ -74,7 +74,7 @@ public sealed class TestHost : IAsyncDisposable
 
     public Task StopAsync() => _host.StopAsync();
 
-    /// <summary>The health by the checks with a tag: the status, and what is wrong.</summary>
+    /// <summary>The result of the health checks with a tag: the status, and what is wrong.</summary>
     public async Task<(HealthStatus Status, string Words)> HealthAsync(string tag)
     {
         var report = await Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(check => check.Tags.Contains(tag));
@@ -88,7 +88,7 @@ public sealed class TestHost : IAsyncDisposable
         return (await raft.Ask<Raft.StatusReply>(new Raft.Status(), Eventually.Timeout)).Status;
     }
 
-    /// <summary>Ends the actor system without stopping the host first. Its peers are not told.</summary>
+    /// <summary>Ends the actor system without stopping the host first. Its peers are not notified.</summary>
     public async Task KillAsync()
     {
         await System.Terminate();

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Cleans up after a runner of tests, however it ends. Linux only.
+# Cleans up after a test runner, however it ends. Linux only.
 #
 #   reaper.sh MARK FOLDER
 #
@@ -12,8 +12,8 @@ folder=$2
 marked() { grep -lsz "^$mark=" /proc/[0-9]*/environ | cut -d/ -f3; }
 children_of() { grep -ls "^PPid:[[:space:]]*$1\$" /proc/[0-9]*/status | cut -d/ -f3; }
 
-# The workers of PostgreSQL and Chromium overwrite their environment, so they are found through their parents. A stopped parent can start
-# no more of them.
+# The workers of PostgreSQL and Chromium overwrite their environment, so they are found through their parents. A stopped parent cannot
+# start new ones.
 kill_tree() {
     kill -STOP "$1" || return 0
     for child in $(children_of "$1"); do
@@ -38,7 +38,7 @@ reap() {
     rm -rf "$folder"
 }
 
-# Wait in the background, outside the runner's process tree: VSTest kills that tree when a test hangs. Let go of the runner's output,
-# because its reader waits for the end of it. A background job loses standard input unless it gets a copy.
+# Wait in the background, outside the runner's process tree: VSTest kills that tree when a test hangs. Close the runner's output,
+# because its reader waits for EOF. A background job loses standard input unless it gets a copy.
 exec 3<&0
 reap <&3 >/dev/null 2>&1 &

@@ -5,7 +5,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.Benchmarks.Clusters;
 
-/// <summary>Nodes of <c>akkaraft</c>, with the settings of the <c>hocon/cluster.conf</c> that lies beside their program.</summary>
+/// <summary>Nodes of <c>akkaraft</c>, with the settings of the <c>hocon/cluster.conf</c> next to their program.</summary>
 internal class AkkaRaftCluster : BenchmarkCluster
 {
     private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(2);

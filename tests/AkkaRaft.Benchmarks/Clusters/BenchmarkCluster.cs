@@ -4,7 +4,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.Benchmarks.Clusters;
 
-/// <summary>What a node says of itself.</summary>
+/// <summary>A node's own report of its state.</summary>
 /// <param name="IsLeader">Whether it leads.</param>
 /// <param name="Applied">How far it has applied the log.</param>
 /// <param name="Term">The latest term that it has seen.</param>
@@ -29,16 +29,16 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
         Certificates = settings.Tls ? Certificates.Issue(Path.Combine(Folder, "certificates"), settings) : null;
     }
 
-    /// <summary>What runs.</summary>
+    /// <summary>The system under test.</summary>
     public SystemUnderTest System { get; }
 
-    /// <summary>What it was made with.</summary>
+    /// <summary>The settings that the cluster was created with.</summary>
     public ClusterSettings Settings { get; }
 
     /// <summary>Where clients reach the nodes.</summary>
     public abstract IReadOnlyList<string> Contacts { get; }
 
-    /// <summary>The processes' numbers.</summary>
+    /// <summary>The process ids.</summary>
     public IReadOnlyList<int> ProcessIds =>
         [.. _processes.OfType<RunningProgram>().Where(process => !process.HasExited).Select(process => process.Id)];
 
@@ -97,7 +97,7 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts a node on the data that it has.</summary>
+    /// <summary>Starts a node on its existing data.</summary>
     public void StartNode(int node)
     {
         _processes[node]?.Dispose();
@@ -130,7 +130,7 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
         }, cancellation);
     }
 
-    /// <summary>Waits for a condition; what fails meanwhile is tried again.</summary>
+    /// <summary>Waits for a condition, and retries after failures.</summary>
     public async Task WaitAsync(string what, Func<Task<bool>> condition, CancellationToken cancellation)
     {
         var (watch, last) = (Stopwatch.StartNew(), default(Exception));
@@ -160,7 +160,7 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
         throw new BenchmarkException($"Waited {ReadyTimeout.TotalSeconds:0} s in vain for {what}: {last?.Message}", last);
     }
 
-    /// <summary>The leader's place among the nodes.</summary>
+    /// <summary>The leader's index among the nodes.</summary>
     public async Task<int> LeaderAsync(CancellationToken cancellation)
     {
         var leader = -1;
@@ -176,7 +176,7 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
         return leader;
     }
 
-    /// <summary>The latest term of any node: it rises by each election.</summary>
+    /// <summary>The highest term of any node. Each election raises it.</summary>
     public async Task<ulong> TermAsync(CancellationToken cancellation)
     {
         var states = await Task.WhenAll(Enumerable.Range(0, ClusterSettings.Nodes).Select(node => TryStateAsync(node, cancellation)));
@@ -197,19 +197,19 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
     /// <summary>Opens a client of the cluster in this process.</summary>
     public virtual Task<IStoreClient> ConnectAsync() => Task.FromResult(StoreClient.Open(System.Kind, Contacts, Certificates));
 
-    /// <summary>Where a client that carries load connects to.</summary>
+    /// <summary>The addresses that a load client connects to.</summary>
     public virtual Task<IReadOnlyList<string>> LoadContactsAsync(CancellationToken cancellation) => Task.FromResult(Contacts);
 
     /// <summary>The shell command with which an operator saves a backup from the first node, with TLS.</summary>
     public abstract string BackupCommand(string file);
 
-    /// <summary>Asks a node; fails where it does not answer.</summary>
+    /// <summary>Asks a node for its state. Fails if it does not answer.</summary>
     public abstract Task<NodeState> StateAsync(int node, CancellationToken cancellation);
 
-    /// <summary>How often all nodes have synced their logs, by their own count; null where they do not count.</summary>
+    /// <summary>How often all nodes have synced their logs, by their own count; null if they do not count syncs.</summary>
     public virtual Task<long?> CountedSyncsAsync(CancellationToken cancellation) => Task.FromResult<long?>(null);
 
-    /// <summary>Kills what runs, and removes the data.</summary>
+    /// <summary>Kills the running nodes, and removes the data.</summary>
     public virtual ValueTask DisposeAsync()
     {
         foreach (var process in _processes.OfType<RunningProgram>())

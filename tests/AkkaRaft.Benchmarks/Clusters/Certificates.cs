@@ -39,7 +39,7 @@ internal sealed record Certificates(string Folder)
 
     public string KeyOf(string name) => Path.Combine(Folder, $"{name}.key");
 
-    /// <summary>Returns the options with which an HTTP client trusts the nodes, and shows the client's certificate.</summary>
+    /// <summary>Returns the options with which an HTTP client trusts the nodes, and presents the client's certificate.</summary>
     public SslClientAuthenticationOptions ClientOptions()
     {
         var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };

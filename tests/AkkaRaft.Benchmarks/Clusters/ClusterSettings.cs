@@ -2,7 +2,7 @@ using AkkaRaft.Testing.Machines;
 
 namespace AkkaRaft.Benchmarks.Clusters;
 
-/// <summary>What a cluster is started with.</summary>
+/// <summary>The settings of a cluster.</summary>
 internal sealed record ClusterSettings
 {
     /// <summary>How many nodes every measured cluster has.</summary>
@@ -11,14 +11,14 @@ internal sealed record ClusterSettings
     /// <summary>How many ports any kind of cluster needs at most.</summary>
     public const int PortCount = 3 * Nodes;
 
-    /// <summary>The variable by which this program tunes its clients.</summary>
+    /// <summary>The variable with which this program tunes its clients.</summary>
     public const string ArrayPoolSize = "DOTNET_SYSTEM_BUFFERS_SHAREDARRAYPOOL_MAXARRAYSPERPARTITION";
 
     /// <summary>The changes to the environment of a measured node, which runs with the runtime's defaults.</summary>
     public static IReadOnlyDictionary<string, string?> NodeEnvironment { get; } =
         new Dictionary<string, string?> { [ArrayPoolSize] = null };
 
-    /// <summary>The folder in which each cluster gets a folder of its own; null for the one of the system's temporary files.</summary>
+    /// <summary>The folder in which each cluster gets its own subfolder; null for the system's temporary folder.</summary>
     public string? Directory { get; init; }
 
     /// <summary>The ports to listen on; null for free ones. Existing data needs those that it was written with.</summary>
@@ -30,7 +30,7 @@ internal sealed record ClusterSettings
     /// <summary>Whether all connections use TLS, with a certificate on both sides.</summary>
     public bool Tls { get; init; }
 
-    /// <summary>HOCON that nodes of AkkaRaft get on top of that of their system.</summary>
+    /// <summary>HOCON that AkkaRaft nodes get in addition to that of their system.</summary>
     public string Hocon { get; init; } = "";
 
     /// <summary>After how many entries a node takes a snapshot; null for each system's default.</summary>

@@ -1,6 +1,6 @@
 namespace AkkaRaft.Benchmarks.Clusters;
 
-/// <summary>Scrapes the metrics of nodes once a second, as Prometheus would more seldom.</summary>
+/// <summary>Scrapes the nodes' metrics once a second, which is more often than Prometheus would.</summary>
 internal sealed class Scraper : IAsyncDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
@@ -34,7 +34,7 @@ internal sealed class Scraper : IAsyncDisposable
             }
             catch (HttpRequestException)
             {
-                // The node is starting, or is killed by the measure: it is scraped again in a second.
+                // The node is starting, or the benchmark has killed it. Try again in a second.
                 await Task.Delay(Interval, CancellationToken.None);
             }
             catch (OperationCanceledException)

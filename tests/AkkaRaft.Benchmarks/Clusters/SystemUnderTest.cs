@@ -14,10 +14,10 @@ internal enum SystemKind
 }
 
 /// <summary>A system that is compared with others.</summary>
-/// <param name="Label">What the figures call it; no two systems of a run have the same.</param>
+/// <param name="Label">Its name in reports, which is unique within a run.</param>
 /// <param name="Kind">What it is.</param>
 /// <param name="Program">The program that its nodes run.</param>
-/// <param name="Hocon">HOCON that its nodes get on top, for <see cref="SystemKind.AkkaRaft"/> alone.</param>
+/// <param name="Hocon">Additional HOCON for its nodes, only for <see cref="SystemKind.AkkaRaft"/>.</param>
 internal sealed record SystemUnderTest(string Label, SystemKind Kind, string Program, string Hocon = "")
 {
     public const string EtcdLabel = "etcd";
@@ -28,6 +28,6 @@ internal sealed record SystemUnderTest(string Label, SystemKind Kind, string Pro
     /// <summary>Whether each node of AkkaRaft opens its port for etcd clients.</summary>
     public bool ServesEtcd { get; init; }
 
-    /// <summary>Whose client carries the load. For etcd, the stub needs less CPU time than dotnet-etcd.</summary>
+    /// <summary>Which client generates the load. For etcd, the stub needs less CPU time than dotnet-etcd.</summary>
     public SystemKind Client { get; init; } = Kind == SystemKind.Etcd ? SystemKind.Grpc : Kind;
 }

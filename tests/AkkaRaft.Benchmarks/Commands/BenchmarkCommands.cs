@@ -3,13 +3,15 @@ using AkkaRaft.Benchmarks.LongLinks;
 
 namespace AkkaRaft.Benchmarks.Commands;
 
-/// <summary>The program's command line. What is missing is one line on standard error and exit code 1; wrong use is exit code 2.</summary>
+/// <summary>
+/// The command line. A missing prerequisite gives one line on standard error and exit code 1. A usage error gives exit code 2.
+/// </summary>
 internal static class BenchmarkCommands
 {
     private const int Failure = 1;
     private const int WrongUse = 2;
 
-    // Killed nodes and removed data directories take a moment.
+    // Killing the nodes and removing their data directories takes a moment.
     private static readonly TimeSpan TerminationTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Runs the program.</summary>

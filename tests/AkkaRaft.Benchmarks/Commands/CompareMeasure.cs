@@ -20,7 +20,7 @@ internal sealed class CompareMeasure(ClusterSettings settings, ComparePlan plan)
     private const int SyncClients = 64;
     private const int SyncOperations = 5_000;
 
-    /// <summary>The turns of the settling are short, so that one cluster compiles while the next has the load.</summary>
+    /// <summary>Warm-up turns are short, so that one cluster compiles while the next is under load.</summary>
     private const double SettleTurnSeconds = 1;
 
     private readonly List<BenchmarkCluster> _clusters = [];

@@ -10,8 +10,8 @@ namespace AkkaRaft.Benchmarks.Commands;
 /// <summary>One killed leader.</summary>
 /// <param name="System">The system's label.</param>
 /// <param name="Milliseconds">From the kill to the first acknowledgement of a write that began after it.</param>
-/// <param name="ReturnMilliseconds">From the killed node's start to the moment when it has applied what the leader had by then.</param>
-/// <param name="OtherShare">The share of the machine that others had just before the kill.</param>
+/// <param name="ReturnMilliseconds">From the killed node's start until it has applied what the leader had by then.</param>
+/// <param name="OtherShare">The share of the machine that other work used just before the kill.</param>
 internal sealed record FailoverRound(string System, double Milliseconds, double ReturnMilliseconds, double OtherShare);
 
 /// <summary>A system's rounds.</summary>
@@ -26,7 +26,7 @@ internal static class FailoverCommand
 {
     private const string Name = "failover";
 
-    // Clusters are short-lived, so that a busy moment of the machine falls on all systems.
+    // Clusters are short-lived, so that a busy moment of the machine affects all systems.
     private const int RoundsOfCluster = 10;
     private const int LeastPauseMilliseconds = 500;
     private const int MostPauseMilliseconds = 1500;

@@ -4,7 +4,7 @@ using AkkaRaft.Benchmarks.Load;
 
 namespace AkkaRaft.Benchmarks.Commands;
 
-/// <summary>The hidden command that carries load for another process of this program.</summary>
+/// <summary>The hidden command that generates load for another process of this program.</summary>
 internal static class LoadCommand
 {
     public static Command Create()

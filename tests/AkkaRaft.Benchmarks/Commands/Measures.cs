@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace AkkaRaft.Benchmarks.Commands;
 
-/// <summary>Options that are numbers with a least value.</summary>
+/// <summary>Numeric options with a minimum.</summary>
 internal static class Measures
 {
     /// <summary>An option that is a number.</summary>

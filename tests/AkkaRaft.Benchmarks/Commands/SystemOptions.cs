@@ -67,7 +67,7 @@ internal sealed class SystemOptions
     public ClusterSettings Settings(ParseResult parsed) => new() { Directory = parsed.GetValue(_directory) };
 
     /// <summary>The systems, etcd last.</summary>
-    /// <exception cref="BenchmarkException">A program is not there.</exception>
+    /// <exception cref="BenchmarkException">A program is missing.</exception>
     public IReadOnlyList<SystemUnderTest> Systems(ParseResult parsed)
     {
         var programs = parsed.GetRequiredValue(_programs);

@@ -52,7 +52,7 @@ internal sealed class WarmUpCommand
             {
                 await table.MeasureHostAsync(label, host, cancellation);
 
-                // As with the figures, an interrupted run leaves what it has.
+                // As with the figures, an interrupted run keeps its partial results.
                 table.SavePlot(plot);
             }
 

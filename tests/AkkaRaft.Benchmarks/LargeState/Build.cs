@@ -9,7 +9,7 @@ namespace AkkaRaft.Benchmarks.LargeState;
 /// <param name="label">Its name in tables.</param>
 /// <param name="source">The root of its sources.</param>
 /// <param name="output">The folder for its programs.</param>
-/// <param name="reusesPrograms">Whether the programs of earlier runs are still good, which is true for a commit.</param>
+/// <param name="reusesPrograms">Whether the programs of earlier runs are still valid, which is true for a commit.</param>
 internal sealed class Build(string label, string source, string output, bool reusesPrograms)
 {
     private const string PublishedMark = ".published";

@@ -7,7 +7,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.Benchmarks.LargeState;
 
 /// <summary>The data of three nodes that were killed right after their last key was written. It is kept for later runs.</summary>
-/// <param name="system">What has written the data, and starts on copies of it.</param>
+/// <param name="system">The system that wrote the data, and that starts on copies of it.</param>
 /// <param name="folder">Where the data is kept.</param>
 internal sealed class FilledState(SystemUnderTest system, string folder)
 {

@@ -52,7 +52,7 @@ internal sealed class HostCluster(string program, int records, StateKind kind = 
         Build.Run("sync", folder, ["--file-system", DataFolder]);
     }
 
-    /// <summary>Starts all hosts on the data that they have, and returns the time until the first write.</summary>
+    /// <summary>Starts all hosts on their existing data, and returns the time until the first write.</summary>
     public async Task<TimeSpan> StartAsync(CancellationToken cancellation)
     {
         // A .NET host watches its working directory for changes. With the data in there, each write would wake the watcher.

@@ -5,7 +5,7 @@ using AkkaRaft.Remote.Tls;
 
 namespace AkkaRaft.Benchmarks.Load;
 
-/// <summary>A <see cref="KeyValueClient"/> with the settings that any user gets, but for the timeout.</summary>
+/// <summary>A <see cref="KeyValueClient"/> with the default settings, except for the timeout.</summary>
 internal sealed class AkkaRaftStore(IReadOnlyList<string> contacts, Certificates? certificates) : IStoreClient
 {
     private readonly ClusterConnection _session = Connect(contacts, StoreClient.Timeout, certificates);

@@ -5,7 +5,7 @@ using HdrHistogram;
 namespace AkkaRaft.Benchmarks.Load;
 
 /// <summary>
-/// Clients that each begin an operation when their last has ended. An operation counts if it ends within the measured time.
+/// Clients that each start an operation when their previous one has ended. An operation counts if it ends within the measured time.
 /// </summary>
 internal sealed class ClosedLoop(IStoreClient client, KeySpace keys, LoadOrder order)
 {
@@ -26,7 +26,7 @@ internal sealed class ClosedLoop(IStoreClient client, KeySpace keys, LoadOrder o
     private bool IsByTime => Limit == long.MaxValue;
 
     /// <summary>Runs the load.</summary>
-    /// <param name="tell">Is told when the measured time begins and ends.</param>
+    /// <param name="tell">Called when the measured time begins and ends.</param>
     public async Task<LoadResult> RunAsync(Action<LoadEvent> tell)
     {
         _isMeasured = !IsByTime;
@@ -91,7 +91,7 @@ internal sealed class ClosedLoop(IStoreClient client, KeySpace keys, LoadOrder o
         var begun = Stopwatch.GetTimestamp();
         try
         {
-            // Operations in progress at the end are not cancelled: whether they happened would not be known.
+            // Operations in flight at the end are not cancelled, because their outcome would be unknown.
             await (isSet ? keys.SetAsync(client, key, random, CancellationToken.None) : keys.GetAsync(client, key, CancellationToken.None));
             if (_isMeasured)
             {

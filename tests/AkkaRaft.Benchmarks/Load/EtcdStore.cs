@@ -20,7 +20,7 @@ internal sealed class EtcdStore(IReadOnlyList<string> contacts, Certificates? ce
         serverName: Certificates.Host,
         configureChannelOptions: options =>
         {
-            // The package's own handler opens one connection, and a server takes a limited number of streams on one.
+            // The package's own handler opens one connection, and a server limits the streams per connection.
             var handler = new SocketsHttpHandler { EnableMultipleHttp2Connections = true };
             options.HttpHandler = handler;
             if (certificates is not null)
@@ -29,7 +29,7 @@ internal sealed class EtcdStore(IReadOnlyList<string> contacts, Certificates? ce
                 options.Credentials = ChannelCredentials.SecureSsl;
             }
 
-            // A node that has been started again is to be seen at once, and not after gRPC's wait, which grows from a second to minutes.
+            // Reconnect to a restarted node at once. gRPC's default backoff grows from a second to minutes.
             (options.InitialReconnectBackoff, options.MaxReconnectBackoff) = (ReconnectAfter, ReconnectAfter);
         });
 

@@ -4,7 +4,7 @@ namespace AkkaRaft.Benchmarks.Load;
 
 /// <summary>A value that was read.</summary>
 /// <param name="Value">Its bytes.</param>
-/// <param name="Revision">The revision of the write that it is from.</param>
+/// <param name="Revision">The revision of the write that stored it.</param>
 internal readonly record struct StoredValue(ReadOnlyMemory<byte> Value, long Revision);
 
 /// <summary>
@@ -16,7 +16,7 @@ internal interface IStoreClient : IAsyncDisposable
     /// <returns>The revision of the write.</returns>
     Task<long> SetAsync(string key, byte[] value, CancellationToken cancellation);
 
-    /// <summary>Reads a key, linearizable.</summary>
+    /// <summary>Does a linearizable read of a key.</summary>
     /// <returns>The value, or null if the key does not exist.</returns>
     Task<StoredValue?> GetAsync(string key, CancellationToken cancellation);
 }
@@ -24,7 +24,7 @@ internal interface IStoreClient : IAsyncDisposable
 /// <summary>Opens clients.</summary>
 internal static class StoreClient
 {
-    /// <summary>How long an operation is tried.</summary>
+    /// <summary>The timeout of an operation.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Opens a client of a system.</summary>

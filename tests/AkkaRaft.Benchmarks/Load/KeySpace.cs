@@ -4,7 +4,7 @@ namespace AkkaRaft.Benchmarks.Load;
 
 /// <summary>
 /// The keys, and what is known of them. A value begins with its key's number, and the rest is random. A read that begins after a write was
-/// acknowledged must not give an older revision.
+/// acknowledged must not return an older revision.
 /// </summary>
 /// <param name="count">How many keys there are.</param>
 /// <param name="valueBytes">How many bytes a value has.</param>
@@ -33,7 +33,7 @@ internal sealed class KeySpace(int count, int valueBytes)
     }
 
     /// <summary>Reads a key, and checks what is read.</summary>
-    /// <exception cref="WrongValueException">It is not what was written, or it is older than an acknowledged write.</exception>
+    /// <exception cref="WrongValueException">The value was never written, or is older than an acknowledged write.</exception>
     public async Task GetAsync(IStoreClient client, int key, CancellationToken cancellation)
     {
         var acknowledged = Interlocked.Read(ref _acknowledged[key]);

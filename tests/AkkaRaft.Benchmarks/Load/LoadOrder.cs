@@ -13,14 +13,14 @@ internal enum Workload
     /// <summary>Random keys are set.</summary>
     Sets,
 
-    /// <summary>Random keys are read, linearizable.</summary>
+    /// <summary>Linearizable reads of random keys.</summary>
     Gets,
 
-    /// <summary>Nine reads for one set.</summary>
+    /// <summary>Nine reads for each set.</summary>
     Mixed,
 }
 
-/// <summary>A run of load. It ends after a time, or after a number of operations where that is given.</summary>
+/// <summary>A run of load. It ends after a time, or after a number of operations if one is given.</summary>
 /// <param name="Workload">What clients do.</param>
 /// <param name="Clients">How many operations are in progress at once.</param>
 /// <param name="WarmUpSeconds">How long the load runs before it is measured.</param>
@@ -28,8 +28,8 @@ internal enum Workload
 /// <param name="Operations">How many operations are measured; 0 for a run by time.</param>
 internal sealed record LoadOrder(Workload Workload, int Clients, double WarmUpSeconds, double Seconds, long Operations = 0);
 
-/// <summary>What the load process says, one object a line.</summary>
-/// <param name="Event">Which of <see cref="LoadEvent"/>'s it is.</param>
+/// <summary>A message from the load process, one object per line.</summary>
+/// <param name="Event">The <see cref="LoadEvent"/> that it reports.</param>
 /// <param name="Result">The result, with <see cref="LoadEvent.Result"/>.</param>
 internal sealed record LoadMessage(LoadEvent Event, LoadResult? Result = null);
 
@@ -37,7 +37,7 @@ internal sealed record LoadMessage(LoadEvent Event, LoadResult? Result = null);
 [JsonConverter(typeof(JsonStringEnumConverter<LoadEvent>))]
 internal enum LoadEvent
 {
-    /// <summary>The client is open, and orders are taken.</summary>
+    /// <summary>The client is open, and the process accepts orders.</summary>
     Ready,
 
     /// <summary>The warm-up is over.</summary>
@@ -53,37 +53,37 @@ internal enum LoadEvent
 /// <summary>The figures of a run of load, as its client sees it.</summary>
 internal sealed record LoadResult
 {
-    /// <summary>How long was measured.</summary>
+    /// <summary>The measured time.</summary>
     public required double Seconds { get; init; }
 
     /// <summary>How many operations succeeded in that time.</summary>
     public required long Operations { get; init; }
 
-    /// <summary>How many failed or gave a wrong value, the warm-up among them.</summary>
+    /// <summary>How many failed or returned a wrong value, including during the warm-up.</summary>
     public required long Errors { get; init; }
 
-    /// <summary>The first words of some of these.</summary>
+    /// <summary>The messages of the first few errors.</summary>
     public required IReadOnlyList<string> FirstErrors { get; init; }
 
     /// <summary>How long the operations took.</summary>
     public required Latencies Latency { get; init; }
 
-    /// <summary>How long the sets took, where there were any.</summary>
+    /// <summary>How long the sets took, if there were any.</summary>
     public Latencies? SetLatency { get; init; }
 
-    /// <summary>How long the reads took, where there were any.</summary>
+    /// <summary>How long the reads took, if there were any.</summary>
     public Latencies? GetLatency { get; init; }
 
-    /// <summary>Operations a second.</summary>
+    /// <summary>Operations per second.</summary>
     public double Throughput => Operations / Seconds;
 }
 
-/// <summary>How orders and results are written between the processes.</summary>
+/// <summary>Serializes orders and results between the processes.</summary>
 internal static class LoadWire
 {
     private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web);
 
-    /// <summary>One line.</summary>
+    /// <summary>Serializes a message as one line.</summary>
     public static string Write<T>(T message) => JsonSerializer.Serialize(message, Options);
 
     /// <summary>Reads one line.</summary>

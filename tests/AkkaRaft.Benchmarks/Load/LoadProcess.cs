@@ -3,8 +3,8 @@ using AkkaRaft.Benchmarks.Clusters;
 namespace AkkaRaft.Benchmarks.Load;
 
 /// <summary>
-/// The process that carries the load of one system: this program again, with its hidden command <c>load</c>, so that neither the heap of
-/// another system's client nor that of the measuring program is in the figures.
+/// The process that generates the load for one system. It runs this program's hidden command <c>load</c>, so that the figures include
+/// neither the heap of another system's client nor that of the measuring program.
 /// </summary>
 internal sealed class LoadProcess : IDisposable
 {
@@ -15,7 +15,7 @@ internal sealed class LoadProcess : IDisposable
 
     private LoadProcess(Worker worker) => _worker = worker;
 
-    /// <summary>The operating system's number for the process.</summary>
+    /// <summary>The process id.</summary>
     public int Id => _worker.Program.Id;
 
     /// <summary>Starts the process, and waits until its client is open.</summary>
@@ -42,8 +42,8 @@ internal sealed class LoadProcess : IDisposable
 
     /// <summary>Runs an order.</summary>
     /// <param name="order">The order.</param>
-    /// <param name="begin">Is called when the measured time begins.</param>
-    /// <param name="end">Is called when it ends.</param>
+    /// <param name="begin">Called when the measured time begins.</param>
+    /// <param name="end">Called when it ends.</param>
     /// <param name="cancellation">Ends the wait.</param>
     public async Task<LoadResult> RunAsync(LoadOrder order, Action begin, Action end, CancellationToken cancellation)
     {
@@ -58,7 +58,7 @@ internal sealed class LoadProcess : IDisposable
     /// <summary>Ends the process.</summary>
     public void Dispose() => _worker.Dispose();
 
-    /// <summary>What the process itself does: it takes orders from its standard input until that ends.</summary>
+    /// <summary>The main loop of the load process: it takes orders from standard input until that ends.</summary>
     public static async Task<int> ServeAsync(
         SystemKind kind, IReadOnlyList<string> contacts, Certificates? certificates, int keys, int valueBytes)
     {

@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace AkkaRaft.Benchmarks.Load;
 
 /// <summary>
-/// A request begins every few milliseconds, whatever has become of those before it. In a closed loop a request that a dying leader has
-/// taken would hide when the others answer again, for as long as its own timeout.
+/// Starts a request every few milliseconds, without waiting for earlier ones. In a closed loop, a request that is stuck at a dying leader
+/// would block until its timeout, and hide when the other nodes answer again.
 /// </summary>
 internal sealed class SteadyRequests : IAsyncDisposable
 {
@@ -17,7 +17,7 @@ internal sealed class SteadyRequests : IAsyncDisposable
     private long _failed;
     private long _done;
 
-    /// <summary>Begins.</summary>
+    /// <summary>Starts sending requests.</summary>
     public SteadyRequests(TimeSpan interval, Func<CancellationToken, Task> request)
     {
         _request = request;
@@ -30,9 +30,9 @@ internal sealed class SteadyRequests : IAsyncDisposable
     /// <summary>How many requests have succeeded.</summary>
     public long Done => Interlocked.Read(ref _done);
 
-    /// <summary>Waits for the first success of a request that began at a moment or later.</summary>
-    /// <param name="since">The moment, of <see cref="Stopwatch.GetTimestamp"/>.</param>
-    /// <returns>How long after the moment that success came.</returns>
+    /// <summary>Waits for the first success of a request that began at or after the given time.</summary>
+    /// <param name="since">The time, from <see cref="Stopwatch.GetTimestamp"/>.</param>
+    /// <returns>The delay from that time to the success.</returns>
     public async Task<TimeSpan> FirstSuccessAsync(long since, CancellationToken cancellation)
     {
         var answered = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -66,7 +66,7 @@ internal sealed class SteadyRequests : IAsyncDisposable
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
         {
-            // The measure is over.
+            // The measurement is over.
         }
 
         await Task.WhenAll(underWay);

@@ -10,7 +10,9 @@ namespace AkkaRaft.Benchmarks.LongLinks;
 
 internal sealed record LinkFigure(string Measure, string System, double Value);
 
-/// <summary>The measures of <c>long-links</c>. Each has a new cluster, whose connections have never seen a shorter round trip.</summary>
+/// <summary>
+/// The measurements of <c>long-links</c>. Each has a new cluster, whose connections have never seen a shorter round trip.
+/// </summary>
 internal sealed class LongLinkRun(
     MachineNetwork network, TestMachine client, ClusterSettings settings, TimeSpan roundTrip, CancellationToken cancellation)
 {

@@ -21,7 +21,9 @@ internal sealed class JitTime
         return time;
     }
 
-    /// <summary>Returns the seconds since an earlier look. A thread that has ended meanwhile does not count: it was idle before.</summary>
+    /// <summary>
+    /// Returns the seconds since an earlier sample. A thread that has ended meanwhile does not count: it was idle before.
+    /// </summary>
     public double SecondsSince(JitTime earlier) =>
         _nanoseconds.Sum(thread => Math.Max(0, thread.Value - earlier._nanoseconds.GetValueOrDefault(thread.Key))) / 1e9;
 

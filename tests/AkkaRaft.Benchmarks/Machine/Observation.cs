@@ -3,7 +3,7 @@ using AkkaRaft.Benchmarks.Clusters;
 
 namespace AkkaRaft.Benchmarks.Machine;
 
-/// <summary>What a measured span took from the machine.</summary>
+/// <summary>The resources that a measured span used.</summary>
 internal sealed record Usage
 {
     /// <summary>The length of the span.</summary>
@@ -15,29 +15,29 @@ internal sealed record Usage
     /// <summary>CPU time of each node, in seconds.</summary>
     public required IReadOnlyList<double> NodeCpuSeconds { get; init; }
 
-    /// <summary>CPU time of the process that carries the load, in seconds.</summary>
+    /// <summary>CPU time of the process that generates the load, in seconds.</summary>
     public required double LoadCpuSeconds { get; init; }
 
-    /// <summary>What each node has caused to be written to disk.</summary>
+    /// <summary>The bytes that each node has written to disk.</summary>
     public required IReadOnlyList<long> NodeWrittenBytes { get; init; }
 
     /// <summary>Memory of each node at the end.</summary>
     public required IReadOnlyList<long> NodeResidentBytes { get; init; }
 
-    /// <summary>The most memory that each node has had since its start.</summary>
+    /// <summary>The peak memory of each node since its start.</summary>
     public required IReadOnlyList<long> NodePeakResidentBytes { get; init; }
 
-    /// <summary>The share of the machine's processors that others had meanwhile.</summary>
+    /// <summary>The share of the machine's processors that other work used meanwhile.</summary>
     public required double OtherShare { get; init; }
 
     /// <summary>The share of the machine's processors that its host gave to other machines meanwhile.</summary>
     public required double StolenShare { get; init; }
 
-    /// <summary>Whether others took so much that the figures are doubtful.</summary>
+    /// <summary>Whether other work used so much that the figures are unreliable.</summary>
     public bool IsDisturbed => OtherShare > MachineLoad.MostOther || StolenShare > MachineLoad.MostOther;
 }
 
-/// <summary>Looks at the processes of a cluster, and at the machine, at the beginning and at the end of a span.</summary>
+/// <summary>Samples a cluster's processes and the machine at the beginning and at the end of a span.</summary>
 internal sealed class Observation(IReadOnlyList<int> nodes, int? loadProcess)
 {
     private Look? _before;
@@ -54,7 +54,7 @@ internal sealed class Observation(IReadOnlyList<int> nodes, int? loadProcess)
     /// <summary>The span ends.</summary>
     public void End() => _after = LookNow();
 
-    /// <summary>What the span took.</summary>
+    /// <summary>The resources that the span used.</summary>
     public Usage Usage()
     {
         var (before, after) = (_before!, _after!);

@@ -6,11 +6,11 @@ namespace AkkaRaft.Benchmarks.Machine;
 /// <summary>What Linux counts for a process, from <c>/proc/PID</c>.</summary>
 /// <param name="CpuSeconds">CPU time since its start, in user and in kernel mode.</param>
 /// <param name="ResidentBytes">Its memory now.</param>
-/// <param name="PeakResidentBytes">The most memory that it has had.</param>
-/// <param name="WrittenBytes">What it has caused to be written to disk.</param>
+/// <param name="PeakResidentBytes">Its peak memory.</param>
+/// <param name="WrittenBytes">The bytes that it has written to disk.</param>
 internal sealed record ProcessFigures(double CpuSeconds, long ResidentBytes, long PeakResidentBytes, long WrittenBytes)
 {
-    /// <summary>Reads the figures of a process that runs.</summary>
+    /// <summary>Reads the figures of a running process.</summary>
     public static ProcessFigures Of(int process)
     {
         var status = File.ReadAllLines($"/proc/{process}/status");

@@ -4,7 +4,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.Benchmarks.Machine;
 
-/// <summary>Counts the calls by which processes have files synced to disk, with <c>strace</c>. That slows the processes.</summary>
+/// <summary>Uses <c>strace</c> to count the sync calls of processes. That slows them down.</summary>
 internal sealed class SyncTrace : IAsyncDisposable
 {
     private static readonly string[] Calls = ["fsync", "fdatasync", "sync_file_range"];
@@ -14,9 +14,9 @@ internal sealed class SyncTrace : IAsyncDisposable
     {
     }
 
-    /// <summary>Begins to count.</summary>
+    /// <summary>Starts counting.</summary>
     /// <param name="processes">The processes.</param>
-    /// <returns>The trace, or null and why there is none.</returns>
+    /// <returns>The trace, or null and the reason.</returns>
     public static async Task<(SyncTrace? Trace, string Why)> StartAsync(IEnumerable<int> processes)
     {
         var trace = new SyncTrace();
@@ -40,7 +40,7 @@ internal sealed class SyncTrace : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends the count; the processes go on.</summary>
+    /// <summary>Stops counting. The processes keep running.</summary>
     /// <returns>The calls of all processes.</returns>
     public async Task<long> StopAsync()
     {
@@ -85,7 +85,7 @@ internal sealed class SyncTrace : IAsyncDisposable
         }
     }
 
-    // Told to end, strace lets its process go; killed, it might take it along.
+    // When asked to exit, strace detaches from its process. Killing strace might kill that process too.
     private async Task DetachAsync()
     {
         foreach (var (strace, _) in _traces.Where(trace => !trace.Strace.HasExited))

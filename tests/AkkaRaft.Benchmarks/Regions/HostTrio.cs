@@ -24,7 +24,7 @@ internal sealed class HostTrio(string label, int groups, Func<HostSettings, Host
 
     public List<HostProcess> Hosts { get; } = [];
 
-    /// <summary>Starts the hosts on the data that they have, and waits until they are ready.</summary>
+    /// <summary>Starts the hosts on their existing data, and waits until they are ready.</summary>
     public Task StartAsync()
     {
         Launch();

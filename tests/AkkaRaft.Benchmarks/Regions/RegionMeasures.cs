@@ -252,7 +252,7 @@ internal sealed class RegionMeasures(Figures figures, int repeats, double second
             var loads = trios.ToDictionary(trio => trio, _ => new List<TrioLoad>());
             for (var turn = 0; turn < Turns; turn++)
             {
-                // No system always follows the other.
+                // Alternate the order, so that no system always runs second.
                 trios.Reverse();
                 foreach (var trio in trios)
                 {

@@ -22,19 +22,19 @@ internal sealed record CompareRun
     /// <summary>The figures as the client saw them.</summary>
     public required LoadResult Result { get; init; }
 
-    /// <summary>What it took from the machine.</summary>
+    /// <summary>The resources that it used.</summary>
     public required Usage Usage { get; init; }
 
     /// <summary>The share of the machine's processors that the JIT had, in the nodes and in the load's process.</summary>
     public required double JitShare { get; init; }
 
     /// <summary>
-    /// By how much the term rose meanwhile: a leader was not heard in time, and nothing was answered until there was another.
+    /// How much the term rose meanwhile. In each election, the leader had timed out and requests stalled until there was a new one.
     /// </summary>
     public required long Elections { get; init; }
 
     /// <summary>
-    /// Whether something is wrong with it: operations failed, none succeeded, leaders changed, or others kept the machine busy.
+    /// Whether the run is suspect: operations failed, none succeeded, the leader changed, or other work kept the machine busy.
     /// </summary>
     public bool IsMarked => Result.Errors > 0 || Result.Operations == 0 || Elections > 0 || Usage.IsDisturbed;
 }
@@ -51,22 +51,22 @@ internal sealed record CompareSummary
     /// <summary>How many clients there were.</summary>
     public required int Clients { get; init; }
 
-    /// <summary>Operations a second.</summary>
+    /// <summary>Operations per second.</summary>
     public required double Throughput { get; init; }
 
-    /// <summary>The slowest repeat's operations a second.</summary>
+    /// <summary>The operations per second of the slowest repeat.</summary>
     public required double LeastThroughput { get; init; }
 
-    /// <summary>The fastest repeat's operations a second.</summary>
+    /// <summary>The operations per second of the fastest repeat.</summary>
     public required double MostThroughput { get; init; }
 
     /// <summary>The median latency in milliseconds.</summary>
     public required double P50 { get; init; }
 
-    /// <summary>The latency in milliseconds that 99 of 100 do not exceed.</summary>
+    /// <summary>The 99th percentile of latency, in milliseconds.</summary>
     public required double P99 { get; init; }
 
-    /// <summary>The latency in milliseconds that 999 of 1000 do not exceed.</summary>
+    /// <summary>The 99.9th percentile of latency, in milliseconds.</summary>
     public required double P999 { get; init; }
 
     /// <summary>CPU time of all nodes for one operation, in microseconds.</summary>
@@ -75,7 +75,7 @@ internal sealed record CompareSummary
     /// <summary>CPU time of the load's process for one operation, in microseconds.</summary>
     public required double LoadCpuMicroseconds { get; init; }
 
-    /// <summary>Bytes that all nodes have caused to be written for one operation.</summary>
+    /// <summary>Bytes that all nodes have written to disk per operation.</summary>
     public required double WrittenBytes { get; init; }
 
     /// <summary>Memory of all nodes together at the end, in bytes.</summary>
@@ -87,20 +87,20 @@ internal sealed record CompareSummary
     /// <summary>Elections in all repeats.</summary>
     public required long Elections { get; init; }
 
-    /// <summary>The largest share of the machine that others had in a repeat.</summary>
+    /// <summary>The largest share of the machine that other work used in a repeat.</summary>
     public required double OtherShare { get; init; }
 
     /// <summary>The largest share of the machine that its host gave to other machines in a repeat.</summary>
     public required double StolenShare { get; init; }
 
-    /// <summary>Throughput as a multiple of etcd's, where etcd was measured too.</summary>
+    /// <summary>Throughput as a multiple of etcd's, if etcd was measured too.</summary>
     public double? ThroughputRatio { get; init; }
 
-    /// <summary>The 99th percentile as a multiple of etcd's, where etcd was measured too.</summary>
+    /// <summary>The 99th percentile as a multiple of etcd's, if etcd was measured too.</summary>
     public double? P99Ratio { get; init; }
 }
 
-/// <summary>How often the nodes of a system have files synced to disk.</summary>
+/// <summary>How often the nodes of a system sync files to disk.</summary>
 /// <param name="System">The system's label.</param>
 /// <param name="Clients">How many sets were in progress at once.</param>
 /// <param name="PerSet">Calls of fsync, fdatasync and sync_file_range by all nodes for one set.</param>
@@ -111,7 +111,7 @@ internal sealed record SyncFigures(string System, int Clients, double PerSet, do
 internal sealed record CompareReport(
     MachineFacts Machine, IReadOnlyList<CompareSummary> Summary, IReadOnlyList<SyncFigures> Syncs, IReadOnlyList<CompareRun> Runs)
 {
-    /// <summary>Sums up runs.</summary>
+    /// <summary>Summarizes runs.</summary>
     public static CompareReport Of(
         MachineFacts machine, IReadOnlyList<SystemUnderTest> systems, IReadOnlyList<CompareRun> runs, IReadOnlyList<SyncFigures> syncs)
     {

@@ -3,7 +3,7 @@ namespace AkkaRaft.Benchmarks.Reports;
 /// <summary>A row of a table. <c>Target</c> is a ratio to the system with the label <c>Reference</c>.</summary>
 internal sealed record Row(string Name, double? Target = null, bool IsHigherBetter = false, string? Reference = null);
 
-/// <summary>Collects the figures of all repeats. It prints and saves each at once, so that an interrupted run leaves what it has.</summary>
+/// <summary>Collects the figures of all repeats. It prints and saves each at once, so that an interrupted run keeps its results.</summary>
 internal sealed class Figures(ReportFolder output, string reportName)
 {
     public const double Megabyte = 1e6;

@@ -4,7 +4,7 @@ using Spectre.Console;
 
 namespace AkkaRaft.Benchmarks.Reports;
 
-/// <summary>Figures as tables for people.</summary>
+/// <summary>Formats figures as human-readable tables.</summary>
 internal static class Layout
 {
     private const int Width = 220;
@@ -52,14 +52,14 @@ internal static class Layout
         }
     }
 
-    /// <summary>Prints the counts of syncs, of systems for which there are any.</summary>
+    /// <summary>Prints the sync counts of the systems that have any.</summary>
     public static void Print(IReadOnlyList<SyncFigures> syncs) => Print(
         "Syncs: calls of fsync, fdatasync and sync_file_range by all nodes for one set",
         ["system", "clients", "syncs/set", "of etcd's WAL, by its own count"],
         syncs.Select(line => (IReadOnlyList<string>)
             [line.System, Round(line.Clients), Fine(line.PerSet), line.WalPerSet is { } wal ? Fine(wal) : ""]));
 
-    /// <summary>What a reader must know of a figure.</summary>
+    /// <summary>The caveats of a figure.</summary>
     public static string Note(long errors, double otherShare, double stolenShare, long elections = 0)
     {
         var notes = new List<string>();

@@ -4,7 +4,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.Benchmarks.Reports;
 
-/// <summary>On what, and of what, the figures are.</summary>
+/// <summary>The machine and the versions that were measured.</summary>
 internal sealed record MachineFacts
 {
     /// <summary>When the run began, in UTC.</summary>

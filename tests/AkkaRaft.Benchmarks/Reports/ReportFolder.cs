@@ -21,7 +21,7 @@ internal sealed class ReportFolder(string path)
     public string FileOf(string command, string extension) =>
         Path.Combine(Directory.CreateDirectory(path).FullName, $"{command}-{_stamp}.{extension}");
 
-    /// <summary>Writes a report. The same file is written anew as a run goes on, so that an interrupted one leaves what it has.</summary>
+    /// <summary>Writes a report. The file is rewritten during a run, so that an interrupted run keeps its partial results.</summary>
     public string Write<T>(string command, T report)
     {
         var file = FileOf(command, "json");

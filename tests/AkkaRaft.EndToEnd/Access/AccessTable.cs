@@ -6,7 +6,7 @@ using static AkkaRaft.EndToEnd.Access.Caller;
 
 namespace AkkaRaft.EndToEnd.Access;
 
-/// <summary>The kinds of caller. Each has all that those before it have.</summary>
+/// <summary>The kinds of caller. Each has all the credentials of the previous ones.</summary>
 public enum Caller
 {
     /// <summary>It has no certificate.</summary>
@@ -19,11 +19,11 @@ public enum Caller
     User,
     Root,
 
-    /// <summary>In a row: no caller gets in.</summary>
+    /// <summary>In a row of the table, this means that no caller gets in.</summary>
     Nobody,
 }
 
-/// <summary>The CA that a caller of the Akka port has its certificate from. A member may do all that a client may.</summary>
+/// <summary>The CA that issued the certificate of a caller of the Akka port. A member may do all that a client may.</summary>
 public enum Role
 {
     Client,

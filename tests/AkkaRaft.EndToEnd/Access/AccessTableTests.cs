@@ -20,7 +20,7 @@ public sealed class AccessTableTests
     [Trait("Lane", "ci")]
     public void Each_kind_of_request_has_a_row()
     {
-        // A server makes these itself, and refuses them from a client. The table tries commands among its actions.
+        // A server creates these itself, and refuses them from a client. The table tries commands among its actions.
         Type[] ofServers =
         [
             typeof(OwnRequest), typeof(NoOp), typeof(ConfigurationChange), typeof(TimeEntry), typeof(FireTimer), typeof(SkippedPayload),

@@ -67,7 +67,7 @@ public sealed class ClientRoleTests
         var refusal = await Assert.ThrowsAsync<RaftStartException>(server.StartAsync);
         Assert.Contains("peers refuse a node that presents a certificate", refusal.Message);
 
-        // Code of its own need not check that. Even an operator cannot make it a member.
+        // Custom code could skip that check. Even then, an operator cannot make it a member.
         port = Ports.Row(1);
         await using var listening = AsClient(nodes, port, _ => { });
         await listening.StartAsync();

@@ -36,7 +36,7 @@ public sealed class RenewalTests
         var load = Task.WhenAll(Enumerable.Range(0, 4).Select(_ => WriteAsync(app, stop.Token)));
         await MoreWritesAsync(load);
 
-        // Half a certificate is a problem in the status, and the old one stays in use.
+        // A half-written certificate is reported as a problem in the status, and the old one stays in use.
         var oldOfNode1 = await File.ReadAllTextAsync(tls.FileOf("node1.pem"));
         await File.WriteAllTextAsync(tls.FileOf("node1.pem"), oldOfNode1[..200]);
         await Eventually.IsTrueAsync("the problem", async () => (await StatusAsync(nodes)).Contains(NotLoaded));
@@ -52,7 +52,7 @@ public sealed class RenewalTests
         await Eventually.IsTrueAsync("the end of the problem", async () => !(await StatusAsync(nodes)).Contains(NotLoaded));
         await MoreWritesAsync(load);
 
-        // The links of node1 were made with its old certificate, so they are closed too, and are made again with the new one.
+        // The links of node1 were opened with its old certificate, so they are closed too, and reopened with the new one.
         tls.ClientAuthority.Revoke(await File.ReadAllTextAsync(tls.FileOf($"{Thief}.pem")));
         tls.Authority.Revoke(oldOfNode1);
         tls.WriteCrl();
@@ -84,8 +84,8 @@ public sealed class RenewalTests
         tls.Authority.Revoke(await File.ReadAllTextAsync(tls.FileOf("client.pem")));
         tls.WriteCrl();
 
-        // The port has no list of its own, so it uses the node's.
-        // The caller keeps its connection open, so it would get in for as long as the node left that alone.
+        // The port has no CRL of its own, so it uses the node's.
+        // The caller keeps its connection open, so it would keep its access unless the node closed that connection.
         await Eventually.IsTrueAsync("the refusal", async () => !await web.TryPageAsync(ListenerKind.Etcd, "/health"));
         Assert.False(await web.TryPageAsync(ListenerKind.Etcd, "/health"));
         await Eventually.IsTrueAsync(
@@ -124,7 +124,7 @@ public sealed class RenewalTests
         return System.Security.Cryptography.PemEncoding.WriteString("CERTIFICATE", stream.RemoteCertificate!.GetRawCertData());
     }
 
-    /// <summary>Writes until it is stopped. Any failure ends it, and so the test.</summary>
+    /// <summary>Writes until it is stopped. Any failure ends it, and fails the test.</summary>
     private async Task WriteAsync(AkkaCaller caller, CancellationToken stop)
     {
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(20));

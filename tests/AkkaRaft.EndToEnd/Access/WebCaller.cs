@@ -57,7 +57,7 @@ internal sealed class WebCaller(ClosedNodes nodes, Caller caller, string certifi
         return TryAsync(request, response => Task.FromResult(response.IsSuccessStatusCode));
     }
 
-    /// <summary>A call that fails for another reason than access has got in.</summary>
+    /// <summary>A call that fails for any reason other than access counts as admitted.</summary>
     public Task<bool> TryCallAsync(string name, string body)
     {
         if (EtcdMethods.All.Single(method => method.Name == name).JsonPaths is not [var path, ..])

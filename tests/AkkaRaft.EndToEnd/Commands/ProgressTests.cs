@@ -3,14 +3,14 @@ using AkkaRaft.Node.Errors;
 
 namespace AkkaRaft.EndToEnd.Commands;
 
-/// <summary>Long commands show how far they are to who sits at a terminal, and to nobody else.</summary>
+/// <summary>Long commands show their progress on a terminal, and nowhere else.</summary>
 [Trait("Lane", "nightly-commands")]
 public sealed class ProgressTests
 {
     private const int ValueBytes = 1024 * 1024;
 
     [FactWith(SystemPackage.Script)]
-    public async Task Backup_snapshot_and_restore_tell_a_terminal_how_far_they_are()
+    public async Task Backup_snapshot_and_restore_show_their_progress_on_a_terminal()
     {
         await using var cluster = TestCluster.Start(nodes: 1);
         var noise = new byte[ValueBytes];

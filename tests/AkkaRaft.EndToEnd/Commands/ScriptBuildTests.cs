@@ -7,7 +7,7 @@ namespace AkkaRaft.EndToEnd.Commands;
 [Trait("Lane", "nightly-packages")]
 public sealed class ScriptBuildTests : IDisposable
 {
-    /// <summary>Leaves what a build leaves: a program, which prints its arguments here.</summary>
+    /// <summary>Produces what a build would: a program. This one prints its arguments.</summary>
     private const string Dotnet = """
         #!/bin/sh
         # PowerShell itself needs the real one.

@@ -15,7 +15,7 @@ public sealed class DashboardFixture : IAsyncLifetime, IDisposable
     private IPlaywright? _playwright;
     private IBrowser? _browser;
 
-    /// <summary>Where the dashboard is.</summary>
+    /// <summary>The dashboard's address.</summary>
     public string Address => _dashboard!.Address;
 
     /// <summary>The page.</summary>

@@ -10,7 +10,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace AkkaRaft.EndToEnd.Dashboard;
 
-/// <summary>The dashboard, in a browser. Each test leaves three nodes that run, and all links mended.</summary>
+/// <summary>The dashboard, in a browser. Each test leaves all three nodes running, and all links healed.</summary>
 public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassFixture<DashboardFixture>
 {
     private static readonly string[] Nodes = ["node1", "node2", "node3"];
@@ -19,7 +19,7 @@ public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassF
 
     [FactWith(SystemPackage.Chromium)]
     [Trait("Lane", "ci")]
-    public async Task A_leader_that_is_killed_is_followed_by_another_and_catches_up_when_it_is_started_again()
+    public async Task A_killed_leader_is_replaced_and_catches_up_after_a_restart()
     {
         var first = await AwaitLeaderAsync(3);
         await ProposeAsync("colour", "blue");
@@ -40,7 +40,7 @@ public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassF
 
     [FactWith(SystemPackage.Chromium)]
     [Trait("Lane", "nightly-dashboard")]
-    public async Task A_leader_whose_links_are_cut_is_followed_by_another_and_follows_it_when_they_are_mended()
+    public async Task An_isolated_leader_is_replaced_and_follows_the_new_one_when_its_links_heal()
     {
         var first = await AwaitLeaderAsync(3);
         string[] links = [.. Nodes.Except([first]).Select(other => string.Join(" and ", new[] { first, other }.Order()))];
@@ -63,7 +63,7 @@ public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassF
 
     [FactWith(SystemPackage.Chromium)]
     [Trait("Lane", "nightly-dashboard")]
-    public async Task Where_time_stands_still_a_proposal_is_committed_step_by_step()
+    public async Task With_time_paused_a_proposal_is_committed_step_by_step()
     {
         var leader = await AwaitLeaderAsync(3);
         await dashboard.Page.GetByLabel("not at all").CheckAsync();
@@ -117,7 +117,7 @@ public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassF
 
     [Fact]
     [Trait("Lane", "nightly-dashboard")]
-    public async Task A_port_that_is_taken_is_told_in_one_line_and_no_node_is_started()
+    public async Task A_port_in_use_is_reported_in_one_line_and_no_node_is_started()
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();
@@ -130,7 +130,7 @@ public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassF
         Assert.False(Directory.Exists(Path.Combine(folder.Path, "node1")));
     }
 
-    /// <summary>Waits until the page names a leader, and as many servers that answer.</summary>
+    /// <summary>Waits until the page names a leader, and shows that the given number of servers answer.</summary>
     private async Task<string> AwaitLeaderAsync(int answering)
     {
         await Expect(Headline).ToHaveTextAsync(new Regex($@"^node\d leads in term \d+\. {answering} of 3 servers answer\.$"));
@@ -155,7 +155,7 @@ public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassF
         await Expect(entry).ToHaveCountAsync(1);
         await Expect(entry).Not.ToHaveClassAsync(Committed());
 
-        // To the followers and back.
+        // The commit needs a round trip to the followers.
         var steps = 0;
         await Eventually.IsTrueAsync("the entry to be committed", async () =>
         {

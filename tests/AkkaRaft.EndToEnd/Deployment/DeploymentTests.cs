@@ -140,7 +140,7 @@ public sealed class DeploymentTests : IDisposable
 
     private static bool IsKey(string text) => text.Contains("PRIVATE KEY");
 
-    /// <summary>Creates each file's objects in a namespace that warns of pods that are not restricted.</summary>
+    /// <summary>Creates each file's objects in a namespace that warns about pods that are not restricted.</summary>
     private static async Task<List<List<JsonNode>>> CreateAllAsync(params string[] files)
     {
         await using var store = await TestCluster.StartWithEtcdAsync(nodes: 1, EtcdTools.NoElections);

@@ -6,7 +6,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Disks;
 
-/// <summary>Data directories with files that are missing, empty, cut short, exchanged or garbage: all commands say so in words.</summary>
+/// <summary>Data directories with missing, empty, truncated, swapped or garbage files. Every command reports a clear error.</summary>
 [Trait("Lane", "nightly-damaged-files")]
 public sealed class DamagedFolderTests(NodeData data) : IClassFixture<NodeData>
 {
@@ -23,7 +23,7 @@ public sealed class DamagedFolderTests(NodeData data) : IClassFixture<NodeData>
     }
 
     [Fact]
-    public async Task Every_pair_of_damaged_files_is_refused_in_words_or_does_no_harm()
+    public async Task Every_pair_of_damaged_files_is_refused_with_a_clear_error_or_does_no_harm()
     {
         foreach (var (first, second) in Names.SelectMany(_ => Names, (first, second) => (first, second)))
         {

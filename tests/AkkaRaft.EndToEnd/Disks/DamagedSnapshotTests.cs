@@ -3,14 +3,14 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Disks;
 
-/// <summary>Snapshots that are damaged on the disk of a node that runs.</summary>
+/// <summary>Snapshots that are damaged on the disk of a running node.</summary>
 [Trait("Lane", "nightly-damaged-files")]
 public sealed class DamagedSnapshotTests
 {
     [Fact]
     public async Task A_leader_whose_snapshots_are_damaged_while_it_runs_has_another_for_an_empty_follower_at_once()
     {
-        // None becomes due by itself, and takes the damaged one's place in that way.
+        // Turn off automatic snapshots, so that none replaces the damaged one.
         await using var cluster = TestCluster.Start(nodes: 1, "akka-raft { snapshot-entries = 0, snapshot-size = 0 }");
         for (var snapshot = 0; snapshot < 2; snapshot++)
         {

@@ -7,8 +7,8 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.Disks;
 
 /// <summary>
-/// What a node with a file journal that was killed has left in its data directory: a log of several segments, the first of which are
-/// deleted, and two snapshots.
+/// The data directory of a killed node with a file journal. It has two snapshots and a log of several segments, of which the first ones
+/// have been deleted.
 /// </summary>
 public sealed class FileJournalData : IAsyncLifetime, IDisposable
 {

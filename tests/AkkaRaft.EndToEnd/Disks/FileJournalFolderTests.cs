@@ -9,12 +9,14 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Disks;
 
-/// <summary>Data directories with a file journal that is damaged, missing, held by others, or not what the configuration wants.</summary>
+/// <summary>
+/// Data directories whose file journal is damaged, missing, locked by another process, or does not match the configuration.
+/// </summary>
 [Trait("Lane", "nightly-damaged-files")]
 public sealed class FileJournalFolderTests(FileJournalData data) : IClassFixture<FileJournalData>
 {
     [Fact]
-    public async Task A_whole_log_is_taken_has_no_faults_and_is_not_changed_by_who_looks_at_it()
+    public async Task An_intact_log_is_accepted_has_no_faults_and_is_not_changed_by_inspection()
     {
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
@@ -68,7 +70,7 @@ public sealed class FileJournalFolderTests(FileJournalData data) : IClassFixture
     }
 
     [Fact]
-    public async Task Damage_in_two_places_is_told_with_file_offset_and_record_of_each()
+    public async Task Damage_in_two_places_is_reported_with_file_offset_and_record_of_each()
     {
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
@@ -118,7 +120,7 @@ public sealed class FileJournalFolderTests(FileJournalData data) : IClassFixture
     [InlineData("the last is empty", "does not begin with ARAFTLOG", "does not begin with ARAFTLOG")]
     [InlineData("the last is garbage", "does not begin with ARAFTLOG", "does not begin with ARAFTLOG")]
     [InlineData("two are exchanged", "it was renamed", "it was renamed")]
-    public async Task A_log_that_lacks_something_is_refused_by_all_in_words(string damage, string word, string inspected)
+    public async Task An_incomplete_log_is_refused_at_the_start_and_reported_by_inspect(string damage, string word, string inspected)
     {
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
@@ -229,7 +231,7 @@ public sealed class FileJournalFolderTests(FileJournalData data) : IClassFixture
     }
 
     [Fact]
-    public void A_plugin_of_the_users_may_keep_its_files_in_the_usual_place()
+    public void A_users_plugin_may_keep_its_files_in_the_usual_place()
     {
         using var folder = new TemporaryFolder();
 
@@ -310,8 +312,8 @@ public sealed class FileJournalFolderTests(FileJournalData data) : IClassFixture
     }
 
     /// <summary>
-    /// Where the last frame of a segment that has records begins. A deletion behind it is in the head of the next segment too, and is not
-    /// missed.
+    /// The offset of a segment's last frame with records. A deletion after it is repeated in the next segment's header, so losing that
+    /// frame does no harm.
     /// </summary>
     private static int LastRecordsIn(string segment)
     {

@@ -7,7 +7,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Disks;
 
-/// <summary>`inspect` reads what is damaged, tells it, and leaves everything as it is.</summary>
+/// <summary>`inspect` reads damaged data, reports the damage, and changes nothing.</summary>
 [Trait("Lane", "nightly-damaged-files")]
 public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
 {
@@ -67,7 +67,7 @@ public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
     }
 
     [Fact]
-    public async Task What_is_in_the_write_ahead_log_alone_is_seen()
+    public async Task Inspect_sees_records_that_are_only_in_the_write_ahead_log()
     {
         var killed = await DataDirectoryInspection.OfAsync(data.Killed);
         var settled = await DataDirectoryInspection.OfAsync(data.Settled);
@@ -82,7 +82,7 @@ public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
     [InlineData("[1]")]
     [InlineData("""{"Format":2,"Cluster":"end-to-end"}""")]
     [InlineData("""{"Format":7,"Cluster":"end-to-end","Server":"node1"}""")]
-    public async Task A_name_that_says_nothing_is_one_clear_line(string identity)
+    public async Task An_invalid_identity_file_is_reported_in_one_line(string identity)
     {
         using var folder = new TemporaryFolder();
         Folders.Copy(data.Settled, folder.Path);

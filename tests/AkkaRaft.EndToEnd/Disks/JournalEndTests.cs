@@ -3,7 +3,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Disks;
 
-/// <summary>Journals whose damage a replay does not meet: it only ends sooner, or finds nothing.</summary>
+/// <summary>Journals with damage that a replay does not notice: it just ends early, or finds nothing.</summary>
 [Trait("Lane", "nightly-damaged-files")]
 public sealed class JournalEndTests(NodeData data) : IClassFixture<NodeData>
 {
@@ -11,7 +11,7 @@ public sealed class JournalEndTests(NodeData data) : IClassFixture<NodeData>
     private const string First = "(SELECT min(sequence_number) FROM journal WHERE NOT deleted)";
 
     [Fact]
-    public async Task A_whole_journal_is_taken_and_has_no_faults()
+    public async Task An_intact_journal_is_accepted_and_has_no_faults()
     {
         Assert.Empty((await DataDirectoryInspection.OfAsync(data.Killed)).Faults);
         Assert.Empty((await DataDirectoryInspection.OfAsync(data.Settled)).Faults);

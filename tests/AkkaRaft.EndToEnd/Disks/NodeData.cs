@@ -10,9 +10,7 @@ using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.EndToEnd.Disks;
 
-/// <summary>
-/// What a node that was killed has left in its data directory: a journal that was trimmed, with a write-ahead log, and two snapshots.
-/// </summary>
+/// <summary>The data directory of a killed node: a trimmed journal with a write-ahead log, and two snapshots.</summary>
 public sealed class NodeData : IAsyncLifetime, IDisposable
 {
     internal const string ClusterId = "end-to-end";
@@ -24,7 +22,7 @@ public sealed class NodeData : IAsyncLifetime, IDisposable
     /// <summary>The directory as the killed node left it.</summary>
     internal string Killed => Path.Combine(_folder.Path, "killed");
 
-    /// <summary>The directory with all of the journal in its one file.</summary>
+    /// <summary>The directory with the whole journal in its main file.</summary>
     internal string Settled => Path.Combine(_folder.Path, "settled");
 
     public async Task InitializeAsync()
@@ -76,14 +74,14 @@ public sealed class NodeData : IAsyncLifetime, IDisposable
         directory.OpenJournal();
     }
 
-    /// <summary>Looks at the data directory of a survivor as `recover` does that was not told to do it.</summary>
+    /// <summary>Checks a survivor's data directory, as `recover` does without its confirmation option.</summary>
     internal async Task RecoverFromAsync(string directory)
     {
         using var held = DirectoryLock.TryHold(directory, out _);
         DataRecovery.CheckSurvivor(await DataDirectoryInspection.OfAsync(directory));
     }
 
-    /// <summary>Runs a statement on a journal and leaves all of it in its one file.</summary>
+    /// <summary>Runs a statement on a journal, and leaves the whole journal in its main file.</summary>
     internal static int Execute(string directory, string statement)
     {
         using var connection = new SqliteConnection($"Data Source={SqliteFile.PathIn(directory)};Pooling=False");

@@ -132,7 +132,7 @@ public sealed class KilledLeadersTests : IAsyncLifetime, IDisposable
         var kills = 0;
         while (!thrower.IsCompleted && (!subscriber.IsCompleted || kills < MinKills))
         {
-            // On a slow machine, the last victim may still be starting. Killing another host then would take the majority away.
+            // On a slow machine, the last victim may still be starting. Killing another host then would lose the quorum.
             var failedBefore = Volatile.Read(ref _failedCommands);
             await Eventually.GetAsync("three hosts and a leader", LeaderOfAllAsync, Timeout);
             await Eventually.IsTrueAsync(

@@ -80,7 +80,7 @@ public sealed class CurrentEtcdTests : IDisposable
 
     [Fact]
     [RunsAdvice("Compactor: limits")]
-    public async Task A_store_that_compacts_ahead_of_its_client_says_so_in_the_log_the_status_and_a_metric()
+    public async Task A_store_that_compacts_before_its_client_does_says_so_in_the_log_the_status_and_a_metric()
     {
         await using var cluster = TestCluster.Prepare(
             new TestClusterOptions { Nodes = 1, WithEtcd = true, Overrides = "akkaraft.limits.history-size = 100KiB" });

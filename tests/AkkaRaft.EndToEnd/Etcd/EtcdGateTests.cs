@@ -19,7 +19,7 @@ using static AkkaRaft.EndToEnd.Etcd.Stubs;
 
 namespace AkkaRaft.EndToEnd.Etcd;
 
-/// <summary>The gate of the etcd port where it meets followers, lost leaders and the tests of an application.</summary>
+/// <summary>The gate of the etcd port with followers, with lost leaders, and in an application's tests.</summary>
 [Trait("Lane", "nightly-etcd")]
 public sealed class EtcdGateTests
 {
@@ -40,7 +40,7 @@ public sealed class EtcdGateTests
         cluster.Resume(follower);
         Assert.False((await created).Canceled);
 
-        // This connection is younger, so the watch's own deadline has passed once the node closes it.
+        // This connection is newer, so the watch's own deadline has passed once the node closes it.
         using var anonymous = new TcpClient("127.0.0.1", new Uri(cluster.EtcdUrls[follower]).Port);
         await Eventually.IsTrueAsync("the anonymous caller's deadline", () => anonymous.Client.Poll(0, SelectMode.SelectRead));
         await atLeader.Kv.PutAsync(PutOf("key"), root);

@@ -26,7 +26,7 @@ public sealed class OwnHostTests : IAsyncLifetime, IDisposable
     private readonly int _etcdPort;
     private readonly Stubs _etcd;
 
-    /// <summary>The host takes the connections to this client's port for those of another machine.</summary>
+    /// <summary>The host treats connections to this client's port as coming from another machine.</summary>
     private readonly Stubs _remote;
 
     public OwnHostTests()

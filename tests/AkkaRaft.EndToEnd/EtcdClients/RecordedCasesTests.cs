@@ -7,7 +7,7 @@ namespace AkkaRaft.EndToEnd.EtcdClients;
 
 /// <summary>
 /// Replays <c>cases.json</c>: requests to an empty etcd 3.5.30, in order, with its responses. <c>$any</c> matches every value, and
-/// <c>$remaining</c> a time up to the granted TTL. Any other <c>$name</c> stands for the value that it first meets.
+/// <c>$remaining</c> a time up to the granted TTL. Any other <c>$name</c> stands for the value that it first matches.
 /// </summary>
 [Trait("Lane", "nightly-etcd")]
 public sealed class RecordedCasesTests : IDisposable

@@ -40,7 +40,7 @@ internal static class ClusterChecks
         });
     }
 
-    /// <summary>Asserts that what was acknowledged is there and that nothing is there that nobody wrote.</summary>
+    /// <summary>Asserts that every acknowledged write is present, and that the store has nothing that was never written.</summary>
     public static async Task AssertNothingLostAndNothingInventedAsync(TestCluster cluster, Writers writers)
     {
         var found = await ReadAllAsync(cluster);
@@ -87,7 +87,7 @@ internal static class ClusterChecks
     }
 
     /// <summary>Waits for a leader that a majority follows.</summary>
-    /// <returns>The leader's place among the nodes.</returns>
+    /// <returns>The leader's index among the nodes.</returns>
     public static async Task<int> LeaderAsync(TestCluster cluster)
     {
         var leader = default(int?);
@@ -97,7 +97,7 @@ internal static class ClusterChecks
             string.Join('\n', [failure!.Message, .. Enumerable.Range(0, cluster.Nodes.Count).Select(cluster.LastLines)]), failure);
     }
 
-    /// <summary>The place of the leader that a majority follows, or null when there is none or too few nodes answer.</summary>
+    /// <summary>The index of the leader that a majority follows, or null when there is none or too few nodes answer.</summary>
     public static async Task<int?> TryLeaderAsync(TestCluster cluster)
     {
         var statuses = await Task.WhenAll(cluster.Nodes.Select(node => TryStatusAsync(cluster, node.Contact)));

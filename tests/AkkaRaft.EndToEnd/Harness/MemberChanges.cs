@@ -12,27 +12,29 @@ internal static class MemberChanges
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
-    /// <summary>Waits until a server that was started to be added runs.</summary>
+    /// <summary>Waits until a server that was started to join the cluster is running.</summary>
     public static Task AwaitWaitingAsync(TestCluster cluster, int node) =>
         Eventually.IsTrueAsync($"{cluster.Nodes[node].Name} to wait to be added", async () =>
             await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[node].Contact) is { Down: null, Membership: MembershipStatus.None });
 
-    /// <summary>A server that runs is added, and the return waits until it votes.</summary>
+    /// <summary>Adds a running server, and waits until it is a voter.</summary>
     public static async Task AddAsync(TestCluster cluster, int node)
     {
         await ChangeAsync(cluster, Adding(cluster, node, asLearner: false));
         await AwaitVoterAsync(cluster, new ServerId(cluster.Nodes[node].Name));
     }
 
-    /// <summary>The change that adds a server that runs.</summary>
+    /// <summary>The change that adds a running server.</summary>
     public static AddMember Adding(TestCluster cluster, int node, bool asLearner) => new(
         new ServerId(cluster.Nodes[node].Name), cluster.Nodes[node].Contact[..^"/user/raft".Length], Incarnation: 0, asLearner);
 
-    /// <summary>Changes a member as the command line does: where a leader is lost meanwhile, the next is looked at and asked.</summary>
+    /// <summary>
+    /// Changes a member as the command line does. If the leader is lost meanwhile, it checks and retries with the next one.
+    /// </summary>
     public static Task ChangeAsync(TestCluster cluster, MemberChange change) =>
         ViewOf(cluster).ChangeAsync(change, CancellationToken.None);
 
-    /// <summary>Waits until a member votes.</summary>
+    /// <summary>Waits until a member is a voter.</summary>
     public static Task AwaitVoterAsync(TestCluster cluster, ServerId id) =>
         ViewOf(cluster).UntilVoterAsync(id, WorkProgress.None, CancellationToken.None);
 

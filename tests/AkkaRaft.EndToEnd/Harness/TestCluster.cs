@@ -7,20 +7,20 @@ using AkkaRaft.Testing.Network;
 
 namespace AkkaRaft.EndToEnd.Harness;
 
-/// <summary>What a cluster of processes is started with.</summary>
+/// <summary>The options of a cluster of processes.</summary>
 internal sealed record TestClusterOptions
 {
     public int Nodes { get; init; } = 3;
 
     public string ClusterId { get; init; } = "end-to-end";
 
-    /// <summary>What the nodes keep their journals in.</summary>
+    /// <summary>The kind of journal that the nodes use.</summary>
     public JournalKind Journal { get; init; }
 
-    /// <summary>HOCON that all nodes get on top.</summary>
+    /// <summary>Additional HOCON for all nodes.</summary>
     public string Overrides { get; init; } = "";
 
-    /// <summary>The certificates of a cluster that speaks TLS; they stay with whoever made them.</summary>
+    /// <summary>The certificates of a cluster with TLS. The caller still owns them.</summary>
     public TestTls? Tls { get; init; }
 
     /// <summary>Whether the nodes reach each other through a network that can be broken.</summary>
@@ -30,15 +30,15 @@ internal sealed record TestClusterOptions
     public bool WithEtcd { get; init; }
 
     /// <summary>
-    /// Where the nodes' files go, to stay there; without one they go to a temporary folder that is removed with the cluster.
+    /// The folder for the nodes' files, which is kept. If null, they go to a temporary folder that is removed with the cluster.
     /// </summary>
     public string? Folder { get; init; }
 
-    /// <summary>Takes each line that a node prints, with the node's name.</summary>
+    /// <summary>Receives each line that a node prints, with the node's name.</summary>
     public Action<string, string> Output { get; init; } = (_, _) => { };
 }
 
-/// <summary>Real node processes with data of their own.</summary>
+/// <summary>Real node processes, each with its own data.</summary>
 internal sealed class TestCluster : IAsyncDisposable
 {
     /// <summary>Small enough that tests fill many of them.</summary>
@@ -82,16 +82,16 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>All nodes, running or not.</summary>
     public IReadOnlyList<LocalNode> Nodes => _nodes;
 
-    /// <summary>Where the nodes are reached.</summary>
+    /// <summary>The nodes' contact points.</summary>
     public IReadOnlyList<string> Contacts => [.. Nodes.Select(node => node.Contact)];
 
     /// <summary>Where etcd clients reach the nodes, as <c>http://127.0.0.1:PORT</c>.</summary>
     public IReadOnlyList<string> EtcdUrls => [.. _etcdPorts.Select(port => $"http://127.0.0.1:{port}")];
 
-    /// <summary>The folder with the nodes' files, a folder each for their data.</summary>
+    /// <summary>The folder with the nodes' files, and a subfolder for each node's data.</summary>
     public string Folder { get; }
 
-    /// <summary>The network between the nodes, of a cluster that has one in the test's hand.</summary>
+    /// <summary>The network between the nodes, if the test controls it.</summary>
     public TestNetwork Network => _network ?? throw new InvalidOperationException("The cluster was started without a network.");
 
     /// <summary>A client of all nodes.</summary>
@@ -102,9 +102,7 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Starts another client of all nodes.</summary>
     public ClusterConnection StartSession(TimeSpan timeout) => ClusterConnection.Start(Contacts, timeout, _options.Tls?.Identity());
 
-    /// <summary>
-    /// Sets a key, again where it is not known whether the write happened: on a busy machine a leader may lose its lead.
-    /// </summary>
+    /// <summary>Sets a key, and retries if the outcome is unknown. On a busy machine, a leader may step down.</summary>
     public Task SetAsync(string key, string value) =>
         Eventually.IsTrueAsync($"the write of '{key}' to be acknowledged", async () =>
         {
@@ -173,7 +171,7 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Writes the nodes' files and starts none yet.</summary>
     public static TestCluster Prepare(TestClusterOptions options) => new(options);
 
-    /// <summary>Lets each node serve HTTP from its next start on.</summary>
+    /// <summary>Makes each node serve HTTP from its next start.</summary>
     /// <returns>The nodes' ports.</returns>
     public int[] ServeHttp()
     {
@@ -195,9 +193,9 @@ internal sealed class TestCluster : IAsyncDisposable
     }
 
     /// <summary>Starts a node that waits to be added to the cluster.</summary>
-    /// <param name="name">Its name; one that no other has unless given.</param>
-    /// <param name="dataRoot">The folder in the cluster's in which its data directory goes.</param>
-    /// <returns>The node's place.</returns>
+    /// <param name="name">Its name. The default is an unused one.</param>
+    /// <param name="dataRoot">The subfolder of the cluster's folder that holds its data directory.</param>
+    /// <returns>The node's index.</returns>
     public int StartJoiningNode(string? name = null, string dataRoot = "")
     {
         var place = _nodes.Count;
@@ -223,7 +221,7 @@ internal sealed class TestCluster : IAsyncDisposable
         return ContactPoint.ShortName(_nodes[node].Contact);
     }
 
-    /// <summary>Asks a node's process to stop in its own time, and waits until it has.</summary>
+    /// <summary>Asks a node's process to shut down gracefully, and waits for it to exit.</summary>
     public async Task StopAsync(int node)
     {
         _processes[node]!.AskToStop();
@@ -231,8 +229,8 @@ internal sealed class TestCluster : IAsyncDisposable
     }
 
     /// <summary>Starts a node's process.</summary>
-    /// <param name="node">The node's place.</param>
-    /// <param name="crashAt">Where it is to kill itself, as <c>AKKARAFT_CRASH_AT</c> has it; null for nowhere.</param>
+    /// <param name="node">The node's index.</param>
+    /// <param name="crashAt">The point at which it kills itself, as in <c>AKKARAFT_CRASH_AT</c>; null for none.</param>
     public void StartNode(int node, string? crashAt = null)
     {
         var before = _processes[node];
@@ -263,10 +261,10 @@ internal sealed class TestCluster : IAsyncDisposable
         await Task.WhenAll(_processes.Select(process => process!.WaitForExitAsync(ExitTimeout)));
     }
 
-    /// <summary>Stops a node's process where it stands.</summary>
+    /// <summary>Pauses a node's process.</summary>
     public void Pause(int node) => _processes[node]!.Pause();
 
-    /// <summary>Lets a stopped process go on.</summary>
+    /// <summary>Resumes a paused process.</summary>
     public void Resume(int node) => _processes[node]!.Resume();
 
     /// <summary>Waits until a node's process has ended by itself.</summary>
@@ -277,7 +275,7 @@ internal sealed class TestCluster : IAsyncDisposable
         return await _processes[node]!.HasEndedAsync(deadline.Token);
     }
 
-    /// <summary>The operating system's number for a node's process.</summary>
+    /// <summary>The id of a node's process.</summary>
     public int ProcessId(int node) => _processes[node]!.Id;
 
     /// <summary>The folder with a node's data.</summary>
@@ -290,7 +288,7 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>The file of a node's journal.</summary>
     public string JournalFile(int node) => Path.Combine(Folder, Nodes[node].Name, "raft.db");
 
-    /// <summary>The last words of a node, for a test's failure.</summary>
+    /// <summary>A node's last lines of output, for a failure message.</summary>
     public string LastLines(int node) => string.Join('\n', _processes[node]?.LastLines ?? []);
 
     public async ValueTask DisposeAsync()
@@ -320,7 +318,7 @@ internal sealed class TestCluster : IAsyncDisposable
         }
     }
 
-    // The node is known by its proxy's address, and listens where only the proxy looks for it.
+    // The node advertises its proxy's address, and listens on a port that only the proxy uses.
     private static void ListenElsewhere(LocalNode node, int publicPort, int listeningPort) => File.AppendAllText(
         node.ConfigFile,
         $$"""

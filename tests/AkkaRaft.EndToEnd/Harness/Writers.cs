@@ -135,7 +135,7 @@ internal sealed class Writers : IAsyncDisposable
             }
             catch (ProposalIndeterminateException)
             {
-                // The write may or may not have happened: it stays among those that were sent.
+                // The write may or may not have happened, so it still counts as sent.
             }
             catch (ProposalRejectedException)
             {

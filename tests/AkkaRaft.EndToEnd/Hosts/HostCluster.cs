@@ -24,7 +24,7 @@ internal sealed class HostCluster(string machine, string journal, int size) : IA
     public static TheoryData<string, string> Kinds =>
         new() { { Typed, Sqlite }, { Typed, Files }, { Store, Sqlite }, { Store, Files } };
 
-    /// <summary>Settings over the usual ones, for hosts that start later.</summary>
+    /// <summary>Overrides of the usual settings, for hosts that start later.</summary>
     public Func<int, string> Hocon { get; set; } = _ => "akka.loglevel = WARNING";
 
     /// <summary>Whether the hosts also run a guest list named <c>second</c>, whose directory has the suffix <c>-second</c>.</summary>

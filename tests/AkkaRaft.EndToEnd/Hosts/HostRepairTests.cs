@@ -97,7 +97,7 @@ public sealed class HostRepairTests
     [Theory]
     [InlineData("raft.db")]
     [InlineData("*.snapshot")]
-    public async Task A_host_keeps_its_files_if_the_others_are_no_majority(string damaged)
+    public async Task A_host_keeps_its_files_if_the_others_are_not_a_majority(string damaged)
     {
         await using var cluster = await StoppedClusterAsync(Typed, Sqlite, size: 2);
         Damage(cluster.DirectoryOf(0), damaged);

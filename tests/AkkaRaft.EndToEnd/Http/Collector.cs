@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace AkkaRaft.EndToEnd.Http;
 
-/// <summary>Takes what nodes send by OpenTelemetry's protocol over gRPC, and keeps it as it came.</summary>
+/// <summary>Receives what nodes send with OTLP over gRPC, and keeps the raw bytes.</summary>
 internal sealed class Collector : IAsyncDisposable
 {
     private readonly WebApplication _application;
@@ -25,7 +25,7 @@ internal sealed class Collector : IAsyncDisposable
             await context.Request.Body.CopyToAsync(body);
             _received.Enqueue((context.Request.Path, body.ToArray()));
 
-            // An empty message is the answer that all was taken.
+            // An empty response means that everything was accepted.
             context.Response.ContentType = "application/grpc";
             await context.Response.Body.WriteAsync(new byte[5]);
             context.Response.AppendTrailer("grpc-status", "0");
@@ -39,7 +39,7 @@ internal sealed class Collector : IAsyncDisposable
         return collector;
     }
 
-    /// <summary>Whether bytes came to a service of the collector's.</summary>
+    /// <summary>Whether one of the collector's services has received these bytes.</summary>
     public bool Has(string service, ReadOnlySpan<byte> bytes)
     {
         foreach (var (path, body) in _received)

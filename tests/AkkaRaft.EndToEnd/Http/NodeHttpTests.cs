@@ -8,7 +8,7 @@ using static AkkaRaft.EndToEnd.Harness.HealthChecks;
 
 namespace AkkaRaft.EndToEnd.Http;
 
-/// <summary>What nodes serve by HTTP.</summary>
+/// <summary>The HTTP endpoints of nodes.</summary>
 [Trait("Lane", "nightly-dashboard")]
 public sealed partial class NodeHttpTests : IDisposable
 {
@@ -55,7 +55,7 @@ public sealed partial class NodeHttpTests : IDisposable
     }
 
     [Fact]
-    public async Task A_port_that_is_taken_is_told_in_one_line()
+    public async Task A_port_in_use_is_reported_in_one_line()
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();
@@ -74,7 +74,7 @@ public sealed partial class NodeHttpTests : IDisposable
         return cluster;
     }
 
-    /// <summary>Each metric and each label that the dashboard and the alerts name is in the scrape of a node that runs.</summary>
+    /// <summary>Each metric and label that the dashboard and the alerts use is in the scrape of a running node.</summary>
     private async Task AssertNamesAreServedAsync(int[] ports)
     {
         var scrapes = await Task.WhenAll(ports.Select(port => Scrape.OfAsync(_http, port)));

@@ -20,7 +20,7 @@ public sealed class OtlpTests
         await cluster.SetAsync("a", "b");
         var trace = Convert.FromHexString(caller.TraceId.ToHexString());
 
-        // What is gathered goes out at the node's stop at the latest.
+        // The node flushes its telemetry when it stops, at the latest.
         await cluster.StopAsync(0);
 
         Assert.True(collector.Has("MetricsService/Export", "raft.proposal.commit.duration"u8), cluster.LastLines(0));

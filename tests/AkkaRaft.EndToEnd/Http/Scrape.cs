@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace AkkaRaft.EndToEnd.Http;
 
-/// <summary>What a node answers to a scrape, read by the rules of Prometheus' text format.</summary>
+/// <summary>A node's response to a scrape, parsed as Prometheus' text format.</summary>
 internal sealed partial class Scrape
 {
     private readonly List<Sample> _samples = [];
@@ -24,7 +24,7 @@ internal sealed partial class Scrape
     /// <summary>The names of all samples and labels.</summary>
     public IEnumerable<string> Names => _samples.SelectMany(sample => sample.Labels.Keys.Prepend(sample.Name)).Distinct();
 
-    /// <summary>The sum of the samples of a name, of those with a label if one is given.</summary>
+    /// <summary>The sum of the samples with this name, filtered by a label if one is given.</summary>
     public double Sum(string name, string label = "", string value = "") => _samples
         .Where(sample => sample.Name == name && (label.Length == 0 || sample.Labels.GetValueOrDefault(label) == value))
         .Sum(sample => sample.Value);

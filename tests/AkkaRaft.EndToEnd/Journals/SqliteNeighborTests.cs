@@ -11,7 +11,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.EndToEnd.Journals;
 
-/// <summary>A SQLite journal is not alone with its file or with its plugin.</summary>
+/// <summary>A SQLite journal shares its file or its plugin with others.</summary>
 public sealed class SqliteNeighborTests
 {
     [Fact]

@@ -6,7 +6,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 
-/// <summary>Any bytes go in and come out on the command line as they are.</summary>
+/// <summary>Arbitrary bytes pass through the command line unchanged, in both directions.</summary>
 [Trait("Lane", "nightly-commands")]
 public sealed class BinaryValueTests
 {
@@ -52,7 +52,7 @@ public sealed class BinaryValueTests
             .AssertRefused(ExitCodes.WrongUse, $"Argument {arguments.Length} is not text", "--file");
 
     [Fact]
-    public async Task A_value_may_begin_as_the_parser_s_response_files_do()
+    public async Task A_value_that_begins_with_an_at_sign_is_not_read_as_a_response_file()
     {
         await using var cluster = TestCluster.Start(nodes: 1);
         await cluster.SetAsync("warm", "up");
@@ -65,7 +65,7 @@ public sealed class BinaryValueTests
     [InlineData("either VALUE or --file", "set", "k", "v", "--file", "f")]
     [InlineData("cannot be read", "set", "k", "--file", "no-such-file")]
     [InlineData("cannot be combined", "get", "k", "--raw", "--json")]
-    public async Task Wrong_use_is_told_in_one_line(string words, params string[] arguments) =>
+    public async Task A_usage_error_is_reported_in_one_line(string words, params string[] arguments) =>
         (await CommandLineRun.RunAsync(arguments)).AssertRefused(ExitCodes.WrongUse, words);
 
     private static CommandLineRun Succeeded(CommandLineRun run)

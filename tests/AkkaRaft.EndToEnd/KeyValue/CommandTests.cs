@@ -42,7 +42,7 @@ public sealed class CommandTests
     }
 
     [Fact]
-    public async Task What_is_missing_is_told_and_so_is_a_name_that_is_not_the_nodes_own()
+    public async Task A_missing_key_a_missing_member_and_a_wrong_system_name_are_reported()
     {
         await using var cluster = TestCluster.Start(nodes: 1);
         await ClusterChecks.LeaderAsync(cluster);
@@ -60,7 +60,7 @@ public sealed class CommandTests
         Assert.Contains("is healthy", (await RunAsync(cluster, 0, "endpoint", "health")).Output);
     }
 
-    /// <summary>Once a session was opened for it and closed behind it, an entry each.</summary>
+    /// <summary>Regression: each command opened and closed a session, which added two entries.</summary>
     [Fact]
     public async Task A_command_that_writes_is_one_entry_in_the_log()
     {
@@ -81,7 +81,7 @@ public sealed class CommandTests
     [InlineData("exactly one of VALUE, --file or --delete", "cas", "k", "--absent")]
     [InlineData("is not a duration", "lease", "grant", "soon")]
     [InlineData("akkaraft lease grant TTL", "lease", "grant")]
-    public async Task Wrong_use_is_told_in_one_line(string words, params string[] arguments) =>
+    public async Task A_usage_error_is_reported_in_one_line(string words, params string[] arguments) =>
         (await CommandLineRun.RunAsync(arguments)).AssertRefused(2, words);
 
     private static async Task<CommandLineRun> RunAsync(TestCluster cluster, int exitCode, params string[] arguments)

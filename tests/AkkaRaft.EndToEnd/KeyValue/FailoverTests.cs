@@ -11,7 +11,7 @@ namespace AkkaRaft.EndToEnd.KeyValue;
 public sealed class FailoverTests
 {
     [Fact]
-    public async Task A_watch_tells_every_event_once_and_in_order_across_the_leaders_death()
+    public async Task A_watch_delivers_every_event_once_and_in_order_across_the_leaders_death()
     {
         const int writes = 60;
         await using var cluster = TestCluster.Start();
@@ -76,7 +76,7 @@ public sealed class FailoverTests
     }
 
     [Fact]
-    public async Task A_lease_lives_its_time_at_least_across_the_leaders_death_and_then_ends()
+    public async Task A_lease_lasts_at_least_its_TTL_across_the_leaders_death_and_then_expires()
     {
         var timeToLive = TimeSpan.FromSeconds(3);
         await using var cluster = TestCluster.Start();
@@ -97,7 +97,7 @@ public sealed class FailoverTests
     private static async Task<long> SetAsync(TestCluster cluster, string key) =>
         (await CertainlyAsync(key, () => cluster.Session.KeyValue.SetAsync(key, key))).Revision;
 
-    /// <summary>Writes, again where the fate of a write is not known: on a busy machine a leader may lose its lead.</summary>
+    /// <summary>Writes, and retries if the outcome is unknown. On a busy machine, a leader may step down.</summary>
     private static Task<T> CertainlyAsync<T>(string key, Func<Task<T>> write)
         where T : class => Eventually.GetAsync($"the write of '{key}' to be acknowledged", async () =>
     {

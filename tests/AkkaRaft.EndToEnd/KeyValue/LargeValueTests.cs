@@ -18,7 +18,7 @@ public sealed class LargeValueTests
     private const int TooLargeValue = 1541 * 1024;
 
     [Fact]
-    public async Task The_largest_value_goes_in_by_a_follower_comes_out_of_each_node_and_survives_kill_nine()
+    public async Task The_largest_value_is_written_through_a_follower_is_read_from_each_node_and_survives_kill_nine()
     {
         await using var cluster = TestCluster.Start();
         var leader = await ClusterChecks.LeaderAsync(cluster);
@@ -116,7 +116,7 @@ public sealed class LargeValueTests
         await cluster.SetAsync("before", "kept");
         var rounds = 0;
 
-        // The machine may be busy with something else and hold up a round; large values would hold up all of them.
+        // A busy machine may cause an election in one round. If large values were the cause, every round would have one.
         await Eventually.IsTrueAsync("thirty writes of 1.5 MiB within one term", async () =>
         {
             var term = await TermAsync(cluster);

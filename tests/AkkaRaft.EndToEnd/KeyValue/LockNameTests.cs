@@ -3,14 +3,14 @@ using AkkaRaft.KeyValue;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 
-/// <summary>Names of locks are opaque: none has to do with another that begins alike, nor with plain keys.</summary>
+/// <summary>Lock names are opaque: a lock is independent of locks with the same prefix, and of plain keys.</summary>
 [Trait("Lane", "nightly-commands")]
 public sealed class LockNameTests
 {
     private static readonly TimeSpan TimeToLive = TimeSpan.FromMinutes(5);
 
     [Fact]
-    public async Task A_lock_is_free_while_those_whose_names_begin_alike_are_held()
+    public async Task A_lock_is_free_while_locks_with_the_same_prefix_are_held()
     {
         await using var cluster = TestCluster.Start(nodes: 1);
         var store = new KeyValueClient(cluster.Client);

@@ -9,7 +9,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 
-/// <summary>The code of docs/guide/locks-and-leases.md, run as it stands there.</summary>
+/// <summary>The code of docs/guide/locks-and-leases.md, run exactly as printed.</summary>
 [Trait("Lane", "nightly-commands")]
 public sealed partial class RecipesTests
 {

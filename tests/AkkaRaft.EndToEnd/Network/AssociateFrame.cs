@@ -6,7 +6,7 @@ using Google.Protobuf;
 namespace AkkaRaft.EndToEnd.Network;
 
 /// <summary>
-/// The first frame of a connection, in which the connecting system names its own address. Only the way to that address is read:
+/// The first frame of a connection, in which the connecting system names its own address. Only the path to that address is read:
 /// AkkaProtocolMessage.instruction (2) → AkkaControlMessage.handshakeInfo (2) → AkkaHandshakeInfo.origin (1) → AddressData.port (3).
 /// </summary>
 internal static class AssociateFrame
@@ -25,7 +25,7 @@ internal static class AssociateFrame
         return new Caller(nodes.GetValueOrDefault(OriginPort(frame) ?? 0, TestNetwork.Client), frame);
     };
 
-    /// <summary>Reads the frame, its length included, or null when the connection ends or does not begin with one.</summary>
+    /// <summary>Reads the frame, including its length. Returns null if the connection ends or does not begin with a frame.</summary>
     private static async Task<byte[]?> ReadAsync(Socket socket, CancellationToken cancellationToken)
     {
         var prefix = new byte[LengthBytes];

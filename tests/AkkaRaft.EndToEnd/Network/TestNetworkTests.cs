@@ -6,7 +6,7 @@ using AkkaRaft.Testing.Network;
 
 namespace AkkaRaft.EndToEnd.Network;
 
-/// <summary>The tests' network does to bytes what it says, link by link.</summary>
+/// <summary>The test network injects the faults that it promises, link by link.</summary>
 [Trait("Lane", "nightly-network")]
 public sealed class TestNetworkTests : IDisposable
 {
@@ -31,7 +31,7 @@ public sealed class TestNetworkTests : IDisposable
     }
 
     [Fact]
-    public async Task A_node_is_known_by_its_first_frame_which_passes_as_it_is()
+    public async Task A_node_is_identified_by_its_first_frame_which_is_forwarded_unchanged()
     {
         using var ends = await ConnectAsync(originPort: _ports[0]);
 
@@ -62,7 +62,7 @@ public sealed class TestNetworkTests : IDisposable
     }
 
     [Fact]
-    public async Task A_halved_link_swallows_bytes_and_the_connection_is_reset_when_it_heals()
+    public async Task A_half_open_link_drops_bytes_and_the_connection_is_reset_when_it_heals()
     {
         using var ends = await ConnectAsync(_ports[0]);
         _network.Break("b", "a", LinkFault.Half);

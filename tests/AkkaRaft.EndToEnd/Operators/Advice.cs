@@ -4,7 +4,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Operators;
 
-/// <summary>Takes a command out of a message, and pastes it into a shell.</summary>
+/// <summary>Extracts a command from a message, and runs it in a shell.</summary>
 internal static class Advice
 {
     /// <summary>Returns the first command in a message that begins with these words.</summary>

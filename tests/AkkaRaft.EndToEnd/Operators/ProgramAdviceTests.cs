@@ -9,7 +9,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Operators;
 
-/// <summary>The commands that <c>akkaraft</c> and its nodes advise work as printed, on other ports than the default ones.</summary>
+/// <summary>The commands that <c>akkaraft</c> and its nodes advise work as printed, on non-default ports.</summary>
 [Trait("Lane", "nightly-operators")]
 public sealed class ProgramAdviceTests
 {

@@ -17,7 +17,7 @@ public sealed class RegionCommandTests
         await using var shops = new Shops(ShopKind.Region) { OnExplode = _ => throw new InvalidOperationException("boom") };
         await shops.StartAsync(ThreeNodes.All);
 
-        // Its id begins like the other one, and its commands fill more than a page.
+        // Its id has the same prefix as the other one, and its commands fill more than a page.
         var neighbor = Enumerable.Range(0, 100).Select(number => $"{Shops.Order}{number}")
             .First(id => Shops.GroupOf(id) == Shops.GroupOf(Shops.Order));
         await shops.ProposeAsync(new Place(1));

@@ -70,7 +70,7 @@ internal sealed class NewUser : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    /// <summary>The user has this machine's sources, and reads the packages of others from its cache.</summary>
+    /// <summary>The user has this machine's sources, and reads the third-party packages from its cache.</summary>
     private void WriteNuGetConfig()
     {
         var realNuGet = Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget");

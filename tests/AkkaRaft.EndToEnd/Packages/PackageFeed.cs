@@ -28,7 +28,7 @@ public sealed class PackageFeed : IAsyncLifetime, IDisposable
     /// <summary>The folder of the guide's project.</summary>
     internal string Counter => Path.Combine(User.Home, "Counter");
 
-    /// <summary>The program, as the tool's installation has it.</summary>
+    /// <summary>The program, as installed by the tool package.</summary>
     internal string Tool => Path.Combine(User.Tools, "akkaraft");
 
     /// <summary>The first port of the guide's counter, which has three in a row.</summary>
@@ -72,7 +72,7 @@ public sealed class PackageFeed : IAsyncLifetime, IDisposable
     /// <summary>The guide's ports may be taken. Nothing else is changed.</summary>
     private string WithFreePorts(string printed) => printed.Replace(":500", $":{CounterPort / 10}");
 
-    /// <summary>A sample as a user would have it: what it refers to in the repository comes from packages.</summary>
+    /// <summary>Writes a sample as a user would have it, with package references instead of references into the repository.</summary>
     private void WriteProject(string sample)
     {
         var root = ReadmeProgram.RepositoryRoot();
@@ -96,7 +96,7 @@ public sealed class PackageFeed : IAsyncLifetime, IDisposable
 
         project.Save(Path.Combine(target, $"{sample}.csproj"));
 
-        // The ports that it has may be taken.
+        // The sample's ports may be taken.
         foreach (var file in Directory.GetFiles(source, "*.cs"))
         {
             File.WriteAllText(Path.Combine(target, Path.GetFileName(file)), File.ReadAllText(file).Replace("610", $"{LeaseMajorityPort / 10}"));

@@ -10,7 +10,8 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.Packages;
 
 /// <summary>
-/// What `dotnet pack` gives, used as the guide says: outside of the repository, from a folder. These tests run alone, because their build
+/// The output of `dotnet pack`, used as the guide says: outside of the repository, from a folder. These tests run alone, because their
+/// build
 /// would starve the nodes of others.
 /// </summary>
 [Collection(nameof(PackagesTests))]
@@ -337,7 +338,7 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
         using var node = new RunningProgram(feed.NewFolder("node4"), [feed.Tool, "node", "--config", "hocon/join.conf", .. options]);
         await node.PrintsAsync($"node4 of cluster 'local-{clusterPort}' listens on ");
 
-        // The leader gives the node seconds to answer, and a busy machine may need more: what changed nothing is done again.
+        // The leader gives the node only seconds to answer, and a busy machine may need more. So retry an attempt that changed nothing.
         CommandLineRun added = null!;
         await Eventually.IsTrueAsync("node4 to answer the leader", async () =>
         {

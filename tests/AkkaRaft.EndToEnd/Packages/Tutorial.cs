@@ -9,7 +9,7 @@ internal sealed class Tutorial(NewUser user, string shop, Func<string, string> w
 {
     public static string[] CommandsIn(int page) => NewUser.CommandsIn(PathOf(page));
 
-    /// <summary>Makes the changes of the pages 2 to 4.</summary>
+    /// <summary>Makes the changes of pages 2 to 4.</summary>
     public static async Task WriteCodeAsync(string shop)
     {
         await SaveAsync(2, "Shop/Counter.cs");

@@ -1,26 +1,26 @@
 namespace AkkaRaft.EndToEnd.PowerLoss;
 
-/// <summary>What is taken for wrong on purpose, to see that it is found.</summary>
+/// <summary>A bug that is simulated on purpose, to check that the tests detect it.</summary>
 internal enum SyncFault
 {
     None,
 
-    /// <summary>No sync does anything.</summary>
+    /// <summary>All syncs are no-ops.</summary>
     NoSyncs,
 
-    /// <summary>The last sync of the journal does nothing: what it covers was acknowledged too early.</summary>
+    /// <summary>The journal's last sync is a no-op, so the writes that it covers were acknowledged too early.</summary>
     LastSyncIsLate,
 }
 
 /// <summary>
-/// What may be on the disk of a machine that loses power, from what a process did. What was synced is there. Of each later write all,
-/// nothing or some sectors are there, whatever became of the others; of the later names in a folder, those up to some point.
+/// Derives from a process's file operations what its disk may hold after a power loss. Synced data survives. Each later write survives
+/// completely, in some sectors or not at all, independently of the others. Of the later name changes in a folder, a prefix survives.
 /// </summary>
 internal sealed class CrashStates(IReadOnlyList<FileOperation> operations, SyncFault fault)
 {
     private const double Whole = 0.35;
 
-    /// <summary>How many operations behind a change of a name have moments that are drawn more often.</summary>
+    /// <summary>How many operations after a name change are more likely to be drawn as the time of the power loss.</summary>
     private const int BehindName = 6;
 
     private readonly IReadOnlyList<int> _changesOfNames =
@@ -29,11 +29,11 @@ internal sealed class CrashStates(IReadOnlyList<FileOperation> operations, SyncF
     ];
 
     /// <summary>
-    /// Draws when power is lost: at an acknowledgement, when the least is there that must be; at any operation; or around the change of a
-    /// name, of which there are few.
+    /// Draws the time of the power loss: at an acknowledgement, when required data is most likely to be missing; at any operation; or
+    /// around one of the few name changes.
     /// </summary>
-    /// <param name="random">The source.</param>
-    /// <param name="told">When acknowledgements came.</param>
+    /// <param name="random">The source of randomness.</param>
+    /// <param name="told">The times of the acknowledgements.</param>
     public DateTime Draw(Random random, IReadOnlyList<DateTime> told)
     {
         var kind = fault == SyncFault.LastSyncIsLate ? 0 : random.Next(4);
@@ -46,10 +46,10 @@ internal sealed class CrashStates(IReadOnlyList<FileOperation> operations, SyncF
         };
     }
 
-    /// <summary>Makes the data directory of a moment.</summary>
+    /// <summary>Creates the data directory as a power loss at the given time may leave it.</summary>
     /// <param name="moment">When power is lost.</param>
-    /// <param name="random">Draws what of the rest is there.</param>
-    /// <param name="folder">The directory, which is not there yet.</param>
+    /// <param name="random">Decides which unsynced data survives.</param>
+    /// <param name="folder">The directory, which does not exist yet.</param>
     public void Write(DateTime moment, Random random, string folder)
     {
         var root = Replay(moment);
@@ -128,7 +128,7 @@ internal sealed class CrashStates(IReadOnlyList<FileOperation> operations, SyncF
         }
     }
 
-    /// <summary>Some of the sectors of a write.</summary>
+    /// <summary>Applies only some of the sectors of a write.</summary>
     private static void Tear(FileOperation write, int sector, MemoryStream content, Random random)
     {
         var at = write.Offset;
@@ -146,7 +146,7 @@ internal sealed class CrashStates(IReadOnlyList<FileOperation> operations, SyncF
         }
     }
 
-    /// <summary>Returns the data directory with all changes up to a moment, and with whether a sync covers each.</summary>
+    /// <summary>Returns the data directory with all changes up to the given time, and whether a sync covers each.</summary>
     private Node Replay(DateTime moment)
     {
         var root = new Node(isFolder: true);
@@ -224,7 +224,7 @@ internal sealed class CrashStates(IReadOnlyList<FileOperation> operations, SyncF
 
         public List<Change> Changes { get; } = [];
 
-        /// <summary>What the file has after the loss of power; null until that is drawn.</summary>
+        /// <summary>The file's content after the power loss; null until it is drawn.</summary>
         public byte[]? Content { get; set; }
 
         public void AddWrite(FileOperation operation)

@@ -3,7 +3,9 @@ using AkkaRaft.Node.Configuration;
 
 namespace AkkaRaft.EndToEnd.PowerLoss;
 
-/// <summary>The same of a node with a file journal. Its log is opened on many states, and a whole node started on some.</summary>
+/// <summary>
+/// Power loss on a node with a file journal. Its log is opened on many crash states, and a whole node is started on some.
+/// </summary>
 [Trait("Lane", "nightly-power-loss")]
 public sealed class FileJournalPowerLossTests(FileJournalPowerLossTests.Recorded recorded)
     : IClassFixture<FileJournalPowerLossTests.Recorded>
@@ -11,7 +13,7 @@ public sealed class FileJournalPowerLossTests(FileJournalPowerLossTests.Recorded
     private const int Seed = 20261128;
 
     [FactWith(SystemPackage.Strace)]
-    public async Task No_acknowledged_write_is_lost_with_the_power_and_the_node_leads_again()
+    public async Task No_acknowledged_write_is_lost_in_a_power_loss_and_the_node_leads_again()
     {
         const int states = 6;
         var trial = new PowerLossTrial(recorded.Recording, Seed);
@@ -25,7 +27,7 @@ public sealed class FileJournalPowerLossTests(FileJournalPowerLossTests.Recorded
     }
 
     [FactWith(SystemPackage.Strace)]
-    public async Task No_state_that_a_loss_of_power_may_leave_is_taken_for_damage_or_lacks_an_acknowledged_record()
+    public async Task No_state_after_a_power_loss_is_treated_as_damage_or_lacks_an_acknowledged_record()
     {
         const int states = 600;
         Assert.Contains(recorded.Recording.Operations, operation => operation is { Kind: FileOperationKind.Rename, Target: var target }
@@ -62,7 +64,7 @@ public sealed class FileJournalPowerLossTests(FileJournalPowerLossTests.Recorded
     {
         private protected override JournalKind Journal => JournalKind.Files;
 
-        /// <summary>A start from a log that is there writes its last segment anew.</summary>
+        /// <summary>A start with an existing log rewrites its last segment.</summary>
         private protected override int Starts => 2;
     }
 }

@@ -13,16 +13,16 @@ internal enum FileOperationKind
 }
 
 /// <summary>What a process did to a file or a directory below its data directory.</summary>
-/// <param name="Kind">What.</param>
-/// <param name="Path">The file, from the data directory on; empty for that itself.</param>
-/// <param name="Began">From then on some of it may be on the disk.</param>
-/// <param name="Ended">When the process was told that it is done.</param>
+/// <param name="Kind">The kind of operation.</param>
+/// <param name="Path">The path relative to the data directory; empty for the directory itself.</param>
+/// <param name="Began">When the call began. From then on, some of it may be on disk.</param>
+/// <param name="Ended">When the call returned.</param>
 internal sealed record FileOperation(FileOperationKind Kind, string Path, DateTime Began, DateTime Ended)
 {
-    /// <summary>The new name, of a rename or a hard link.</summary>
+    /// <summary>The new name in a rename or a hard link.</summary>
     public string Target { get; init; } = "";
 
-    /// <summary>Where in the file it writes, or the file's new size. A write at -1 appends.</summary>
+    /// <summary>The offset of a write, or the file's new size. A write at -1 appends.</summary>
     public long Offset { get; init; }
 
     /// <summary>The bytes of a write.</summary>

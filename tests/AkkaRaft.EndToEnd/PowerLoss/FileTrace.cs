@@ -5,18 +5,18 @@ using System.Text.RegularExpressions;
 namespace AkkaRaft.EndToEnd.PowerLoss;
 
 /// <summary>
-/// Reads what strace wrote down of a process's files (<c>-f -y -ttt -T -xx</c>). The <c>-shm</c> file is left out: it is mapped into
-/// memory, and SQLite makes it anew after a crash.
+/// Parses strace's record of a process's file operations (<c>-f -y -ttt -T -xx</c>). It ignores the <c>-shm</c> file, which is
+/// memory-mapped, and which SQLite recreates after a crash.
 /// </summary>
 internal static partial class FileTrace
 {
-    /// <summary>The calls that are to be traced.</summary>
+    /// <summary>The calls to trace.</summary>
     public const string Calls =
         "openat,write,pwrite64,writev,pwritev,ftruncate,rename,renameat,renameat2,unlink,unlinkat,fsync,fdatasync,mkdir,mkdirat"
         + ",link,linkat,rmdir";
 
     /// <summary>The operations below a folder, in the order in which they ended.</summary>
-    /// <exception cref="InvalidDataException">A call is in the trace that this does not know how to play again.</exception>
+    /// <exception cref="InvalidDataException">The trace has a call that cannot be replayed.</exception>
     public static IReadOnlyList<FileOperation> Read(string trace, string folder)
     {
         var unfinished = new Dictionary<string, string>();

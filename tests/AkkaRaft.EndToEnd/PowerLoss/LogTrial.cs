@@ -12,12 +12,12 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.PowerLoss;
 
 /// <summary>
-/// Opens a node's file journal on what a loss of power may have left, as a start does, and looks for the entries that were acknowledged
-/// before it. No process is started, so that many states can be tried.
+/// Opens a node's file journal on a state that a power loss may have left, as a start does, and looks for the entries that were
+/// acknowledged before the loss. It starts no process, so it can try many states.
 /// </summary>
 /// <param name="recording">What the node did before.</param>
 /// <param name="seed">The source of all draws.</param>
-/// <param name="fault">What is taken for wrong on purpose.</param>
+/// <param name="fault">The bug to simulate.</param>
 internal sealed class LogTrial(PowerLossRecording recording, int seed, SyncFault fault = SyncFault.None)
 {
     private const string Server = "node1";
@@ -28,7 +28,7 @@ internal sealed class LogTrial(PowerLossRecording recording, int seed, SyncFault
         $"akka-raft.server-id={Server}", $"akka-raft.cluster-id={new TestClusterOptions().ClusterId}", "akka.remote.dot-netty.tcp.port=4051"));
 
     /// <summary>Tries one state.</summary>
-    /// <returns>What is wrong, in words, or null.</returns>
+    /// <returns>A description of what is wrong, or null.</returns>
     public async Task<string?> TryAsync(int state)
     {
         var random = new Random(PowerLossTrial.HashCode(seed, state));
@@ -56,7 +56,7 @@ internal sealed class LogTrial(PowerLossRecording recording, int seed, SyncFault
         return journal.Records == 0 || journal.Faults.Count == 0 ? null : $"at {moment:O}: {string.Join("; ", journal.Faults)}";
     }
 
-    /// <summary>What a node's start does with its journal: the look at it, and then the journal's own opening.</summary>
+    /// <summary>Does what a starting node does with its journal: checks it, and then opens it.</summary>
     private void Open(string directory)
     {
         var config = ConfigurationFactory.ParseString(

@@ -3,7 +3,7 @@ using AkkaRaft.Node.Configuration;
 
 namespace AkkaRaft.EndToEnd.PowerLoss;
 
-/// <summary>The command <c>powerloss</c>: what a node has lost when its machine lost power.</summary>
+/// <summary>The command <c>powerloss</c>, which checks what a node loses when its machine loses power.</summary>
 internal static class PowerLossCommand
 {
     public static Command Create()

@@ -14,24 +14,24 @@ namespace AkkaRaft.EndToEnd.PowerLoss;
 /// <param name="Key">The key, which no other write has.</param>
 /// <param name="Value">The value.</param>
 /// <param name="Asked">When it was sent.</param>
-/// <param name="Told">When its acknowledgement had come, or null if none came.</param>
+/// <param name="Told">When its acknowledgement arrived, or null if none did.</param>
 /// <param name="Index">Its entry in the log, if it was acknowledged.</param>
 internal sealed record RecordedWrite(string Key, string Value, DateTime Asked, DateTime? Told, long Index);
 
 /// <summary>
-/// What a cluster of one node did to its files from its first start on, and what its clients were told meanwhile, by one clock. It lies
-/// in a folder, and can be read from there again.
+/// The file operations of a single-node cluster since its first start, and the acknowledgements that its clients got, on one clock. The
+/// recording is stored in a folder, and can be loaded again.
 /// </summary>
 internal sealed class PowerLossRecording
 {
-    /// <summary>Snapshots are taken and the journal is cut all the time, so that power is lost in the middle of that as well.</summary>
+    /// <summary>The node takes snapshots and trims its journal all the time, so that power is also lost in the middle of those.</summary>
     private const string Overrides =
         """
         akka-raft { snapshot-entries = 40, min-free-disk = 0 }
         akka.persistence.journal.file-journal.segment-size = 64KiB
         """;
 
-    /// <summary>So long that segments of a log are filled, and deleted.</summary>
+    /// <summary>Long enough that log segments fill up and are deleted.</summary>
     private const int ValueLength = 1000;
 
     private const string TraceFile = "trace";
@@ -43,27 +43,27 @@ internal sealed class PowerLossRecording
         Told = [.. Writes.Select(write => write.Told).OfType<DateTime>().Order()];
     }
 
-    /// <summary>What the node ran with, and another is to be started with.</summary>
+    /// <summary>The options that the node ran with. A node that starts on its data needs the same.</summary>
     public TestClusterOptions Options { get; }
 
     public IReadOnlyList<FileOperation> Operations { get; }
 
     public IReadOnlyList<RecordedWrite> Writes { get; }
 
-    /// <summary>When the acknowledgements had come.</summary>
+    /// <summary>The times of the acknowledgements.</summary>
     public IReadOnlyList<DateTime> Told { get; }
 
-    /// <summary>Reads what was recorded before.</summary>
+    /// <summary>Loads an earlier recording.</summary>
     public static PowerLossRecording Read(string folder) => new(
         Enum.Parse<JournalKind>(File.ReadAllText(Path.Combine(folder, "journal"))),
         FileTrace.Read(Path.Combine(folder, TraceFile), File.ReadAllText(Path.Combine(folder, "data-directory"))),
         JsonSerializer.Deserialize<List<RecordedWrite>>(File.ReadAllBytes(Path.Combine(folder, WritesFile)))!);
 
-    /// <summary>Runs a node under strace until so many writes are acknowledged, and kills it.</summary>
+    /// <summary>Runs a node under strace until the given number of writes is acknowledged, and kills it.</summary>
     /// <param name="folder">Where the recording goes.</param>
-    /// <param name="acknowledgements">How many.</param>
-    /// <param name="journal">What it keeps its journal in.</param>
-    /// <param name="starts">How many times: a start from a journal that is there writes to it as well.</param>
+    /// <param name="acknowledgements">The number of writes.</param>
+    /// <param name="journal">The kind of journal.</param>
+    /// <param name="starts">How often to start the node. A start with an existing journal also writes to it.</param>
     public static async Task<PowerLossRecording> MakeAsync(string folder, int acknowledgements, JournalKind journal, int starts = 1)
     {
         Directory.CreateDirectory(folder);
@@ -92,7 +92,7 @@ internal sealed class PowerLossRecording
 
     private static TestClusterOptions OptionsOf(JournalKind journal) => new() { Nodes = 1, Overrides = Overrides, Journal = journal };
 
-    /// <summary>The number of the process that strace has started; its only child.</summary>
+    /// <summary>The id of the process that strace has started, which is its only child.</summary>
     private static int TracedBy(RunningProgram strace) =>
         int.Parse(File.ReadAllText($"/proc/{strace.Id}/task/{strace.Id}/children"), CultureInfo.InvariantCulture);
 

@@ -4,8 +4,8 @@ using AkkaRaft.Node.Configuration;
 namespace AkkaRaft.EndToEnd.PowerLoss;
 
 /// <summary>
-/// The files of a node with a journal in SQLite, recorded, and played again up to a moment with what was not synced lost, torn or kept:
-/// kill -9 cannot lose that.
+/// Records the file operations of a node with a SQLite journal, and replays them up to some point. Unsynced writes are lost, torn or kept.
+/// kill -9 cannot test this, because it does not lose them.
 /// </summary>
 public sealed class PowerLossTests(PowerLossTests.Recorded recorded) : IClassFixture<PowerLossTests.Recorded>
 {
@@ -13,7 +13,7 @@ public sealed class PowerLossTests(PowerLossTests.Recorded recorded) : IClassFix
 
     [FactWith(SystemPackage.Strace)]
     [Trait("Lane", "ci")]
-    public Task No_acknowledged_write_is_lost_with_the_power_and_the_node_leads_again() => AssertNothingIsLostAsync(states: 4);
+    public Task No_acknowledged_write_is_lost_in_a_power_loss_and_the_node_leads_again() => AssertNothingIsLostAsync(states: 4);
 
     [FactWith(SystemPackage.Strace)]
     [Trait("Lane", "nightly-power-loss")]

@@ -2,16 +2,18 @@ using AkkaRaft.EndToEnd.Harness;
 
 namespace AkkaRaft.EndToEnd.PowerLoss;
 
-/// <summary>Starts nodes on what a loss of power may have left, and looks for the writes that were acknowledged before it.</summary>
+/// <summary>
+/// Starts nodes on states that a power loss may have left, and looks for the writes that were acknowledged before the loss.
+/// </summary>
 /// <param name="recording">What the node did before.</param>
-/// <param name="seed">The source of all draws: the same state has the same number with the same recording.</param>
-/// <param name="fault">What is taken for wrong on purpose.</param>
+/// <param name="seed">The source of all draws: with the same recording, the same number gives the same state.</param>
+/// <param name="fault">The bug to simulate.</param>
 internal sealed class PowerLossTrial(PowerLossRecording recording, int seed, SyncFault fault = SyncFault.None)
 {
     private readonly CrashStates _states = new(recording.Operations, fault);
 
     /// <summary>Tries one state.</summary>
-    /// <returns>What is wrong, in words, or null.</returns>
+    /// <returns>A description of what is wrong, or null.</returns>
     public async Task<string?> TryAsync(int state)
     {
         var random = new Random(HashCode(seed, state));

@@ -3,7 +3,7 @@ using AkkaRaft.Node.Configuration;
 
 namespace AkkaRaft.EndToEnd.PowerLoss;
 
-/// <summary>A recording for the tests of a class, which is kept when one fails.</summary>
+/// <summary>A recording that the tests of a class share. It is kept if one of them fails.</summary>
 public abstract class RecordedFixture : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("akkaraft-powerloss-").FullName;

@@ -45,7 +45,7 @@ public sealed class RegionInspectTests
 
     [FactWith(SystemPackage.PostgreSql)]
     [Trait("Lane", "nightly-postgresql")]
-    public async Task It_reads_a_journal_in_PostgreSQL_and_does_not_take_an_outage_for_damage()
+    public async Task It_reads_a_journal_in_PostgreSQL_and_does_not_report_an_outage_as_damage()
     {
         await using var database = await PostgresServer.StartNewAsync();
         foreach (var each in ThreeNodes.All)

@@ -8,7 +8,7 @@ namespace AkkaRaft.EndToEnd.Regions;
 internal sealed class RegionProcesses(int groups) : IDisposable
 {
     /// <summary>
-    /// These tests decide themselves when a host ends, so they have no split-brain resolver. The timeout only shortens a wait in vain:
+    /// These tests decide themselves when a host ends, so they have no split-brain resolver. The timeout only shortens a futile wait:
     /// nobody can leave an Akka.Cluster while a member is unreachable.
     /// </summary>
     private const string Hocon =
@@ -37,7 +37,7 @@ internal sealed class RegionProcesses(int groups) : IDisposable
         await Task.WhenAll(nodes.Select(node => this[node].RunAsync(new AwaitReady()))).WaitAsync(Timeout);
     }
 
-    /// <summary>Starts a proxy that contacts one node, under the number of a node that does not run.</summary>
+    /// <summary>Starts a proxy that contacts one node, under the number of a node that is not running.</summary>
     public Task StartProxyAsync(int host, int contact)
     {
         var settings = this[contact].Settings with { Port = _ports[host - 1], Seeds = [_ports[contact - 1]], IsProxy = true };

@@ -46,7 +46,7 @@ public sealed class RestoreCrashTests
     private static Task<long[]> AddEverywhereAsync(RegionNodes nodes, int node) =>
         Task.WhenAll(Entities.Select(entity => nodes[node].ProposeAsync(entity, new Increment())));
 
-    /// <summary>Begins again with empty directories. Returns false if the process became ready before it reached the point.</summary>
+    /// <summary>Starts over with empty directories. Returns false if the process became ready before it reached the point.</summary>
     private static async Task<bool> CrashesAsync(RegionNodes nodes, string crashAt)
     {
         await nodes.KillAsync(ThreeNodes.All);

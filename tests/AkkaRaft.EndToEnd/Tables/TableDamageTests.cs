@@ -70,7 +70,7 @@ public sealed class TableDamageTests
         using var disk = new SmallDisk();
         await using var cluster = new WarehouseCluster(size: 3, "snapshot-entries = 0, min-free-disk = 0");
 
-        // The journals are on another disk, and the servers do not watch the free space. So the engine meets the full disk.
+        // The journals are on another disk, and the servers do not watch the free space. So the engine hits the full disk.
         cluster.Adjust = options => options with { SnapshotDirectory = Path.Combine(disk.Path, options.Id) };
         await FillAsync(cluster);
         disk.Fill(leaveBytes: 0);

@@ -74,7 +74,7 @@ internal sealed class WarehouseCluster : IAsyncDisposable
         await Client.TransferLeadershipAsync(new ServerId(IdOf(0)));
     }
 
-    /// <summary>Starts a member, after the words of another program that runs it.</summary>
+    /// <summary>Starts a member. The prefix is the command line of another program that runs it.</summary>
     public RunningProgram Start(int node, params string[] prefix)
     {
         Kill(node);

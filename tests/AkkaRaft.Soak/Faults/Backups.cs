@@ -11,7 +11,7 @@ internal sealed class Backups(Subject subject, string file) : IAsyncDisposable
 
     public void Begin() => _attempts ??= new Background(subject.Cluster.Log, RepeatAsync);
 
-    /// <summary>Waits for the backup, and returns from when to when it was taken.</summary>
+    /// <summary>Waits for the backup, and returns the period in which it was taken.</summary>
     public async Task<Period> FinishAsync()
     {
         Begin();

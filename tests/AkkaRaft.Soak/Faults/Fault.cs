@@ -25,7 +25,7 @@ internal enum Impact
 /// <summary>A kind of fault. When <c>RunAsync</c> returns, it has ended and all nodes have been started.</summary>
 internal sealed record Fault(string Name, Impact Impact, Func<Strike, Task> RunAsync);
 
-/// <summary>One occurrence of a fault: what it can use, and its own source of draws.</summary>
+/// <summary>One occurrence of a fault: what it can use, and its own random generator.</summary>
 internal sealed record Strike(string Kind, Subject Subject, Random Random)
 {
     public Cluster Cluster => Subject.Cluster;

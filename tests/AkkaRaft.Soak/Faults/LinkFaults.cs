@@ -87,7 +87,7 @@ internal static class LinkFaults
 
     private static Way[] BothWays(Way[] links) => [.. links, .. Back(links)];
 
-    /// <summary>The way from one node to another.</summary>
+    /// <summary>The link from one node to another.</summary>
     private sealed record Way(string From, string To)
     {
         public override string ToString() => $"{From}→{To}";

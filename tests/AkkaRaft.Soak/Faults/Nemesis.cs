@@ -61,7 +61,7 @@ internal sealed class Nemesis
             await _subject.AwaitHealthAsync();
         }
 
-        // Each fault has its own source, so that what one draws does not depend on the timing of the other.
+        // Each fault has its own generator, so that what one draws does not depend on the timing of the other.
         Fault[] faults = [.. new[] { ofNodes, ofLinks }.OfType<Fault>()];
         var strikes = Array.ConvertAll(faults, fault => new Strike(fault.Name, _subject, new Random(_random.Next())));
         await Task.WhenAll(faults.Zip(strikes, (fault, strike) => Task.Run(() => fault.RunAsync(strike))));
@@ -74,7 +74,7 @@ internal sealed class Nemesis
         await Task.Delay(TimeSpan.FromSeconds(2 * _random.NextDouble()));
     }
 
-    /// <summary>Deals each fault once before it repeats any. Without a source of draws, it keeps their order.</summary>
+    /// <summary>Deals each fault once before it repeats any. Without a random generator, it keeps their order.</summary>
     private sealed class Deck(Fault[] faults, Random? random)
     {
         private int _dealt;

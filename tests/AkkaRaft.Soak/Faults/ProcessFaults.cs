@@ -10,7 +10,8 @@ internal static class ProcessFaults
     private static readonly TimeSpan LongOutage = TimeSpan.FromSeconds(70);
 
     /// <summary>
-    /// Orders that have left Akka.Remote with links that looked fine and carried nothing. Each letter is a node: p pauses it, c continues
+    /// Sequences that have left Akka.Remote with links that looked fine and carried nothing. Each letter is a node: p pauses it, c
+    /// continues
     /// it, k kills it and s starts it.
     /// </summary>
     private static readonly string[] Orders =
@@ -114,7 +115,7 @@ internal static class ProcessFaults
         });
     }
 
-    /// <summary>Takes a majority away for over a minute.</summary>
+    /// <summary>Takes a majority down for over a minute.</summary>
     private static Task OutageAsync(Strike strike)
     {
         var nodes = strike.Majority();
@@ -129,7 +130,7 @@ internal static class ProcessFaults
                     strike.Cluster.Start(nodes);
                     break;
                 case "paused":
-                    // The journal's circuit breaker takes the pause for a failed write.
+                    // The journal's circuit breaker treats the pause as a failed write.
                     Array.ForEach(nodes, node => node.MayStop = true);
                     await PauseForAsync(nodes, LongOutage);
                     break;
@@ -203,7 +204,7 @@ internal static class ProcessFaults
         strike.Cluster.Start(nodes);
     });
 
-    /// <summary>An operator restarts a node, although another one is dead. With three nodes, that takes the majority away.</summary>
+    /// <summary>An operator restarts a node, although another one is dead. With three nodes, that loses the quorum.</summary>
     private static Task RestartWithOneDeadAsync(Strike strike)
     {
         var nodes = strike.Some(2);

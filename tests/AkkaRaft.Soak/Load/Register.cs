@@ -3,7 +3,7 @@ using AkkaRaft.Testing.Linearizability;
 
 namespace AkkaRaft.Soak.Load;
 
-/// <summary>One key, with all that its clients were told, and the changes that the subscriber got.</summary>
+/// <summary>One key, with all the replies that its clients got, and the changes that the subscriber got.</summary>
 internal sealed class Register(string key)
 {
     /// <summary>After these, clients move on to a new register. That keeps each history cheap to check.</summary>

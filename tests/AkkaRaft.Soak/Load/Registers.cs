@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace AkkaRaft.Soak.Load;
 
-/// <summary>All registers of a run. A few are open at a time, so that clients meet there. Thread-safe.</summary>
+/// <summary>All registers of a run. A few are open at a time, so that clients contend for them. Thread-safe.</summary>
 internal sealed class Registers
 {
     private const int OpenAtOnce = 10;
@@ -44,7 +44,7 @@ internal sealed class Registers
         _outcomes.AddOrUpdate((reply.Outcome, reply.Reason), 1, (_, count) => count + 1);
     }
 
-    /// <summary>Takes a change from the subscriber.</summary>
+    /// <summary>Records a change from the subscriber.</summary>
     public void Published(string key, Content after)
     {
         var register = _all.GetValueOrDefault(key) ?? throw new SoakFailure($"The subscriber got '{key}', which nobody has written.");

@@ -65,5 +65,5 @@ internal enum Outcome
     Indeterminate,
 }
 
-/// <summary>What a client is told. Only an answer has a content, and only the other outcomes have a reason.</summary>
+/// <summary>The reply to a client. Only an answer has a content, and only the other outcomes have a reason.</summary>
 internal sealed record Reply(Outcome Outcome, Content Before = default, string Reason = "");

@@ -2,7 +2,7 @@ using AkkaRaft.Soak.Subjects;
 
 namespace AkkaRaft.Soak.Load;
 
-/// <summary>Clients that each send one request after the other, and record what they are told.</summary>
+/// <summary>Clients that each send one request after the other, and record the replies.</summary>
 internal sealed class Workload : IAsyncDisposable
 {
     public const int Clients = 16;

@@ -96,7 +96,7 @@ internal sealed class Cluster : IDisposable
         }
     }
 
-    /// <param name="node">A node that does not run.</param>
+    /// <param name="node">A node that is not running.</param>
     /// <param name="settings">What it starts with, this time only.</param>
     /// <param name="crashAt">Where a Debug build kills itself, as in <c>AKKARAFT_CRASH_AT</c>.</param>
     public void Start(SoakNode node, NodeSettings settings, string? crashAt = null) => node.Start(
@@ -108,7 +108,7 @@ internal sealed class Cluster : IDisposable
     /// <summary>Waits until nothing is in the way. Meanwhile it restarts nodes as a service manager would.</summary>
     /// <param name="what">What it waits for.</param>
     /// <param name="obstacle">Returns what is in the way, or null.</param>
-    /// <exception cref="SoakFailure">It has waited in vain, or the run has failed for another reason.</exception>
+    /// <exception cref="SoakFailure">The wait has timed out, or the run has failed for another reason.</exception>
     public async Task UntilAsync(string what, Func<Task<string?>> obstacle)
     {
         var waited = Stopwatch.StartNew();

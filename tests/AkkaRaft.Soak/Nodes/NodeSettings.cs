@@ -2,7 +2,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.Soak.Nodes;
 
-/// <summary>The ports of a node. The others know only the public ones, behind which the network's proxies stand.</summary>
+/// <summary>The ports of a node. The others know only the public ones, on which the network's proxies listen.</summary>
 internal sealed record NodePorts(int Public, int Listening, int PublicEtcd, int ListeningEtcd, int Http)
 {
     public static NodePorts Take()
@@ -12,7 +12,7 @@ internal sealed record NodePorts(int Public, int Listening, int PublicEtcd, int 
     }
 }
 
-/// <summary>All that the process of a node is started with.</summary>
+/// <summary>All the settings of a node's process.</summary>
 internal sealed record NodeSettings(SoakOptions Options, string Name, NodePorts Ports, string Directory, string Certificates)
 {
     /// <summary>The name of all actor systems, which is also that of the program's.</summary>
@@ -33,7 +33,7 @@ internal sealed record NodeSettings(SoakOptions Options, string Name, NodePorts 
     public static string AddressOf(int port) => $"akka.ssl.tcp://{SystemName}@127.0.0.1:{port}";
 
     /// <summary>
-    /// The settings that all subjects share. Snapshots come every few seconds, so that the faults meet them. The limits are low, so that
+    /// The settings that all subjects share. Snapshots come every few seconds, so that the faults hit them. The limits are low, so that
     /// a run reaches them.
     /// </summary>
     public string Hocon() =>

@@ -113,7 +113,7 @@ internal sealed partial class SoakNode(string name, string logFile, RunLog log) 
         Disk.Dispose();
     }
 
-    /// <summary>How a server begins its lines.</summary>
+    /// <summary>The prefix of a server's log lines.</summary>
     [GeneratedRegex(@" (?:(\S+)/)?\S+ term (\d+):")]
     private static partial Regex TermPattern();
 

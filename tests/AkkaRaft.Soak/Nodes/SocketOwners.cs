@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace AkkaRaft.Soak.Nodes;
 
-/// <summary>Finds the process at the other end of a local connection. With TLS, the bytes do not say who calls.</summary>
+/// <summary>Finds the process at the other end of a local connection. With TLS, the bytes do not say who the caller is.</summary>
 internal static class SocketOwners
 {
     private const int InodeColumn = 9;
@@ -11,7 +11,7 @@ internal static class SocketOwners
     /// <summary>IPv6 sockets can connect to an IPv4 address too.</summary>
     private static readonly string[] Tables = ["/proc/net/tcp", "/proc/net/tcp6"];
 
-    /// <summary>Returns the one of the processes that has opened the connection, or null.</summary>
+    /// <summary>Returns which of the processes has opened the connection, or null.</summary>
     public static int? Find(Socket accepted, IEnumerable<int> processes)
     {
         var from = $":{((IPEndPoint)accepted.RemoteEndPoint!).Port:X4}";

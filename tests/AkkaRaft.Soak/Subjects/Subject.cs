@@ -55,7 +55,7 @@ internal abstract class Subject(Cluster cluster) : IAsyncDisposable
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddSingleton<ILoggerProvider>(_ => new FileLogger(cluster.FileOf("application.log"), cluster.Log));
 
-        // The host's usual lifetime would take Ctrl-C for itself.
+        // The host's usual lifetime would intercept Ctrl-C.
         builder.Services.AddSingleton<IHostLifetime, RunLifetime>();
         builder.Services.AddAkka("application", akka =>
         {
@@ -70,7 +70,7 @@ internal abstract class Subject(Cluster cluster) : IAsyncDisposable
     }
 
     /// <summary>Sends a request once.</summary>
-    /// <exception cref="SoakFailure">It has got no reply, although each client has a timeout.</exception>
+    /// <exception cref="SoakFailure">There was no reply, although each client has a timeout.</exception>
     public async Task<Reply> SendAsync(Request request)
     {
         var reply = ExecuteAsync(request);

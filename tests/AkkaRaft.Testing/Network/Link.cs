@@ -1,6 +1,6 @@
 namespace AkkaRaft.Testing.Network;
 
-/// <summary>The way from one node to another; the way back is a link of its own.</summary>
+/// <summary>The link from one node to another. The opposite direction is a separate link.</summary>
 public sealed class Link(string from, string to)
 {
     private readonly Lock _lock = new();
@@ -22,7 +22,7 @@ public sealed class Link(string from, string to)
         }
     }
 
-    /// <summary>Puts a fault into the link, in place of the one it has; <see cref="LinkFaultKind.None"/> heals it.</summary>
+    /// <summary>Replaces the link's fault. <see cref="LinkFaultKind.None"/> heals the link.</summary>
     public void Set(LinkFault fault)
     {
         TaskCompletionSource? opened = null;

@@ -6,10 +6,10 @@ public enum LinkFaultKind
     /// <summary>Nothing.</summary>
     None,
 
-    /// <summary>Bytes wait until the link heals, as TCP's do that it sends again and again.</summary>
+    /// <summary>Bytes wait until the link heals, as they do when TCP retransmits them.</summary>
     Cut,
 
-    /// <summary>Bytes vanish and the sender is none the wiser. A connection that has lost some is reset when the link heals.</summary>
+    /// <summary>Bytes are dropped silently. A connection that has lost bytes is reset when the link heals.</summary>
     Half,
 
     /// <summary>Bytes arrive late.</summary>

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 
 namespace AkkaRaft.Testing.Network;
 
-/// <summary>Stands at a node's public address and carries what comes there to where the node really listens.</summary>
+/// <summary>Listens on a node's public address, and forwards connections to the node's real port.</summary>
 internal sealed class NodeProxy : IDisposable
 {
     private readonly TestNetwork _network;
@@ -56,7 +56,7 @@ internal sealed class NodeProxy : IDisposable
             }
             catch (SocketException)
             {
-                // A caller that gave up before it was accepted; the next one is served all the same.
+                // The caller gave up before it was accepted. Keep serving the next ones.
             }
         }
     }
@@ -85,7 +85,7 @@ internal sealed class NodeProxy : IDisposable
         }
     }
 
-    // A connection cannot be opened over a cut link, nor over one that swallows the answer: the caller waits, as for a lost SYN.
+    // No connection can be opened over a cut link, or over one that drops the reply. The caller waits, as after a lost SYN.
     private async Task<ProxiedConnection?> OpenAsync(Socket near, Socket far)
     {
         if (await _identify(near, _stopped.Token) is not { } caller)

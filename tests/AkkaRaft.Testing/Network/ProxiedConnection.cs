@@ -13,13 +13,13 @@ public sealed class ProxiedConnection(Socket near, Socket far, Link outward, Lin
 
     public Link Homeward => homeward;
 
-    /// <summary>Whether a link let bytes of it vanish, so that nothing behind them can be understood.</summary>
+    /// <summary>Whether a link has dropped some of its bytes, so that the rest of the stream cannot be parsed.</summary>
     public bool HasLostBytes => _hasLostBytes;
 
-    /// <summary>Carries the connection's first bytes, which the proxy has read to learn who connects.</summary>
+    /// <summary>Forwards the connection's first bytes, which the proxy has read to identify the caller.</summary>
     public Task StartWithAsync(ReadOnlyMemory<byte> bytes) => CarryAsync(far, bytes, outward);
 
-    /// <summary>Carries bytes both ways until the connection has ended for both nodes.</summary>
+    /// <summary>Forwards bytes both ways until the connection has ended for both nodes.</summary>
     public Task RunAsync() => Task.WhenAll(PumpAsync(near, far, outward, homeward), PumpAsync(far, near, homeward, outward));
 
     /// <summary>Ends the connection for both nodes at once, with a reset.</summary>
@@ -31,7 +31,7 @@ public sealed class ProxiedConnection(Socket near, Socket far, Link outward, Lin
         }
         catch (ObjectDisposedException)
         {
-            // It has ended by itself in the meantime.
+            // The connection has already closed.
             return;
         }
 
@@ -46,7 +46,7 @@ public sealed class ProxiedConnection(Socket near, Socket far, Link outward, Lin
         _ended.Dispose();
     }
 
-    // What happens to one node's half is news to the other, and travels over the link as the bytes do.
+    // A close or a reset of one half reaches the other half over the link, like the bytes, so it is subject to the same faults.
     private async Task PumpAsync(Socket source, Socket target, Link link, Link back)
     {
         var buffer = new byte[BufferBytes];
@@ -135,7 +135,7 @@ public sealed class ProxiedConnection(Socket near, Socket far, Link outward, Lin
         }
         catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
         {
-            // It has ended already, which is all that was wanted.
+            // It is already closed, so there is nothing to do.
         }
     }
 

@@ -10,7 +10,7 @@ public delegate Task<Caller?> IdentifyCaller(Socket connection, CancellationToke
 public sealed record Caller(string Name, byte[] FirstBytes);
 
 /// <summary>
-/// A network that a test can break. Each node is known to the others by the address of its proxy. The proxies find out who calls, so each
+/// A network that a test can break. Each node is known to the others by the address of its proxy. The proxies identify each caller, so each
 /// link has faults of its own.
 /// </summary>
 public sealed class TestNetwork(IdentifyCaller identify) : IDisposable
@@ -41,7 +41,7 @@ public sealed class TestNetwork(IdentifyCaller identify) : IDisposable
     /// <summary>The link from one node to another.</summary>
     public Link Link(string from, string to) => _links.GetOrAdd((from, to), ends => new Link(ends.From, ends.To));
 
-    /// <summary>Puts a fault into the way from one node to another.</summary>
+    /// <summary>Injects a fault into the link from one node to another.</summary>
     public void Break(string from, string to, LinkFault fault) => Link(from, to).Set(fault);
 
     /// <summary>Cuts all links between two groups, both ways.</summary>
