@@ -158,7 +158,7 @@ public sealed class ActorMessagesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_request_of_the_wrong_kind_is_told_what_to_use()
+    public async Task A_request_of_the_wrong_kind_is_rejected_with_advice()
     {
         Assert.Contains("Raft.Query", (await AskAsync<Raft.Rejected>(new Raft.Propose(new GetKey("k")))).Message);
         Assert.Contains("Raft.Propose", (await AskAsync<Raft.QueryFailed>(new Raft.Query(new SetKey("k", "v")))).Message);
@@ -201,7 +201,7 @@ public sealed class ActorMessagesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_client_without_the_stores_serializer_is_told_what_to_do()
+    public async Task A_client_without_the_stores_serializer_gets_advice()
     {
         var system = SystemWith(Raft.ClientConfig);
 

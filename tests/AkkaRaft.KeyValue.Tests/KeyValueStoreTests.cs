@@ -4,7 +4,7 @@ using static AkkaRaft.KeyValue.Tests.TestStore;
 
 namespace AkkaRaft.KeyValue.Tests;
 
-/// <summary>The store by itself: writes, pages and leases.</summary>
+/// <summary>The store in isolation: writes, pages and leases.</summary>
 public sealed class KeyValueStoreTests
 {
     private const long Second = TimeSpan.TicksPerSecond;
@@ -12,7 +12,7 @@ public sealed class KeyValueStoreTests
     private TestStore _store = new();
 
     [Fact]
-    public void A_key_knows_when_it_was_made_when_it_was_set_and_how_often()
+    public void A_key_has_a_create_revision_a_mod_revision_and_a_version()
     {
         Assert.Equal(new KeyWritten(2, false), _store.Set("k", "a"));
         Assert.Equal(new KeyWritten(3, true), _store.Set("k", "b"));
@@ -40,7 +40,7 @@ public sealed class KeyValueStoreTests
     }
 
     [Fact]
-    public void Keys_go_with_their_lease_when_its_time_is_over()
+    public void Keys_are_deleted_when_their_lease_expires()
     {
         var lease = _store.Grant(10);
         _store.Set("a", "1", lease);
@@ -57,7 +57,7 @@ public sealed class KeyValueStoreTests
     }
 
     [Fact]
-    public void A_renewed_lease_lives_for_its_whole_time_from_then_on()
+    public void A_renewal_restarts_the_full_time_to_live()
     {
         var lease = _store.Grant(10);
         _store.Set("a", "1", lease);
@@ -65,7 +65,7 @@ public sealed class KeyValueStoreTests
         _store.AdvanceTime(9);
         Assert.Equal(10 * Second, _store.Apply(new KeepLeaseAlive { Id = lease }).As<LeaseState>().TimeToLive);
 
-        // Most of this step lay ahead of the renewal: counted from it, the lease would end half a second early.
+        // Most of this step passed before the renewal. Counted from its start, the lease would expire half a second early.
         _store.AdvanceTime(11);
         _store.AdvanceTime(20.9);
         Assert.NotNull(_store.Get("a"));
@@ -103,7 +103,7 @@ public sealed class KeyValueStoreTests
     }
 
     [Fact]
-    public void A_lease_tells_what_is_left_of_it()
+    public void A_lease_reports_its_remaining_time()
     {
         var lease = _store.Grant(10);
         _store.Set("a", "1", lease);
@@ -116,7 +116,7 @@ public sealed class KeyValueStoreTests
     }
 
     [Fact]
-    public void A_lease_has_the_id_that_was_drawn_for_it_which_no_other_gets()
+    public void A_lease_has_the_requested_id_and_a_duplicate_id_is_refused()
     {
         _store.Apply(new GrantLease { Id = 77, TimeToLive = 10 * Second }).OrThrow();
         Assert.Equal(StoreErrors.LeaseExists, _store.Apply(new GrantLease { Id = 77, TimeToLive = 20 * Second }).Body);
@@ -124,7 +124,7 @@ public sealed class KeyValueStoreTests
     }
 
     [Fact]
-    public void A_time_to_live_is_held_within_bounds()
+    public void A_time_to_live_is_clamped_to_its_bounds()
     {
         const long longest = 9_000_000_000 * Second;
         Assert.Equal(Second, _store.Apply(new GrantLease { Id = 1, TimeToLive = -5 * Second }).As<LeaseState>().TimeToLive);

@@ -23,10 +23,10 @@ internal sealed record StoreStep(IMessage? Command, int Seconds)
     }
 }
 
-/// <summary>Commands and passing time, drawn from a seed. The revisions in them are near the given one.</summary>
+/// <summary>Generates commands and time steps from a seed. The revisions in them are near the given one.</summary>
 internal sealed class StoreScript(int seed)
 {
-    /// <summary>The first letters of keys. Each operation of a transaction takes another, so that its writes do not conflict.</summary>
+    /// <summary>The first letters of keys. Each operation of a transaction uses a different one, so its writes do not conflict.</summary>
     private const string Letters = "abcdefghij";
 
     private readonly Random _random = new(seed);

@@ -10,7 +10,7 @@ public sealed class BatchTests
     private const int Groups = CommandBatcher.MinGroups + 1;
 
     [Fact]
-    public async Task A_command_behind_a_batch_that_hangs_is_sent_all_the_same()
+    public async Task A_command_queued_behind_a_hung_batch_is_still_sent()
     {
         using var gate = new ManualResetEventSlim();
         await using var cluster = new RegionCluster(Groups) { Hocon = "akka-raft.max-apply-delay = 1h" };

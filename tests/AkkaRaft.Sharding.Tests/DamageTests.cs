@@ -167,7 +167,7 @@ public sealed class DamageTests
 
     [Fact]
     [Trait("Lane", "ci")]
-    public async Task A_record_with_another_serializer_is_damage_and_no_wrong_setting()
+    public async Task A_record_with_another_serializer_is_damage_and_not_a_wrong_setting()
     {
         await using var cluster = new RegionCluster(groups: 1) { Configure = (region, _) => region.Repair = false };
         await cluster.StartAsync(1, 2, 3);

@@ -7,7 +7,7 @@ using AkkaRaft.Sharding.Entities;
 
 namespace AkkaRaft.Sharding.Tests;
 
-/// <summary>A command changes a mutable entity and throws. Its group is rebuilt unless <c>ApplyIsAtomic</c> is true then.</summary>
+/// <summary>A command mutates an entity and throws. Its group is rebuilt unless <c>ApplyIsAtomic</c> is true at that point.</summary>
 public sealed class EntityExceptionTests
 {
     private const long MaxCopyBytes = 4096;

@@ -172,7 +172,7 @@ public sealed class EntityLifeTests
         public override object? Query(int state, OrderQuery query) => $"{state}";
     }
 
-    /// <summary>Stands for the server, and lists what the group asks of it.</summary>
+    /// <summary>Stands in for the server, and records the group's requests.</summary>
     private sealed class Requests : IStateMachineContext, IStateMachineTimers, IGroupContext
     {
         private readonly HashSet<string> _timers = [];

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Sharding.Tests;
 
-/// <summary>A handler is stuck at an event of one entity, and goes on later.</summary>
+/// <summary>A handler is stuck at an event of one entity, and resumes later.</summary>
 [Trait("Lane", "nightly-repairs")]
 public sealed class HandlerBacklogTests : IAsyncLifetime
 {

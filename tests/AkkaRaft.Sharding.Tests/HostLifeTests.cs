@@ -12,7 +12,7 @@ using AkkaRaft.Wire;
 
 namespace AkkaRaft.Sharding.Tests;
 
-/// <summary>A region allows for the ordinary life of its host: its streams, its outside callers and its stop.</summary>
+/// <summary>A region supports the normal lifecycle of its host: its streams, its outside callers and its shutdown.</summary>
 [Trait("Lane", "nightly-applications")]
 public sealed class HostLifeTests
 {

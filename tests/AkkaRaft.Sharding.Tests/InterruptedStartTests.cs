@@ -60,7 +60,7 @@ public sealed class InterruptedStartTests
     }
 
     [Fact]
-    public async Task A_stop_while_a_region_waits_for_its_journal_is_no_failure()
+    public async Task A_stop_while_a_region_waits_for_its_journal_is_not_a_failure()
     {
         await using var cluster = new RegionCluster();
         cluster.Configure = (region, node) => region.UseJournal(new BrokenJournal(isDown: true), cluster.DirectoryOf(node));

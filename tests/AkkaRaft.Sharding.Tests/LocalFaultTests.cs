@@ -6,7 +6,9 @@ namespace AkkaRaft.Sharding.Tests;
 [Trait("Lane", "nightly-throwing")]
 public sealed class LocalFaultTests
 {
-    /// <summary>The successor used to hand back at once, to balance the leaders. All commands of the group then kept failing.</summary>
+    /// <summary>
+    /// Regression: the successor handed leadership back at once to balance the leaders, so all commands of the group kept failing.
+    /// </summary>
     [Fact]
     public async Task A_group_stays_away_from_its_preferred_leader_if_all_commands_fail_there()
     {

@@ -7,12 +7,12 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.Sharding.Tests;
 
-/// <summary>What runs on node 1 for a long time survives the restart of any other node, and the move of a replica.</summary>
+/// <summary>A long operation on node 1 survives the restart of any other node, and the move of a replica.</summary>
 [Trait("Lane", "nightly-repairs")]
 public sealed class LongOperationTests
 {
     [Fact]
-    public async Task A_subscription_goes_on_at_once_when_the_former_leader_that_it_waits_at_dies()
+    public async Task A_subscription_resumes_at_once_when_the_former_leader_that_it_waits_at_dies()
     {
         // The subscriber's own timeout must not be what saves it.
         await using var cluster = new RegionCluster(groups: 1) { Hocon = "akka-raft { client.timeout = 1h, event-retention = 16KiB }" };
@@ -165,7 +165,7 @@ public sealed class LongOperationTests
         }
     }
 
-    /// <summary>Something happens before the first write.</summary>
+    /// <summary>Runs a callback before the first write.</summary>
     private sealed class InterruptedFile(string path, Func<Task> interrupt) : FileStream(path, FileMode.Create)
     {
         private Task? _interruption;

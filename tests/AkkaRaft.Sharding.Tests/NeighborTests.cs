@@ -4,7 +4,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Sharding.Tests;
 
-/// <summary>Like a single server, a region's node is not alone with its SQLite file.</summary>
+/// <summary>Like a single server, a region's node is not the only user of its SQLite file.</summary>
 [Trait("Lane", "nightly-regions")]
 public sealed class NeighborTests
 {

@@ -21,7 +21,7 @@ public sealed class NodeTests
         var before = await cluster[1].StatusAsync();
         var leaving = await cluster.IdOfAsync(4);
 
-        // The node that leaves is told that every member is removed.
+        // The leaving node is notified that every member is removed.
         await cluster.StopAsync(4);
         await cluster.DepositEverywhereAsync(1);
         var address = Cluster.Get(cluster.SystemOf(3)).SelfAddress;

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Sharding.Tests;
 
-/// <summary>Groups that have lost their majority go on from a survivor, or are saved from it.</summary>
+/// <summary>Groups that have lost their majority are recovered or backed up from a survivor.</summary>
 public sealed class RecoveryTests
 {
     [Fact]

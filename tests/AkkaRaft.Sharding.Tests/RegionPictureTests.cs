@@ -4,7 +4,7 @@ using AkkaRaft.Dashboard;
 
 namespace AkkaRaft.Sharding.Tests;
 
-/// <summary>What the dashboard makes of a region's status, without a host or a browser.</summary>
+/// <summary>How the dashboard renders a region's status, without a host or a browser.</summary>
 public sealed class RegionPictureTests
 {
     [Fact]

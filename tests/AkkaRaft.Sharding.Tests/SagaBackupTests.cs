@@ -120,7 +120,7 @@ public sealed class SagaBackupTests
         var target = new SlowFile();
         var slow = cluster[1].BackupAsync(target);
 
-        // A server takes a capture for abandoned after a minute of real time.
+        // A server treats a capture as abandoned after a minute of real time.
         await Task.Delay(TimeSpan.FromSeconds(65));
         await cluster.BackUpAsync(2);
         Assert.False(slow.IsCompleted);

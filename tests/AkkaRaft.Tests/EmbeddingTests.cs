@@ -8,7 +8,7 @@ using AkkaRaft.Wire;
 
 namespace AkkaRaft.Tests;
 
-/// <summary>A server in a user's own actor system, which knows nothing of AkkaRaft until then; in real time.</summary>
+/// <summary>A server started in a user's existing actor system, which has no AkkaRaft configuration. Runs in real time.</summary>
 public sealed class EmbeddingTests : IAsyncLifetime
 {
     private const string Config =

@@ -1,6 +1,6 @@
 namespace AkkaRaft.Tidy;
 
-/// <summary>What was found, a line each.</summary>
+/// <summary>A test's findings, one per line.</summary>
 internal static class Findings
 {
     /// <summary>Fails with all findings, if there are any.</summary>

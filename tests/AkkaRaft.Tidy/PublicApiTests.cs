@@ -4,8 +4,8 @@ using PublicApiGenerator;
 namespace AkkaRaft.Tidy;
 
 /// <summary>
-/// The public surface of each package, as text. A change of it shows in the diff of a file in
-/// <c>PublicApi</c>; run with <c>AKKARAFT_RECORD=1</c> to take it over.
+/// The public API of each package, as text. A change shows in the diff of a file in <c>PublicApi</c>. Run with <c>AKKARAFT_RECORD=1</c> to
+/// accept it.
 /// </summary>
 public class PublicApiTests
 {

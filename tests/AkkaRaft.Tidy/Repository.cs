@@ -15,7 +15,7 @@ internal static class Repository
     /// <summary>The text of a file.</summary>
     public static string Read(string path) => File.ReadAllText(Path.Combine(Root, path));
 
-    /// <summary>The files below a folder, without what a build makes, and without the template, which is a user's code.</summary>
+    /// <summary>The files below a folder, excluding build output and the template, which is a user's code.</summary>
     public static IEnumerable<string> Files(string folder, string pattern)
     {
         var start = Path.Combine(Root, folder);

@@ -23,7 +23,7 @@ internal static partial class SourceRules
         where type.Modifiers.Any(SyntaxKind.PartialKeyword) && !IsGenerated(type) && !type.Members.Any(IsGenerated)
         select $"{path}:{LineOf(type)}: {type.Identifier} is partial";
 
-    /// <summary>Classes that are in a file of another name, or do not say what their job is. Records may stay with their user.</summary>
+    /// <summary>Classes whose file has a different name, or that have no summary. Records may stay with their user.</summary>
     public static IEnumerable<string> HardToFind(string path, string text) =>
         from type in Members<ClassDeclarationSyntax>(text)
         where type.Parent is not TypeDeclarationSyntax
@@ -72,11 +72,11 @@ internal static partial class SourceRules
 
     private static IEnumerable<string> NamesOf(MemberDeclarationSyntax member) => member switch
     {
-        // What implements an interface explicitly is called by the interface's name.
+        // An explicit interface implementation is called through the interface.
         MethodDeclarationSyntax { ExplicitInterfaceSpecifier: null } method => [method.Identifier.Text],
         PropertyDeclarationSyntax { ExplicitInterfaceSpecifier: null } property => [property.Identifier.Text],
         FieldDeclarationSyntax field => field.Declaration.Variables.Select(variable => variable.Identifier.Text),
-        // A class of extension methods is not named where they are used.
+        // Callers of extension methods do not name their class.
         BaseTypeDeclarationSyntax type when !type.Modifiers.Any(SyntaxKind.StaticKeyword) => [type.Identifier.Text],
         _ => [],
     };

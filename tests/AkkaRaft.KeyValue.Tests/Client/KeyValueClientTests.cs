@@ -178,7 +178,7 @@ public sealed class KeyValueClientTests : IAsyncLifetime
         await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => root.SetAsync("k", "v")));
         Assert.Single(LocalStore.Of(_system).Current.State.Metadata.Auth.Tokens);
 
-        // Each of these commands ends the token.
+        // Each of these commands invalidates the token.
         await root.ProposeAsync(new ChangePassword { Name = "root", Password = password }, default);
         Assert.Equal(20, (await root.GetAsync("k"))?.Version);
         await root.ProposeAsync(new AuthDisableRequest(), default);

@@ -28,7 +28,7 @@ public sealed class HistoryLimitTests
     }
 
     [Fact]
-    public void The_store_warns_while_it_compacts_ahead_of_a_client()
+    public void The_store_warns_while_it_compacts_before_a_client_does()
     {
         var store = new TestStore().With(new KeyValueLimits { HistoryBytes = 30_000 });
         Overwrite(store, times: 10);

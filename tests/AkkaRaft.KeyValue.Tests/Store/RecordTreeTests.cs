@@ -5,7 +5,7 @@ using static AkkaRaft.KeyValue.Tests.TestStore;
 
 namespace AkkaRaft.KeyValue.Tests.Store;
 
-/// <summary>The tree against a sorted map of the runtime's, and captures against what it was when they were taken.</summary>
+/// <summary>Compares the tree with a .NET sorted map, and each capture with the tree's contents when it was taken.</summary>
 public sealed class RecordTreeTests
 {
     [Theory]

@@ -5,7 +5,7 @@ using static AkkaRaft.KeyValue.Tests.TestStore;
 
 namespace AkkaRaft.KeyValue.Tests.Store;
 
-/// <summary>The store against the plainest one there is, on thousands of drawn commands.</summary>
+/// <summary>Compares the store with a minimal model, on thousands of random commands.</summary>
 public sealed class StoreModelTests
 {
     [Fact]
@@ -55,7 +55,7 @@ public sealed class StoreModelTests
                 Assert.Equal(expected, step.RunOn(restored));
                 Assert.Equal(store.Machine.Digest, restored.Machine.Digest);
 
-                // StoreLimitsSpec checks how far the store compacts.
+                // StoreLimitsTests checks how far the store compacts.
                 var compacted = store.Machine.State.Keys.CompactedRevision;
                 Assert.InRange(compacted, model.CompactedRevision, model.Revision);
                 compactions += compacted > model.CompactedRevision ? 1 : 0;

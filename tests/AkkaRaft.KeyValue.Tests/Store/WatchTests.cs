@@ -4,13 +4,13 @@ using static AkkaRaft.KeyValue.Tests.TestStore;
 
 namespace AkkaRaft.KeyValue.Tests.Store;
 
-/// <summary>Watching: each event once and in order, however the questions are cut.</summary>
+/// <summary>A watch delivers each event once and in order, however the events are split across requests.</summary>
 public sealed class WatchTests
 {
     private readonly TestStore _store = new();
 
     [Fact]
-    public void Past_events_of_a_prefix_are_told_in_order()
+    public void Past_events_of_a_prefix_are_delivered_in_order()
     {
         _store.Set("a/1", "x");
         _store.Set("b", "x");
@@ -27,7 +27,7 @@ public sealed class WatchTests
     }
 
     [Fact]
-    public void A_question_about_the_future_waits_for_it()
+    public void A_watch_of_a_future_revision_waits_for_it()
     {
         _store.Set("a", "x");
         _store.Wait(WatchOf("", 3));
@@ -70,7 +70,7 @@ public sealed class WatchTests
     }
 
     [Fact]
-    public void A_question_without_a_revision_is_told_where_the_present_ends()
+    public void A_watch_without_a_revision_returns_the_next_revision()
     {
         _store.Set("a", "x");
         var now = _store.Watch("", 0);
@@ -79,7 +79,7 @@ public sealed class WatchTests
     }
 
     [Fact]
-    public void Events_of_one_revision_are_told_over_several_answers_without_a_loss()
+    public void Events_of_one_revision_span_several_answers_without_loss()
     {
         var lease = _store.Grant(5);
         var keys = Enumerable.Range(1_000, 2_000).Select(i => $"{(i % 2 == 0 ? "even" : "odd")}{i}").ToList();
@@ -131,7 +131,7 @@ public sealed class WatchTests
     {
         _store.With(new KeyValueLimits { HistoryBytes = 1_000 });
 
-        // With its key and two heads, each replaced version takes 100 bytes.
+        // With its key and two headers, each replaced version takes 100 bytes.
         for (var i = 0; i < 30; i++)
         {
             _store.Set("k", new string('x', 38));

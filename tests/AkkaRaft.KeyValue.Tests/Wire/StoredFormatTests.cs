@@ -15,7 +15,7 @@ public sealed class StoredFormatTests
 {
     private const int MaxDepth = 3;
 
-    /// <summary>A few ordinary values let commands meet on the same keys, leases and users.</summary>
+    /// <summary>A few ordinary values make commands collide on the same keys, leases and users.</summary>
     private static readonly Gen<long> Numbers = Gen.OneOf(Extremes.AnyLong, Gen.Elements(0L, 1L));
 
     private static readonly Gen<string> Texts = Gen.OneOf(Extremes.Text, Gen.Elements("root", "a"));

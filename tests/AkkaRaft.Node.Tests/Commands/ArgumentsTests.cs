@@ -4,7 +4,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.Node.Tests.Commands;
 
-/// <summary>Whatever is typed ends in one line that says what is wrong and what would be right, and never in a stack trace.</summary>
+/// <summary>Invalid input produces one line that says what is wrong and what is expected, and never a stack trace.</summary>
 public sealed class ArgumentsTests
 {
     private const int Vectors = 100;
@@ -47,7 +47,7 @@ public sealed class ArgumentsTests
         ("--learner", []), ("--no-wait", []), ("--once", []), ("--output", []), ("--i-accept-data-loss", []), ("--no-such-option", []),
     ];
 
-    /// <summary>The first four ended in a stack trace and exit code 134.</summary>
+    /// <summary>Regression: the first four ended in a stack trace and exit code 134.</summary>
     [Theory]
     [InlineData("Remove the scheme before the host", "get", "k", "--contact", "http://127.0.0.1:4051")]
     [InlineData("Separate contact points with spaces", "get", "k", "--contact", "a:1,b:2")]
@@ -64,7 +64,7 @@ public sealed class ArgumentsTests
     [InlineData("'99999' for --port is not an integer from 1 to 65535", "node", "--config", "x", "--port", "99999")]
     [InlineData("--contact takes all arguments up to the next option", "get", "--contact", "127.0.0.1:1", "k")]
     [InlineData("akkaraft transfer [NODE]", "transfer", "a", "b")]
-    public async Task Wrong_arguments_are_told_with_what_would_be_right(string words, params string[] arguments)
+    public async Task Invalid_arguments_are_reported_with_what_is_expected(string words, params string[] arguments)
     {
         var (exitCode, error) = await RunAsync(arguments);
 
@@ -72,7 +72,7 @@ public sealed class ArgumentsTests
         Assert.Contains(words, error);
     }
 
-    /// <summary>Once the latter of each pair was dropped and nothing said.</summary>
+    /// <summary>Regression: the second option of each pair was silently ignored.</summary>
     [Theory]
     [InlineData("--lease", "set", "k", "v", "--lease", "5", "--ttl", "10s")]
     [InlineData("--delete", "cas", "k", "--delete", "--if-value", "v", "--lease", "5")]
@@ -90,7 +90,7 @@ public sealed class ArgumentsTests
     }
 
     [Fact]
-    public async Task A_journal_elsewhere_does_not_go_with_the_file_of_a_snapshot()
+    public async Task The_journal_option_is_refused_for_a_snapshot_file()
     {
         using var folder = new TemporaryFolder();
         var (exitCode, error) = await RunAsync(["inspect", folder.File("snapshot", ""), "--journal", "Host=x"]);
@@ -108,7 +108,7 @@ public sealed class ArgumentsTests
         Assert.Contains("akkaraft status --contact app@127.0.0.1:5001", description);
     }
 
-    /// <summary>Once it was taken for a file with further arguments.</summary>
+    /// <summary>Regression: such a value was treated as a response file.</summary>
     [Fact]
     public void A_value_may_begin_with_an_at_sign() => Assert.Empty(CommandLine.Parse(["set", "k", "@home"]).Errors);
 
@@ -116,7 +116,7 @@ public sealed class ArgumentsTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public async Task No_arguments_end_in_a_fault_of_the_program(int seed)
+    public async Task No_combination_of_arguments_causes_an_internal_error(int seed)
     {
         var random = new Random(seed);
         for (var vector = 0; vector < Vectors; vector++)
@@ -136,9 +136,9 @@ public sealed class ArgumentsTests
         }
     }
 
-    /// <summary>What nobody has thought of is told in one line, too, with the command and its arguments.</summary>
+    /// <summary>An unexpected error is also reported in one line, with the command and its arguments.</summary>
     [Fact]
-    public async Task A_fault_of_the_program_is_told_in_one_line()
+    public async Task An_internal_error_is_reported_in_one_line()
     {
         var (exitCode, error) = await RunAsync(["get", null!]);
 
@@ -176,7 +176,7 @@ public sealed class ArgumentsTests
         T Pick<T>(T[] from) => from[random.Next(from.Length)];
     }
 
-    /// <summary>These would run for ever where nothing is wrong.</summary>
+    /// <summary>With valid arguments, these commands would run forever.</summary>
     private static bool RunsUntilStopped(string[] arguments) =>
         arguments is ["cluster" or "watch", ..] && CommandLine.Parse(arguments).Errors.Count == 0;
 

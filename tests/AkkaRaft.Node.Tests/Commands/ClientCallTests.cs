@@ -19,7 +19,7 @@ public sealed class ClientCallTests
 
         var run = CommandLine.RunAsync(["get", "key", "--contact", contact, "--timeout", "8"], error);
 
-        // The listener never answers and never closes, so a step without a timeout of its own would wait without end.
+        // The listener never answers and never closes, so a step without its own timeout would wait forever.
         var exitCode = await run.WaitAsync(TimeSpan.FromMinutes(1));
         Assert.Equal(ExitCodes.Failure, exitCode);
         Assert.Contains($"{contact}: it accepts the connection, but the handshake timed out", error.ToString());

@@ -30,5 +30,5 @@ public sealed class ConsistencyOptionTests
     [InlineData("stale:xs")]
     [InlineData("index:-1")]
     [InlineData("index:many")]
-    public void Nothing_else_is_taken_for_one(string text) => Assert.Null(ConsistencyOption.Parse(text));
+    public void Any_other_name_is_refused(string text) => Assert.Null(ConsistencyOption.Parse(text));
 }

@@ -2,7 +2,7 @@ using AkkaRaft.Diagnostics;
 
 namespace AkkaRaft.Node.Tests.Commands;
 
-/// <summary>How advised commands are written. AkkaRaft.EndToEnd runs them.</summary>
+/// <summary>How suggested commands are formatted. AkkaRaft.EndToEnd runs them.</summary>
 public sealed class OperatorCommandsTests
 {
     private static readonly string Skip = OperatorCommands.At("akka.tcp://app@host:1").ForGroup("orders", 7).Quote("skip 5");

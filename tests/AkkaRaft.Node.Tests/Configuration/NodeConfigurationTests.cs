@@ -123,7 +123,7 @@ public sealed class NodeConfigurationTests : IDisposable
     [InlineData("a = 1\nb = ${no.such.value}", "line 2, column 5", "no.such.value")]
     [InlineData("x { include \"cluster.conf\" }", "line 1, column 13", "'=' or '{' after the key x.include")]
     [InlineData("include file(\"cluster.conf\")", "line 1, column 9", "'=' or '{' after the key include")]
-    public void What_Akka_would_take_for_something_else_is_refused(string text, string place, string expected)
+    public void What_Akka_would_misinterpret_is_refused(string text, string place, string expected)
     {
         var node = Write("node.conf", text);
 
@@ -148,7 +148,7 @@ public sealed class NodeConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void A_relative_path_counts_from_the_current_folder_and_is_told_as_it_was_given()
+    public void A_relative_path_is_resolved_from_the_current_folder_and_reported_as_given()
     {
         var relative = Path.GetRelativePath(".", Write("node.conf", "include \"gone.conf\""));
 
@@ -158,7 +158,7 @@ public sealed class NodeConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void A_missing_file_is_told()
+    public void A_missing_file_is_reported()
     {
         var path = Path.Combine(_folder, "gone.conf");
 
@@ -167,7 +167,7 @@ public sealed class NodeConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void A_missing_include_is_told_with_its_place()
+    public void A_missing_include_is_reported_with_its_location()
     {
         var cluster = Write("cluster.conf", "a = 1\n  include \"gone.conf\"");
         var node = Write("node.conf", "include \"cluster.conf\"");
@@ -176,7 +176,7 @@ public sealed class NodeConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void A_malformed_include_is_told_by_its_own_name()
+    public void A_malformed_include_is_reported_by_its_own_name()
     {
         var cluster = Write("cluster.conf", "akka-raft {\n");
         var node = Write("node.conf", "include \"cluster.conf\"");
@@ -185,7 +185,7 @@ public sealed class NodeConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_includes_itself_is_told()
+    public void A_file_that_includes_itself_is_reported()
     {
         var one = Write("one.conf", "include \"two.conf\"");
         var two = Write("two.conf", "include \"./one.conf\"");
@@ -202,10 +202,10 @@ public sealed class NodeConfigurationTests : IDisposable
     [InlineData("not-include = 1\nincluded = 2")]
     [InlineData("include = 1")]
     [InlineData("")]
-    public void What_only_looks_like_an_include_is_none(string text) => Assert.Empty(new HoconShape("node.conf", text, "--set").Includes);
+    public void An_include_lookalike_is_ignored(string text) => Assert.Empty(new HoconShape("node.conf", text, "--set").Includes);
 
     [Fact]
-    public void A_file_that_is_not_there_may_be_one_of_the_programs()
+    public void A_missing_file_falls_back_to_one_that_ships_with_the_program()
     {
         var own = Write("own.conf", "include \"cluster.conf\"\nakka-raft.server-id = mine");
 

@@ -5,7 +5,7 @@ using AkkaRaft.Node.Hosting;
 
 namespace AkkaRaft.Node.Tests.Configuration;
 
-/// <summary>The keys of the program itself, <c>akkaraft</c>, with values that cannot work.</summary>
+/// <summary>Invalid values for the program's own keys, under <c>akkaraft</c>.</summary>
 public sealed class NodeSettingsTests
 {
     [Theory]
@@ -26,7 +26,7 @@ public sealed class NodeSettingsTests
     [InlineData("akka-raft.discovery=cluster", "akka-raft.discovery is 'cluster'", "static is expected")]
     [InlineData("akka-raft.max-command-size=16B", "akka-raft.max-command-size is '16B'", "a size from 1KiB to 2147483647B")]
     [InlineData("akka.persistence.journal.sql.connection-string=Data Source=:memory:", "string is 'Data Source=:memory:'", "a file")]
-    public void A_value_that_cannot_work_is_refused_with_the_key_the_value_and_what_would_be_right(
+    public void An_invalid_value_is_refused_with_the_key_the_value_and_what_is_expected(
         string setting, string found, string expected)
     {
         var message = Assert.Throws<RaftConfigurationException>(() => NodeSettings.Load(File(setting))).Message;
@@ -39,7 +39,7 @@ public sealed class NodeSettingsTests
     [InlineData("akkaraft.event-loop=on", true)]
     [InlineData("akkaraft.event-loop=off", false)]
     [InlineData("akka.remote.dot-netty.tcp.enable-ssl=on", true)]
-    public void A_node_on_Linux_has_an_event_loop_unless_it_is_told_not_to(string setting, bool onLinux)
+    public void A_node_on_Linux_has_an_event_loop_unless_it_is_disabled(string setting, bool onLinux)
     {
         var expected = onLinux && OperatingSystem.IsLinux();
         var config = NodeRemoting.AddTo(File(setting).Config);
@@ -91,7 +91,7 @@ public sealed class NodeSettingsTests
     }
 
     [Fact]
-    public void A_files_own_keys_are_its_own_business() =>
+    public void A_file_may_define_keys_of_its_own() =>
         NodeSettings.Load(File("akkaraft.postgres=Host=db", "akkaraft.ttl=5s", "akkaraft.data-directory=elsewhere"));
 
     private static NodeConfiguration File(params string[] settings) =>

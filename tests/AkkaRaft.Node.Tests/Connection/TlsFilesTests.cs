@@ -5,7 +5,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.Node.Tests.Connection;
 
-/// <summary>Certificate files that cannot be used are named, with what would be right.</summary>
+/// <summary>The error for an unusable certificate file names the file and says what is expected.</summary>
 public sealed class TlsFilesTests : IDisposable
 {
     private readonly TestAuthority _authority = new("the CA");

@@ -20,7 +20,7 @@ public sealed class SqliteJournalTests
         ["table journal", "table tags", "index journal_uq", "index tags_persistence_id_sequence_nr_idx"];
 
     [Fact]
-    public async Task A_connection_that_somebody_left_unsafe_in_the_pool_syncs_in_the_journals_hands()
+    public async Task A_pooled_connection_that_was_left_unsafe_syncs_when_the_journal_uses_it()
     {
         using var folder = new TemporaryFolder();
         var (config, configured) = ConfigFor(folder);

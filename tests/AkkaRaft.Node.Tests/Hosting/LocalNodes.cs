@@ -42,7 +42,7 @@ internal sealed class LocalNodes(int count) : IAsyncDisposable
         _running.Remove(node);
         using (stop)
         {
-            // A test has seen the failure of a node that was refused.
+            // If the node was refused, the test has already observed that failure.
             if (!ended.IsFaulted)
             {
                 await stop.CancelAsync();

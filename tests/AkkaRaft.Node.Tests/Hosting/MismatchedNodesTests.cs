@@ -63,7 +63,7 @@ public sealed class MismatchedNodesTests
         Assert.Contains("round-robbin", refusal.Message);
     }
 
-    /// <summary>Ends when the listener is closed. Each connection ends with either of its sides.</summary>
+    /// <summary>Ends when the listener is closed. Each connection ends when either side closes.</summary>
     private static async Task RelayAsync(TcpClient client, int port)
     {
         using var node = new TcpClient();

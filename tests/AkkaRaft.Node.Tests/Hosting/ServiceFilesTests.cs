@@ -6,11 +6,11 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.Node.Tests.Hosting;
 
-/// <summary>The files by which a node becomes a service, and the node's own file on their page.</summary>
+/// <summary>The files that run a node as a service, and the node configuration on their page of the guide.</summary>
 public sealed partial class ServiceFilesTests
 {
     [Fact]
-    public void The_unit_and_the_image_start_the_program_as_its_command_line_has_it()
+    public void The_unit_and_the_image_start_the_program_with_a_valid_command_line()
     {
         var unit = Command().Match(Read("deploy/akkaraft.service")).Groups[1].Value;
         var image = JsonSerializer.Deserialize<string[]>(Arguments().Match(Read("deploy/Dockerfile")).Groups[1].Value)!;
@@ -23,7 +23,7 @@ public sealed partial class ServiceFilesTests
     }
 
     [Fact]
-    public void The_nodes_file_on_the_page_is_whole()
+    public void The_node_file_in_the_guide_is_complete()
     {
         using var folder = new TemporaryFolder();
         var file = folder.File("node.conf", NodeFile().Match(Read("docs/guide/program/run.md")).Groups[1].Value);

@@ -6,7 +6,7 @@ using Inbox = AkkaRaft.Persistence.Tests.Harness.Inbox;
 
 namespace AkkaRaft.Persistence.Tests.Contract;
 
-/// <summary>What Akka.Persistence asks of a journal.</summary>
+/// <summary>What Akka.Persistence requires of a journal.</summary>
 [Trait("Lane", "ci")]
 public abstract class JournalContract(PluginHost host)
 {

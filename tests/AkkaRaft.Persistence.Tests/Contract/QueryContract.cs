@@ -5,7 +5,7 @@ using AkkaRaft.Persistence.Tests.Harness;
 
 namespace AkkaRaft.Persistence.Tests.Contract;
 
-/// <summary>What Akka.Persistence.Query asks of a read journal.</summary>
+/// <summary>What Akka.Persistence.Query requires of a read journal.</summary>
 [Trait("Lane", "ci")]
 public abstract class QueryContract(PluginHost host)
 {

@@ -5,7 +5,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.Persistence.Tests.Contract;
 
-/// <summary>What Akka.Persistence asks of a snapshot store. Snapshot n is taken at minute n.</summary>
+/// <summary>What Akka.Persistence requires of a snapshot store. Snapshot n is taken at minute n.</summary>
 [Trait("Lane", "ci")]
 public abstract class SnapshotContract(PluginHost host)
 {

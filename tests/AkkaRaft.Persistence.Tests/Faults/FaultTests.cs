@@ -84,7 +84,7 @@ public sealed class FaultTests : IAsyncLifetime
         var load = new Workload(_store.System, actors: 32);
         await load.AdvancesAsync();
 
-        // The leader keeps the open command in its log, and may commit it when the others are back.
+        // The leader keeps the pending command in its log, and may commit it when the others are back.
         var followers = StoreProcesses.Nodes.Except([await _store.LeaderAsync()]).ToList();
         _store.Kill(followers);
         await load.FailsAsync();

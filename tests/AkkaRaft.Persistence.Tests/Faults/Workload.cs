@@ -6,7 +6,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.Persistence.Tests.Faults;
 
-/// <summary>Actors that persist tagged events, one at a time, until they are told to end or their write fails.</summary>
+/// <summary>Actors that persist tagged events, one at a time, until they are stopped or a write fails.</summary>
 internal sealed class Workload
 {
     public const string Tag = "load";

@@ -141,7 +141,7 @@ public sealed class Writer
 
         protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr) => _rejection ??= cause;
 
-        /// <summary>Each event is rejected by itself. If the first ended the call, the others could fail the next one.</summary>
+        /// <summary>Each event is rejected separately. If the first ended the call, the others could fail the next one.</summary>
         private void Complete(Write write)
         {
             if (_rejection is null)

@@ -214,7 +214,7 @@ public sealed class SetupTests : IAsyncLifetime
     [InlineData("akka.persistence.journal.raft.circuit-breaker.call-timout = 1s", "It takes call-timeout, max-failures")]
     [InlineData("akka.persistence.journal.raft.serializer = unknown", "a name from akka.actor.serializers")]
     [InlineData("akka.loglevel = INFO", "check the ContactPoints of WithRaftPersistenceClient")]
-    public async Task A_wrong_setting_stops_the_start_and_says_what_would_be_right(string hocon, string words)
+    public async Task A_wrong_setting_stops_the_start_and_says_what_is_expected(string hocon, string words)
     {
         var refusal = await RefusalAsync(akka => akka
             .AddHocon(hocon, HoconAddMode.Prepend)

@@ -40,7 +40,7 @@ public sealed class PersistenceStoreTests() : RaftTestKit(stateMachine: RaftPers
     }
 
     [Fact]
-    public async Task The_writes_of_one_command_conflict_by_themselves_and_share_one_counter()
+    public async Task The_writes_of_one_command_conflict_individually_and_share_one_counter()
     {
         var reply = await WriteAsync(WriteOf("ann", 1, 2), WriteOf("ann", 2, 2), WriteOf("bob", 1, 1), WriteOf("eve", 2, 2));
 
@@ -63,7 +63,7 @@ public sealed class PersistenceStoreTests() : RaftTestKit(stateMachine: RaftPers
     }
 
     [Fact]
-    public async Task A_write_whose_reply_is_lost_in_a_failover_is_stored_once_and_is_no_conflict()
+    public async Task A_write_whose_reply_is_lost_in_a_failover_is_stored_once_and_is_not_a_conflict()
     {
         var leader = await AwaitLeader();
         await WriteAsync(WriteOf("ann", 1, 1));

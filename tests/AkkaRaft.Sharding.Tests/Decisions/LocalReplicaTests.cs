@@ -25,7 +25,7 @@ public sealed class LocalReplicaTests
         replica.OnReport(Following with { Progress = (LogIndex.Zero, 100) }, minute);
         Assert.False(replica.IsStuck(Options.MoveTimeout, Options));
 
-        // Receiving the same bytes again is no progress.
+        // Receiving the same bytes again is not progress.
         replica.OnReport(Following, 2 * minute);
         replica.OnReport(Following with { Progress = (LogIndex.Zero, 100) }, 2 * minute);
         Assert.True(replica.IsStuck(minute + Options.MoveTimeout, Options));

@@ -34,7 +34,7 @@ public sealed class MemberStepsTests
     public void A_leader_with_an_older_placement_does_not_resume_a_move_that_was_given_up() =>
         Assert.Empty(Next(Moved, Members(generation: 5, [A, B, C])));
 
-    /// <summary>A leader that was deposed in its sleep has the old members too, while the real group may have moved on.</summary>
+    /// <summary>A leader that was deposed while asleep has the old members too, but the real group may have moved on.</summary>
     [Fact]
     public void Giving_up_a_move_is_complete_only_once_the_group_has_committed_that()
     {

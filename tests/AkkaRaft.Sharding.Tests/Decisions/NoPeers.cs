@@ -4,7 +4,7 @@ using AkkaRaft.Sharding.Placement;
 
 namespace AkkaRaft.Sharding.Tests.Decisions;
 
-/// <summary>What the node with the id 2 knows while it hears no other node.</summary>
+/// <summary>What node 2 knows while it has no contact with any other node.</summary>
 internal sealed class NoPeers() : KnownNodes(new NodeId(2), new RaftOptions())
 {
     public TimeSpan Time { get; set; }

@@ -328,7 +328,7 @@ public sealed class PlannerTests
     }
 
     [Fact]
-    public void A_move_that_goes_on_lets_go_of_the_replicas_that_its_group_has_dropped()
+    public void An_ongoing_move_releases_the_replicas_that_its_group_has_dropped()
     {
         var map = Formed(nodes: 5, groups: 1);
         var first = map[0].Move(map[0].Replicas[0], new NodeId(4));

@@ -14,7 +14,7 @@ using Proto = AkkaRaft.Sharding.Wire.Proto;
 
 namespace AkkaRaft.Sharding.Tests.Journal;
 
-/// <summary>The shared journal, with the test in the place of both the groups and the storage.</summary>
+/// <summary>The shared journal, with the test standing in for both the groups and the storage.</summary>
 public sealed class SharedJournalTests() : Akka.TestKit.Xunit2.TestKit(Settings)
 {
     private static readonly Config Settings = ConfigurationFactory.ParseString(

@@ -13,7 +13,7 @@ using AkkaRaft.Sharding.Replicas;
 
 namespace AkkaRaft.Sharding.Tests.Replicas;
 
-/// <summary>What the groups of a node may do at the same time is limited.</summary>
+/// <summary>Limits on what the groups of a node may do concurrently.</summary>
 public sealed class NodeLimitTests() : Akka.TestKit.Xunit2.TestKit(
     """
     akka { loglevel = OFF, test.single-expect-default = 30s }

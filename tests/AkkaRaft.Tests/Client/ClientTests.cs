@@ -19,7 +19,7 @@ public sealed class Counter : IStateMachine, IStateDigest
     public object? Query(object query) => _value;
 }
 
-/// <summary>The client that users have, on virtual time.</summary>
+/// <summary>The public client, in virtual time.</summary>
 public sealed class ClientTests() : RaftTestKit(stateMachine: () => new Counter())
 {
     [Fact]
@@ -36,7 +36,7 @@ public sealed class ClientTests() : RaftTestKit(stateMachine: () => new Counter(
     }
 
     [Fact]
-    public async Task A_server_that_was_asked_before_it_listened_still_tells_its_status()
+    public async Task A_server_that_was_asked_before_it_listened_still_reports_its_status()
     {
         using var client = CreateClient();
         var leader = await AwaitLeader();
@@ -78,7 +78,7 @@ public sealed class ClientTests() : RaftTestKit(stateMachine: () => new Counter(
     }
 
     [Fact]
-    public async Task Without_a_session_a_proposal_that_a_crashed_leader_had_is_indeterminate_and_told_with_the_facts()
+    public async Task Without_a_session_a_proposal_at_a_crashed_leader_is_reported_as_indeterminate_with_the_facts()
     {
         using var client = CreateClient(settings => settings with { Session = false });
         await Await(client.ProposeAsync<long>(1L));
@@ -95,9 +95,9 @@ public sealed class ClientTests() : RaftTestKit(stateMachine: () => new Counter(
         Assert.Contains("term", failure.Message);
     }
 
-    /// <summary>Once it went to the dead leader that followers still told of, and nobody could say what became of it.</summary>
+    /// <summary>Regression: a proposal went to the dead leader that followers still reported, so its outcome was indeterminate.</summary>
     [Fact]
-    public async Task Without_a_session_nothing_is_sent_to_a_leader_of_whom_only_others_tell()
+    public async Task Without_a_session_nothing_is_sent_to_a_leader_that_only_other_servers_report()
     {
         var leader = await AwaitLeader();
         await AwaitConvergence();
@@ -138,7 +138,7 @@ public sealed class ClientTests() : RaftTestKit(stateMachine: () => new Counter(
     }
 
     [Fact]
-    public async Task A_result_of_another_type_than_expected_is_told_with_the_index()
+    public async Task A_result_of_an_unexpected_type_is_reported_with_the_index()
     {
         using var client = CreateClient();
 
@@ -149,7 +149,7 @@ public sealed class ClientTests() : RaftTestKit(stateMachine: () => new Counter(
     }
 
     [Fact]
-    public async Task A_status_tells_the_last_digest_compared_and_its_index()
+    public async Task A_status_reports_the_last_digest_compared_and_its_index()
     {
         using var client = CreateClient();
         await Await(client.ProposeAsync<long>(42L));

@@ -6,7 +6,7 @@ using AkkaRaft.Tests.Server;
 
 namespace AkkaRaft.Tests.Client;
 
-/// <summary>Each error says what is wrong, what would be right, and what is known of the cluster.</summary>
+/// <summary>Each error says what is wrong, what is expected, and what is known about the cluster.</summary>
 public sealed class ErrorTests() : RaftTestKit(servers: 1)
 {
     [Theory]
@@ -67,7 +67,7 @@ public sealed class ErrorTests() : RaftTestKit(servers: 1)
     }
 
     [Fact]
-    public async Task What_was_sent_and_not_answered_is_in_doubt_and_says_who_was_asked()
+    public async Task An_unanswered_request_is_indeterminate_and_says_who_was_asked()
     {
         using var client = ClientOf((request, _) => Opens(request));
 
@@ -105,7 +105,7 @@ public sealed class ErrorTests() : RaftTestKit(servers: 1)
     }
 
     [Fact]
-    public async Task A_first_try_in_an_expired_session_is_made_again_in_another()
+    public async Task A_first_attempt_in_an_expired_session_is_retried_in_a_new_session()
     {
         var sessions = 0;
         using var client = ClientOf((request, _) => request switch

@@ -6,7 +6,9 @@ using AkkaRaft.Messages;
 
 namespace AkkaRaft.Tests.Client;
 
-/// <summary>An operator raises the frames one server at a time. The client and a follower have large ones, but not the leader.</summary>
+/// <summary>
+/// An operator raises the frame size one server at a time. The client and a follower have the larger size, but the leader does not.
+/// </summary>
 public sealed class KnownFrameSizeTests : IServerView
 {
     private const int Small = 100_000;

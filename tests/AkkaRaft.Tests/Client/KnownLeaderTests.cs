@@ -4,7 +4,7 @@ using AkkaRaft.Core.Identity;
 
 namespace AkkaRaft.Tests.Client;
 
-/// <summary>Whom a client takes for the leader when the connection with it has ended.</summary>
+/// <summary>Which server a client considers the leader after it has lost its connection to the leader.</summary>
 public sealed class KnownLeaderTests
 {
     private const string Address = "akka.tcp://app@127.0.0.1:4051";

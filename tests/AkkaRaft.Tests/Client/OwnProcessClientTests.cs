@@ -34,7 +34,7 @@ public sealed class OwnProcessClientTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_contact_point_by_a_wrong_name_is_left_alone_where_the_node_is_known_by_its_own()
+    public async Task A_contact_point_with_a_wrong_name_is_not_used_if_the_node_is_known_by_its_real_name()
     {
         using var right = _cluster.Client(0, _cluster.Address(1));
         await right.ProposeAsync<long>(1L);

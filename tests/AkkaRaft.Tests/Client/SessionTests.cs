@@ -8,7 +8,7 @@ using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.Client;
 
-/// <summary>Exactly once (dissertation, section 6.3), by the client that users have and by its messages.</summary>
+/// <summary>Exactly-once semantics (dissertation, section 6.3), tested through the public client and through its messages.</summary>
 public sealed class SessionTests() : RaftTestKit(stateMachine: () => new Counter())
 {
     [Fact]
@@ -120,9 +120,9 @@ public sealed class SessionTests() : RaftTestKit(stateMachine: () => new Counter
         Assert.All(Servers, server => Assert.Single(Applied(server)));
     }
 
-    /// <summary>An index comes again when a cluster is restored: a session of before would be another client's.</summary>
+    /// <summary>Indexes are reused after a restore, so an old session's index could identify another client's session.</summary>
     [Fact]
-    public async Task A_session_is_known_by_an_id_that_was_drawn_and_not_by_its_place_in_the_log()
+    public async Task A_session_is_identified_by_a_random_id_and_not_by_its_log_index()
     {
         var leader = await AwaitLeader();
         var session = await Open(leader, TimeSpan.FromMinutes(1));
@@ -215,7 +215,7 @@ public sealed class SessionTests() : RaftTestKit(stateMachine: () => new Counter
 
     private async Task<SessionId> Open(ServerId leader, TimeSpan timeout)
     {
-        // A new cluster's leader hears first that all members know sessions.
+        // The leader of a new cluster must first learn that all members support sessions.
         await Advance(TimeSpan.FromMilliseconds(100));
         return (await Ask(leader, 1, new OpenSession(timeout))).OpenedSession!.Value;
     }

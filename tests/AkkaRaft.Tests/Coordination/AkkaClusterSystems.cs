@@ -11,8 +11,8 @@ using AkkaCluster = Akka.Cluster.Cluster;
 namespace AkkaRaft.Tests.Coordination;
 
 /// <summary>
-/// Nodes of an Akka.Cluster in this process, in real time, with links that can be cut. The first systems have a Raft server each, which may
-/// be nodes of the cluster too.
+/// Nodes of an Akka.Cluster in this process, in real time, with links that can be cut. The first systems each run a Raft server, and may
+/// also be nodes of the cluster.
 /// </summary>
 internal sealed class AkkaClusterSystems : IAsyncDisposable
 {
@@ -42,7 +42,7 @@ internal sealed class AkkaClusterSystems : IAsyncDisposable
     /// <summary>Starts systems and the Raft servers in the first ones.</summary>
     /// <param name="servers">How many Raft servers there are.</param>
     /// <param name="systems">How many systems there are.</param>
-    /// <param name="settings">Settings over the usual ones.</param>
+    /// <param name="settings">Settings that override the defaults.</param>
     public static AkkaClusterSystems Start(int servers, int systems, string settings = "")
     {
         var cluster = new AkkaClusterSystems();
@@ -60,7 +60,7 @@ internal sealed class AkkaClusterSystems : IAsyncDisposable
             var system = cluster.Add(own, settings);
             if (i < servers)
             {
-                // A file would have to say akka.tcp, which is not the name of a link that can be cut.
+                // HOCON would have to say akka.tcp, but a link that can be cut has a different protocol name.
                 var member = $"akka-raft.members {{ node{i + 1} = \"akka.tcp://app@127.0.0.1:{ports[i]}\" }}";
                 var raft = RaftSettings.From(ConfigurationFactory.ParseString(member).WithFallback(system.Settings.Config));
                 Raft.Start(system, () => new KeyValueStore(), raft with { Members = members });
@@ -71,7 +71,7 @@ internal sealed class AkkaClusterSystems : IAsyncDisposable
     }
 
     /// <summary>Starts a system.</summary>
-    /// <param name="settings">Settings over the usual ones, the first over the others.</param>
+    /// <param name="settings">Settings that override the defaults. Earlier ones take precedence.</param>
     public ActorSystem Add(params IEnumerable<string> settings)
     {
         var config = settings.Append(Quick)
@@ -81,7 +81,7 @@ internal sealed class AkkaClusterSystems : IAsyncDisposable
 
     private static string AddressOf(int port) => $"akka.trttl.tcp://app@127.0.0.1:{port}";
 
-    /// <summary>Makes systems an Akka.Cluster.</summary>
+    /// <summary>Joins the systems into an Akka.Cluster.</summary>
     public static async Task JoinAsync(params IReadOnlyList<ActorSystem> systems)
     {
         var first = AkkaCluster.Get(systems[0]).SelfAddress;

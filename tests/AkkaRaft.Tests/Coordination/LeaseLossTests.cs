@@ -17,13 +17,13 @@ public sealed class LeaseLossTests : LeaseTestKit
 
         await Await(() => !lease.CheckLease(), "the lease to be lost");
 
-        // The last renewal that succeeded was sent an interval before the crash at the earliest.
+        // The last successful renewal was sent at most one interval before the crash.
         Assert.InRange(Elapsed - from, LocalTimeToLive - Interval - TimeSpan.FromSeconds(1), LocalTimeToLive);
         Assert.Equal(["a lost"], Happened.All);
     }
 
     [Fact]
-    public async Task A_lease_outlives_a_time_without_a_quorum_that_is_shorter_than_the_deadline()
+    public async Task A_lease_survives_a_loss_of_quorum_that_ends_before_the_deadline()
     {
         var (a, b) = (LeaseOf("a"), LeaseOf("b"));
         Assert.True(await Acquire(a));
@@ -183,7 +183,7 @@ public sealed class LeaseLossTests : LeaseTestKit
     }
 
     [Fact]
-    public async Task A_crash_of_the_leader_within_an_acquire_costs_time_only()
+    public async Task A_leader_crash_during_an_acquire_only_delays_it()
     {
         var a = LeaseOf("a");
         var leader = await AwaitLeader();

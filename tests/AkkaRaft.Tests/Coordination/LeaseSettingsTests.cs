@@ -7,7 +7,7 @@ using AkkaRaft.KeyValue;
 
 namespace AkkaRaft.Tests.Coordination;
 
-/// <summary>Leases as Akka.NET makes them from a configuration, in a system with a server of its own; in real time.</summary>
+/// <summary>Leases that Akka.NET creates from a configuration, in a system with its own server, in real time.</summary>
 public sealed class LeaseSettingsTests
 {
     private const string Server =
@@ -54,7 +54,7 @@ public sealed class LeaseSettingsTests
     [InlineData("max-clock-drift = 0.6", "max-clock-drift", "'0.6'", "from 0 to 0.5")]
     [InlineData("max-clock-drift = little", "max-clock-drift", "'little'", "from 0 to 0.5")]
     [InlineData("contact-points = [\"10.0.0.1:5001\"]", "contact-points", "'10.0.0.1:5001'", "akka.tcp://app@10.0.0.1:5001")]
-    public void A_wrong_setting_is_refused_with_its_path_its_value_and_what_would_be_right(
+    public void A_wrong_setting_is_refused_with_its_path_its_value_and_what_is_expected(
         string setting, string key, string value, string expected)
     {
         var refusal = Refusal($"{Server}\n{RaftLease.ConfigPath} {{ {setting} }}", RaftLease.ConfigPath);
@@ -64,7 +64,7 @@ public sealed class LeaseSettingsTests
     }
 
     [Fact]
-    public void A_section_of_another_name_is_told_from_the_usual_one()
+    public void An_error_distinguishes_a_custom_section_from_the_default_one()
     {
         var refusal = Refusal(
             $"{Server}\nmine {{ lease-class = \"AkkaRaft.Coordination.RaftLease, AkkaRaft.Coordination\", max-clock-drift = 2 }}", "mine");

@@ -6,7 +6,9 @@ using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.Coordination;
 
-/// <summary>Leases of a cluster in virtual time. Each lease is its owner's in a process of its own: it has its own client and its own clock.</summary>
+/// <summary>
+/// Leases on a cluster in virtual time. Each lease has its own client and its own clock, as if its owner ran in a separate process.
+/// </summary>
 public abstract class LeaseTestKit() : RaftTestKit(stateMachine: () => new KeyValueStore(), config: Settings)
 {
     protected static readonly TimeSpan TimeToLive = TimeSpan.FromSeconds(15);
@@ -28,13 +30,13 @@ public abstract class LeaseTestKit() : RaftTestKit(stateMachine: () => new KeyVa
     /// <summary>What happened, in order.</summary>
     private protected Happenings Happened { get; } = new();
 
-    /// <summary>A lease of an owner, with the package's settings.</summary>
+    /// <summary>Creates a lease for an owner, with the package's default settings.</summary>
     private protected RaftLease LeaseOf(string owner, string name = "job")
     {
         var reference = RaftLeaseConfiguration.DefaultConfig.GetConfig(RaftLease.ConfigPath);
         var settings = LeaseSettings.Create(reference, name, owner);
 
-        // Leases share a client where their times are the same.
+        // Leases with the same timeouts would share a client.
         var times = settings.TimeoutSettings.withOperationTimeout(TimeSpan.FromMilliseconds(5_000 + (2 * _clocks.Count)));
         var clock = new VirtualClock(Sys.Scheduler);
         var lease = new RaftLease(settings.WithTimeoutSettings(times), (ExtendedActorSystem)Sys, clock);
@@ -47,10 +49,10 @@ public abstract class LeaseTestKit() : RaftTestKit(stateMachine: () => new KeyVa
 
     private protected void Resume(RaftLease lease) => _clocks[lease].Resume();
 
-    /// <summary>Acquires a lease, and notes when it is lost.</summary>
+    /// <summary>Acquires a lease, and records when it is lost.</summary>
     private protected Task<bool> Acquire(RaftLease lease) => Finish(lease.Acquire(_ => Happened.Add($"{lease.Settings.OwnerName} lost")));
 
-    /// <summary>Acquires a lease as soon as nobody else holds it, or may hold it.</summary>
+    /// <summary>Retries until the lease is acquired, which is when no other owner can still hold it.</summary>
     private protected async Task AcquireAtLast(RaftLease lease)
     {
         while (!await Acquire(lease))
@@ -67,7 +69,7 @@ public abstract class LeaseTestKit() : RaftTestKit(stateMachine: () => new KeyVa
         return await task;
     }
 
-    /// <summary>A list for several threads.</summary>
+    /// <summary>A thread-safe list.</summary>
     private protected sealed class Happenings
     {
         private readonly Lock _lock = new();

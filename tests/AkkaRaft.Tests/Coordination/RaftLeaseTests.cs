@@ -2,7 +2,7 @@ using AkkaRaft.KeyValue;
 
 namespace AkkaRaft.Tests.Coordination;
 
-/// <summary>The operations of a lease on a cluster that is well.</summary>
+/// <summary>Lease operations on a healthy cluster.</summary>
 public sealed class RaftLeaseTests : LeaseTestKit
 {
     [Fact]
@@ -21,7 +21,7 @@ public sealed class RaftLeaseTests : LeaseTestKit
     }
 
     [Fact]
-    public async Task Owners_that_acquire_at_once_get_one_yes_between_them()
+    public async Task Only_one_of_the_owners_that_acquire_concurrently_succeeds()
     {
         var leases = Enumerable.Range(0, 5).Select(number => LeaseOf($"owner{number}")).ToList();
 
@@ -32,7 +32,7 @@ public sealed class RaftLeaseTests : LeaseTestKit
     }
 
     [Fact]
-    public async Task Leases_of_other_names_are_others()
+    public async Task Leases_with_different_names_are_independent()
     {
         Assert.True(await Acquire(LeaseOf("a", "job")));
         Assert.True(await Acquire(LeaseOf("b", "job/more")));
@@ -76,7 +76,7 @@ public sealed class RaftLeaseTests : LeaseTestKit
     }
 
     [Fact]
-    public async Task A_key_that_is_deleted_by_hand_is_missed_with_the_next_renewal()
+    public async Task The_next_renewal_detects_a_key_that_was_deleted_by_hand()
     {
         var (a, b) = (LeaseOf("a"), LeaseOf("b"));
         Assert.True(await Acquire(a));

@@ -8,7 +8,7 @@ public sealed class SplitBrainTests
 {
     [Fact]
     [Trait("Lane", "ci")]
-    public async Task Of_two_halves_that_are_cut_apart_one_survives_and_the_other_downs_itself()
+    public async Task After_a_partition_one_half_survives_and_the_other_downs_itself()
     {
         // The Raft server is in neither half, and both reach it.
         await using var systems = AkkaClusterSystems.Start(servers: 1, systems: 5);

@@ -5,7 +5,7 @@ using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.Coordination;
 
-/// <summary>Servers with a state machine of the application's own.</summary>
+/// <summary>Servers that run the application's own state machine.</summary>
 public sealed class StrangeStoreTests() : RaftTestKit(config: """
     akka.actor {
       serializers.akkaraft-key-value = "AkkaRaft.KeyValue.Wire.KeyValueSerializer, AkkaRaft.KeyValue"

@@ -3,7 +3,7 @@ using AkkaRaft.TestKit.Time;
 
 namespace AkkaRaft.Tests.Coordination;
 
-/// <summary>A lease's clock in virtual time, which can be paused as if the lease's process were.</summary>
+/// <summary>A lease's clock in virtual time. Pausing it simulates a pause of the lease's process.</summary>
 internal sealed class VirtualClock(IScheduler scheduler) : SchedulerClock(scheduler)
 {
     private readonly Lock _lock = new();
@@ -12,13 +12,13 @@ internal sealed class VirtualClock(IScheduler scheduler) : SchedulerClock(schedu
 
     public override long GetTimestamp() => base.GetTimestamp() + _suspended.Ticks;
 
-    /// <summary>Suspends the machine: its timers stand still meanwhile.</summary>
+    /// <summary>Simulates a suspend of the machine, during which its timers do not advance.</summary>
     public void Suspend(TimeSpan time) => _suspended += time;
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
         base.CreateTimer(_ => Fire(() => callback(state)), null, dueTime, period);
 
-    /// <summary>Holds timers that are due from now on.</summary>
+    /// <summary>Holds back timers that become due from now on.</summary>
     public void Pause()
     {
         lock (_lock)
@@ -27,7 +27,7 @@ internal sealed class VirtualClock(IScheduler scheduler) : SchedulerClock(schedu
         }
     }
 
-    /// <summary>Fires the timers that were due meanwhile.</summary>
+    /// <summary>Fires the timers that became due during the pause.</summary>
     public void Resume()
     {
         List<Action>? late;

@@ -45,7 +45,7 @@ public sealed class DiagnosticsAllocationTests
             Measure();
         }
 
-        // The loop may be compiled anew while it runs, which is counted too: far less than an object a round.
+        // The JIT may recompile the loop while it runs. That allocates too, but far less than one object per round.
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, Rounds);
         Assert.Equal(isListenedTo ? 9 * Rounds : 0, measured);
 

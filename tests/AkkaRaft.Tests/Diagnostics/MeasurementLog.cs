@@ -26,14 +26,14 @@ internal sealed class MeasurementLog : IDisposable
         _listener.Start();
     }
 
-    /// <summary>The measurements of an instrument, those of a server if one is given.</summary>
+    /// <summary>The measurements of an instrument, optionally only those of one server.</summary>
     public IReadOnlyList<Measured> Of(string instrument, string? server = null) =>
         [.. _all.Where(each => each.Instrument == instrument && (server is null || each["raft.server.id"] == server))];
 
-    /// <summary>The sum of them.</summary>
+    /// <summary>The sum of those measurements.</summary>
     public double Sum(string instrument, string? server = null) => Of(instrument, server).Sum(each => each.Value);
 
-    /// <summary>What the observable instruments tell now.</summary>
+    /// <summary>The current values of the observable instruments.</summary>
     public IReadOnlyList<Measured> Observe(string instrument)
     {
         var before = Of(instrument).Count;

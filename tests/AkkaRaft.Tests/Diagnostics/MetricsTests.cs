@@ -4,13 +4,13 @@ using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.Diagnostics;
 
-/// <summary>What a cluster measures of itself, where somebody listens.</summary>
+/// <summary>The metrics that a cluster records when a listener is attached.</summary>
 public sealed class MetricsTests() : RaftTestKit(config: $"akka-raft {{ cluster-id = {Cluster} }}")
 {
     private const string Cluster = "metrics-spec";
 
     [Fact]
-    public async Task An_election_is_counted_where_it_was_won_and_each_server_tells_its_role()
+    public async Task An_election_is_counted_by_its_winner_and_each_server_reports_its_role()
     {
         using var measured = new MeasurementLog(Cluster);
         var leader = await AwaitLeader();

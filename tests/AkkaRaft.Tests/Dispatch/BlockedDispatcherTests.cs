@@ -5,13 +5,13 @@ using AkkaRaft.Tests.Remoting;
 namespace AkkaRaft.Tests.Dispatch;
 
 /// <summary>
-/// User code that blocks threads. Akka.Persistence confirms writes by an actor on the default dispatcher, whatever the journal's own is, so
-/// only what needs no write goes on while that is blocked: heartbeats, and so the leader stays.
+/// User code that blocks threads. Akka.Persistence confirms writes through an actor on the default dispatcher, whichever dispatcher the
+/// journal uses. While it is blocked, only work that needs no write continues. That includes heartbeats, so the leader stays.
 /// </summary>
 [Trait("Lane", "ci")]
 public sealed class BlockedDispatcherTests
 {
-    /// <summary>Longer than the longest election timeout of the cluster, which is far above what a busy machine takes for a heartbeat.</summary>
+    /// <summary>Longer than the cluster's maximum election timeout, which is far longer than a heartbeat takes on a busy machine.</summary>
     private static readonly TimeSpan Time = TimeSpan.FromSeconds(8);
 
     private const string LongTimeouts =
@@ -20,7 +20,7 @@ public sealed class BlockedDispatcherTests
 
         """;
 
-    /// <summary>As docs/internals/akka.md says for applications with actors that block.</summary>
+    /// <summary>The configuration that docs/internals/akka.md recommends for applications with blocking actors.</summary>
     private const string DefaultDispatcherOfItsOwn =
         """
         akka.actor.default-dispatcher {

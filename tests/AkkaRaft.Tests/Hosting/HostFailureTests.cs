@@ -31,7 +31,7 @@ public sealed class HostFailureTests : IDisposable
         NodeWith(raft => raft.AddMembers("b")), "only with RaftServerOptions.Discovery = MemberDiscovery.Cluster.");
 
     [Fact]
-    public Task A_server_without_a_journal_is_told_which_package_to_add() => AssertRefusedOnceAsync(
+    public Task A_server_without_a_journal_is_refused_with_the_package_to_add() => AssertRefusedOnceAsync(
         new TestHost(akka => akka.WithRaft<Tally>(raft => raft.AddMembers("a=akka://app").ServerId = "a")), "AkkaRaft.Journal.Sqlite");
 
     [Fact]

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Tests.Hosting;
 
-/// <summary>Three hosts with a server each, on journals in AkkaRaft's own log, in real time.</summary>
+/// <summary>Three hosts with one server each, on AkkaRaft's file journal, in real time.</summary>
 public sealed class HostedClusterTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("akkaraft-hosts-").FullName;
@@ -43,7 +43,8 @@ public sealed class HostedClusterTests : IDisposable
             var others = nodes.Except([first]).ToList();
             await first.StopAsync();
 
-            // Who is told to lead campaigns at once. Who only notices that the leader is gone asks for pre-votes first.
+            // The target of a leadership transfer campaigns at once. A server that only notices the leader is gone asks for pre-votes
+            // first.
             await Eventually.IsTrueAsync("another leader", () => Task.FromResult(others.Any(node => RolesOf(node).Contains("Leader"))));
             var successor = others.Single(node => RolesOf(node).Contains("Leader"));
             var roles = RolesOf(successor);

@@ -74,7 +74,7 @@ public sealed class HostedServerTests : IDisposable
             async () => await node.HealthAsync("ready") is (HealthStatus.Unhealthy, var words) && words.Contains("failed on 1 of 1 servers"));
         Assert.Equal(HealthStatus.Healthy, (await node.HealthAsync("live")).Status);
 
-        // Akka's loggers are actors: a line may come behind what it tells of.
+        // Akka's loggers are actors, so a line may arrive after the event that it reports.
         await Eventually.IsTrueAsync("the fault's line in the log", () => Task.FromResult(node.ServerLines.Any(IsFault)));
         var fault = node.ServerLines.First(IsFault);
         Assert.Equal(("of-the-code", "only"), (fault["Cluster"], fault["Server"]));

@@ -3,10 +3,10 @@ using AkkaRaft.Core.Engine;
 
 namespace AkkaRaft.Tests.Hosting;
 
-/// <summary>What a state machine wants from the host's services.</summary>
+/// <summary>A dependency that the state machine gets from the host's services.</summary>
 internal sealed record Step(long Size);
 
-/// <summary>Adds numbers, times a step that the host's services give it. A text is a command that it cannot apply.</summary>
+/// <summary>Adds numbers, multiplied by a step from the host's services. It cannot apply a string command.</summary>
 internal sealed class Tally(Step step) : ISnapshotStateMachine
 {
     private long _sum;

@@ -2,7 +2,7 @@ using AkkaRaft.Journal.Files;
 
 namespace AkkaRaft.Tests.Journal;
 
-/// <summary>Writes that fail, and what their writer had sent behind them.</summary>
+/// <summary>Failed writes, and the writes that were sent after them.</summary>
 public sealed class FailedWriteTests : JournalProbe
 {
     private const string Id = "node1";
@@ -126,7 +126,7 @@ public sealed class FailedWriteTests : JournalProbe
     }
 
     [Fact]
-    public void A_segment_that_was_cut_short_is_found_out_also_where_only_its_last_records_are_gone()
+    public void A_truncated_segment_is_detected_even_if_only_its_last_records_are_gone()
     {
         WriteTexts(Id, 1, 3);
         Reopen(() =>
@@ -139,7 +139,7 @@ public sealed class FailedWriteTests : JournalProbe
     }
 
     [Fact]
-    public void A_copy_of_a_segment_under_another_name_is_found_out()
+    public void A_copy_of_a_segment_under_another_name_is_detected()
     {
         WriteTexts(Id, 1, 1);
 

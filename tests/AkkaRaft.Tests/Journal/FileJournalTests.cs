@@ -4,7 +4,7 @@ using Akka.Persistence.Journal;
 
 namespace AkkaRaft.Tests.Journal;
 
-/// <summary>What Akka.Persistence asks of a journal, asked of the plugin.</summary>
+/// <summary>Tests the plugin against what Akka.Persistence requires of a journal.</summary>
 public sealed class FileJournalTests : JournalProbe
 {
     private const string Id = "p-1";
@@ -32,7 +32,7 @@ public sealed class FileJournalTests : JournalProbe
     [InlineData(3, 2, long.MaxValue, new long[0])]
     [InlineData(0, 0, long.MaxValue, new long[0])]
     [InlineData(6, 9, long.MaxValue, new long[0])]
-    public void A_replay_has_a_lower_bound_an_upper_bound_and_a_most(long from, long to, long max, long[] expected)
+    public void A_replay_has_a_lower_bound_an_upper_bound_and_a_maximum_count(long from, long to, long max, long[] expected)
     {
         WriteTexts(Id, 1, 5);
 
@@ -68,7 +68,7 @@ public sealed class FileJournalTests : JournalProbe
     }
 
     [Fact]
-    public void Deleted_events_are_not_replayed_also_after_a_restart()
+    public void Deleted_events_are_not_replayed_even_after_a_restart()
     {
         WriteTexts(Id, 1, 5);
 
@@ -97,7 +97,7 @@ public sealed class FileJournalTests : JournalProbe
     }
 
     [Fact]
-    public void A_batch_is_answered_event_by_event_in_its_order_also_what_is_not_persistent()
+    public void A_batch_is_answered_event_by_event_in_order_including_what_is_not_persistent()
     {
         var first = new AtomicWrite([new Persistent("a", 1, Id), new Persistent("b", 2, Id)]);
         var second = new AtomicWrite(new Persistent("c", 3, Id));
@@ -161,7 +161,7 @@ public sealed class FileJournalTests : JournalProbe
     }
 
     [Fact]
-    public void A_second_writer_of_an_id_is_refused_and_told_why()
+    public void A_second_writer_of_an_id_is_refused_with_the_reason()
     {
         WriteTexts(Id, 1, 3);
 

@@ -7,7 +7,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.Tests.Journal;
 
-/// <summary>Speaks the journal's protocol with the plugin, in the place of a persistent actor.</summary>
+/// <summary>Speaks the journal protocol to the plugin, in place of a persistent actor.</summary>
 public abstract class JournalProbe : Akka.TestKit.Xunit2.TestKit
 {
     private const int Instance = 1;
@@ -35,7 +35,7 @@ public abstract class JournalProbe : Akka.TestKit.Xunit2.TestKit
 
     protected IActorRef Journal { get; private set; }
 
-    /// <summary>Stands for the persistent actor.</summary>
+    /// <summary>Stands in for the persistent actor.</summary>
     protected TestProbe Writer { get; }
 
     protected string LogFolder(string persistenceId) => AkkaRaft.Journal.Files.LogFolder.Of(_folder, persistenceId);
@@ -78,7 +78,7 @@ public abstract class JournalProbe : Akka.TestKit.Xunit2.TestKit
 
     protected static string Text(long number, int length = 10) => $"{number}-".PadRight(length, 'x');
 
-    /// <summary>Replays, and gives numbers and events, and the highest number.</summary>
+    /// <summary>Replays, and returns the events with their sequence numbers, and the highest sequence number.</summary>
     protected (IReadOnlyList<(long Number, object Payload)> Replayed, long Highest) Replay(
         string persistenceId, long from = 1, long to = long.MaxValue, long max = long.MaxValue)
     {
@@ -108,8 +108,8 @@ public abstract class JournalProbe : Akka.TestKit.Xunit2.TestKit
         Assert.Equal(upTo, Writer.ExpectMsg<DeleteMessagesSuccess>().ToSequenceNr);
     }
 
-    /// <summary>Replaces the journal's actor by another on the same folder, as a start of the process would.</summary>
-    /// <param name="change">What happens to the files meanwhile.</param>
+    /// <summary>Replaces the journal actor with a new one on the same folder, as a process restart would.</summary>
+    /// <param name="change">Changes the files while the journal is closed.</param>
     protected void Reopen(Action? change = null)
     {
         Watch(Journal);

@@ -52,7 +52,7 @@ public sealed class MarkFileTests : IDisposable
         Assert.NotEqual(stored.Id, found.Id);
     }
 
-    /// <summary>As the leader of a new history, such a server used to announce entries as applied that nobody had tried.</summary>
+    /// <summary>Regression: as leader of a new history, such a server announced entries as applied that no server had tried.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -4,7 +4,7 @@ using AkkaRaft.Storage;
 
 namespace AkkaRaft.Tests.Journal;
 
-/// <summary>The log's files: what a power loss may leave, what damage is, and what is deleted.</summary>
+/// <summary>The log's files: what a power loss may leave, what counts as damage, and what is deleted.</summary>
 public sealed class SegmentTests : JournalProbe
 {
     private const string Id = "node1";
@@ -37,7 +37,7 @@ public sealed class SegmentTests : JournalProbe
                 mark.Write(3);
             });
 
-            // The frame's padding says nothing, so that without it all is there.
+            // The frame's padding carries no data, so the frame is complete without it.
             var isWhole = torn.AsSpan().SequenceEqual(whole);
             Assert.Equal(isWhole ? 4 : 3, Replay(Id).Highest);
             WriteTexts(Id, isWhole ? 5 : 4, 5);
@@ -48,7 +48,7 @@ public sealed class SegmentTests : JournalProbe
 
     [Fact]
     [Trait("Lane", "ci")]
-    public void A_changed_byte_anywhere_before_the_last_frame_is_found_out()
+    public void A_changed_byte_anywhere_before_the_last_frame_is_detected()
     {
         WriteTexts(Id, 1, 3);
         var end = EndOf(Segments(Id)[0]);
@@ -75,7 +75,7 @@ public sealed class SegmentTests : JournalProbe
     }
 
     [Fact]
-    public void Segments_follow_one_another_and_one_that_is_missing_is_found_out()
+    public void Segments_are_consecutive_and_a_missing_one_is_detected()
     {
         WriteTexts(Id, 1, 40, length: 10_000);
         var segments = Segments(Id);
@@ -96,7 +96,7 @@ public sealed class SegmentTests : JournalProbe
     }
 
     [Fact]
-    public void A_segment_that_lost_its_end_is_found_out_where_a_later_one_is()
+    public void A_truncated_segment_is_detected_if_a_later_one_exists()
     {
         WriteTexts(Id, 1, 20, length: 10_000);
         var second = Segments(Id)[1];
@@ -111,7 +111,7 @@ public sealed class SegmentTests : JournalProbe
     }
 
     [Fact]
-    public void Deleted_segments_go_as_a_whole_and_their_files_are_used_again()
+    public void Segments_are_deleted_whole_and_their_files_are_reused()
     {
         WriteTexts(Id, 1, 40, length: 10_000);
         var before = Segments(Id).Count;
@@ -121,7 +121,7 @@ public sealed class SegmentTests : JournalProbe
         Assert.InRange(after.Count, 2, 3);
         Assert.Equal(SegmentPool.MaxSpares, Directory.GetFiles(LogFolder(Id), "*.spare").Length);
 
-        // What comes now is written over what was there before, and that is never taken for records.
+        // These writes overwrite old data, which must never be mistaken for records.
         WriteTexts(Id, 41, 70, length: 9_000);
         Reopen();
         Assert.Equal(Enumerable.Range(34, 37).Select(number => (long)number), Replay(Id).Replayed.Select(message => message.Number));
@@ -144,7 +144,7 @@ public sealed class SegmentTests : JournalProbe
     }
 
     [Fact]
-    public void A_file_of_a_newer_version_or_of_somebody_else_is_refused()
+    public void A_file_of_a_newer_version_or_a_foreign_file_is_refused()
     {
         WriteTexts(Id, 1, 1);
         byte[] whole = [];
@@ -192,7 +192,7 @@ public sealed class SegmentTests : JournalProbe
         Assert.Contains(why, Assert.Throws<ConfigurationException>(() => FileJournalSettings.Of(config)).Message);
     }
 
-    /// <summary>A segment of which there is only the head.</summary>
+    /// <summary>A segment that has only a header.</summary>
     private static byte[] Alone(long segment, string id)
     {
         var header = new SegmentHeader(1, segment, 0, 0, id);
@@ -206,7 +206,7 @@ public sealed class SegmentTests : JournalProbe
         return scan.End;
     }
 
-    /// <summary>Whether a byte is one of the zeros behind a frame or a head that bring the next to a multiple of 8.</summary>
+    /// <summary>Whether a byte is part of the zero padding after a frame or a header, which aligns the next frame to 8 bytes.</summary>
     private static bool IsPadding(byte[] bytes, int at)
     {
         var from = HeaderLength;

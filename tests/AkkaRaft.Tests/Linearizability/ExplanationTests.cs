@@ -2,7 +2,7 @@ using AkkaRaft.Testing.Linearizability;
 
 namespace AkkaRaft.Tests.Linearizability;
 
-/// <summary>What a person is shown of a history that is not linearizable.</summary>
+/// <summary>How a history that is not linearizable is explained to the user.</summary>
 public class ExplanationTests
 {
     private readonly LinearizabilityResult<RegisterInput, RegisterOutput> _result = new RegisterHistory()

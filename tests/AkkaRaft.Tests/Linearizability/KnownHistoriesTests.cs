@@ -2,7 +2,7 @@ using AkkaRaft.Testing.Linearizability;
 
 namespace AkkaRaft.Tests.Linearizability;
 
-/// <summary>Histories whose verdict is known, small enough to be judged by hand.</summary>
+/// <summary>Histories with a known verdict, small enough to check by hand.</summary>
 public class KnownHistoriesTests
 {
     [Fact]
@@ -19,7 +19,7 @@ public class KnownHistoriesTests
             .Read("b", "1", 25, 35).Read("b", "2", 40, 50));
 
     [Fact]
-    public void Two_writes_at_a_time_may_take_effect_in_either_order() =>
+    public void Two_concurrent_writes_may_take_effect_in_either_order() =>
         AssertGood(new RegisterHistory()
             .Write("a", "1", 0, 50).Write("b", "2", 0, 50)
             .Read("c", "2", 60, 70).Read("c", "2", 80, 90));
@@ -63,7 +63,7 @@ public class KnownHistoriesTests
     }
 
     [Fact]
-    public void Keys_are_judged_apart()
+    public void Keys_are_checked_independently()
     {
         var story = new RegisterHistory()
             .Write("a", "1", 0, 10, "x").Write("a", "2", 20, 30, "y").Read("b", "1", 40, 50, "x").Read("b", null, 60, 70, "y");

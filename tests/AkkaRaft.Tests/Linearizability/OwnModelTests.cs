@@ -3,7 +3,7 @@ using AkkaRaft.Testing.Linearizability;
 
 namespace AkkaRaft.Tests.Linearizability;
 
-/// <summary>A model that a user writes: here a queue, whose state is a list and so needs an equality by value.</summary>
+/// <summary>A user-defined model: a queue, whose state is a list and so needs value equality.</summary>
 public class OwnModelTests
 {
     private readonly History<string, string?> _history = new();

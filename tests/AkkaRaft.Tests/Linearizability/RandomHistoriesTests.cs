@@ -2,14 +2,14 @@ using AkkaRaft.Testing.Linearizability;
 
 namespace AkkaRaft.Tests.Linearizability;
 
-/// <summary>Histories drawn at random: as they are, and with one answer spoilt.</summary>
+/// <summary>Random histories, both unchanged and with one corrupted answer.</summary>
 public class RandomHistoriesTests
 {
     [Theory]
     [InlineData(0.0)]
     [InlineData(0.05)]
     [InlineData(0.25)]
-    public void A_linearizable_history_is_told_to_be_one(double lostAnswers)
+    public void A_linearizable_history_is_accepted(double lostAnswers)
     {
         for (var seed = 0; seed < 100; seed++)
         {
@@ -24,7 +24,7 @@ public class RandomHistoriesTests
     [Theory]
     [InlineData(0.0)]
     [InlineData(0.1)]
-    public void One_spoilt_answer_is_found(double lostAnswers)
+    public void One_corrupted_answer_is_found(double lostAnswers)
     {
         for (var seed = 0; seed < 100; seed++)
         {
@@ -57,7 +57,7 @@ public class RandomHistoriesTests
         Assert.Equal(Verdict.NotLinearizable, result.Verdict);
     }
 
-    /// <summary>Gives the last of the reads the value of a read long before it, which a later read shows to be overwritten.</summary>
+    /// <summary>Appends a read that returns the value of a much earlier read, although a read in between saw it overwritten.</summary>
     private static IEnumerable<Operation<RegisterInput, RegisterOutput>> WithOneStaleRead(
         IReadOnlyList<Operation<RegisterInput, RegisterOutput>> operations, int seed)
     {

@@ -3,8 +3,8 @@ using AkkaRaft.Testing.Linearizability;
 namespace AkkaRaft.Tests.Linearizability;
 
 /// <summary>
-/// Draws a history from a seed that is linearizable by construction: each operation takes effect at one moment between its call and its
-/// answer, on one register. Some answers are lost.
+/// Generates a history from a seed. It is linearizable by construction: each operation takes effect on one register, at one moment between
+/// its call and its answer. Some answers are lost.
 /// </summary>
 internal sealed class RandomHistory(int seed, int clients, int operations, int keys, double lostAnswers)
 {

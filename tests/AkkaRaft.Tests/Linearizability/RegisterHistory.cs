@@ -2,7 +2,7 @@ using AkkaRaft.Testing.Linearizability;
 
 namespace AkkaRaft.Tests.Linearizability;
 
-/// <summary>Writes a register's history down as a story: who asked what from when to when.</summary>
+/// <summary>Builds a register's history by hand: which client ran which operation, and when it began and ended.</summary>
 internal sealed class RegisterHistory
 {
     public History<RegisterInput, RegisterOutput> History { get; } = new();

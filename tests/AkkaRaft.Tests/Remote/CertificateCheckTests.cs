@@ -51,7 +51,7 @@ public sealed class CertificateCheckTests : IDisposable
     public void Another_certificate_of_the_same_CA_changes_no_role() => Assert.Equal(
         CertificateRole.Member, Judge([IssuedBy(_members), _root.Certify(_members)], members: _members.Pem, clients: _root.Pem).Role);
 
-    /// <summary>Its certificates would become members' as soon as it was replaced.</summary>
+    /// <summary>Its certificates would count as member certificates as soon as it was replaced.</summary>
     [Fact]
     public void A_CA_of_clients_below_that_of_members_is_refused()
     {

@@ -152,7 +152,7 @@ public sealed class ClientConnectionTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_message_is_a_clients_without_a_sender_and_is_refused_with_a_foreign_one()
+    public async Task A_message_without_a_sender_counts_as_a_clients_and_one_with_a_foreign_sender_is_refused()
     {
         using var client = await AssociatedAsync();
 

@@ -6,7 +6,7 @@ using AkkaRaft.Remote;
 
 namespace AkkaRaft.Tests.Remote;
 
-/// <summary>What Akka's own scheduler promises, on a thread that sleeps until a timer is due.</summary>
+/// <summary>The guarantees of Akka's own scheduler, on a thread that sleeps until a timer is due.</summary>
 [Trait("Lane", "ci")]
 public sealed class DeadlineSchedulerTests : IDisposable
 {
@@ -21,7 +21,7 @@ public sealed class DeadlineSchedulerTests : IDisposable
     public void Dispose() => _scheduler.Dispose();
 
     [Fact]
-    public void Timers_come_by_their_deadlines_and_never_early()
+    public void Timers_fire_in_deadline_order_and_never_early()
     {
         var begun = _scheduler.HighResMonotonicClock;
         Timers.ScheduleOnce(3 * Soon, () => _ran.Add("last"));
@@ -33,7 +33,7 @@ public sealed class DeadlineSchedulerTests : IDisposable
     }
 
     [Fact]
-    public void One_that_is_made_while_the_thread_sleeps_for_a_later_one_wakes_it()
+    public void A_new_timer_wakes_the_thread_that_sleeps_until_a_later_one()
     {
         Timers.ScheduleOnce(TimeSpan.FromHours(1), () => _ran.Add("in an hour"));
         Timers.ScheduleOnce(Soon, () => _ran.Add("soon"));
@@ -42,7 +42,7 @@ public sealed class DeadlineSchedulerTests : IDisposable
     }
 
     [Fact]
-    public void A_cancelled_one_does_not_run_and_a_repeated_one_runs_until_it_is_cancelled()
+    public void A_cancelled_timer_does_not_run_and_a_repeating_one_runs_until_it_is_cancelled()
     {
         using var never = new Cancelable(Timers);
         using var repeated = new Cancelable(Timers);
@@ -59,7 +59,7 @@ public sealed class DeadlineSchedulerTests : IDisposable
     }
 
     [Fact]
-    public void One_that_fails_harms_no_other_and_does_not_run_again()
+    public void A_timer_that_fails_affects_no_other_and_does_not_run_again()
     {
         Timers.ScheduleRepeatedly(TimeSpan.Zero, Soon, () =>
         {
@@ -72,7 +72,7 @@ public sealed class DeadlineSchedulerTests : IDisposable
     }
 
     [Fact]
-    public void What_was_not_due_runs_when_the_system_ends_and_more_is_refused()
+    public void Pending_timers_run_when_the_system_terminates_and_new_ones_are_refused()
     {
         Timers.ScheduleOnce(TimeSpan.FromHours(1), () => _ran.Add("left"));
 

@@ -9,7 +9,7 @@ using Google.Protobuf;
 
 namespace AkkaRaft.Tests.Remote;
 
-/// <summary>The loop's thread, a connection on it, and the bytes between.</summary>
+/// <summary>The loop's thread, a connection on it, and the bytes between them.</summary>
 [Trait("Lane", "ci")]
 public sealed class EventLoopTests : IDisposable
 {
@@ -21,7 +21,7 @@ public sealed class EventLoopTests : IDisposable
     public void Dispose() => _loop.Shutdown();
 
     [Fact]
-    public async Task What_it_is_given_by_many_runs_once_and_in_each_ones_order_on_one_thread()
+    public async Task Work_from_many_senders_runs_once_on_one_thread_in_each_senders_order()
     {
         var ran = new List<(int Giver, int Number)>();
         var threads = new HashSet<int>();
@@ -46,7 +46,7 @@ public sealed class EventLoopTests : IDisposable
     }
 
     [Fact]
-    public async Task What_it_had_at_its_shutdown_runs_and_more_is_refused()
+    public async Task Work_queued_before_the_shutdown_runs_and_new_work_is_refused()
     {
         var ran = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var release = new ManualResetEventSlim();
@@ -60,7 +60,7 @@ public sealed class EventLoopTests : IDisposable
     }
 
     [Fact]
-    public async Task Frames_that_come_in_pieces_are_put_together_and_those_that_come_together_are_parted()
+    public async Task Fragmented_frames_are_reassembled_and_coalesced_ones_are_split()
     {
         var (near, far) = await PairAsync();
         var received = new Received();
@@ -207,7 +207,7 @@ public sealed class EventLoopTests : IDisposable
     }
 
     [Fact]
-    public void A_queue_gives_its_bytes_as_they_came()
+    public void A_queue_returns_its_bytes_in_order()
     {
         var random = new Random(7);
         var queue = new ByteQueue();
@@ -251,7 +251,7 @@ public sealed class EventLoopTests : IDisposable
         return connection;
     }
 
-    /// <summary>Returns when all that the loop has now has run.</summary>
+    /// <summary>Completes when all work that is now queued on the loop has run.</summary>
     private Task DoneAsync()
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

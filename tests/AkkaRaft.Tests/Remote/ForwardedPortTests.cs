@@ -149,7 +149,7 @@ public sealed class ForwardedPortTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_member_that_reaches_another_node_than_it_has_dialed_says_so()
+    public async Task A_member_that_reaches_a_different_node_than_it_dialed_says_so()
     {
         await StartAsync(listed: [_ports[0], _ports[1], _port.Port], count: 2);
 

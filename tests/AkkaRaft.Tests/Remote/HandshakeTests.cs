@@ -5,7 +5,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.Tests.Remote;
 
-/// <summary>A TLS handshake ends with a link, or with a line that says why not. The actor system goes on.</summary>
+/// <summary>A TLS handshake ends with a link, or with a log line that says why not. The actor system keeps running.</summary>
 [Trait("Lane", "ci")]
 public sealed class HandshakeTests : IAsyncLifetime, IDisposable
 {
@@ -61,7 +61,7 @@ public sealed class HandshakeTests : IAsyncLifetime, IDisposable
 
     [Theory]
     [MemberData(nameof(OurTransports))]
-    public async Task A_member_does_not_take_a_client_for_a_node(Io io)
+    public async Task A_member_does_not_mistake_a_client_for_a_node(Io io)
     {
         var client = TestSystems.AddressOf(_systems.Start("node", io, TestTls.App));
 

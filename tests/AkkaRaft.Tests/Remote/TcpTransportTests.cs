@@ -9,7 +9,7 @@ using AkkaRaft.Remote;
 
 namespace AkkaRaft.Tests.Remote;
 
-/// <summary>Our transport in the place of Akka's own: it carries what that carries, and the two understand each other.</summary>
+/// <summary>Our transport as a replacement for Akka's own: it carries the same messages, and the two interoperate.</summary>
 public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
 {
     private const int FrameBytes = TestSystems.FrameBytes;
@@ -107,7 +107,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
 
     [Fact]
     [Trait("Lane", "ci")]
-    public async Task A_frame_that_is_too_long_ends_its_connection_alone()
+    public async Task An_oversized_frame_closes_only_its_own_connection()
     {
         var one = Started("one");
         var two = Started("two");
@@ -173,7 +173,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
 
     [Fact]
     [Trait("Lane", "ci")]
-    public async Task A_host_that_nobody_listens_on_gives_an_error_and_no_wait()
+    public async Task Connecting_to_a_host_without_a_listener_fails_without_waiting()
     {
         var one = Started("one");
         using var free = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -192,7 +192,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
 
     [Fact]
     [Trait("Lane", "ci")]
-    public async Task A_public_host_name_is_what_others_know_it_by()
+    public async Task The_public_host_name_is_the_advertised_one()
     {
         var two = Started("two", more: "akka.remote.dot-netty.tcp { hostname = \"127.0.0.1\", public-hostname = localhost }");
         Assert.Equal("localhost", AddressOf(two).Host);
@@ -276,7 +276,7 @@ public sealed class TcpTransportTests : IAsyncLifetime, IDisposable
             }
             catch (Exception failure) when (failure is TimeoutException or AskTimeoutException && DateTime.UtcNow < end)
             {
-                // Once more.
+                // Retry.
             }
         }
     }

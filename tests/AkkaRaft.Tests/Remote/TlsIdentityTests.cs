@@ -55,7 +55,7 @@ public sealed class TlsIdentityTests : IDisposable
     [InlineData("crl.pem")]
     [InlineData("node1.pem")]
     [InlineData("node1.key")]
-    public void A_file_that_is_cut_off_or_missing_is_a_failure_until_it_is_whole(string file)
+    public void A_truncated_or_missing_file_is_a_failure_until_it_is_complete(string file)
     {
         var whole = Read(file);
         foreach (var length in new[] { 0, 3, whole.Length / 4, whole.Length - 10 })

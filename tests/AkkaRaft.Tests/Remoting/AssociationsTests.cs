@@ -12,7 +12,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.Tests.Remoting;
 
-/// <summary>What Akka.Remote does with associations, and how one that is dead on one side only comes back.</summary>
+/// <summary>How Akka.Remote handles associations, and how one that is dead on only one side recovers.</summary>
 [Trait("Lane", "ci")]
 public sealed class AssociationsTests : IAsyncLifetime
 {
@@ -65,7 +65,7 @@ public sealed class AssociationsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_end_of_a_node_is_told_at_once_and_an_association_that_is_ended_here_is_not()
+    public async Task The_end_of_a_node_is_reported_at_once_but_an_association_that_is_closed_locally_is_not()
     {
         var ended = new BlockingCollection<Address>();
         _here.EventStream.Subscribe(_here.ActorOf(Props.Create(() => new Listener(ended))), typeof(ConnectionEnded));
@@ -88,7 +88,7 @@ public sealed class AssociationsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_living_node_that_is_banned_comes_back_when_it_is_asked_and_silent()
+    public async Task A_quarantined_live_node_is_reachable_again_after_a_renewal()
     {
         var associations = Associations.Of(_here);
         await EchoAsync(Timeout);
@@ -102,7 +102,7 @@ public sealed class AssociationsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_system_with_Akka_Cluster_lifts_no_ban_by_default()
+    public async Task A_system_with_Akka_Cluster_lifts_no_quarantine_by_default()
     {
         var config = ConfigurationFactory.ParseString("akka.actor.provider = cluster").WithFallback(Remoting);
         var clustered = ActorSystem.Create("app", config.WithFallback(Raft.DefaultConfig));
@@ -118,7 +118,7 @@ public sealed class AssociationsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_a_node_says_of_the_time_before_an_association_does_not_end_that()
+    public async Task A_report_of_silence_from_before_an_association_does_not_close_it()
     {
         var (associations, timeout) = (Associations.Of(_here), TimeSpan.FromHours(1));
         await CheckAsync();
@@ -129,7 +129,7 @@ public sealed class AssociationsTests : IAsyncLifetime
         Assert.False(associations.RenewUnanswered(There, timeout));
     }
 
-    /// <summary>The first deployment of AkkaRaft once closed these connections, and so lost the messages of the user's actors.</summary>
+    /// <summary>Regression: the first deployment of AkkaRaft closed these connections, and so lost messages of the user's actors.</summary>
     [Fact]
     public async Task The_connection_to_a_node_that_does_not_run_AkkaRaft_yet_stays_open()
     {
@@ -149,7 +149,7 @@ public sealed class AssociationsTests : IAsyncLifetime
         Assert.Equal(ContactGap.None, watch.Asked(TimeSpan.FromSeconds(2), associations.EchoesOf(There)));
     }
 
-    /// <summary>Clients that shared a narrow link once closed it every two seconds, because each heard only its own answers.</summary>
+    /// <summary>Regression: clients that shared a narrow link closed it every two seconds, because each saw only its own answers.</summary>
     [Fact]
     public async Task An_answer_to_any_client_shows_that_the_connection_works()
     {

@@ -12,7 +12,7 @@ public class RelayLinkTests
 
     public RelayLinkTests() => _link = new RelayLink(TimeSpan.FromMilliseconds(150), _sent.Add, () => ++_probes);
 
-    /// <summary>Reads through followers once filled the members' narrow links, and caused elections.</summary>
+    /// <summary>Regression: reads through followers saturated the members' narrow links, and caused elections.</summary>
     [Fact]
     public void A_burst_waits_in_order_for_the_window_and_the_excess_is_dropped()
     {

@@ -57,7 +57,7 @@ internal sealed class RemoteCluster : IAsyncDisposable
     {
         private long _sum;
 
-        /// <summary>A text is a time to block for.</summary>
+        /// <summary>A string command is a duration to block for.</summary>
         public object? Apply(LogIndex index, object command)
         {
             if (command is string time)

@@ -5,7 +5,7 @@ using AkkaRaft.Core.Engine;
 
 namespace AkkaRaft.Tests.Remoting;
 
-/// <summary>Requests by <c>ActorSelection</c> from a system without a server, to nodes that trust nobody more than they must.</summary>
+/// <summary>Requests by <c>ActorSelection</c> from a system without a server, to nodes that grant no more trust than necessary.</summary>
 [Trait("Lane", "ci")]
 public sealed class RemoteRequestTests : IAsyncLifetime
 {
@@ -50,7 +50,7 @@ public sealed class RemoteRequestTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_the_sender_cannot_write_is_replied_to_as_rejected()
+    public async Task A_request_that_the_sender_cannot_serialize_is_rejected()
     {
         await Leader();
         var bare = Assert.IsType<Raft.Rejected>(await Ask(RaftAt(0), new Raft.Propose(new Bare("x"))));
@@ -70,7 +70,7 @@ public sealed class RemoteRequestTests : IAsyncLifetime
 
     private static Task<Raft.Reply> Ask(ActorSelection raft, Raft.Request request) => raft.Ask<Raft.Reply>(request, Timeout);
 
-    /// <summary>Waits until all nodes know who leads.</summary>
+    /// <summary>Waits until all nodes know the leader.</summary>
     private async Task Leader()
     {
         var deadline = DateTime.UtcNow + Timeout;

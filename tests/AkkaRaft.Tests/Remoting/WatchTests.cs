@@ -13,7 +13,7 @@ namespace AkkaRaft.Tests.Remoting;
 public sealed class WatchTests : IAsyncLifetime
 #pragma warning restore CA1001
 {
-    /// <summary>With these settings, Akka gives a silent node up after about 3 seconds, or 30 heartbeats.</summary>
+    /// <summary>With these settings, Akka gives up on a silent node after about 3 seconds, or 30 heartbeats.</summary>
     private const string QuickWatch =
         """
         akka { stdout-loglevel = OFF, loggers = [], loglevel = DEBUG }
@@ -52,7 +52,7 @@ public sealed class WatchTests : IAsyncLifetime
         var watcher = _client.ActorOf(Props.Create(() => new Recorder(received.Writer, raft)));
         _client.EventStream.Subscribe(watcher, typeof(Debug));
 
-        // Akka's watcher shows its heartbeats only in the log. Count them until a silent node would long have been given up.
+        // Akka's watcher shows its heartbeats only in the log. Count them until well after it would have given up on a silent node.
         using var deadline = new CancellationTokenSource(Timeout);
         for (var heartbeats = 0; heartbeats < 50;)
         {

@@ -4,7 +4,7 @@ using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.Server;
 
-/// <summary>The host of the preferred leader has begun to stop, and its open requests take long.</summary>
+/// <summary>The host of the preferred leader has begun to stop, and its in-flight requests are slow.</summary>
 public sealed class DrainingTests : RaftTestKit
 {
     [Fact]

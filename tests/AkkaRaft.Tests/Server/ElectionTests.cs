@@ -28,7 +28,7 @@ public sealed class ElectionTests : RaftTestKit
     }
 
     [Fact]
-    public async Task Two_candidates_at_once_split_the_vote_and_one_of_them_leads_in_the_end()
+    public async Task Two_simultaneous_candidates_split_the_vote_and_one_eventually_wins()
     {
         var slow = TimeSpan.FromMilliseconds(400);
         var preVotes = Network.Delay<PreVote>(slow);
@@ -64,7 +64,7 @@ public sealed class ElectionTests : RaftTestKit
     }
 
     [Fact]
-    public async Task Followers_whose_connection_with_a_leader_that_died_has_ended_elect_another_before_any_election_timeout()
+    public async Task Followers_that_lose_their_connection_to_a_dead_leader_elect_another_before_any_election_timeout()
     {
         var first = await AwaitLeader();
         await AwaitAnswer(Propose(first, "before"));

@@ -7,7 +7,7 @@ using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.Server;
 
-/// <summary>What a program is told of the leads of its servers.</summary>
+/// <summary>The leadership notifications that an application gets from its servers.</summary>
 public sealed class LeadershipTests : RaftTestKit
 {
     private readonly List<LeadershipEvent> _told = [];
@@ -16,7 +16,7 @@ public sealed class LeadershipTests : RaftTestKit
     public LeadershipTests() => Sys.EventStream.Subscribe(TestActor, typeof(LeadershipEvent));
 
     [Fact]
-    public async Task Leadership_is_told_and_its_end_too_when_another_leads()
+    public async Task Leadership_is_reported_and_so_is_its_loss_to_another_server()
     {
         var first = await AwaitLeader();
         var term = Status(first).Term;
@@ -34,7 +34,7 @@ public sealed class LeadershipTests : RaftTestKit
     }
 
     [Fact]
-    public async Task Leadership_is_not_told_before_an_entry_of_its_term_is_applied()
+    public async Task Leadership_is_not_reported_before_an_entry_of_its_term_is_applied()
     {
         var lost = Network.Drop<AppendEntriesReply>();
         await Await(() => Servers.Any(server => Status(server).Role == RaftRole.Leader), "a server to lead");
@@ -49,7 +49,7 @@ public sealed class LeadershipTests : RaftTestKit
     }
 
     [Fact]
-    public async Task A_server_that_stops_tells_the_end_of_leadership()
+    public async Task A_server_that_stops_reports_the_loss_of_leadership()
     {
         var leader = await AwaitLeader();
         var term = Status(leader).Term;
@@ -61,7 +61,7 @@ public sealed class LeadershipTests : RaftTestKit
     }
 
     [Fact]
-    public async Task A_server_that_fails_tells_the_end_of_leadership()
+    public async Task A_server_that_fails_reports_the_loss_of_leadership()
     {
         var leader = await AwaitLeader();
         var term = Status(leader).Term;
@@ -74,7 +74,7 @@ public sealed class LeadershipTests : RaftTestKit
     }
 
     [Fact]
-    public async Task A_stream_begins_with_the_present_lead_and_ends_with_the_server()
+    public async Task A_stream_begins_with_the_current_leadership_and_ends_with_the_server()
     {
         var leader = await AwaitLeader();
         var term = Status(leader).Term;

@@ -29,13 +29,13 @@ public sealed class Figure7Tests() : RaftTestKit(servers: 7)
         await Elect(Servers[0]);
         await AwaitConvergence();
 
-        // What stands behind its first entry it writes of its own accord: the name of the cluster's history.
+        // After its first entry, the leader appends one more on its own: the id of the cluster's history.
         var terms = Journal(Servers[0]).Entries.Select(entry => entry.Term.Value).Take(leaderLog.Length + 1);
         Assert.Equal([.. leaderLog, Status(Servers[0]).Term.Value], terms);
     }
 }
 
-/// <summary>The paper's figure 8: an entry of an earlier term is committed only behind one of the leader's own.</summary>
+/// <summary>The paper's figure 8: an entry of an earlier term commits only with a later entry of the leader's own term.</summary>
 public sealed class Figure8Tests() : RaftTestKit(servers: 5)
 {
     private ServerId S1 => Servers[0];

@@ -5,7 +5,7 @@ using AkkaRaft.Messages;
 
 namespace AkkaRaft.Tests.Server;
 
-/// <summary>A leader that says to clients what a spec wants, for what a real one says too seldom.</summary>
+/// <summary>A fake leader that gives clients scripted answers, for cases that a real leader rarely produces.</summary>
 internal sealed class ScriptedServer : ReceiveActor
 {
     public const string Address = "akka://test/user/scripted";
@@ -16,8 +16,8 @@ internal sealed class ScriptedServer : ReceiveActor
 
     private readonly ScriptedCluster _cluster;
 
-    /// <param name="answer">Answers a request of which it is told the number of the try, or says nothing.</param>
-    /// <param name="cluster">Whose server it says it is, and of which history; read again for each message.</param>
+    /// <param name="answer">Gets a request and its attempt number, and returns the answer, or null for none.</param>
+    /// <param name="cluster">The cluster and the history that it claims to belong to. Read again for each message.</param>
     public ScriptedServer(Func<object, int, Answer?> answer, ScriptedCluster cluster)
     {
         _cluster = cluster;
@@ -78,7 +78,7 @@ internal sealed class ScriptedServer : ReceiveActor
     }
 }
 
-/// <summary>The cluster that a <see cref="ScriptedServer"/> says it is of.</summary>
+/// <summary>The cluster that a <see cref="ScriptedServer"/> claims to belong to.</summary>
 internal sealed class ScriptedCluster
 {
     public string Id { get; init; } = "scripted";

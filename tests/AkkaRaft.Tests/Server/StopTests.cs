@@ -5,8 +5,8 @@ using AkkaRaft.TestKit;
 namespace AkkaRaft.Tests.Server;
 
 /// <summary>
-/// A server that is told to stop, above a disk that takes its time. Its first write is at the journal; the ones behind it are its own still,
-/// and Akka drops them with the actor.
+/// Stopping a server that has a slow disk. Its first write has reached the journal. The later ones are still queued in the actor, and Akka
+/// drops them when the actor stops.
 /// </summary>
 public sealed class StopTests() : RaftTestKit(servers: 1)
 {
@@ -84,7 +84,7 @@ public sealed class StopTests() : RaftTestKit(servers: 1)
     private protected override RaftSettings Adjust(RaftSettings settings) =>
         settings with { Protocol = settings.Protocol with { MaxWriteStall = TimeSpan.FromSeconds(4) } };
 
-    /// <summary>Three writes of their own: one is at the journal, and the others wait behind it.</summary>
+    /// <summary>Three separate writes: one has reached the journal, and the others are queued behind it.</summary>
     private async Task<TestRequest[]> ProposeThree()
     {
         var proposals = new List<TestRequest>();

@@ -10,7 +10,7 @@ public sealed class SupervisorTests() : RaftTestKit(servers: 1)
     private ServerId Only => Servers[0];
 
     [Fact]
-    public async Task A_server_of_a_cluster_of_its_own_leads_and_commits()
+    public async Task A_single_server_cluster_elects_itself_and_commits()
     {
         await AwaitLeader();
         var proposal = Propose(Only, "command");

@@ -8,7 +8,7 @@ using AkkaRaft.KeyValue.Store;
 
 namespace AkkaRaft.Tests.Server;
 
-/// <summary>Watches whose wait ends at a bad moment; in real time.</summary>
+/// <summary>Watches whose wait ends at a bad moment, in real time.</summary>
 [Trait("Lane", "ci")]
 public sealed class WatchTimeoutTests : IAsyncLifetime
 {

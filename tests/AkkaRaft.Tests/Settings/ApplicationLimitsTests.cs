@@ -22,7 +22,7 @@ public sealed class ApplicationLimitsTests() : Akka.TestKit.Xunit2.TestKit(Confi
         var started = Raft.WhenStarted(raft);
         await raft.ExpectMsgAsync<AwaitStarted>(Eventually.Timeout);
 
-        // This later question shows that the timeout has passed.
+        // This later Ask shows that the timeout has passed.
         await Assert.ThrowsAsync<AskTimeoutException>(() => CreateTestProbe().Ask("anybody?", TimeSpan.FromMilliseconds(50)));
         raft.Reply(new ServerStarted());
 

@@ -2,7 +2,7 @@ using Akka.Configuration;
 
 namespace AkkaRaft.Tests.Settings;
 
-/// <summary>What <c>akka-raft.discovery = cluster</c> needs, and what is said where it is missing.</summary>
+/// <summary>What <c>akka-raft.discovery = cluster</c> requires, and the errors when that is missing.</summary>
 public sealed class DiscoverySettingsTests
 {
     private const string Good =
@@ -17,7 +17,7 @@ public sealed class DiscoverySettingsTests
         """;
 
     [Fact]
-    public void Members_are_ids_alone()
+    public void Members_are_only_ids()
     {
         var settings = RaftSettings.From(ConfigurationFactory.ParseString(Good));
 
@@ -34,7 +34,7 @@ public sealed class DiscoverySettingsTests
     [InlineData("akka-raft.discovery = static", "akka-raft.members is", "only with akka-raft.discovery = cluster")]
     [InlineData("akka.remote.dot-netty.tcp.public-hostname = localhost", "public-hostname is 'localhost'", "'127.0.0.1'")]
     [InlineData("akka.remote.dot-netty.tcp.public-hostname = \"10.0.0.1\"", "enable-ssl is off", "which is not loopback")]
-    public void What_cannot_work_is_refused_with_the_key_and_what_would_be_right(string change, string found, string expected)
+    public void An_invalid_setting_is_refused_with_the_key_and_what_is_expected(string change, string found, string expected)
     {
         var config = ConfigurationFactory.ParseString(change).WithFallback(ConfigurationFactory.ParseString(Good));
 

@@ -5,8 +5,8 @@ using AkkaRaft.Core.Log;
 namespace AkkaRaft.Tests.Settings;
 
 /// <summary>
-/// Every key of <c>reference.conf</c> at its ends: the smallest and the largest value are taken, and a server begins with them; what is
-/// beyond is refused, with the key, the value and what would be right.
+/// The bounds of every key in <c>reference.conf</c>. The smallest and the largest value are accepted, and a server starts with them. A
+/// value out of range is refused, with the key, the value and what is expected.
 /// </summary>
 public sealed class SettingsTableTests
 {
@@ -16,7 +16,7 @@ public sealed class SettingsTableTests
     private static readonly string[] Sizes = ["16B", "1023B", "0", "-1KiB", "1025TiB", "99999999EiB", "much", "\"\""];
     private static readonly string[] Switches = ["perhaps", "2", "\"\""];
 
-    /// <summary>What the discovery by Akka.Cluster needs around it.</summary>
+    /// <summary>The other settings that discovery through Akka.Cluster requires.</summary>
     private const string OfCluster =
         """
         }
@@ -119,7 +119,7 @@ public sealed class SettingsTableTests
 
     [Theory]
     [MemberData(nameof(Keys))]
-    public void What_is_beyond_is_refused_with_the_key_the_value_and_what_would_be_right(string key)
+    public void A_value_out_of_range_is_refused_with_the_key_the_value_and_what_is_expected(string key)
     {
         var row = Rows.Single(row => row.Key == key);
         foreach (var value in row.Refused)
@@ -186,7 +186,7 @@ public sealed class SettingsTableTests
 
     private static RaftSettings ReadText(string change)
     {
-        // A text that is put behind takes the place of an object or a list before it only in one piece.
+        // Appended HOCON does not always replace an earlier object or list, so leave out the default members.
         var good = change.Contains("akka-raft.members", StringComparison.Ordinal)
             ? SettingsTests.Good[..SettingsTests.Good.IndexOf("  members", StringComparison.Ordinal)] + "}"
             : SettingsTests.Good;
@@ -202,13 +202,13 @@ public sealed class SettingsTableTests
     /// <param name="Refused">Values that do not.</param>
     private sealed record Row(string Key, string Smallest, string Largest, string[] Refused)
     {
-        /// <summary>What else is set, so that the smallest value works, and none of the others is refused for another key's sake.</summary>
+        /// <summary>Extra settings that make the smallest value valid, and keep other keys from causing the refusals.</summary>
         public string With { get; init; } = "";
 
-        /// <summary>What else is set, so that the largest value works.</summary>
+        /// <summary>Extra settings that make the largest value valid.</summary>
         public string WithLargest { get; init; } = "";
 
-        /// <summary>What the refusals have in common; the value itself by default.</summary>
+        /// <summary>Text that each refusal must contain. The default is the value itself.</summary>
         public string? Part { get; init; }
 
         /// <summary>Whether a refusal may name a key that this one points to.</summary>

@@ -104,7 +104,7 @@ public sealed class SettingsTests
     }
 
     [Fact]
-    public void A_bound_for_the_disk_may_be_nothing_and_not_less()
+    public void The_minimum_free_disk_may_be_zero_but_must_be_a_size()
     {
         Assert.Equal(0, Read("akka-raft.min-free-disk = 0").MinFreeDiskBytes);
         var wrong = Assert.Throws<RaftConfigurationException>(() => Read("akka-raft.min-free-disk = much"));
@@ -148,7 +148,7 @@ public sealed class SettingsTests
     [InlineData("akka.actor.provider = local", "akka.actor.provider", "'remote'")]
     [InlineData("akka-raft.journal-plugin-id = \"akka.persistence.journal.lost\"", "akka-raft.journal-plugin-id", "no such section")]
     [InlineData("akka.persistence.journal.disk.replay-filter.mode = warn", "akka.persistence.journal.disk.replay-filter.mode", "'fail'")]
-    public void Nonsense_is_refused_with_the_key_the_value_and_what_would_be_right(string change, string key, string part)
+    public void Nonsense_is_refused_with_the_key_the_value_and_what_is_expected(string change, string key, string part)
     {
         var refusal = Assert.Throws<RaftConfigurationException>(() => Read(change));
 

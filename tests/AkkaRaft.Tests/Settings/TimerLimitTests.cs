@@ -2,11 +2,11 @@ using AkkaRaft.Settings;
 
 namespace AkkaRaft.Tests.Settings;
 
-/// <summary>Long durations of users, such as a lease of a year.</summary>
+/// <summary>Long durations that users supply, such as a one-year lease.</summary>
 public sealed class TimerLimitTests
 {
     [Fact]
-    public async Task Timers_take_any_duration_that_is_limited_for_them()
+    public async Task Timers_accept_any_duration_after_it_is_clamped()
     {
         using var year = new CancellationTokenSource(TimeSpan.FromDays(365).ForTimer());
         using var end = new CancellationTokenSource();

@@ -65,7 +65,7 @@ public sealed class EngineFailureTests : ShelfKit
     }
 
     [Fact]
-    public async Task A_full_disk_during_a_snapshot_is_not_taken_for_damage()
+    public async Task A_full_disk_during_a_snapshot_is_not_mistaken_for_damage()
     {
         await Fill(0, 10);
         await Snapshot(Servers);

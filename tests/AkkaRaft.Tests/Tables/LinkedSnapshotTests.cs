@@ -4,7 +4,7 @@ using AkkaRaft.Tables;
 
 namespace AkkaRaft.Tests.Tables;
 
-/// <summary>The files of state on disk, and what a server does if they are not as it has left them.</summary>
+/// <summary>The files of on-disk state, and what a server does if they have changed since it wrote them.</summary>
 [Trait("Lane", "ci")]
 public sealed class LinkedSnapshotTests : ShelfKit
 {

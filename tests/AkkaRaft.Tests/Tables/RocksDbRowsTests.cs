@@ -73,7 +73,9 @@ public sealed class RocksDbRowsTests : RowStoreContract, IDisposable
         }
     }
 
-    /// <summary>The snapshot once got the checksum of the damaged file, so a follower accepted it, and two servers were damaged.</summary>
+    /// <summary>
+    /// Regression: the snapshot got the damaged file's checksum, so a follower accepted it, and two servers were damaged.
+    /// </summary>
     [Fact]
     public void A_file_that_is_damaged_before_its_first_snapshot_fails_that_snapshot()
     {

@@ -5,7 +5,7 @@ using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.TestKit;
 
-/// <summary>The invariants that every spec is held to do bite.</summary>
+/// <summary>The invariant checks that run in every spec do detect violations.</summary>
 public sealed class InvariantsTests : IDisposable
 {
     private static readonly ServerId Node1 = new("node1");

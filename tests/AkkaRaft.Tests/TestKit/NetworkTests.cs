@@ -3,11 +3,11 @@ using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.TestKit;
 
-/// <summary>The network in a spec's hand does what it is told, to the messages it is told of.</summary>
+/// <summary>A spec's network rules take effect, and only on the messages that they match.</summary>
 public sealed class NetworkTests() : RaftTestKit(config: "akka.test.single-expect-default = 100ms")
 {
     [Fact]
-    public async Task Only_the_first_messages_are_dropped_and_the_rule_says_how_many_it_met()
+    public async Task Only_the_first_messages_are_dropped_and_the_rule_counts_its_matches()
     {
         var leader = await AwaitLeader();
         var follower = Servers.First(server => server != leader);
@@ -48,7 +48,7 @@ public sealed class NetworkTests() : RaftTestKit(config: "akka.test.single-expec
     }
 
     [Fact]
-    public async Task A_message_may_come_twice_and_both_are_seen_by_the_follower_only_once_in_its_log()
+    public async Task A_duplicated_message_appears_only_once_in_the_followers_log()
     {
         var leader = await AwaitLeader();
         var rule = Network.Duplicate<AppendEntries>(TimeSpan.FromMilliseconds(10), when: append => append.Entries.Count > 0);
@@ -82,7 +82,7 @@ public sealed class NetworkTests() : RaftTestKit(config: "akka.test.single-expec
     }
 
     [Fact]
-    public async Task What_passed_can_be_looked_at()
+    public async Task Captured_messages_can_be_inspected()
     {
         var leader = await AwaitLeader();
 

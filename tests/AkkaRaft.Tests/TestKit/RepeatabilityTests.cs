@@ -6,7 +6,7 @@ using AkkaRaft.Tests.Server.Effects;
 
 namespace AkkaRaft.Tests.TestKit;
 
-/// <summary>One seed gives one run, and other seeds give others.</summary>
+/// <summary>The same seed gives the same run, and different seeds give different runs.</summary>
 [Trait("Lane", "ci")]
 public sealed class RepeatabilityTests
 {

@@ -5,7 +5,7 @@ using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.TestKit;
 
-/// <summary>Each fault that a spec asks for happens, whichever others it has asked for, or the spec is told why not.</summary>
+/// <summary>Each fault that a spec injects takes effect, whatever other faults it injects, or the spec gets an error.</summary>
 public sealed class RuleTests : RaftTestKit
 {
     private static readonly TimeSpan Millisecond = TimeSpan.FromMilliseconds(1);

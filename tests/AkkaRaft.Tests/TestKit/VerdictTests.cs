@@ -90,7 +90,7 @@ public sealed class VerdictTests() : RaftTestKit(stateMachine: () => new Agenda(
     {
         var rule = Network.Drop<PreVote>(when: _ => throw new FormatException("a mistake in the filter"));
 
-        // The spec means that no leader is elected.
+        // The spec intends to assert that no leader is elected.
         await Assert.ThrowsAsync<RaftTestException>(() => AwaitLeader());
         Network.Heal(rule);
         await AwaitLeader();

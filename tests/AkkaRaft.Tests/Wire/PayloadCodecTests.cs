@@ -7,8 +7,8 @@ using AkkaRaft.Wire;
 namespace AkkaRaft.Tests.Wire;
 
 /// <summary>
-/// Users' commands, queries and results. Akka's JSON serializer, the fallback for types without one of their own, brings a text that looks like
-/// a date back as a date, and builds the type that its bytes name.
+/// Users' commands, queries and results. Akka's JSON serializer is the fallback for types without their own. It deserializes a string that
+/// looks like a date as a date, and instantiates any type that the payload names.
 /// </summary>
 public sealed class PayloadCodecTests : IDisposable
 {

@@ -35,7 +35,7 @@ public sealed class PublicSchemaTests : IDisposable
     }
 
     [Fact]
-    public void A_result_that_the_receiver_cannot_read_is_told_in_words()
+    public void A_result_that_the_receiver_cannot_read_is_reported_as_text()
     {
         var unreadable = new Proto.Answer
         {
@@ -101,7 +101,7 @@ public sealed class PublicSchemaTests : IDisposable
         Assert.All(replies, reply => Assert.Equal(id, ((Raft.Reply)RoundTrip(reply with { CorrelationId = id })).CorrelationId));
     }
 
-    /// <summary>Records compare lists by identity, so the lists are spelt out.</summary>
+    /// <summary>Records compare lists by reference, so this formats the lists as text.</summary>
     private static string Words(object reply) => reply switch
     {
         Raft.Rejected rejected => $"{reply} {Lists(rejected.Facts)}",

@@ -10,7 +10,7 @@ using Proto = AkkaRaft.Wire.Proto;
 
 namespace AkkaRaft.Tests.Wire;
 
-/// <summary>What the serializer does not take from others.</summary>
+/// <summary>Input that the serializer refuses.</summary>
 public sealed class SerializerRefusalTests : IDisposable
 {
     private static readonly ServerId Node1 = new("node1");

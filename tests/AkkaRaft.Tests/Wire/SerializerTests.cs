@@ -164,7 +164,7 @@ public sealed class SerializerTests : IDisposable
     }
 
     [Fact]
-    public void A_trace_comes_back_and_what_is_none_is_ignored()
+    public void A_trace_parent_comes_back_and_an_invalid_one_is_ignored()
     {
         const string trace = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
         var append = Peer(new AppendEntries(Node1, Node2, new Term(3), new LogIndex(7), new Term(2), [], new LogIndex(6), 99));
@@ -180,7 +180,7 @@ public sealed class SerializerTests : IDisposable
     }
 
     [Fact]
-    public void Clients_requests_come_back_and_say_who_passed_them_on()
+    public void Clients_requests_come_back_and_say_who_forwarded_them()
     {
         var forwarding = new Forwarding("kv", Node1, Node2);
         ClientRequest[] requests =

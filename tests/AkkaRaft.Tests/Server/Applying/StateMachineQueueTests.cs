@@ -51,7 +51,7 @@ public sealed class StateMachineQueueTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
-    public void A_rebuild_counts_as_a_restore_so_that_a_long_one_is_not_taken_for_a_hang()
+    public void A_rebuild_counts_as_a_restore_so_that_a_long_one_is_not_mistaken_for_a_hang()
     {
         var queue = new StateMachineQueue(TestActor, maxEntries: 4);
 

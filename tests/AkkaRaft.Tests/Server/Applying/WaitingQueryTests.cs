@@ -4,7 +4,7 @@ using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.Server.Applying;
 
-/// <summary>A counter that can be asked to answer only when it has come to a number.</summary>
+/// <summary>A counter whose queries wait until it has reached a given value.</summary>
 public sealed class PatientCounter : IStateMachine
 {
     private long _value;
@@ -16,7 +16,7 @@ public sealed class PatientCounter : IStateMachine
     public object? Query(object query) => _value >= (long)query ? _value : BlockingQuery.Instance;
 }
 
-/// <summary>Queries that wait at a server for a state to come.</summary>
+/// <summary>Queries that block on a server until the state satisfies them.</summary>
 public sealed class WaitingQueryTests() : RaftTestKit(stateMachine: () => new PatientCounter())
 {
     [Fact]
@@ -34,7 +34,7 @@ public sealed class WaitingQueryTests() : RaftTestKit(stateMachine: () => new Pa
     }
 
     [Fact]
-    public async Task A_query_is_answered_when_its_state_comes_long_after_the_usual_timeout()
+    public async Task A_query_is_answered_when_its_state_is_reached_long_after_the_usual_timeout()
     {
         using var client = CreateClient();
         await Await(client.ProposeAsync<long>(1L));
@@ -64,7 +64,7 @@ public sealed class WaitingQueryTests() : RaftTestKit(stateMachine: () => new Pa
     }
 
     [Fact]
-    public async Task A_query_whose_state_does_not_come_in_time_says_so()
+    public async Task A_query_whose_state_is_not_reached_in_time_says_so()
     {
         using var client = CreateClient();
         await Await(client.ProposeAsync<long>(1L));

@@ -9,7 +9,7 @@ public sealed class DeploymentTests : AgendaKit
     /// <summary>A setting that <c>Apply</c> reads, although it must not. The build stays the same.</summary>
     private bool _mayStumble = true;
 
-    /// <summary>That check would take the setting for what it is: an <c>Apply</c> that is not deterministic.</summary>
+    /// <summary>That check would correctly report the setting as an <c>Apply</c> that is not deterministic.</summary>
     protected override bool ComparesStates => false;
 
     public DeploymentTests()

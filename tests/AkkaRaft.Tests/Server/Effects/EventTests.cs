@@ -84,7 +84,7 @@ public sealed class EventTests() : AgendaKit("akka-raft.event-retention = 2KiB")
     }
 
     [Fact]
-    public async Task An_actor_is_told_if_its_position_is_unknown()
+    public async Task An_actor_is_notified_if_its_position_is_unknown()
     {
         await Announce("first");
 

@@ -67,7 +67,7 @@ public sealed class FailingTimersTests : RaftTestKit
     [JsonDerivedType(typeof(Wind), "wind"), JsonDerivedType(typeof(Go), "go"), JsonDerivedType(typeof(Note), "note")]
     public abstract record AlarmCommand;
 
-    /// <summary>Starts single timers that succeed, with the periodic ones that throw in their middle.</summary>
+    /// <summary>Starts one-shot timers that succeed, with the periodic ones that throw in the middle of them.</summary>
     public sealed record Wind(int Healthy, int Failing) : AlarmCommand;
 
     public sealed record Go(bool Throws) : AlarmCommand;

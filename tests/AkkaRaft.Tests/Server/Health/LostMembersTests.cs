@@ -3,8 +3,8 @@ using AkkaRaft.TestKit;
 namespace AkkaRaft.Tests.Server.Health;
 
 /// <summary>
-/// Which members a leader calls lost. That takes a minute, in which the usual heartbeats would be most of the suite's events: these are ten times
-/// as rare.
+/// Which members a leader reports as lost. That takes a minute, in which heartbeats at the usual rate would be most of the suite's events.
+/// So these tests send them a tenth as often.
 /// </summary>
 public sealed class LostMembersTests() : RaftTestKit(config: Rare)
 {

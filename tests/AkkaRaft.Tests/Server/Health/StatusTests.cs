@@ -2,12 +2,12 @@ using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.Server.Health;
 
-/// <summary>What a server tells those who watch over it.</summary>
+/// <summary>What a server reports to its operators.</summary>
 public sealed class StatusTests : RaftTestKit
 {
-    /// <summary>Once nothing told that elections were of a process's own making.</summary>
+    /// <summary>Regression: nothing showed that elections were caused by pauses of the process itself.</summary>
     [Fact]
-    public async Task A_leader_whose_process_stands_still_says_that_its_heartbeats_are_late()
+    public async Task A_leader_whose_process_pauses_warns_that_its_heartbeats_are_late()
     {
         await AwaitLeader();
         await Advance(TimeSpan.FromSeconds(1));
@@ -20,7 +20,7 @@ public sealed class StatusTests : RaftTestKit
     }
 
     [Fact]
-    public async Task And_not_where_they_are_in_time()
+    public async Task A_leader_whose_heartbeats_are_on_time_does_not_warn()
     {
         await AwaitLeader();
 

@@ -7,7 +7,7 @@ using AkkaRaft.Server.Host;
 
 namespace AkkaRaft.Tests.Server.Host;
 
-/// <summary>When a follower tells its host that it has caught up. The requests of a snapshot do not say how far the leader is.</summary>
+/// <summary>When a follower tells its host that it has caught up. Snapshot requests do not carry the leader's commit index.</summary>
 public class GroupReporterTests
 {
     private static readonly ServerId Leader = new("leader");
@@ -48,7 +48,7 @@ public class GroupReporterTests
         Assert.False(_isCaughtUp);
     }
 
-    /// <summary>If the group sleeps, no further heartbeat would come to put that right.</summary>
+    /// <summary>If the group is asleep, no further heartbeat would arrive to correct that.</summary>
     [Fact]
     public void A_late_chunk_does_not_make_it_lag()
     {

@@ -7,7 +7,7 @@ using AkkaRaft.Tests.Diagnostics;
 
 namespace AkkaRaft.Tests.Server.Overload;
 
-/// <summary>Who is served in a burst, and while somebody else floods.</summary>
+/// <summary>Which requests are served in a burst, and during another caller's flood.</summary>
 public sealed class FairnessTests() : OverloadKit($"akka-raft.cluster-id = {Cluster}")
 {
     private const string Cluster = "fairness-spec";

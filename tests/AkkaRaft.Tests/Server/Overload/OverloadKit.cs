@@ -49,7 +49,7 @@ public abstract class OverloadKit : RaftTestKit
 
     protected override bool ComparesStates => false;
 
-    /// <summary>Sees each message first, and returns true if it has taken care of it.</summary>
+    /// <summary>Sees each message first, and returns true if it has handled it.</summary>
     private protected Func<SeededDispatcher.Delivery, bool>? Intercept { get; set; }
 
     protected static TimeSpan Seconds(double seconds) => TimeSpan.FromSeconds(seconds);

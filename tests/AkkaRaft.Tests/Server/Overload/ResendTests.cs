@@ -5,7 +5,7 @@ using AkkaRaft.TestKit.Time;
 
 namespace AkkaRaft.Tests.Server.Overload;
 
-/// <summary>A client sends a request again only if it was lost, and limits the bytes in progress to what its link can carry.</summary>
+/// <summary>A client resends a request only if it was lost, and limits the bytes in flight to what its link can carry.</summary>
 public sealed class ResendTests : OverloadKit
 {
     private const int ValueBytes = 100_000;

@@ -42,7 +42,7 @@ public sealed class ClusterDiscoveryTests
 
     [Fact]
     [Trait("Lane", "nightly-membership")]
-    public async Task Who_votes_is_not_Akka_Clusters_business()
+    public async Task Akka_Cluster_does_not_decide_who_votes()
     {
         await using var cluster = new DiscoveryCluster();
         await AssertNobodyIsFoundAsync(cluster.Observer);
@@ -52,7 +52,7 @@ public sealed class ClusterDiscoveryTests
         // Gossip shows a server that Raft's log does not know.
         cluster.StartNode(4, "akka-raft.members = [node1, node2, node3, node4]");
 
-        // A server that knows what the log says, and nothing else, learns where another has moved.
+        // A server that knows only the addresses in its log learns where another has moved.
         var former = new[] { cluster.AddressOf(1), cluster.AddressOf(3) };
         await cluster.StopAsync(1, 3);
         cluster.StartNode(3);

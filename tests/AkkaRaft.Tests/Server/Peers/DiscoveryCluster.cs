@@ -9,8 +9,8 @@ using AkkaCluster = Akka.Cluster.Cluster;
 namespace AkkaRaft.Tests.Server.Peers;
 
 /// <summary>
-/// Nodes of an Akka.Cluster, in real time, with Raft servers that know each other's ids alone. Each start of a node takes another port, and
-/// finds the node's journal on disk. Akka.Cluster downs nobody by itself.
+/// Nodes of an Akka.Cluster, in real time, with Raft servers that know only each other's ids. A node gets a new port at each start, and
+/// keeps its journal on disk. Akka.Cluster does not down nodes automatically.
 /// </summary>
 internal sealed class DiscoveryCluster : IAsyncDisposable
 {
@@ -33,15 +33,15 @@ internal sealed class DiscoveryCluster : IAsyncDisposable
         Client = KeyValueClient.Create(Observer);
     }
 
-    /// <summary>A node without a server, by which the others join the Akka.Cluster.</summary>
+    /// <summary>A node without a server, through which the others join the Akka.Cluster.</summary>
     public ActorSystem Observer { get; }
 
-    /// <summary>A client in that node; it was given no contact points.</summary>
+    /// <summary>A client on that node. It has no contact points.</summary>
     public KeyValueClient Client { get; }
 
     /// <summary>Starts a node with its server, named after its number.</summary>
     /// <param name="node">The number.</param>
-    /// <param name="settings">Settings over the usual ones.</param>
+    /// <param name="settings">Settings that override the defaults.</param>
     /// <returns>What <see cref="Raft.Start(ActorSystem, Func{IStateMachine})"/> returns.</returns>
     public IActorRef StartNode(int node, string settings = "")
     {
@@ -63,12 +63,12 @@ internal sealed class DiscoveryCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends nodes; the others are not told.</summary>
+    /// <summary>Terminates nodes without notifying the others.</summary>
     public Task StopAsync(params IEnumerable<int> nodes) => Task.WhenAll(nodes.Select(node => _nodes[node].Terminate()));
 
     public string AddressOf(int node) => $"{AkkaCluster.Get(_nodes[node]).SelfAddress}";
 
-    /// <summary>Has the Akka.Cluster down nodes that it had at these addresses, and waits until it has forgotten them.</summary>
+    /// <summary>Downs the nodes at these addresses, and waits until the Akka.Cluster has removed them.</summary>
     public async Task DownAsync(params IReadOnlyList<string> addresses)
     {
         foreach (var address in addresses)
@@ -81,7 +81,7 @@ internal sealed class DiscoveryCluster : IAsyncDisposable
             () => !AkkaCluster.Get(Observer).State.Members.Any(member => addresses.Contains($"{member.Address}")));
     }
 
-    /// <summary>Waits until a server's status is as it should be.</summary>
+    /// <summary>Waits until a server's status satisfies the condition.</summary>
     public async Task AwaitStatusAsync(int node, string what, Func<RaftStatus, bool> condition)
     {
         RaftStatus? last = null;

@@ -7,7 +7,7 @@ using AkkaRaft.Server.Peers;
 
 namespace AkkaRaft.Tests.Server.Peers;
 
-/// <summary>Where servers are found, by what nodes answer.</summary>
+/// <summary>How the nodes' answers determine the addresses of servers.</summary>
 public sealed class ServerTableTests
 {
     private static readonly ServerId Other = new("node2");
@@ -65,7 +65,7 @@ public sealed class ServerTableTests
     }
 
     [Fact]
-    public void Servers_of_another_cluster_and_such_as_do_not_run_are_not_found()
+    public void Servers_of_another_cluster_and_servers_that_are_not_running_are_not_found()
     {
         _table.Update([First, Second]);
 
@@ -87,7 +87,7 @@ public sealed class ServerTableTests
     }
 
     [Fact]
-    public void What_was_found_moves_members_but_adds_and_removes_nobody()
+    public void Discovery_moves_members_but_never_adds_or_removes_one()
     {
         var members = ClusterConfiguration.Of(new ServerId("node1"), Other, new ServerId("node3"));
         var found = new FoundServers(ImmutableSortedDictionary.CreateRange(

@@ -9,7 +9,7 @@ using AkkaRaft.Tests.Client;
 
 namespace AkkaRaft.Tests.Server.Peers;
 
-/// <summary>Messages that a server must not heed.</summary>
+/// <summary>Messages that a server must ignore.</summary>
 public sealed class UnknownNodeTests : RaftTestKit
 {
     [Fact]
@@ -161,12 +161,12 @@ public sealed class UnknownNodeTests : RaftTestKit
     private static RequestVote Vote(ServerId from, ServerId to, Term term) => new(from, to, term, new LogIndex(99), term, false);
 }
 
-/// <summary>Notes when a payload that names it gets it built.</summary>
+/// <summary>Detects when a payload that names this type causes it to be instantiated.</summary>
 public sealed class Tripwire
 {
-    /// <summary>Called by whoever builds what it is told to.</summary>
+    /// <summary>Called by a deserializer that instantiates any type that a payload names.</summary>
     public Tripwire() => Built++;
 
-    /// <summary>How many were built.</summary>
+    /// <summary>How many instances were created.</summary>
     public static int Built { get; private set; }
 }

@@ -5,7 +5,7 @@ using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.Server.Persistence;
 
-/// <summary>Disks that are slow, stuck or broken, below real servers.</summary>
+/// <summary>Real servers on disks that are slow, stuck or broken.</summary>
 public sealed class DiskTests : RaftTestKit
 {
     [Fact]

@@ -39,7 +39,7 @@ public sealed class IdentityTests() : RaftTestKit(servers: 1)
     }
 
     [Fact]
-    public async Task A_client_all_of_whose_contact_points_are_of_another_cluster_is_told_both_names_at_once()
+    public async Task A_client_whose_contact_points_are_all_in_another_cluster_fails_at_once_with_both_names()
     {
         using var client = ClientOf("right", Start("a", new ScriptedCluster { Id = "wrong" }));
 
@@ -112,7 +112,7 @@ public sealed class IdentityTests() : RaftTestKit(servers: 1)
     }
 
     [Fact]
-    public async Task What_a_server_of_an_earlier_history_says_is_not_heeded()
+    public async Task A_server_of_an_earlier_history_is_ignored()
     {
         var (former, present) = (
             new ScriptedCluster { Id = "c", Term = new Term(99), History = 100 },

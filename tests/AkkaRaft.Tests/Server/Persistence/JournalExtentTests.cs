@@ -6,14 +6,14 @@ using AkkaRaft.Server.Persistence;
 
 namespace AkkaRaft.Tests.Server.Persistence;
 
-/// <summary>What of a journal may be trimmed: nothing that a restart needs.</summary>
+/// <summary>Which part of a journal may be trimmed: nothing that a restart needs.</summary>
 public sealed class JournalExtentTests
 {
     private readonly JournalExtent _extent = new();
     private long _sequenceNr;
 
     [Fact]
-    public void Records_go_up_to_the_first_with_an_entry_that_is_needed()
+    public void Records_are_trimmed_up_to_the_first_with_an_entry_that_is_needed()
     {
         Note(new JournalOwner("kv", new ServerId("node1")), new TermAndVote(new Term(1), null), Entries(1, 10), Entries(11, 20));
         Note(Entries(21, 30), new TermAndVote(new Term(1), null), new SnapshotRecorded(SnapshotOf(15), false), Entries(31, 40));
@@ -39,7 +39,7 @@ public sealed class JournalExtentTests
     }
 
     [Fact]
-    public void Nothing_goes_without_a_snapshot()
+    public void Nothing_is_trimmed_without_a_snapshot()
     {
         Note(Entries(1, 10));
 
@@ -48,7 +48,7 @@ public sealed class JournalExtentTests
     }
 
     [Fact]
-    public void Records_go_in_steps_and_never_beyond_what_was_asked_for()
+    public void Records_are_trimmed_in_steps_and_never_beyond_what_was_requested()
     {
         for (var i = 0; i < 10; i++)
         {
@@ -62,7 +62,7 @@ public sealed class JournalExtentTests
     }
 
     /// <summary>
-    /// A step used to end right before a snapshot's record. A replay then started the log after that snapshot, and refused the next
+    /// Regression: a step ended right before a snapshot's record. A replay then started the log after that snapshot, and refused the next
     /// entries if the log had grown while the snapshot was written.
     /// </summary>
     [Theory]

@@ -5,7 +5,7 @@ using AkkaRaft.Tests.Client;
 
 namespace AkkaRaft.Tests.Server.Requests;
 
-/// <summary>Leader and members, changed by the client that users have.</summary>
+/// <summary>Leadership transfers and membership changes through the public client.</summary>
 public sealed class AdministrationTests() : RaftTestKit(stateMachine: () => new Counter(), joining: 1)
 {
     private ServerId Fourth => Servers[3];
@@ -57,7 +57,7 @@ public sealed class AdministrationTests() : RaftTestKit(stateMachine: () => new 
     }
 
     [Fact]
-    public async Task A_member_comes_and_another_goes()
+    public async Task One_member_is_added_and_another_is_removed()
     {
         using var client = CreateClient();
         await Finish(client.ProposeAsync<long>(1L));
@@ -114,7 +114,7 @@ public sealed class AdministrationTests() : RaftTestKit(stateMachine: () => new 
     }
 
     [Fact]
-    public async Task A_client_at_work_finds_the_cluster_when_its_contact_point_has_gone()
+    public async Task A_busy_client_finds_the_cluster_when_its_contact_point_has_gone()
     {
         using var client = CreateClient();
         await Finish(client.ProposeAsync<long>(1L));

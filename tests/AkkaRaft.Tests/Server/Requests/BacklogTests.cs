@@ -4,7 +4,7 @@ using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.Server.Requests;
 
-/// <summary>A leader whose state machine blocks: what it is behind with has a bound, and all else goes on.</summary>
+/// <summary>A leader whose state machine blocks: its backlog is bounded, and everything else keeps working.</summary>
 public sealed class BacklogTests : RaftTestKit
 {
     [Fact]
@@ -44,7 +44,7 @@ public sealed class BacklogTests : RaftTestKit
     }
 
     [Fact]
-    public async Task A_follower_whose_state_machine_blocks_holds_nobody_up_and_comes_after()
+    public async Task A_follower_whose_state_machine_blocks_holds_nobody_up_and_catches_up_later()
     {
         var leader = await AwaitLeader();
         var slow = Servers.First(server => server != leader);

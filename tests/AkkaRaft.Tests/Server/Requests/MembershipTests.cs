@@ -9,7 +9,7 @@ using AkkaRaft.Tests.Client;
 
 namespace AkkaRaft.Tests.Server.Requests;
 
-/// <summary>Servers that come, go and move while the cluster runs.</summary>
+/// <summary>Servers that join, leave and move while the cluster runs.</summary>
 public sealed class MembershipTests() : RaftTestKit(servers: 3, joining: 2)
 {
     private ServerId Fourth => Servers[3];
@@ -51,7 +51,7 @@ public sealed class MembershipTests() : RaftTestKit(servers: 3, joining: 2)
     }
 
     [Fact]
-    public async Task A_change_asked_of_a_follower_is_passed_on_and_a_learner_stays_one_until_it_is_promoted()
+    public async Task A_follower_forwards_a_membership_change_and_a_learner_stays_one_until_it_is_promoted()
     {
         var leader = await AwaitLeader();
         var follower = Servers.Take(3).First(server => server != leader);
@@ -83,7 +83,7 @@ public sealed class MembershipTests() : RaftTestKit(servers: 3, joining: 2)
         Assert.Equal(4, Status(away).Members.Count);
     }
 
-    /// <summary>It asks the candidate what it has promised itself, though that is no member as far as it knows.</summary>
+    /// <summary>It grants the vote by its usual rules, although the candidate is not in its configuration.</summary>
     [Fact]
     public async Task A_server_that_was_down_votes_for_a_member_that_it_does_not_know_yet()
     {
@@ -111,7 +111,7 @@ public sealed class MembershipTests() : RaftTestKit(servers: 3, joining: 2)
         var removed = Servers.Take(3).First(server => server != leader);
         var term = Status(leader).Term;
 
-        // It does not hear of its removal.
+        // It does not learn of its removal.
         Network.Drop<AppendEntries>(to: removed);
         var removal = ChangeMembers(leader, new RemoveMember(removed));
         await AwaitAnswer(removal);
@@ -165,7 +165,7 @@ public sealed class MembershipTests() : RaftTestKit(servers: 3, joining: 2)
     }
 
     [Fact]
-    public async Task A_leader_that_is_told_to_stop_hands_over_first()
+    public async Task A_stopping_leader_transfers_leadership_first()
     {
         var leader = await AwaitLeader();
         var toldAt = Elapsed;
@@ -173,7 +173,7 @@ public sealed class MembershipTests() : RaftTestKit(servers: 3, joining: 2)
         await Stop(leader);
         await AwaitLeader(except: leader);
 
-        // Before the shortest election timeout, after which the others would have found out by themselves.
+        // This is below the minimum election timeout, after which the others would have started an election anyway.
         Assert.True(Elapsed - toldAt < TimeSpan.FromMilliseconds(150), $"It took {Elapsed - toldAt}.");
         Assert.Single(Network.Captured<TimeoutNow>());
     }
@@ -205,7 +205,7 @@ public sealed class MembershipTests() : RaftTestKit(servers: 3, joining: 2)
         await Raft.WhenStarted(foreigner);
         for (var tries = 0; tries < 100; tries++)
         {
-            // It says nothing before its name is on disk.
+            // It does not answer until its identity is on disk.
             var answer = foreigner.Ask<StatusAnswer>(new GetStatus());
             if (await Task.WhenAny(answer, Task.Delay(250)) == answer && (await answer).Status.Incarnation != 0)
             {

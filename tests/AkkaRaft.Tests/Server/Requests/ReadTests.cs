@@ -5,7 +5,7 @@ using AkkaRaft.Tests.Client;
 
 namespace AkkaRaft.Tests.Server.Requests;
 
-/// <summary>Reads of each consistency, on the servers that are asked.</summary>
+/// <summary>Reads at each consistency level, on the servers that receive them.</summary>
 public sealed class ReadTests() : RaftTestKit(stateMachine: () => new Counter())
 {
     [Fact]
@@ -65,7 +65,7 @@ public sealed class ReadTests() : RaftTestKit(stateMachine: () => new Counter())
     }
 
     [Fact]
-    public async Task Without_a_contact_point_another_server_is_tried_where_one_cannot_answer()
+    public async Task Without_a_contact_point_another_server_is_tried_if_one_cannot_answer()
     {
         using var client = CreateClient();
         await CutOffFollower(client);
@@ -77,7 +77,7 @@ public sealed class ReadTests() : RaftTestKit(stateMachine: () => new Counter())
     }
 
     [Fact]
-    public async Task A_server_without_a_quorum_answers_a_read_that_may_be_old_without_a_bound()
+    public async Task A_server_without_a_quorum_answers_a_read_with_unbounded_staleness()
     {
         using var client = CreateClient();
         var cutOff = await CutOffFollower(client);

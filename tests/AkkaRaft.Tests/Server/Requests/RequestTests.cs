@@ -7,7 +7,7 @@ using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.Server.Requests;
 
-/// <summary>What actors ask of a server themselves, without a client: each request is replied to once, in bounded time.</summary>
+/// <summary>Requests that actors send to a server without a client. Each gets exactly one reply, in bounded time.</summary>
 public sealed class RequestTests() : RaftTestKit(stateMachine: () => new TypeTeller(), config: "akka-raft.client.max-pending-requests = 2")
 {
     public static TheoryData<object, string> Commands => new()
@@ -74,7 +74,7 @@ public sealed class RequestTests() : RaftTestKit(stateMachine: () => new TypeTel
     }
 
     [Fact]
-    public async Task A_status_tells_how_the_server_is()
+    public async Task A_status_reports_the_state_of_the_server()
     {
         var leader = await AwaitLeader();
         using var client = CreateClient();
@@ -108,7 +108,7 @@ public sealed class RequestTests() : RaftTestKit(stateMachine: () => new TypeTel
     }
 
     [Fact]
-    public async Task What_is_too_large_is_rejected_before_it_is_sent_on()
+    public async Task An_oversized_request_is_rejected_before_it_is_forwarded()
     {
         var leader = await AwaitLeader();
         var follower = Servers.First(server => server != leader);
@@ -217,7 +217,7 @@ public sealed class RequestTests() : RaftTestKit(stateMachine: () => new TypeTel
     }
 
     [Fact]
-    public async Task A_query_that_waits_is_answered_when_the_state_has_come()
+    public async Task A_waiting_query_is_answered_when_its_state_is_reached()
     {
         var leader = await AwaitLeader();
         var waiting = RaftOf(leader).Ask<Raft.Reply>(new Raft.Query("next"));
@@ -253,13 +253,13 @@ public sealed class RequestTests() : RaftTestKit(stateMachine: () => new TypeTel
     }
 
     [Fact]
-    public async Task What_waits_when_the_server_is_stopped_is_replied_to()
+    public async Task Pending_requests_get_a_reply_when_the_server_stops()
     {
         var leader = await AwaitLeader();
         Network.Isolate(leader);
         var proposal = RaftOf(leader).Ask<Raft.Reply>(new Raft.Propose("x"));
 
-        // What comes behind the proposal is answered: the server has taken it. In its mailbox it would be lost with the server.
+        // A reply to a later request shows that the server has accepted the proposal. In the mailbox, it would be lost in the crash.
         await Reply<Raft.StatusReply>(leader, new Raft.Status());
         await Crash(leader);
 
@@ -313,7 +313,7 @@ public sealed class RequestTests() : RaftTestKit(stateMachine: () => new TypeTel
 
     private sealed record Bare(object Anything);
 
-    /// <summary>Tells of what type each command and query is that it gets.</summary>
+    /// <summary>Reports the type of each command and query that it receives.</summary>
     private sealed class TypeTeller : IStateMachine, IStateDigest
     {
         private int _commands;

@@ -72,7 +72,7 @@ public sealed class CaptureFailureTests() : RaftTestKit(
 
             public void Dispose()
             {
-                // Nothing is held.
+                // Nothing to release.
             }
         }
     }

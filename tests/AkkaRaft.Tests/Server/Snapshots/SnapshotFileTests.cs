@@ -7,7 +7,7 @@ using AkkaRaft.Messages;
 
 namespace AkkaRaft.Tests.Server.Snapshots;
 
-/// <summary>The layout of snapshots' files: what comes back, and what is noticed.</summary>
+/// <summary>The snapshot file format: what survives a round trip, and what damage is detected.</summary>
 public sealed class SnapshotFileTests
 {
     private static readonly SnapshotHeader Header =

@@ -10,7 +10,7 @@ using Xunit.Abstractions;
 
 namespace AkkaRaft.Tests.Server.Snapshots;
 
-/// <summary>Snapshots as users meet them: logs stay short, servers come back from them, and followers far behind get one.</summary>
+/// <summary>Snapshots as users see them: logs stay short, servers restart from them, and lagging followers receive one.</summary>
 public sealed class SnapshotTests : RaftTestKit
 {
     private static readonly ServerId Node1 = new("node1");
@@ -27,7 +27,7 @@ public sealed class SnapshotTests : RaftTestKit
     }
 
     [Fact]
-    public async Task A_log_is_cut_to_the_snapshot_before_the_last()
+    public async Task A_log_is_compacted_up_to_the_snapshot_before_the_last()
     {
         await WriteAsync(35);
         await AwaitConvergence();
@@ -42,7 +42,7 @@ public sealed class SnapshotTests : RaftTestKit
     }
 
     [Fact]
-    public async Task A_server_that_is_started_again_begins_with_its_snapshot()
+    public async Task A_restarted_server_begins_with_its_snapshot()
     {
         await WriteAsync(35);
         await AwaitConvergence();
@@ -55,7 +55,7 @@ public sealed class SnapshotTests : RaftTestKit
         AssertSameState(36);
     }
 
-    /// <summary>A question that came twice once had a second snapshot taken, of an entry that nobody had asked for.</summary>
+    /// <summary>Regression: a duplicate request caused a second snapshot, at an entry that nobody had asked for.</summary>
     [Fact]
     public async Task A_repeated_request_does_not_take_another_snapshot()
     {
@@ -77,7 +77,7 @@ public sealed class SnapshotTests : RaftTestKit
     }
 
     [Fact]
-    public async Task A_follower_that_the_log_does_not_reach_any_more_gets_a_snapshot()
+    public async Task A_follower_that_needs_discarded_entries_gets_a_snapshot()
     {
         await WithoutNode3Async(60);
         Assert.True(Status(Node1).LastIncludedIndex > new LogIndex(5), "the leader has what node3 lacks");
@@ -179,7 +179,7 @@ public sealed class SnapshotTests : RaftTestKit
     }
 
     [Fact]
-    public async Task What_a_killed_server_left_unfinished_is_gone_when_it_is_started_again()
+    public async Task What_a_killed_server_left_unfinished_is_gone_after_its_restart()
     {
         await WriteAsync(35);
         await AwaitConvergence();
@@ -281,7 +281,7 @@ public sealed class SnapshotTests : RaftTestKit
     private List<string> FilesOf(ServerId server) =>
         [.. Directory.GetFiles(SnapshotFolder(server), "*.snapshot").Order(StringComparer.Ordinal)];
 
-    /// <summary>Everybody knows node3, which then misses so many writes.</summary>
+    /// <summary>Lets all servers get to know node3, which then stops and misses this many writes.</summary>
     private async Task WithoutNode3Async(int writes)
     {
         await Elect(Node1);

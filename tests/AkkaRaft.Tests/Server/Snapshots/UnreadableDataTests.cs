@@ -14,7 +14,7 @@ using AkkaRaft.Tests.Server.Effects;
 
 namespace AkkaRaft.Tests.Server.Snapshots;
 
-/// <summary>All servers may have data that cannot be decoded. If its checksums are valid, nothing calls it damaged.</summary>
+/// <summary>All servers may have data that cannot be decoded. If its checksums are valid, it is not reported as damaged.</summary>
 public sealed class UnreadableDataTests() : Akka.TestKit.Xunit2.TestKit(Raft.DefaultConfig)
 {
     private static readonly SnapshotHeader Header = new("spec", new LogIndex(7), new Term(1), ClusterConfiguration.Empty);
