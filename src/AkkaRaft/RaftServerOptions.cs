@@ -44,7 +44,7 @@ public sealed record RaftServerOptions : IJournalOptions
     public bool? AllowPlaintext { get; set; }
 
     /// <summary>
-    /// <c>akka-raft.snapshot-directory</c>: the folder for snapshots. The default is <c>snapshots</c> in the directory given to
+    /// <c>akka-raft.snapshot-directory</c>: the directory for snapshots. The default is <c>snapshots</c> in the directory given to
     /// <c>UseSqlite</c>, <c>UsePostgreSql</c> or <c>UseFileJournal</c>.
     /// </summary>
     public string? SnapshotDirectory { get; set; }
@@ -69,7 +69,7 @@ public sealed record RaftServerOptions : IJournalOptions
     /// </summary>
     public bool Repair { get; set; } = true;
 
-    /// <summary><c>akka-raft.backup-directory</c>: the folder for scheduled backups. By default there are none.</summary>
+    /// <summary><c>akka-raft.backup-directory</c>: the directory for scheduled backups. By default there are none.</summary>
     public string? BackupDirectory { get; set; }
 
     /// <summary><c>akka-raft.backup-interval</c>: the time between scheduled backups; one hour by default.</summary>

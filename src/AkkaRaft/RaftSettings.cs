@@ -97,7 +97,7 @@ public sealed record RaftSettings
     /// <summary>How many blocking queries, such as watches, may wait on this server.</summary>
     internal int MaxWaitingQueries { get; init; } = 100_000;
 
-    /// <summary>The folder for scheduled backups; empty for none.</summary>
+    /// <summary>The directory for scheduled backups; empty for none.</summary>
     internal string BackupDirectory { get; init; } = "";
 
     /// <summary>The time between scheduled backups.</summary>

@@ -162,7 +162,7 @@ internal static class StatusReport
             note = NotesOn(report, all) is { Length: > 0 } note ? note : null,
             problems = report.Status?.Problems.Select(problem => JsonNamingPolicy.SnakeCaseLower.ConvertName(problem.Kind.ToString())),
             build = report.Status is { Build.Length: > 0 } running ? running.Build : null,
-            rules = report.Status?.StateMachineVersion,
+            stateMachineVersion = report.Status?.StateMachineVersion,
             latestVersion = report.Status?.LatestVersion,
             pendingTimers = report.Status?.PendingTimers,
             lastEvent = report.Status?.LastEventPosition,
