@@ -50,10 +50,10 @@ internal static class RegionPicture
     {
         var placement = columns[0].Length > 0 ? "P" : "";
         var numbers = columns.Skip(1).Chunk(ColumnsPerNumber).Select(run => $"""<span class="number">{run[0][0].Number}</span>""");
-        var conditions = columns.Select(ConditionCell);
+        var health = columns.Select(ConditionCell);
         var nodes = region.Nodes.Select(node => NodeRow(node, node.Id == region.Node, columns));
         return $"""<div class="band"><b>Group</b><span>{placement}</span>{string.Concat(numbers)}"""
-            + $"<b>Condition</b>{string.Concat(conditions)}{string.Concat(nodes)}</div>";
+            + $"<b>Health</b>{string.Concat(health)}{string.Concat(nodes)}</div>";
     }
 
     private static string NodeRow(RegionNode node, bool isThisHost, RegionGroup[][] columns)
@@ -73,7 +73,7 @@ internal static class RegionPicture
 
     private static string ConditionCell(RegionGroup[] column)
     {
-        if (column.MaxBy(group => group.Condition) is not { } worst)
+        if (column.MaxBy(group => group.Health) is not { } worst)
         {
             return "<span></span>";
         }
@@ -90,7 +90,7 @@ internal static class RegionPicture
         return marks.Count == 0 ? "<span></span>" : Cell(marks.Distinct(), $"{NameOf(column)} on {node.Id}: {Describe(marks, column)}");
     }
 
-    private static Mark MarkOf(RegionGroup group) => group.Condition switch
+    private static Mark MarkOf(RegionGroup group) => group.Health switch
     {
         GroupHealth.Healthy => Healthy,
         GroupHealth.Warning or GroupHealth.Degraded => Degraded,
@@ -133,7 +133,7 @@ internal static class RegionPicture
     private static string Legend(int groupsPerColumn)
     {
         var shared = groupsPerColumn == 1 ? "" : $" Each other column sums up {groupsPerColumn} groups: point at a cell for the counts.";
-        return LegendOf("Condition", [Healthy, Degraded, Faulty, Leaderless])
+        return LegendOf("Health", [Healthy, Degraded, Faulty, Leaderless])
             + LegendOf("Replica", [Leader, Follower, Arriving, Leaving, Unreachable])
             + $"""<p class="legend">P is the group that stores the placement.{shared}</p>""";
     }

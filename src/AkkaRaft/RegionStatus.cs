@@ -27,8 +27,8 @@ public sealed record RegionStatus(string Name, string Node, IReadOnlyList<Region
     public IReadOnlyList<string> Waits { get; init; } = [];
 
     /// <summary>The groups that have a problem, with the worst first.</summary>
-    public IEnumerable<RegionGroup> GroupsWithProblems => Groups.Where(group => group.Condition != GroupHealth.Healthy)
-        .OrderByDescending(group => group.Condition)
+    public IEnumerable<RegionGroup> GroupsWithProblems => Groups.Where(group => group.Health != GroupHealth.Healthy)
+        .OrderByDescending(group => group.Health)
         .ThenBy(group => group.WorkingVoters);
 
     /// <summary>The groups that hold entities.</summary>
@@ -101,7 +101,7 @@ public sealed record RegionGroup(int Number, IReadOnlyList<string> Nodes, string
     public int WorkingVoters { get; init; }
 
     /// <summary>How grave the group's <see cref="Problem"/> is.</summary>
-    public GroupHealth Condition { get; init; }
+    public GroupHealth Health { get; init; }
 
     /// <summary>The group's worst problem; null if the group is healthy.</summary>
     public string? Problem { get; init; }

@@ -131,7 +131,7 @@ public sealed class EntityTests(EntityTests.Shared shared) : IClassFixture<Entit
 
         await blocked;
 
-        static bool IsFaulty(RegionGroup group) => group.Condition == GroupHealth.Faulty;
+        static bool IsFaulty(RegionGroup group) => group.Health == GroupHealth.Faulty;
     }
 
     [Fact]

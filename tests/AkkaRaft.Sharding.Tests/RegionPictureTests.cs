@@ -12,7 +12,7 @@ public sealed class RegionPictureTests
     {
         var section = Render(Region(nodes: 4, groups: 2));
 
-        Assert.Equal(["healthy", "healthy", "healthy"], RowOf(section, "Condition"));
+        Assert.Equal(["healthy", "healthy", "healthy"], RowOf(section, "Health"));
         Assert.Equal(["leads", "", "follows"], RowOf(section, "n0 this host"));
         Assert.Equal(["follows", "leads", ""], RowOf(section, "n1"));
         Assert.Contains("Group 0 on n1: leader", TooltipsOf(section));
@@ -46,7 +46,7 @@ public sealed class RegionPictureTests
         var section = Render(region);
 
         Assert.Equal(Enumerable.Repeat("unreachable", 7), RowOf(section, "n2 unreachable"));
-        Assert.Equal(["degraded", "degraded", "leaderless", "faulty"], RowOf(section, "Condition").Take(4));
+        Assert.Equal(["degraded", "degraded", "leaderless", "faulty"], RowOf(section, "Health").Take(4));
         Assert.Equal(
             [["1", "it has no leader"], ["2", "the disk is full"], ["placement, 0, 3, 4 and 1 more", "n2 is unreachable"]],
             TableOf(section, "Problems"));
@@ -89,7 +89,7 @@ public sealed class RegionPictureTests
 
         var section = Render(region);
 
-        Assert.Equal(["healthy", "healthy", "leaderless", "healthy"], RowOf(section, "Condition").Take(4));
+        Assert.Equal(["healthy", "healthy", "leaderless", "healthy"], RowOf(section, "Health").Take(4));
         Assert.Contains("arrives", RowOf(section, "n9")[3]);
         Assert.Contains(TooltipsOf(section), tooltip => tooltip.StartsWith("Groups 32 to 63: healthy (31), no leader (1)"));
         Assert.Contains("sums up 32 groups", section.Value);
@@ -142,8 +142,8 @@ public sealed class RegionPictureTests
     private static RegionGroup Moving(RegionGroup group, string from, string to) =>
         group with { IsMoving = true, Nodes = [.. group.Nodes.Except([from]), to], Leaving = [from], Arriving = [to] };
 
-    private static RegionGroup WithProblem(RegionGroup group, GroupHealth condition, string problem) =>
-        group with { Condition = condition, Problem = problem };
+    private static RegionGroup WithProblem(RegionGroup group, GroupHealth health, string problem) =>
+        group with { Health = health, Problem = problem };
 
     /// <summary>The section is also XML, so a tag that is left open, or a text that is not encoded, fails here.</summary>
     private static XElement Render(RegionStatus region) => XElement.Parse(RegionSection.Render(region));

@@ -158,22 +158,22 @@ internal static class RegionStatusCollector
 
         var working = reachable.Count(replica => replica.Report is { IsNotWorking: false });
         var worst = placement.All.Select(replica => FindingOf(number, placement, replica, reports, working))
-            .MaxBy(finding => (finding.Condition, finding.Severity))!;
+            .MaxBy(finding => (finding.Health, finding.Severity))!;
         var whyNoMajority = map.IsStranded(placement) ? Stranded : noMajority;
         var whyNoLeader = reachable.Count > placement.Replicas.Length / 2 ? "it has no leader" : whyNoMajority;
-        var cause = worst.Condition == GroupHealth.Faulty ? $"; {worst.Text}" : "";
+        var cause = worst.Health == GroupHealth.Faulty ? $"; {worst.Text}" : "";
         return new RegionGroup(number, [.. placement.Replicas.Select(replica => $"{replica.Node}")], leader, new Term(term))
         {
             IsMoving = placement.IsMoving,
             Arriving = [.. placement.Replicas.Where(placement.IsArriving).Select(replica => $"{replica.Node}")],
             Leaving = [.. placement.Leaving.Select(replica => $"{replica.Node}")],
             WorkingVoters = working,
-            Condition = leader is null ? GroupHealth.Leaderless : worst.Condition,
+            Health = leader is null ? GroupHealth.Leaderless : worst.Health,
             Problem = leader is null ? whyNoLeader + cause : worst.Text,
         };
     }
 
-    /// <summary>Says what one replica contributes to the condition of its group.</summary>
+    /// <summary>Says what one replica contributes to the health of its group.</summary>
     private static Finding FindingOf(
         int number, GroupPlacement placement, ReplicaId replica, Dictionary<NodeId, NodeReport> reports, int working)
     {
@@ -199,7 +199,7 @@ internal static class RegionStatusCollector
         };
     }
 
-    private sealed record Finding(GroupHealth Condition, string? Text, int Severity = 0)
+    private sealed record Finding(GroupHealth Health, string? Text, int Severity = 0)
     {
         public static readonly Finding None = new(GroupHealth.Healthy, Text: null);
     }

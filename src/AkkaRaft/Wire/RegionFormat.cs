@@ -107,7 +107,7 @@ internal static class RegionFormat
             Term = group.Term.Value,
             IsMoving = group.IsMoving,
             WorkingVoters = group.WorkingVoters,
-            Condition = (int)group.Condition,
+            Health = (int)group.Health,
         };
         if (group.Leader is { } leader)
         {
@@ -131,7 +131,7 @@ internal static class RegionFormat
             Arriving = [.. group.Arriving.Select(node => answer.Nodes[(int)node].Id)],
             Leaving = [.. group.Leaving.Select(node => answer.Nodes[(int)node].Id)],
             WorkingVoters = group.WorkingVoters,
-            Condition = (GroupHealth)group.Condition,
+            Health = (GroupHealth)group.Health,
             Problem = group.HasProblem ? answer.Problems[(int)group.Problem] : null,
         };
     }

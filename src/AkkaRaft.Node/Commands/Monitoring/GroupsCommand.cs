@@ -229,7 +229,7 @@ internal static class GroupsCommand
             leaving = group.Leaving,
             moving = group.IsMoving,
             workingVoters = group.WorkingVoters,
-            condition = $"{group.Condition}".ToLowerInvariant(),
+            health = $"{group.Health}".ToLowerInvariant(),
             problem = group.Problem,
         }),
     };
