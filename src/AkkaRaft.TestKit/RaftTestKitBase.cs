@@ -305,7 +305,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
 
         _builds.TryAdd(stateMachine, _builds.Count + 2);
         _servers[server].Record.Factory = stateMachine;
-        _servers[server].Record.Build = stateMachine == _stateMachine ? 1 : _builds[stateMachine];
+        _servers[server].Record.BuildId = stateMachine == _stateMachine ? 1 : _builds[stateMachine];
         await Restart(server).ConfigureAwait(false);
     }
 

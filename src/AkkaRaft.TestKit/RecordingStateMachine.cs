@@ -36,7 +36,7 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
         }
     }
 
-    public long BuildId => record.Build;
+    public long BuildId => record.BuildId;
 
     public bool HasEntities => inner is IStateMachineWrapper { HasEntities: true };
 

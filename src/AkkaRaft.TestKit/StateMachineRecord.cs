@@ -20,7 +20,7 @@ internal sealed class StateMachineRecord(ServerId server, ClusterTrace trace, Ev
     /// <summary>
     /// Stands for the fingerprint of <see cref="Factory"/>. A test's versions are all in one assembly, and would have the same.
     /// </summary>
-    public long Build { get; set; } = 1;
+    public long BuildId { get; set; } = 1;
 
     public ConcurrentQueue<DeterminismCheck> Checks { get; } = [];
 

@@ -140,7 +140,7 @@ public sealed record RaftStatus : ISurrogated
     /// <summary>
     /// Eight hexadecimal digits that identify the code of the state machine and of its program. Empty while the server is down.
     /// </summary>
-    public string Build { get; init; } = "";
+    public string BuildId { get; init; } = "";
 
     /// <summary>The address of the server's actor system. It differs from the contact point if that is a forwarded port.</summary>
     public string Address { get; init; } = "";

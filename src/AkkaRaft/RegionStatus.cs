@@ -51,8 +51,8 @@ public sealed record RegionStatus(string Name, string Node, IReadOnlyList<Region
 /// <param name="IsReachable">Whether the answering node has a working link to it.</param>
 public sealed record RegionNode(string Id, string Address, RegionNodeState State, bool IsReachable)
 {
-    /// <summary>The node's build (see <see cref="RaftStatus.Build"/>). Empty if the node is unreachable.</summary>
-    public string Build { get; init; } = "";
+    /// <summary>The node's build (see <see cref="RaftStatus.BuildId"/>). Empty if the node is unreachable.</summary>
+    public string BuildId { get; init; } = "";
 
     /// <summary>The node's worst problem, such as a full disk, a wrong certificate or backups that fail; otherwise null.</summary>
     public string? Problem { get; init; }

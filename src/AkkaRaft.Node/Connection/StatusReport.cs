@@ -94,7 +94,7 @@ internal static class StatusReport
             new("snapshot", Figure(status => status.SnapshotIndex.Value > 0 ? $"{status.SnapshotIndex}" : null)),
             new("free disk", Figure(status => status.IsDiskFull ? "[red]full[/]" : Gibibytes(status.FreeDiskBytes))),
             new("leader", Figure(status => Markup.Escape(status.Leader?.Value ?? "-"))),
-            new("build", Figure(status => Markup.Escape(status.Build))),
+            new("build", Figure(status => Markup.Escape(status.BuildId))),
             new("pid", report => report.ProcessId?.ToString()),
             new("note", report => Markup.Escape(NotesOn(report, all))),
         ];
@@ -161,7 +161,7 @@ internal static class StatusReport
             freeDiskBytes = report.Status?.FreeDiskBytes,
             note = NotesOn(report, all) is { Length: > 0 } note ? note : null,
             problems = report.Status?.Problems.Select(problem => JsonNamingPolicy.SnakeCaseLower.ConvertName(problem.Kind.ToString())),
-            build = report.Status is { Build.Length: > 0 } running ? running.Build : null,
+            buildId = report.Status is { BuildId.Length: > 0 } running ? running.BuildId : null,
             stateMachineVersion = report.Status?.StateMachineVersion,
             latestVersion = report.Status?.LatestVersion,
             pendingTimers = report.Status?.PendingTimers,

@@ -232,7 +232,7 @@ internal sealed class HostedRegion(
             EntityType = sample.GetType(),
             CreateEntities = CreateEntities,
             StateMachineVersion = sample.LatestVersion,
-            Build = BuildIds.ToText(BuildIds.Of(sample.GetType())),
+            BuildId = BuildIds.ToText(BuildIds.Of(sample.GetType())),
             Journal = Akka.Persistence.Persistence.Instance.Apply(system).JournalFor(Config.SharedJournalId),
             PlacementJournalId = Config.PlacementJournalId,
         };

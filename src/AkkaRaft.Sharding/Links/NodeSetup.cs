@@ -24,8 +24,8 @@ internal sealed record NodeSetup : LinkSetup
 
     public required int StateMachineVersion { get; init; }
 
-    /// <summary>Identifies the node's code. See <see cref="RaftStatus.Build"/>.</summary>
-    public string Build { get; init; } = "";
+    /// <summary>Identifies the node's code. See <see cref="RaftStatus.BuildId"/>.</summary>
+    public string BuildId { get; init; } = "";
 
     public required IActorRef Journal { get; init; }
 

@@ -588,7 +588,7 @@ internal sealed class NodeActor : LinkActor
             };
         }
 
-        var report = RegionStatusCollector.ReportOf(_core, _condition.JournalFailure, _setup.Build);
+        var report = RegionStatusCollector.ReportOf(_core, _condition.JournalFailure, _setup.BuildId);
         report.IsDowned = Peers.Cluster.IsDowned;
         report.Exposure = Exposure.Of(Context.System).Problem?.Description ?? "";
         report.Certificates = _condition.CertificateProblem ?? "";

@@ -29,7 +29,7 @@ internal static class RegionStatusCollector
 
     public static Proto.Report ReportOf(NodeCore node, string? journalFailure, string build)
     {
-        var report = new Proto.Report { JournalFailure = journalFailure ?? "", Build = build, Trouble = node.Health.Trouble };
+        var report = new Proto.Report { JournalFailure = journalFailure ?? "", BuildId = build, Trouble = node.Health.Trouble };
         report.Waits.AddRange(node.Waits());
         var problems = 0;
 
@@ -105,7 +105,7 @@ internal static class RegionStatusCollector
         var nodes = map.Nodes.OrderBy(node => node.Id.Value)
             .Select(node => new RegionNode($"{node.Id}", node.Address, node.State, reports.ContainsKey(node.Id))
             {
-                Build = reports.GetValueOrDefault(node.Id)?.Build ?? "",
+                BuildId = reports.GetValueOrDefault(node.Id)?.BuildId ?? "",
                 Problem = reports.TryGetValue(node.Id, out var report)
                     ? report.Problem
                     : view.Dials?.Explain([Address.Parse(node.Address)]).SingleOrDefault(),
@@ -209,7 +209,7 @@ internal static class RegionStatusCollector
         private readonly ILookup<int, Proto.ReplicaReport> _byGroup = report.Replicas.ToLookup(replica => replica.Group);
         private int _explained;
 
-        public string Build => report.Build;
+        public string BuildId => report.BuildId;
 
         public string? Problem => report switch
         {

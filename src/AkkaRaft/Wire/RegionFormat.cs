@@ -87,13 +87,13 @@ internal static class RegionFormat
         Address = node.Address,
         State = (int)node.State,
         IsReachable = node.IsReachable,
-        Build = node.Build,
+        BuildId = node.BuildId,
         Problem = node.Problem ?? "",
     };
 
     private static RegionNode Read(Proto.RegionNode node) => new(node.Id, node.Address, (RegionNodeState)node.State, node.IsReachable)
     {
-        Build = node.Build,
+        BuildId = node.BuildId,
         Problem = node.Problem.Length > 0 ? node.Problem : null,
     };
 

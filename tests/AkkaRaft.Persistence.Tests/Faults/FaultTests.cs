@@ -54,7 +54,7 @@ public sealed class FaultTests : IAsyncLifetime
     {
         await _store.StartAllAsync(Stores.Patient);
         var load = new Workload(_store.System, actors: 32);
-        var oldBuild = (await _store.StatusAsync(0))!.Build;
+        var oldBuild = (await _store.StatusAsync(0))!.BuildId;
         foreach (var node in StoreProcesses.Nodes)
         {
             await load.AdvancesAsync();
@@ -63,7 +63,7 @@ public sealed class FaultTests : IAsyncLifetime
             await _store.AwaitVoterAsync(node);
         }
 
-        Assert.NotEqual(oldBuild, (await _store.StatusAsync(0))!.Build);
+        Assert.NotEqual(oldBuild, (await _store.StatusAsync(0))!.BuildId);
 
         // The outage is longer than the 10 seconds after which Akka's default would stop each actor.
         _store.Kill(StoreProcesses.Nodes);

@@ -52,7 +52,7 @@ internal sealed class RegionSubject(Cluster cluster) : Subject(cluster)
     public override Task<string> PlacementAsync() =>
         Task.FromResult(string.Join("; ", _status!.Groups.Select(group => string.Join(' ', group.Nodes.Order()))));
 
-    public override Task<string> FingerprintAsync() => Task.FromResult(_status!.Nodes.First(node => node.IsReachable).Build);
+    public override Task<string> FingerprintAsync() => Task.FromResult(_status!.Nodes.First(node => node.IsReachable).BuildId);
 
     public override Task TransferAsync(SoakNode target)
     {

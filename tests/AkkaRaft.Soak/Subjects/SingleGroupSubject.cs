@@ -18,7 +18,7 @@ internal abstract class SingleGroupSubject(Cluster cluster) : Subject(cluster)
     public override async Task<string> PlacementAsync() =>
         string.Join(", ", (await AwaitLeaderAsync()).Members.Select(member => member.Id.Value).Order());
 
-    public override async Task<string> FingerprintAsync() => (await AwaitLeaderAsync()).Build;
+    public override async Task<string> FingerprintAsync() => (await AwaitLeaderAsync()).BuildId;
 
     public override Task TransferAsync(SoakNode target) =>
         OperateAsync(Cluster.Members.Where(node => node != target), "transfer", target.Name, "--timeout", "5");

@@ -177,7 +177,7 @@ internal static class GroupsCommand
         foreach (var node in status.Nodes)
         {
             var load = $"{status.ReplicasOn(node.Id),8}  {status.LeadersOn(node.Id),7}";
-            yield return $"{node.Id}  {StateOf(node),-21}  {load}  {node.Build,-8}  {node.Address}  {node.Problem}".TrimEnd();
+            yield return $"{node.Id}  {StateOf(node),-21}  {load}  {node.BuildId,-8}  {node.Address}  {node.Problem}".TrimEnd();
         }
 
         var listed = (all ? status.Groups : status.GroupsWithProblems.Union(status.Groups.Where(group => group.IsMoving))).ToList();
@@ -214,7 +214,7 @@ internal static class GroupsCommand
             address = node.Address,
             state = $"{node.State}".ToLowerInvariant(),
             reachable = node.IsReachable,
-            build = node.Build,
+            buildId = node.BuildId,
             problem = node.Problem,
             replicas = status.ReplicasOn(node.Id),
             leaders = status.LeadersOn(node.Id),

@@ -93,7 +93,7 @@ internal sealed class StateMachineDriver
     {
         StateMachineFailure = _server.Failure,
         Divergence = _comparison.Divergence,
-        Build = BuildIds.ToText(_stateMachines.BuildId),
+        BuildId = BuildIds.ToText(_stateMachines.BuildId),
         StateMachineVersion = _server.State.StateMachineVersion,
         LatestVersion = _stateMachines.LatestVersion,
         PendingTimers = _server.State.Timers,

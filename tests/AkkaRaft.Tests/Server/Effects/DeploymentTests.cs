@@ -153,7 +153,7 @@ public sealed class DeploymentTests : AgendaKit
 
         await Advance(TimeSpan.FromSeconds(4));
         await AssertSkipped(events: 2, Members);
-        Assert.Equal(2, Members.Select(server => Status(server).Build).Distinct().Count());
+        Assert.Equal(2, Members.Select(server => Status(server).BuildId).Distinct().Count());
         await Upgrade(order[^1], next);
         await AssertSkipped(events: 2, Members);
         var last = Client.ProposeAsync(new Stumble());
