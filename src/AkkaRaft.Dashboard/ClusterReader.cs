@@ -73,7 +73,7 @@ internal sealed class ClusterReader(ActorSystem system)
     {
         List<RaftLogEntry> entries = [];
         var last = own.LastLogIndex;
-        for (var read = 0; read < MaxReads && last > own.LastIncludedIndex; read++)
+        for (var read = 0; read < MaxReads && last > own.CompactedIndex; read++)
         {
             var first = new LogIndex(Math.Max(1, last.Value - EntriesPerRead + 1));
             entries.InsertRange(0, await source.Client.ReadLogAsync(source.Address, first, last).ToListAsync().ConfigureAwait(false));

@@ -13,7 +13,7 @@ public static class RaftLogReading
 
     /// <summary>
     /// Reads the entries that one server has in a range, whether they are committed or not. It works without a leader, and while the state
-    /// machine is halted. Entries up to <see cref="RaftStatus.LastIncludedIndex"/> exist only in a snapshot, and are left out.
+    /// machine is halted. Entries up to <see cref="RaftStatus.CompactedIndex"/> exist only in a snapshot, and are left out.
     /// </summary>
     /// <param name="client">A client of the cluster. If the key-value store has authentication on, it must be logged in as root.</param>
     /// <param name="contactPoint">The server: <c>akka.tcp://system@host:port</c>, with an optional path.</param>

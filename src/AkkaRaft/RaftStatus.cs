@@ -118,7 +118,7 @@ public sealed record RaftStatus : ISurrogated
     public long? SnapshotWrittenBytes { get; init; }
 
     /// <summary>Index of the last entry discarded from memory; 0 if the server has the whole log.</summary>
-    public LogIndex LastIncludedIndex { get; init; }
+    public LogIndex CompactedIndex { get; init; }
 
     /// <summary>The number of snapshot, chunk and journal-trimming operations in progress.</summary>
     public int PendingSnapshotOperations { get; init; }

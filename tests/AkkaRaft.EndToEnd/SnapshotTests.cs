@@ -61,7 +61,7 @@ public sealed class SnapshotTests
         await FinishAsync(cluster, writers);
 
         var status = await cluster.Client.StatusAsync(cluster.Nodes[Away].Contact);
-        Assert.True(status.LastIncludedIndex > LogIndex.Zero, "The node was sent the whole log.");
+        Assert.True(status.CompactedIndex > LogIndex.Zero, "The node was sent the whole log.");
     }
 
 #if CRASH_POINTS
@@ -132,7 +132,7 @@ public sealed class SnapshotTests
         var others = await LeaderAsync(
             cluster, "is not the one that was killed", status => status.Server.Value != cluster.Nodes[Away].Name);
         await writers.MoreAcknowledgementsAsync(10 * SnapshotEntries);
-        await LeaderAsync(cluster, "has cut its log", status => status.LastIncludedIndex > others.LastLogIndex);
+        await LeaderAsync(cluster, "has cut its log", status => status.CompactedIndex > others.LastLogIndex);
     }
 
     private static Task<RaftStatus> LeaderAsync(TestCluster cluster, string that, Func<RaftStatus, bool> condition) =>
@@ -156,7 +156,7 @@ public sealed class SnapshotTests
         {
             var status = await cluster.Client.StatusAsync(cluster.Nodes[node].Contact);
             return status.PendingSnapshotOperations == 0
-                && status.LastLogIndex - status.LastIncludedIndex < 8 * SnapshotEntries
+                && status.LastLogIndex - status.CompactedIndex < 8 * SnapshotEntries
                 && Directory.GetFiles(folder, "*.snapshot").Length <= 2
                 && RecordsIn(cluster.JournalFile(node)) < 16 * SnapshotEntries;
         });

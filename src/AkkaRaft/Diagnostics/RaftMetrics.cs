@@ -98,7 +98,7 @@ internal static class RaftMetrics
         Gauge("raft.log.last_index", "{entry}", "The index of the last entry in the log.", each => each.Status.LastLogIndex.Value);
         Gauge("raft.log.commit_index", "{entry}", "The index of the last committed entry.", each => each.Status.CommitIndex.Value);
         Gauge("raft.log.applied_index", "{entry}", "The index of the last entry that was applied.", each => each.Status.LastApplied.Value);
-        Gauge("raft.log.entries", "{entry}", "Log entries in memory.", each => each.Status.LastLogIndex - each.Status.LastIncludedIndex);
+        Gauge("raft.log.entries", "{entry}", "Log entries in memory.", each => each.Status.LastLogIndex - each.Status.CompactedIndex);
         Gauge("raft.apply.backlog", "{entry}", "Committed entries that are not yet applied.", each => each.Status.UnappliedEntries);
         Gauge("raft.journal.writes.pending", "{write}", "Writes that the journal has not confirmed.", each => each.PendingWrites);
         Gauge("raft.sessions", "{session}", "Open client sessions.", each => each.StateMachine.Sessions);

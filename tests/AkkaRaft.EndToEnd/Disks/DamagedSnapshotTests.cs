@@ -20,7 +20,7 @@ public sealed class DamagedSnapshotTests
 
         var before = await Eventually.GetAsync("the leader's log to be cut", async () =>
             await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact)
-                is { LastIncludedIndex.Value: > 0, PendingSnapshotOperations: 0 } cut
+                is { CompactedIndex.Value: > 0, PendingSnapshotOperations: 0 } cut
                 ? cut
                 : null);
         foreach (var file in Directory.GetFiles(Path.Combine(cluster.DataFolder(0), "snapshots"), "*.snapshot"))
@@ -36,7 +36,7 @@ public sealed class DamagedSnapshotTests
         await ClusterChecks.AssertNodesAgreeAsync(cluster);
 
         var follower = await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[joining].Contact);
-        Assert.True(follower!.LastIncludedIndex >= before.SnapshotIndex, $"The follower has its log from {follower.LastIncludedIndex} on.");
+        Assert.True(follower!.CompactedIndex >= before.SnapshotIndex, $"The follower has its log from {follower.CompactedIndex} on.");
         var leader = await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact);
         Assert.True(leader!.SnapshotIndex > before.SnapshotIndex, $"The leader's snapshot is still that of {leader.SnapshotIndex}.");
         Assert.False(leader.IsSnapshotUnreadable);

@@ -44,7 +44,7 @@ public sealed class GrpcFaultTests
             await Task.WhenAll(Enumerable.Range(0, 10).Select(key => cluster.SetAsync($"k/{key}", $"{writes++}")));
             await cluster.Session.KeyValue.DeleteAsync("k/0");
             var others = await Task.WhenAll(cluster.Contacts.Take(2).Select(contact => cluster.Client.StatusAsync(contact)));
-            return others.All(status => status.LastIncludedIndex > stuckAt);
+            return others.All(status => status.CompactedIndex > stuckAt);
         });
         var last = (await cluster.Session.KeyValue.SetAsync("k/last", "")).Revision;
 

@@ -37,7 +37,7 @@ public sealed class LargeTablesTests
         ProcessSignals.Pause(follower.Id);
         await cluster.StepUntilAsync(
             "the leader to discard the log and the snapshot of the stalled transfer",
-            async () => await cluster.StatusAsync(0) is { } leader && leader.LastIncludedIndex > stalled
+            async () => await cluster.StatusAsync(0) is { } leader && leader.CompactedIndex > stalled
                 && Directory.GetDirectories(cluster.SnapshotsOf(0), $"{stalled.Value:d19}-*").Length == 0);
 
         ProcessSignals.Resume(follower.Id);

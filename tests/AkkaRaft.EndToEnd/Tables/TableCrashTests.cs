@@ -27,7 +27,7 @@ public sealed class TableCrashTests
         await cluster.StartAllAsync();
 
         // The record of the second snapshot may not be durable yet, but that of the first is.
-        await cluster.StepUntilAsync("two snapshots", async () => await cluster.StatusAsync(2) is { LastIncludedIndex.Value: > 0 });
+        await cluster.StepUntilAsync("two snapshots", async () => await cluster.StatusAsync(2) is { CompactedIndex.Value: > 0 });
         cluster.Kill(2);
         await cluster.StepAsync(70);
         foreach (var point in points)

@@ -108,7 +108,7 @@ public sealed class TableDamageTests
         await using var cluster = new WarehouseCluster(size: 1, "snapshot-entries = 10");
         cluster.Start(0, withoutLinks);
         await cluster.StartAllAsync();
-        await cluster.StepUntilAsync("two snapshots", async () => await cluster.StatusAsync(0) is { LastIncludedIndex.Value: > 0 });
+        await cluster.StepUntilAsync("two snapshots", async () => await cluster.StatusAsync(0) is { CompactedIndex.Value: > 0 });
 
         cluster.Start(0, withoutLinks);
 

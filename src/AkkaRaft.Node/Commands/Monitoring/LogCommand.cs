@@ -63,7 +63,7 @@ internal sealed class LogCommand
 
         // A store that has failed cannot commit a login, so the request carries a proof of the password.
         var proof = await call.Store.Connection.ProveAsync(source.Contact, CancellationToken.None);
-        var range = RangeOf(call, status.LastIncludedIndex, status.LastLogIndex);
+        var range = RangeOf(call, status.CompactedIndex, status.LastLogIndex);
         var request = range with { Token = proof, Entity = call.Entity ?? "" };
         var entries = call.Client.ReadLogAsync(source.Contact, request, CancellationToken.None);
         try
@@ -92,7 +92,7 @@ internal sealed class LogCommand
         await PrintAsync(call, status.Server.Value, OfEntityAsync(), status);
 
         // The server may have discarded entries while they were being read.
-        var discarded = (await call.Client.StatusAsync(contact)).LastIncludedIndex;
+        var discarded = (await call.Client.StatusAsync(contact)).CompactedIndex;
         List<string> notes = [];
         if (shown == 0)
         {

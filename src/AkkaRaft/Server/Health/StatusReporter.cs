@@ -97,7 +97,7 @@ internal sealed class StatusReporter(
             SnapshotSizeBytes = protocol.Snapshot?.SizeBytes ?? 0,
             SnapshotWrittenBytes = snapshots.WrittenBytes,
             IsSnapshotUnreadable = protocol.IsSnapshotUnreadable,
-            LastIncludedIndex = protocol.LastIncludedIndex,
+            CompactedIndex = protocol.LastIncludedIndex,
             PendingSnapshotOperations = snapshots.Work + journal.TrimWork,
             LongestLeaderContactGap = server.Role == RaftRole.Leader ? TimeSpan.Zero : peers.LongestContactGap,
             IsDiskFull = protocol.UnhealthyReasons.HasFlag(UnhealthyReasons.DiskFull),

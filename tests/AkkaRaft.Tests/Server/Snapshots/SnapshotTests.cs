@@ -36,7 +36,7 @@ public sealed class SnapshotTests : RaftTestKit
         {
             Assert.Equal(2, FilesOf(server).Count);
             Assert.True(Status(server).SnapshotIndex >= new LogIndex(30), $"{server} has a snapshot of {Status(server).SnapshotIndex}");
-            Assert.True(Status(server).LastIncludedIndex >= new LogIndex(20), $"{server} has its log from {Status(server).LastIncludedIndex}");
+            Assert.True(Status(server).CompactedIndex >= new LogIndex(20), $"{server} has its log from {Status(server).CompactedIndex}");
             Assert.True(Journal(server).FirstSequenceNr > 1, $"{server} has its whole journal");
         }
     }
@@ -80,11 +80,11 @@ public sealed class SnapshotTests : RaftTestKit
     public async Task A_follower_that_needs_discarded_entries_gets_a_snapshot()
     {
         await WithoutNode3Async(60);
-        Assert.True(Status(Node1).LastIncludedIndex > new LogIndex(5), "the leader has what node3 lacks");
+        Assert.True(Status(Node1).CompactedIndex > new LogIndex(5), "the leader has what node3 lacks");
         await StartNode3Async();
         await AwaitConvergence();
 
-        Assert.True(Status(Node3).LastIncludedIndex > new LogIndex(5), "node3 was sent entries");
+        Assert.True(Status(Node3).CompactedIndex > new LogIndex(5), "node3 was sent entries");
         AssertSameState(63);
     }
 
@@ -237,7 +237,7 @@ public sealed class SnapshotTests : RaftTestKit
         await StartNode3Async();
         await AwaitConvergence();
 
-        Assert.True(Status(Node3).LastIncludedIndex > new LogIndex(5), "node3 was sent entries");
+        Assert.True(Status(Node3).CompactedIndex > new LogIndex(5), "node3 was sent entries");
         Assert.True(Status(Node1).SnapshotIndex > before, $"the leader still has its snapshot of {before}");
         Assert.False(Status(Node1).IsSnapshotUnreadable);
         AssertSameState(63);
