@@ -53,7 +53,7 @@ internal static class DashboardPage
     }
 
     private static RaftStatus? LeaderOf(ClusterOverview cluster) => cluster.Members.Select(member => member.Status)
-        .Where(status => status is { Down: null, Role: RaftRole.Leader })
+        .Where(status => status is { DownReason: null, Role: RaftRole.Leader })
         .MaxBy(status => status!.Term);
 
     private static string Problems(ClusterOverview cluster)
@@ -65,14 +65,14 @@ internal static class DashboardPage
     private static IEnumerable<string> ProblemsOf(MemberView member) => member.Status switch
     {
         null => [$"{member.Member.Id} does not answer"],
-        { Down: { } down } => [$"{member.Member.Id} is down: {down}"],
+        { DownReason: { } down } => [$"{member.Member.Id} is down: {down}"],
         var status => status.Problems.Select(problem => problem.Description),
     };
 
     private static string Members(ClusterOverview cluster, RaftStatus own)
     {
         var committed = cluster.Members.Select(member => member.Status?.CommitIndex ?? LogIndex.Zero).DefaultIfEmpty().Max();
-        var rows = cluster.Members.Select(member => member.Status is { Down: null } status
+        var rows = cluster.Members.Select(member => member.Status is { DownReason: null } status
             ? Row(
                 status.Role == RaftRole.Leader ? "leader" : "", member.Member.Id, RoleOf(status, own), status.Term, status.LastLogIndex,
                 status.CommitIndex, status.LastApplied, Math.Max(0, committed - status.LastApplied), member.Member.Address)

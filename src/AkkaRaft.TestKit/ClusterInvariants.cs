@@ -20,7 +20,7 @@ internal sealed class ClusterInvariants
     /// <summary>Checks a server's status, its committed entries, and the commands that it has applied since the last call.</summary>
     public void Check(RaftStatus status, JournalStore journal, IReadOnlyList<AppliedCommand> applied)
     {
-        if (status.Down is not null)
+        if (status.DownReason is not null)
         {
             _last.Remove(status.Server);
             return;

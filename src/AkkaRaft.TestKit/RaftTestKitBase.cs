@@ -487,7 +487,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     private static bool HaveSameEntries(IReadOnlyList<LogEntry> left, IReadOnlyList<LogEntry> right) =>
         left.TakeLast(right.Count).SequenceEqual(right.TakeLast(left.Count));
 
-    private IEnumerable<TestServer> Running() => _servers.Values.Where(server => server.Status is { Down: null });
+    private IEnumerable<TestServer> Running() => _servers.Values.Where(server => server.Status is { DownReason: null });
 
     private protected override string Describe()
     {

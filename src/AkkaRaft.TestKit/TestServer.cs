@@ -116,7 +116,7 @@ internal sealed class TestServer
         var status = _sources.Server?.Invoke();
         var current = status is null || _hold is not null ? status : _sources.StateMachine!(status);
         current ??= _sources.Supervisor?.Invoke();
-        if (current?.Down is { } why && Status?.Down is null)
+        if (current?.DownReason is { } why && Status?.DownReason is null)
         {
             _trace.Tell(Id.Value, $"is down: {why}");
         }
@@ -130,7 +130,7 @@ internal sealed class TestServer
         var before = _checked;
         _checked = Status is { } status
             ? new Position(
-                Starts, status.Down, status.Role, status.Term, status.LastLogIndex, status.CommitIndex, status.LastApplied, status.Digest,
+                Starts, status.DownReason, status.Role, status.Term, status.LastLogIndex, status.CommitIndex, status.LastApplied, status.Digest,
                 Journal.HighestSequenceNr)
             : null;
         return _checked is not null && _checked != before;
@@ -138,7 +138,7 @@ internal sealed class TestServer
 
     public string Describe() => Status is { } status
         ? $"{status.Role} in term {status.Term}, leader {status.Leader?.Value ?? "unknown"}, last {status.LastLogIndex}, "
-            + $"commit {status.CommitIndex}, applied {status.LastApplied}{(status.Down is { } down ? $", down: {down}" : "")}"
+            + $"commit {status.CommitIndex}, applied {status.LastApplied}{(status.DownReason is { } down ? $", down: {down}" : "")}"
         : "crashed";
 
     private IActorRef Running() => Raft ?? throw new RaftTestException($"{Id} is not running.");
@@ -151,7 +151,7 @@ internal sealed class TestServer
     }
 
     private readonly record struct Position(
-        int Starts, string? Down, RaftRole Role, Term Term, LogIndex Last, LogIndex Commit, LogIndex Applied, string? Digest, long Records);
+        int Starts, string? DownReason, RaftRole Role, Term Term, LogIndex Last, LogIndex Commit, LogIndex Applied, string? Digest, long Records);
 
     /// <summary>Gives the server an address that survives restarts. Clients use the relay; peers use its child actor.</summary>
     private sealed class Relay : UntypedActor

@@ -519,6 +519,6 @@ public sealed class Raft
         public bool IsFinal { get; init; }
     }
 
-    /// <summary>The server's status. <see cref="RaftStatus.Down"/> is set if the server is not running.</summary>
+    /// <summary>The server's status. <see cref="RaftStatus.DownReason"/> is set if the server is not running.</summary>
     public sealed record StatusReply(RaftStatus Status) : Reply;
 }

@@ -244,7 +244,7 @@ public sealed class RaftClient : IDisposable
         var status = first;
         while (true)
         {
-            if (status.Down is { } down)
+            if (status.DownReason is { } down)
             {
                 throw new InvalidOperationException($"{status.Server} is down: {down}.");
             }

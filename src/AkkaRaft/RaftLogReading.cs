@@ -72,7 +72,7 @@ public static class RaftLogReading
             var failure = answer switch
             {
                 { Refusal: { } refusal } => $"{server} refused: {refusal}.",
-                { Status.Down: { } down } => $"{server} is down: {down}.",
+                { Status.DownReason: { } down } => $"{server} is down: {down}.",
                 _ when waited >= client.Timeout =>
                     $"{server} cannot check the permission until it has caught up with a leader. Read its data directory instead.",
                 _ => null,

@@ -96,7 +96,7 @@ public sealed record RaftStatus : ISurrogated
     /// <summary>Whether an operator began the history with restored or recovered data.</summary>
     public bool IsRestored { get; init; }
 
-    /// <summary>The server's lasting problems; empty if it has none. A server that has stopped says why in <see cref="Down"/>.</summary>
+    /// <summary>The server's lasting problems; empty if it has none. A server that has stopped says why in <see cref="DownReason"/>.</summary>
     public IReadOnlyList<ServerProblem> Problems { get; init; } = [];
 
     /// <summary>
@@ -182,7 +182,7 @@ public sealed record RaftStatus : ISurrogated
     public string? LastFailure { get; init; }
 
     /// <summary>Why the server is down, or null while it runs. If set, only the ids and the problems are meaningful.</summary>
-    public string? Down { get; init; }
+    public string? DownReason { get; init; }
 
     ISurrogate ISurrogated.ToSurrogate(ActorSystem system) => new Surrogate(ProtoWriter.Write(new Raft.StatusReply(this)).ToByteArray());
 

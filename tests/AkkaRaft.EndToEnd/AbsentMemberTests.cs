@@ -31,7 +31,7 @@ public sealed class AbsentMemberTests
         cluster.StartNode(2);
 
         await Eventually.IsTrueAsync("node3 to vote", async () =>
-            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[2].Contact) is { Down: null, Membership: MembershipStatus.Voter });
+            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[2].Contact) is { DownReason: null, Membership: MembershipStatus.Voter });
         await ClusterChecks.AssertNodesAgreeAsync(cluster);
 
         Task LineAsync(string words) => Eventually.IsTrueAsync(
@@ -114,7 +114,7 @@ public sealed class AbsentMemberTests
         await using var cluster = TestCluster.Prepare(new TestClusterOptions());
         cluster.StartNode(0);
         await Eventually.IsTrueAsync(
-            "node1 to start", async () => await ClusterChecks.TryStatusAsync(cluster, cluster.Contacts[0]) is { Down: null });
+            "node1 to start", async () => await ClusterChecks.TryStatusAsync(cluster, cluster.Contacts[0]) is { DownReason: null });
 
         var run = await CommandLineRun.RunAsync("snapshot", "take", "--timeout", "50", "--contact", cluster.Contacts[0]);
 

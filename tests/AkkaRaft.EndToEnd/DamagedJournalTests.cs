@@ -38,7 +38,7 @@ public sealed class DamagedJournalTests
             () => Task.FromResult(log.Any(line => words.All(line.Contains))));
         var status = await Eventually.GetAsync(
             "the node's own word that its server is down", () => ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact));
-        Assert.NotNull(status.Down);
+        Assert.NotNull(status.DownReason);
     }
 
     private static int Execute(string file, string statement)

@@ -81,7 +81,7 @@ public sealed class FullDiskTests
         disk.Fill(leaveBytes: 0);
         await Eventually.IsTrueAsync("the node to say that its disk is full", async () =>
             await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact) is { } status
-            && (status.IsDiskFull || status.Down?.Contains("disk is full", StringComparison.Ordinal) == true));
+            && (status.IsDiskFull || status.DownReason?.Contains("disk is full", StringComparison.Ordinal) == true));
         Assert.True(cluster.IsRunning(0), cluster.LastLines(0));
 
         disk.Empty();

@@ -148,5 +148,5 @@ public sealed class GrownClusterTests : IAsyncLifetime
 
     private Task UntilVoterAsync(int node) => Eventually.IsTrueAsync($"node{node + 1} to vote", async () =>
         await ClusterChecks.TryStatusAsync(_cluster, _cluster.Nodes[node].Contact)
-            is { Down: null, Membership: MembershipStatus.Voter, IsChangingMembers: false, Members.Count: > 1 });
+            is { DownReason: null, Membership: MembershipStatus.Voter, IsChangingMembers: false, Members.Count: > 1 });
 }

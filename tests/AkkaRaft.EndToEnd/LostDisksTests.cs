@@ -135,7 +135,7 @@ public sealed class LostDisksTests
         cluster.StartNode(0);
 
         await Eventually.IsTrueAsync("the damaged member to vote again", async () =>
-            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact) is { Down: null, Membership: MembershipStatus.Voter });
+            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact) is { DownReason: null, Membership: MembershipStatus.Voter });
         await cluster.SetAsync("after", "the damage");
         await ClusterChecks.AssertNodesAgreeAsync(cluster);
         Assert.Contains(
@@ -154,14 +154,14 @@ public sealed class LostDisksTests
         cluster.StartNode(1);
 
         var status = await Eventually.GetAsync("the member to say that it is damaged", async () =>
-            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact) is { Down: not null } status ? status : null);
-        Assert.Contains("damaged", status.Down);
+            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact) is { DownReason: not null } status ? status : null);
+        Assert.Contains("damaged", status.DownReason);
         Assert.Equal(Term.Zero, status.Term);
         Assert.Equal(damaged, await File.ReadAllBytesAsync(JournalFile(cluster)));
 
         cluster.StartNode(2);
         await Eventually.IsTrueAsync("the member to repair itself", async () =>
-            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact) is { Down: null, Membership: MembershipStatus.Voter });
+            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact) is { DownReason: null, Membership: MembershipStatus.Voter });
         Assert.Equal("value 10", (await cluster.Session.KeyValue.GetAsync("key 10"))!.Value.Text);
     }
 
@@ -206,7 +206,7 @@ public sealed class LostDisksTests
         cluster.StartNode(0);
 
         await Eventually.IsTrueAsync("the member to say what to do", async () =>
-            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact) is { Down: { } why }
+            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact) is { DownReason: { } why }
                 && why.Contains("may hold the only copy", StringComparison.Ordinal));
         await cluster.StopAsync(0);
         Assert.DoesNotContain("repair itself", cluster.LastLines(0));
@@ -220,7 +220,7 @@ public sealed class LostDisksTests
     }
 
     private static Task UntilVoterAsync(TestCluster cluster, int node) => Eventually.IsTrueAsync($"node{node + 1} to vote", async () =>
-        await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[node].Contact) is { Down: null, Membership: MembershipStatus.Voter });
+        await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[node].Contact) is { DownReason: null, Membership: MembershipStatus.Voter });
 
     private static async Task FillAsync(TestCluster cluster)
     {

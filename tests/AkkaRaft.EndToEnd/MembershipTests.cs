@@ -69,7 +69,7 @@ public sealed class MembershipTests
         await cluster.StopAsync(moving);
         var address = cluster.MoveNode(moving);
         await Eventually.IsTrueAsync("the node to run at its new address", async () =>
-            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[moving].Contact) is { Down: null });
+            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[moving].Contact) is { DownReason: null });
 
         AssertDone(await MemberAsync(cluster, "move", cluster.Nodes[moving].Name, address));
 

@@ -33,7 +33,7 @@ public sealed class OlderCopyTests
 
         var why = await Eventually.GetAsync(
             "the member to find out",
-            async () => (await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[member].Contact))?.Down);
+            async () => (await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[member].Contact))?.DownReason);
         Assert.Contains("The data directory is an outdated copy", why, StringComparison.Ordinal);
         Assert.Contains("with an empty data directory", why, StringComparison.Ordinal);
         cluster.StartNode(away);

@@ -27,7 +27,7 @@ public sealed class PeerReturnTests(ITestOutputHelper output)
 
         var started = Stopwatch.GetTimestamp();
         cluster.StartNode(peer);
-        await Eventually.IsTrueAsync("the peer to be up", async () => await StatusAsync(cluster, peer) is { Down: null });
+        await Eventually.IsTrueAsync("the peer to be up", async () => await StatusAsync(cluster, peer) is { DownReason: null });
         var up = Stopwatch.GetTimestamp();
         await AwaitCaughtUpAsync(cluster, peer, with: leader);
         Report("a peer process is up until it has caught up", Stopwatch.GetElapsedTime(up));

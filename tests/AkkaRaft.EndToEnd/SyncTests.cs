@@ -75,7 +75,7 @@ public sealed class SyncTests
             await Eventually.IsTrueAsync("the node to say that it cannot write its journal", () => Task.FromResult(
                 log.Any(line => line.Contains("a write to the journal failed", StringComparison.Ordinal))));
             await Eventually.IsTrueAsync("the server to be down", async () =>
-                await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact) is { Down: not null });
+                await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact) is { DownReason: not null });
             Assert.True(cluster.IsRunning(0), cluster.LastLines(0));
         }
 

@@ -46,7 +46,7 @@ public sealed class TlsRotationTests
     /// <summary>Waits until a restarted node follows a leader, and all members respond to that leader.</summary>
     private static Task AwaitHeardAsync(TestCluster cluster, int node) => Eventually.IsTrueAsync(
         "the node to follow, and the leader to hear all",
-        async () => await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[node].Contact) is { Down: null, Leader: { } leader }
+        async () => await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[node].Contact) is { DownReason: null, Leader: { } leader }
             && cluster.Nodes.FirstOrDefault(other => other.Name == leader.Value) is { } leading
             && await ClusterChecks.TryStatusAsync(cluster, leading.Contact) is { UnresponsiveMembers.Count: 0 } status
             && status.Leader == leader);

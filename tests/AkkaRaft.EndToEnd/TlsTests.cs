@@ -206,7 +206,7 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
     {
         Assert.True(Cluster.IsRunning(0), Cluster.LastLines(0));
         await Eventually.IsTrueAsync(
-            "node1 to answer", async () => await ClusterChecks.TryStatusAsync(Cluster, Cluster.Nodes[0].Contact) is { Down: null });
+            "node1 to answer", async () => await ClusterChecks.TryStatusAsync(Cluster, Cluster.Nodes[0].Contact) is { DownReason: null });
     }
 
     private Task<CommandLineRun> RunAsync(string[] words, string[] options, string timeout = Timeout) =>

@@ -159,7 +159,7 @@ internal static class MaintenanceService
             errors.Add($"memberID:{member.Id} alarm:NOSPACE ");
         }
 
-        if (status.Down is { } down)
+        if (status.DownReason is { } down)
         {
             errors.Add(down);
         }

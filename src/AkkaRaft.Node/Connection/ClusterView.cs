@@ -27,7 +27,7 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
             ?? throw _reports.Failure($"No server with a leader responded within {timeout.TotalSeconds:0.#} s. Tried: {tried}.");
 
         NodeReport? Best() => _reports
-            .Where(report => contacts.Contains(report.Contact) && report.Status is { Down: null, Leader: not null })
+            .Where(report => contacts.Contains(report.Contact) && report.Status is { DownReason: null, Leader: not null })
             .MinBy(report => (report.Status!.Problems.Any(problem => problem.MakesUnhealthy), report.Status.Role == RaftRole.Leader));
     }
 
@@ -39,7 +39,7 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
             ?? throw _reports.Failure($"No running server responded within {timeout.TotalSeconds:0.#} s. Tried: {tried}.");
 
         NodeReport? Best() => _reports
-            .Where(report => contacts.Contains(report.Contact) && report.Status is { Down: null })
+            .Where(report => contacts.Contains(report.Contact) && report.Status is { DownReason: null })
             .MaxBy(report => (report.Status!.Role == RaftRole.Leader, report.Status.LastLogIndex));
     }
 

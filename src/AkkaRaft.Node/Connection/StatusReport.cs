@@ -66,10 +66,10 @@ internal static class StatusReport
         DialResults.Of(client.System).Explain([ActorPath.Parse(NodeAddress.Normal(contact)).Address], isClient: true).SingleOrDefault();
 
     public static List<RaftStatus> RunningServers(this IEnumerable<NodeReport> all) =>
-        [.. all.Select(report => report.Status).OfType<RaftStatus>().Where(status => status.Down is null)];
+        [.. all.Select(report => report.Status).OfType<RaftStatus>().Where(status => status.DownReason is null)];
 
     public static NodeReport? LatestLeader(this IEnumerable<NodeReport> all) =>
-        all.Where(report => report.Status is { Down: null, Role: RaftRole.Leader }).MaxBy(report => report.Status!.Term);
+        all.Where(report => report.Status is { DownReason: null, Role: RaftRole.Leader }).MaxBy(report => report.Status!.Term);
 
     public static IEnumerable<string> MemberContacts(this IEnumerable<NodeReport> all) =>
         all.Select(report => report.Status).OfType<RaftStatus>().SelectMany(status => status.Members)
@@ -88,7 +88,7 @@ internal static class StatusReport
             new("role", RoleOf),
             new("term", Figure(status => status.Term)),
             new("last index", Figure(status => status.LastLogIndex)),
-            new("lag", report => report.Status is { Down: null } ? LagOf(report, all)?.ToString() : null),
+            new("lag", report => report.Status is { DownReason: null } ? LagOf(report, all)?.ToString() : null),
             new("commit", Figure(status => status.CommitIndex)),
             new("applied", Figure(status => status.LastApplied)),
             new("snapshot", Figure(status => status.SnapshotIndex.Value > 0 ? $"{status.SnapshotIndex}" : null)),
@@ -108,7 +108,7 @@ internal static class StatusReport
         return table;
 
         static Func<NodeReport, string?> Figure(Func<RaftStatus, object?> read) =>
-            report => report.Status is { Down: null } status ? read(status)?.ToString() : null;
+            report => report.Status is { DownReason: null } status ? read(status)?.ToString() : null;
 
         static string? Gibibytes(long? bytes) => bytes is null ? null : $"{bytes / Mebibyte / 1024:0.0} GiB";
     }
@@ -143,11 +143,11 @@ internal static class StatusReport
         {
             contact = report.Contact,
             answered = report.Status is not null,
-            down = report.Status?.Down,
+            downReason = report.Status?.DownReason,
             lastFailure = report.Status?.LastFailure,
             node = report.Status?.Server.Value,
             role = report.Status?.Role.ToString().ToLowerInvariant(),
-            member = report.Status is { Down: null } status ? MembershipOf(status) : null,
+            member = report.Status is { DownReason: null } status ? MembershipOf(status) : null,
             term = report.Status?.Term.Value,
             lastIndex = report.Status?.LastLogIndex.Value,
             lag = LagOf(report, all),
@@ -181,7 +181,7 @@ internal static class StatusReport
     public static string RoleOf(NodeReport report) => report.Status switch
     {
         null => report.Ended is { } ended ? $"[red]{Markup.Escape(ended)}[/]" : "[grey]no answer[/]",
-        { Down: { } reason } => $"[red]down: {Markup.Escape(reason)}[/]",
+        { DownReason: { } reason } => $"[red]down: {Markup.Escape(reason)}[/]",
         { Role: RaftRole.Leader } => "[green]leader[/]",
         { Membership: MembershipStatus.Voter, Role: var role } => role.ToString().ToLowerInvariant(),
         { Membership: MembershipStatus.None, Formation: var formation } => formation is null ? "waiting to be added" : "new",
@@ -266,7 +266,7 @@ internal static class StatusReport
         [
             status is { Formation: { } formation } ? FormationText.Of(status.Server, formation, status.Members) : null,
             status is { OtherHistories.Count: > 0 } ? $"its cluster history ({status.History:x}) differs from that of {refused}" : null,
-            status is { Down: null } && status.Problems.Any(problem => problem.MakesUnhealthy) ? "unhealthy" : null,
+            status is { DownReason: null } && status.Problems.Any(problem => problem.MakesUnhealthy) ? "unhealthy" : null,
             status is { LastFailure: { } failure } ? $"has failed: {failure}" : null,
             status is { LatestVersion: > 1 } ? $"uses state machine version {status.StateMachineVersion}{newerVersion}" : null,
             report.LastOutput,

@@ -163,9 +163,9 @@ internal sealed class NodeCondition(NodeSetup setup, NodeCore core, PeerNodes pe
         var isArriving = replica.Placement.IsArriving(replica.Id);
         return condition with
         {
-            Down = replica switch
+            DownReason = replica switch
             {
-                { Refusal: { } refusal } => $"the replica of {group} is down: {refusal.Down}",
+                { Refusal: { } refusal } => $"the replica of {group} is down: {refusal.DownReason}",
                 { HasRun: true } when JournalFailure is { } why => $"the replica of {group} is being restarted: {why}",
                 { HasRun: true } => $"the replica of {group} has failed, and is being restarted",
                 _ when isArriving => $"the replica of {group} is starting",

@@ -266,7 +266,7 @@ internal sealed class Contacts : IServerView
         }
 
         Leader.LastAnswer = status.Server;
-        if (status.Down is null && Leader.AcceptHistory(status.History))
+        if (status.DownReason is null && Leader.AcceptHistory(status.History))
         {
             var address = members.Find(member => member.Id == status.Leader)?.Address;
             Leader.Learn(status.Server, status.Term, status.Leader, address, status.UnresponsiveMembers);

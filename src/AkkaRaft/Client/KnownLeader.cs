@@ -51,7 +51,7 @@ internal sealed class KnownLeader(HistoryChoice histories)
     /// <summary>Records what a server says about its history. Moving to another history resets the known term and leader.</summary>
     public void Observe(RaftStatus status, TimeSpan now)
     {
-        if (status.Down is not null)
+        if (status.DownReason is not null)
         {
             return;
         }

@@ -95,7 +95,7 @@ internal sealed class ServerRepair(DataDirectory directory, RaftSettings setting
     private string? ObstacleIn(IEnumerable<RaftStatus> statuses)
     {
         // A member that has moved may answer under two addresses.
-        var majorities = statuses.Where(status => status is { Down: null, History: not 0 } && status.Server != settings.ServerId)
+        var majorities = statuses.Where(status => status is { DownReason: null, History: not 0 } && status.Server != settings.ServerId)
             .DistinctBy(status => status.Server)
             .GroupBy(status => status.History)
             .Where(IsMajority)

@@ -490,7 +490,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         // A new process replays the journal, or repairs it. It would meet wrong settings, older code or damage at startup again.
         if (cause is InvariantViolationException or FileGoneException || (cause is DataDamagedException && _startOutcome is ServerStarted))
         {
-            _down = _down with { Problems = [new ServerProblem(ProblemKind.ServerDown, $"{_settings.ServerId} is down: {_down.Down}")] };
+            _down = _down with { Problems = [new ServerProblem(ProblemKind.ServerDown, $"{_settings.ServerId} is down: {_down.DownReason}")] };
         }
 
         _repairing.Cancel();
@@ -533,12 +533,12 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         Server = _settings.ServerId,
         Address = $"{((ExtendedActorSystem)Context.System).Provider.DefaultAddress}",
         Members = _settings.Members,
-        Down = why,
+        DownReason = why,
     };
 
     private void Reject(ClientMessage message)
     {
-        var failure = new Rejection(Term.Zero, null, RejectionReason.ShuttingDown) { Detail = _down.Down };
+        var failure = new Rejection(Term.Zero, null, RejectionReason.ShuttingDown) { Detail = _down.DownReason };
         var replies = new ReplyBatcher(_settings, Self);
         foreach (var request in message.Requests)
         {

@@ -184,9 +184,9 @@ public sealed class FileJournalFolderTests(FileJournalData data) : IClassFixture
         cluster.StartNode(0);
 
         var status = await Eventually.GetAsync("the server to say what is wrong", async () =>
-            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact) is { Down: { } down } status
+            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact) is { DownReason: { } down } status
                 && down.Contains("damaged", StringComparison.Ordinal) ? status : null);
-        Assert.Contains($"{segment} is damaged at ", status.Down);
+        Assert.Contains($"{segment} is damaged at ", status.DownReason);
         Assert.Equal(Core.Term.Zero, status.Term);
         Assert.Equal(bytes, File.ReadAllBytes(segment));
     }

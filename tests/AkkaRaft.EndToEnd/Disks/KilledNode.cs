@@ -92,7 +92,7 @@ internal sealed class KilledNode(TestCluster cluster, LogIndex acknowledged) : I
         var raft = Raft.Start(system, () => new KeyValueStore(), new SingleServerHost(_node.Server));
         await Raft.WhenStarted(raft).WaitAsync(timeout);
         var status = await Eventually.GetAsync("the server's status", async () =>
-            (await raft.Ask<Raft.StatusReply>(new Raft.Status(), timeout)).Status is { Down: null } up ? up : null);
+            (await raft.Ask<Raft.StatusReply>(new Raft.Status(), timeout)).Status is { DownReason: null } up ? up : null);
         return status.LastLogIndex;
     }
 }

@@ -154,7 +154,7 @@ public sealed class KilledLeadersTests : IAsyncLifetime, IDisposable
     private async Task<string?> LeaderOfAllAsync()
     {
         var reports = await StatusReport.AskAllAsync(Client, _contacts, CancellationToken.None);
-        return reports.All(report => report.Status is { Down: null, Leader: not null }) ? reports.LatestLeader()?.Contact : null;
+        return reports.All(report => report.Status is { DownReason: null, Leader: not null }) ? reports.LatestLeader()?.Contact : null;
     }
 
     private async Task AssertFinishedAsync(string contact)

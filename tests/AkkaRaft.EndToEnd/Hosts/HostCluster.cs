@@ -89,7 +89,7 @@ internal sealed class HostCluster(string machine, string journal, int size) : IA
     public Task UntilVoterAsync(int host) => Eventually.IsTrueAsync(
         $"{IdOf(host)} to vote",
         async () => await StatusAsync(host)
-            is { Down: null, Leader: not null, Membership: MembershipStatus.Voter, IsChangingMembers: false });
+            is { DownReason: null, Leader: not null, Membership: MembershipStatus.Voter, IsChangingMembers: false });
 
     public KeyValueClient StoreOf(int host) => KeyValueClient.Create(ClientOf(host).System, ContactOf(host));
 

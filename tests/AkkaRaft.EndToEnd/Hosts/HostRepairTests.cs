@@ -23,7 +23,7 @@ public sealed class HostRepairTests
         Damage(cluster.DirectoryOf(0), damaged);
 
         await Task.WhenAll(cluster.StartAsync(0, WithoutWaiting), cluster.StartAsync(1));
-        await Eventually.IsTrueAsync("a to wait", async () => (await cluster.StatusAsync(0)).Down?.Contains("waiting to repair") == true);
+        await Eventually.IsTrueAsync("a to wait", async () => (await cluster.StatusAsync(0)).DownReason?.Contains("waiting to repair") == true);
         await Eventually.IsTrueAsync("b to ask for votes", async () => (await cluster.StatusAsync(1)).Role != RaftRole.Follower);
         Assert.Empty(Directory.GetFileSystemEntries(cluster.DirectoryOf(0), SetAside));
 
@@ -60,7 +60,7 @@ public sealed class HostRepairTests
 
         await cluster.UntilVoterAsync(0);
         await Eventually.IsTrueAsync(
-            "second/a to vote", async () => await SecondStatusAsync(cluster) is { Down: null, Membership: MembershipStatus.Voter });
+            "second/a to vote", async () => await SecondStatusAsync(cluster) is { DownReason: null, Membership: MembershipStatus.Voter });
         Assert.NotEmpty(Directory.GetFileSystemEntries(cluster.DirectoryOf(0) + damaged, SetAside));
         Assert.Empty(Directory.GetFileSystemEntries(cluster.DirectoryOf(0) + intact, SetAside));
         Assert.Equal(["ann"], await cluster.SecondOf(0).QueryAsync(new ListGuests()));

@@ -54,11 +54,11 @@ internal sealed class CountingHost(Action<RaftServerOptions, string> useJournal)
     {
         using var giveUp = new CancellationTokenSource();
         var write = _hosts[0].Client.ProposeAsync(new Increase(1), cancellationToken: giveUp.Token);
-        await Eventually.IsTrueAsync("an answer or a stop", async () => write.IsCompleted || (await StatusAsync()).Down is not null);
+        await Eventually.IsTrueAsync("an answer or a stop", async () => write.IsCompleted || (await StatusAsync()).DownReason is not null);
         await giveUp.CancelAsync();
 
         await Assert.ThrowsAnyAsync<Exception>(() => write);
-        Assert.Contains(why, (await StatusAsync()).Down);
+        Assert.Contains(why, (await StatusAsync()).DownReason);
         Assert.Equal(HealthStatus.Unhealthy, (await _hosts[0].HealthAsync("live")).Status);
     }
 

@@ -117,7 +117,7 @@ public sealed class PostgresNeighborTests
         await server.ExecuteAsync("REVOKE INSERT ON journal FROM raft");
         var adding = host.AddAsync(1);
         await host.AwaitHealthAsync(HealthStatus.Unhealthy, denied);
-        await Eventually.IsTrueAsync("the cause in the status", async () => $"{(await host.StatusAsync()).Down}".Contains(denied));
+        await Eventually.IsTrueAsync("the cause in the status", async () => $"{(await host.StatusAsync()).DownReason}".Contains(denied));
         await server.ExecuteAsync("GRANT INSERT ON journal TO raft");
         Assert.Equal(5, await adding);
     }

@@ -20,8 +20,8 @@ public sealed class ChangedKeyTests
 
         host = await StartAsync<string>();
         var status = await Eventually.GetAsync(
-            "a verdict", async () => await host.Client.StatusAsync(contact) is ({ Down: not null } or { LastApplied.Value: > 0 }) and var now ? now : null);
-        Assert.Contains("The table 'seats' has keys of the kind (integer)", status.Down);
+            "a verdict", async () => await host.Client.StatusAsync(contact) is ({ DownReason: not null } or { LastApplied.Value: > 0 }) and var now ? now : null);
+        Assert.Contains("The table 'seats' has keys of the kind (integer)", status.DownReason);
 
         host = await StartAsync<long>();
         Assert.Equal("taken", (await host.Client.ProposeAsync<string>("7")).Result);

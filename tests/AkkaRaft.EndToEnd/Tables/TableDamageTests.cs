@@ -21,7 +21,7 @@ public sealed class TableDamageTests
 
         Assert.Equal(Warehouse.InMemoryAfter([new(2000), WarehouseCluster.SmallStep, WarehouseCluster.SmallStep]), inventory);
         Assert.Contains("block checksum mismatch", cluster[0].Output);
-        await cluster.UntilAsync(0, "to vote again", status => status is { Down: null, Membership: MembershipStatus.Voter });
+        await cluster.UntilAsync(0, "to vote again", status => status is { DownReason: null, Membership: MembershipStatus.Voter });
         cluster.Kill(1);
         await cluster.StepAsync(3);
         await cluster.AssertRowsAsync(0, 2);
@@ -42,7 +42,7 @@ public sealed class TableDamageTests
 
             await cluster.Start(2).PrintsAsync("will repair itself");
 
-            await cluster.UntilAsync(2, "to vote again", status => status is { Down: null, Membership: MembershipStatus.Voter });
+            await cluster.UntilAsync(2, "to vote again", status => status is { DownReason: null, Membership: MembershipStatus.Voter });
             await cluster.AssertRowsAsync(2);
         }
     }
@@ -60,7 +60,7 @@ public sealed class TableDamageTests
         cluster.Start(2);
 
         await cluster[0].PrintsAsync("will repair itself");
-        await cluster.UntilAsync(0, "to vote again", status => status is { Down: null, Membership: MembershipStatus.Voter });
+        await cluster.UntilAsync(0, "to vote again", status => status is { DownReason: null, Membership: MembershipStatus.Voter });
         await cluster.AssertRowsAsync(0, 1, 2);
     }
 

@@ -145,7 +145,7 @@ internal sealed class WarehouseCluster : IAsyncDisposable
         var index = await Client.CompareStatesAsync();
         foreach (var node in nodes)
         {
-            await UntilAsync(node, "to catch up", status => status.Down is null && status.LastApplied >= index);
+            await UntilAsync(node, "to catch up", status => status.DownReason is null && status.LastApplied >= index);
             Assert.Equal(expected, await Warehouse.InventoryAsync(Client, ContactOf(node)));
         }
     }

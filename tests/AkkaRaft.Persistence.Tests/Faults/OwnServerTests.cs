@@ -90,7 +90,7 @@ public sealed class OwnServerTests : IAsyncLifetime
     private Task AwaitDownAsync(int node, string words) => Eventually.IsTrueAsync(words, async () =>
     {
         var status = await RaftPersistence.Get(_hosts[node].System).Client.StatusAsync(AddressOf(node));
-        return status.Down?.Contains(words) == true;
+        return status.DownReason?.Contains(words) == true;
     });
 
     private Task<TestHost> StartAsync(int node, int[]? members = null, string hocon = "") => _hosts.StartAsync(node, akka => akka

@@ -60,7 +60,7 @@ public sealed class HostFailureTests : IDisposable
         await ViolateInvariantAsync(node);
 
         Assert.Equal(1, await node.ExitCode);
-        Assert.Contains("two leaders", (await node.StatusAsync()).Down);
+        Assert.Contains("two leaders", (await node.StatusAsync()).DownReason);
         Assert.False(node.IsStopping);
     }
 

@@ -152,7 +152,7 @@ public sealed class HostedClusterTests : IDisposable
         await RunAllAsync(nodes => Task.WhenAll(nodes.Select(async node =>
         {
             await node.PrintsAsync("will repair itself once a majority");
-            Assert.Contains("waiting to repair itself", (await node.StatusAsync()).Down);
+            Assert.Contains("waiting to repair itself", (await node.StatusAsync()).DownReason);
         })));
 
         Assert.Empty(Directory.GetFileSystemEntries(_folder, "*.damaged-*", SearchOption.AllDirectories));

@@ -54,7 +54,7 @@ public sealed class HostedServerTests : IDisposable
         await node.StartAsync();
 
         var status = atStart!;
-        Assert.Null(status.Down);
+        Assert.Null(status.DownReason);
         Assert.Equal(("of-the-code", "only"), (status.ClusterId, status.Server.Value));
         Assert.Equal([new RaftMember(new ServerId("only"), "akka://app")], status.Members);
         Assert.True(status.TakesSnapshots);

@@ -46,7 +46,7 @@ public sealed class SupervisorTests() : RaftTestKit(servers: 1)
 
         Assert.Equal(RejectionReason.ShuttingDown, Assert.IsType<Rejection>(proposal.Failure).Reason);
         Assert.Equal(RejectionReason.ShuttingDown, Assert.IsType<Rejection>(query.Failure).Reason);
-        Assert.NotNull(Status(Only).Down);
+        Assert.NotNull(Status(Only).DownReason);
     }
 
     private protected override RaftSettings Adjust(RaftSettings settings) =>
@@ -56,7 +56,7 @@ public sealed class SupervisorTests() : RaftTestKit(servers: 1)
     {
         Journal(Only).FailNext();
         Propose(Only, "fails");
-        await Await(() => Status(Only).Down is not null, "the server to stop");
+        await Await(() => Status(Only).DownReason is not null, "the server to stop");
     }
 
     private async Task<double> SecondsDown()
@@ -64,7 +64,7 @@ public sealed class SupervisorTests() : RaftTestKit(servers: 1)
         await AwaitLeader();
         await Fail();
         var since = Elapsed;
-        await Await(() => Status(Only).Down is null, "the server to start again");
+        await Await(() => Status(Only).DownReason is null, "the server to start again");
         return (Elapsed - since).TotalSeconds;
     }
 }

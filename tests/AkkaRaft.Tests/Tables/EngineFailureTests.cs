@@ -81,7 +81,7 @@ public sealed class EngineFailureTests : ShelfKit
         await Await(() => _engine.Failures > 2, "the check to fail");
         _engine.Failing = null;
 
-        await Await(() => Status(Node2).Down is null, "node2 to run again");
+        await Await(() => Status(Node2).DownReason is null, "node2 to run again");
         await AssertRowsEverywhere(20);
         Assert.False(RowCheck.IsRequestedIn(SnapshotFolder(Node2)));
     }
@@ -90,7 +90,7 @@ public sealed class EngineFailureTests : ShelfKit
 
     private async Task<T> ThroughFailures<T>(Task<T> request)
     {
-        await Await(() => Servers.Any(server => Status(server).Down?.Contains("No space left on device") == true), "a server to say why");
+        await Await(() => Servers.Any(server => Status(server).DownReason?.Contains("No space left on device") == true), "a server to say why");
         await Await(() => _engine.Failures >= Servers.Count, "more failures");
         Assert.False(request.IsCompleted);
         _engine.Failing = null;

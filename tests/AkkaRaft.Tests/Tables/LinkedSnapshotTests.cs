@@ -55,8 +55,8 @@ public sealed class LinkedSnapshotTests : ShelfKit
         await Restart(Node3);
 
         Assert.Equal(Rows, await Await(Client.ProposeAsync(new CountCarelessly())));
-        await Await(() => Status(Node3).Down?.Contains(DataDamagedException.Advice) == true, "node3 to find the damage");
-        Assert.Contains(FoldersOf(Node3)[^1], Status(Node3).Down);
+        await Await(() => Status(Node3).DownReason?.Contains(DataDamagedException.Advice) == true, "node3 to find the damage");
+        Assert.Contains(FoldersOf(Node3)[^1], Status(Node3).DownReason);
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public sealed class LinkedSnapshotTests : ShelfKit
 
         Assert.Equal(Rows, await Await(Client.ProposeAsync(new CountCarelessly())));
 
-        await Await(() => Status(Node3) is { Down: null } status && status.SnapshotIndex < damaged, "node3 to fall back");
+        await Await(() => Status(Node3) is { DownReason: null } status && status.SnapshotIndex < damaged, "node3 to fall back");
         await AssertRowsEverywhere(Rows);
     }
 
@@ -85,7 +85,7 @@ public sealed class LinkedSnapshotTests : ShelfKit
 
         var backup = Client.BackupAsync(Stream.Null, AddressOf(Node3));
 
-        await Await(() => Status(Node3).Down?.Contains(DataDamagedException.Advice) == true, "node3 to find the damage");
+        await Await(() => Status(Node3).DownReason?.Contains(DataDamagedException.Advice) == true, "node3 to find the damage");
         await Await(() => backup.IsCompleted, "the backup to fail", TimeSpan.FromMinutes(2));
         await Assert.ThrowsAnyAsync<RaftRequestException>(() => backup);
     }
@@ -98,7 +98,7 @@ public sealed class LinkedSnapshotTests : ShelfKit
 
         await Restart(Node3);
 
-        await Await(() => Status(Node1).Down?.Contains(DataDamagedException.Advice) == true, "node1 to stop");
+        await Await(() => Status(Node1).DownReason?.Contains(DataDamagedException.Advice) == true, "node1 to stop");
         Assert.Equal(Rows, await QueryOn(Node3, new CountRows()));
     }
 
@@ -143,7 +143,7 @@ public sealed class LinkedSnapshotTests : ShelfKit
 
         await Restart(Node3);
 
-        await Await(() => Status(Node3).Down?.StartsWith("UseStateOnDisk is not called", StringComparison.Ordinal) == true, "a refusal");
+        await Await(() => Status(Node3).DownReason?.StartsWith("UseStateOnDisk is not called", StringComparison.Ordinal) == true, "a refusal");
         Assert.Single(FoldersOf(Node3));
     }
 

@@ -280,7 +280,7 @@ public sealed class SerializerTests : IDisposable
             DroppedMessages = 4,
             Digest = "abc",
             DigestIndex = new LogIndex(7),
-            Down = "permanently",
+            DownReason = "permanently",
             LastFailure = "of old",
             Learners = [Node2],
             Membership = MembershipStatus.Joining,

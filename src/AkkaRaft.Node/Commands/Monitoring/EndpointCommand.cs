@@ -60,7 +60,7 @@ internal static class EndpointCommand
         {
             return status switch
             {
-                { Down: { } down } => $"It is down: {down}.",
+                { DownReason: { } down } => $"It is down: {down}.",
                 { Membership: Core.MembershipStatus.None } => "It is waiting to be added to a cluster.",
                 _ => unhealthy ?? failure.Message,
             };

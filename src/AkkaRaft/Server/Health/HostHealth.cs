@@ -50,7 +50,7 @@ internal abstract class HostHealth
     public async Task<IReadOnlyList<HealthCheck>> ReadyAsync()
     {
         var host = await TryAskAsync().ConfigureAwait(false) ?? HostCondition.Waiting(NoAnswer);
-        var running = WaitReason(host) is { } why ? new HealthCheck(ServerCheck, why) : Judge(ServerCheck, host, server => server.Down);
+        var running = WaitReason(host) is { } why ? new HealthCheck(ServerCheck, why) : Judge(ServerCheck, host, server => server.DownReason);
         if (running.Failure is not null)
         {
             return [running, NotAsked("member"), NotAsked("health"), NotAsked("leader"), NotAsked("applied")];
@@ -87,7 +87,7 @@ internal abstract class HostHealth
     /// is still starting.
     /// </summary>
     private static string? WaitReason(HostCondition host) =>
-        host.WaitReason ?? (host.Servers.Any(server => server.Down == Starting) ? Starting : null);
+        host.WaitReason ?? (host.Servers.Any(server => server.DownReason == Starting) ? Starting : null);
 
     private static string? WhyUnhealthy(ServerCondition server)
     {
@@ -164,7 +164,7 @@ internal sealed record HostCondition(IReadOnlyList<ServerCondition> Servers)
 /// <summary>What the health checks need to know about a server. Each text names the server, and is null if all is well.</summary>
 internal sealed record ServerCondition(IReadOnlyList<ServerProblem> Problems)
 {
-    public string? Down { get; init; }
+    public string? DownReason { get; init; }
 
     public string? WhyNoFullMember { get; init; }
 

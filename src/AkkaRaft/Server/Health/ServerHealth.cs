@@ -15,7 +15,7 @@ internal sealed class ServerHealth : HostHealth
         var status = (await raft.Ask<StatusAnswer>(new GetHealth(), Timeout).ConfigureAwait(false)).Status;
         var server = new ServerCondition(status.Problems)
         {
-            Down = status.Down is null or Starting ? status.Down : $"{status.Server} is down: {status.Down}",
+            DownReason = status.DownReason is null or Starting ? status.DownReason : $"{status.Server} is down: {status.DownReason}",
             WhyNoFullMember = WithCauses(WhyNoFullMember(status)),
             WhyNoLeader = status.Leader is null
                 ? WithCauses($"{status.Server} has no leader (role {status.Role}, term {status.Term})")

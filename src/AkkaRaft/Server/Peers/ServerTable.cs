@@ -68,7 +68,7 @@ internal sealed class ServerTable(RaftMember self, string clusterId, TimeSpan re
         {
             node.AskAt = TimeSpan.MaxValue;
         }
-        else if (answer.Down is not null)
+        else if (answer.DownReason is not null)
         {
             // Keep probing: the node may come back with a different server.
             node.DoubtedAt = null;

@@ -100,7 +100,7 @@ internal sealed class MemberChanges(
     /// <summary>Records a new member's status. Ignores the answer if the member is still persisting its data directory's id.</summary>
     public IReadOnlyList<RaftInput> OnStatus(StatusAnswer answer)
     {
-        if (answer.Status is not { Incarnation: 0, Down: null } && _unanswered.Remove(answer.Id, out var candidate))
+        if (answer.Status is not { Incarnation: 0, DownReason: null } && _unanswered.Remove(answer.Id, out var candidate))
         {
             _answers[candidate.Id] = answer.Status;
         }

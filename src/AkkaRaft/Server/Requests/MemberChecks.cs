@@ -58,7 +58,7 @@ internal static class MemberChecks
             _ when status.Server != id => $"the server at {address} is {status.Server}, not {id}",
             _ when Candidate(change)!.Node is { HasGlobalScope: true } node && $"{node}" != status.Address =>
                 $"{address} leads to {id}, but members need each node's own address: use {status.Address}",
-            { Down: { } down } => $"{id} at {address} is not running: {down}",
+            { DownReason: { } down } => $"{id} at {address} is not running: {down}",
             _ when status.LatestVersion < version =>
                 $"the cluster uses version {version} of the state machine, but {id} supports only version"
                 + $" {status.LatestVersion}: deploy the newer code there first",

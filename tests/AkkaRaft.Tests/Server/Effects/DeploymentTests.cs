@@ -84,7 +84,7 @@ public sealed class DeploymentTests : AgendaKit
 
         await Restart(leader);
 
-        await Await(() => others.All(server => LossOn(server) is not null) && Status(leader).Down is not null, "the report and the stop");
+        await Await(() => others.All(server => LossOn(server) is not null) && Status(leader).DownReason is not null, "the report and the stop");
     }
 
     [Fact]
@@ -258,7 +258,7 @@ public sealed class DeploymentTests : AgendaKit
         await Await(() => Status(absent).LastApplied == Status(upgraded).LastApplied, "the snapshot");
         await Advance(TimeSpan.FromSeconds(3));
 
-        Assert.Null(Status(halted).Down);
+        Assert.Null(Status(halted).DownReason);
         await Stop(absent);
         Assert.True(await Await(Client.ProposeAsync(new Forget("stumble"))));
     }

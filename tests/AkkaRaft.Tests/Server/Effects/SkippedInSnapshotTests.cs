@@ -42,7 +42,7 @@ public sealed class SkippedInSnapshotTests : AgendaKit
         Network.Heal();
         await Advance(TimeSpan.FromSeconds(2));
 
-        Assert.Equal(takesSnapshot, Status(other).Down?.Contains("move its data directory aside") == true);
+        Assert.Equal(takesSnapshot, Status(other).DownReason?.Contains("move its data directory aside") == true);
         Assert.True(takesSnapshot || Status(other).PendingTimers == 0);
     }
 }

@@ -144,7 +144,7 @@ public sealed class HaltTests : LedgerKit
         await Await(proposal);
         Assert.Equal(6, await Deposit(1));
         await Advance(TimeSpan.FromSeconds(10));
-        Assert.Null(Status(faulty).Down);
+        Assert.Null(Status(faulty).DownReason);
         await Crash(await AwaitLeader());
         Assert.Equal(7, await Deposit(1));
     }

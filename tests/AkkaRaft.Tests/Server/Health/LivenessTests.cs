@@ -15,7 +15,7 @@ public sealed class LivenessTests() : RaftTestKit(servers: 1)
 
         Journal(server).FailNext(writes: 100);
         Propose(server, "lost");
-        await Await(() => Status(server).Down is not null, "the server to stop");
+        await Await(() => Status(server).DownReason is not null, "the server to stop");
 
         Assert.Null(Assert.Single(await health.LiveAsync()).Failure);
         Assert.Contains("node1 is down", (await health.ReadyAsync())[0].Failure);

@@ -86,11 +86,11 @@ public sealed class UnknownNodeTests : RaftTestKit
         var secondLeader = new AppendEntries(other, victim, Status(leader).Term, LogIndex.Zero, Term.Zero, [], LogIndex.Zero, 1);
 
         Sys.ActorSelection(RaftOf(victim).Path / "server").Tell(PeerMessage.Of("spec", secondLeader) with { Start = long.MaxValue / 4 });
-        await Await(() => Status(victim).Down is not null, "the server to stop");
+        await Await(() => Status(victim).DownReason is not null, "the server to stop");
         await Advance(TimeSpan.FromSeconds(10));
 
-        Assert.Contains("both lead this term", Status(victim).Down);
-        Assert.DoesNotContain("restarted", Status(victim).Down);
+        Assert.Contains("both lead this term", Status(victim).DownReason);
+        Assert.DoesNotContain("restarted", Status(victim).DownReason);
         var proposal = Propose(leader, "the others continue");
         await AwaitAnswer(proposal);
         Assert.True(proposal.Succeeded);

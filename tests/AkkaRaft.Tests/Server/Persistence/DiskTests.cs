@@ -87,11 +87,11 @@ public sealed class DiskTests : RaftTestKit
         spoil(Journal(leader));
 
         var doubtful = Propose(leader, "doubtful");
-        await Await(() => Status(leader).Down is not null, "the server to stop");
+        await Await(() => Status(leader).DownReason is not null, "the server to stop");
         Assert.False(doubtful.IsAnswered);
 
         Network.Heal();
-        await Await(() => Status(leader).Down is null, "the server to start again");
+        await Await(() => Status(leader).DownReason is null, "the server to start again");
         await AwaitConvergence();
         Assert.False(doubtful.IsAnswered);
         Assert.Equal(["kept"], Applied(leader).Select(applied => applied.Command));

@@ -146,7 +146,7 @@ public sealed class SnapshotTests : RaftTestKit
             await Crash(new ServerId("node2"));
             await Restart(Node3);
             await Advance(TimeSpan.FromSeconds(2));
-            Assert.Null(Status(Node3).Down);
+            Assert.Null(Status(Node3).DownReason);
             await Crash(Node3);
         }
 
@@ -154,7 +154,7 @@ public sealed class SnapshotTests : RaftTestKit
         await Restart(Node3);
         await Advance(TimeSpan.FromSeconds(2));
 
-        Assert.Null(Status(Node3).Down);
+        Assert.Null(Status(Node3).DownReason);
         Assert.Equal(files, FilesOf(Node3));
     }
 
@@ -168,13 +168,13 @@ public sealed class SnapshotTests : RaftTestKit
         Damage(files[0]);
         File.Delete(files[1]);
         await StartNode3Async();
-        await Await(() => Status(Node3).Down is not null, "node3 to refuse to run");
+        await Await(() => Status(Node3).DownReason is not null, "node3 to refuse to run");
 
-        Assert.Contains(files[0], Status(Node3).Down);
-        Assert.Contains("is missing", Status(Node3).Down);
-        Assert.Contains("is damaged", Status(Node3).Down);
-        Assert.Contains("with an empty data directory", Status(Node3).Down);
-        Assert.Contains("If the other members have the same error, keep the files", Status(Node3).Down);
+        Assert.Contains(files[0], Status(Node3).DownReason);
+        Assert.Contains("is missing", Status(Node3).DownReason);
+        Assert.Contains("is damaged", Status(Node3).DownReason);
+        Assert.Contains("with an empty data directory", Status(Node3).DownReason);
+        Assert.Contains("If the other members have the same error, keep the files", Status(Node3).DownReason);
         await WriteAsync(1);
     }
 
@@ -207,9 +207,9 @@ public sealed class SnapshotTests : RaftTestKit
         await StopNode3Async();
         Journal(Node3).Trim(Journal(Node3).FirstSequenceNr + 3);
         await StartNode3Async();
-        await Await(() => Status(Node3).Down is not null, "node3 to refuse to run");
+        await Await(() => Status(Node3).DownReason is not null, "node3 to refuse to run");
 
-        Assert.Contains("records are missing", Status(Node3).Down);
+        Assert.Contains("records are missing", Status(Node3).DownReason);
     }
 
     [Fact]
@@ -220,11 +220,11 @@ public sealed class SnapshotTests : RaftTestKit
         await StopNode3Async();
         Journal(Node3).HideLast();
         await StartNode3Async();
-        await Await(() => Status(Node3).Down is not null, "node3 to refuse to run");
+        await Await(() => Status(Node3).DownReason is not null, "node3 to refuse to run");
 
-        Assert.Contains("were written, but the last readable record is", Status(Node3).Down);
-        Assert.Contains("with an empty data directory", Status(Node3).Down);
-        Assert.Contains("If the other members have the same error, keep the files", Status(Node3).Down);
+        Assert.Contains("were written, but the last readable record is", Status(Node3).DownReason);
+        Assert.Contains("with an empty data directory", Status(Node3).DownReason);
+        Assert.Contains("If the other members have the same error, keep the files", Status(Node3).DownReason);
     }
 
     [Fact]
@@ -260,9 +260,9 @@ public sealed class SnapshotTests : RaftTestKit
         }
 
         await StartNode3Async();
-        await Await(() => Status(Node3).Down is not null, "node3 to refuse to run");
+        await Await(() => Status(Node3).DownReason is not null, "node3 to refuse to run");
 
-        Assert.Contains("is a snapshot of the cluster 'another'", Status(Node3).Down);
+        Assert.Contains("is a snapshot of the cluster 'another'", Status(Node3).DownReason);
         Assert.True(File.Exists(foreign));
     }
 
@@ -314,7 +314,7 @@ public sealed class SnapshotTests : RaftTestKit
         return Restart(Node3);
     }
 
-    private bool IsRunning(ServerId server) => _stopped != server && Status(server).Down is null;
+    private bool IsRunning(ServerId server) => _stopped != server && Status(server).DownReason is null;
 
     private void AssertSameState(int commands) =>
         Assert.All(Servers, server => Assert.Equal($"{commands} commands", Status(server).Digest));
