@@ -14,7 +14,7 @@ public sealed class TestRequest
     public bool IsAnswered => _outcome is not null;
 
     /// <summary>Whether the command is committed and applied, or the query answered. False until a reply arrives.</summary>
-    public bool Succeeded => _outcome is { Failure: null } && (NoResult is null || !_isQuery);
+    public bool Succeeded => _outcome is { Failure: null } && (NoResultReason is null || !_isQuery);
 
     /// <summary>The command's log index, or the index at which the query ran. Zero if the request has not run.</summary>
     public LogIndex Index => _outcome?.Index ?? LogIndex.Zero;
@@ -23,7 +23,7 @@ public sealed class TestRequest
     public object? Result => _outcome?.Result;
 
     /// <summary>Why a request that has run has no result, or null. For example, a query has thrown, or the result is too large.</summary>
-    public string? NoResult => _outcome?.NoResult;
+    public string? NoResultReason => _outcome?.NoResultReason;
 
     /// <summary>Why the request was rejected or has an unknown outcome, or null.</summary>
     public RequestFailure? Failure => _outcome?.Failure;
@@ -34,5 +34,5 @@ public sealed class TestRequest
 
     internal void Fail(RequestFailure failure) => _outcome = new Outcome(LogIndex.Zero, null, failure);
 
-    private sealed record Outcome(LogIndex Index, object? Result, RequestFailure? Failure, string? NoResult = null);
+    private sealed record Outcome(LogIndex Index, object? Result, RequestFailure? Failure, string? NoResultReason = null);
 }

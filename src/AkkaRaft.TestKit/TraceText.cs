@@ -147,7 +147,7 @@ internal sealed class TraceText(PayloadCodec codec)
 
     private string DescribeReply(Raft.Reply reply) => reply switch
     {
-        Raft.Committed { NoResult: { } why } done => $"no result at entry {done.Index}: {Shortened(why)}",
+        Raft.Committed { NoResultReason: { } why } done => $"no result at entry {done.Index}: {Shortened(why)}",
         Raft.Committed done => Done(done.Index, done.Result),
         Raft.Answered done => Done(done.Index, done.Result),
         Raft.Rejected rejected => Rejected(rejected.Reason, rejected.Detail),

@@ -466,7 +466,7 @@ public sealed class Raft
     public sealed record Committed(LogIndex Index, object? Result) : Reply
     {
         /// <summary>Why <see cref="Result"/> is missing (it has no serializer or exceeds the frame size); otherwise null.</summary>
-        public string? NoResult { get; init; }
+        public string? NoResultReason { get; init; }
     }
 
     /// <summary>The request was rejected and had no effect. It is safe to retry.</summary>

@@ -113,7 +113,7 @@ internal sealed class EntityRequests(RaftRegion region, IMessageExtractor extrac
         {
             Detail = $"{failed.ExceptionType}: {failed.ExceptionMessage}",
         },
-        ResultUnavailableException lost => new Raft.Committed(lost.Index, null) { NoResult = lost.Message },
+        ResultUnavailableException lost => new Raft.Committed(lost.Index, null) { NoResultReason = lost.Message },
         QueryFailedException query => new Raft.QueryFailed(query.Reason, query.Message, query.Facts) { IsFinal = query.IsFinal },
         SerializationException => Reject(RejectionReason.Unreadable, failure.Message),
         _ => Reject(RejectionReason.ShuttingDown, Stopping),

@@ -66,7 +66,7 @@ internal sealed class AskCodec(PayloadCodec payloads, int maxCommandBytes, int m
         {
             return isQuery
                 ? new Raft.QueryFailed(null, $"The query failed: {why} ({facts}).", facts) { TimedOut = timedOut, IsFinal = !timedOut }
-                : new Raft.Committed(at, null) { NoResult = why };
+                : new Raft.Committed(at, null) { NoResultReason = why };
         }
 
         var (_, index, payload, _) = answer as ResultAnswer ?? throw new SerializationException("A reply has no result.");

@@ -80,7 +80,7 @@ internal sealed class RaftMessageSerializer : SerializerWithStringManifest
             .. InternalFormats,
             Plain<Raft.Request, Proto.AskMessage>("u", WriteRequest, ProtoReader.Read),
             Plain<AskMessage, Proto.AskMessage>("um", ProtoWriter.Write, ProtoReader.Read),
-            Result<Raft.Committed>("uc", reply => Asks.AnswerOf(reply.Index, reply.Result, reply.NoResult), isQuery: false),
+            Result<Raft.Committed>("uc", reply => Asks.AnswerOf(reply.Index, reply.Result, reply.NoResultReason), isQuery: false),
             Result<Raft.Answered>("ua", reply => Asks.AnswerOf(reply.Index, reply.Result), isQuery: true),
         ];
         _byType = formats.ToDictionary(format => format.Type);

@@ -68,7 +68,7 @@ public sealed class FaithfulnessTests
 
         Assert.False(request.Succeeded);
         Assert.Null(request.Result);
-        Assert.Contains("The basket is closed.", request.NoResult);
+        Assert.Contains("The basket is closed.", request.NoResultReason);
     }
 
     [Fact]

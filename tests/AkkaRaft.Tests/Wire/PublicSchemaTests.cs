@@ -47,7 +47,7 @@ public sealed class PublicSchemaTests : IDisposable
         var committed = Assert.IsType<Raft.Committed>(serializer.FromBinary(bytes, "uc"));
         var failed = Assert.IsType<Raft.QueryFailed>(serializer.FromBinary(bytes, "ua"));
 
-        Assert.Contains("99999", committed.NoResult);
+        Assert.Contains("99999", committed.NoResultReason);
         Assert.Contains("99999", failed.Message);
         Assert.True(failed.IsFinal);
     }
@@ -62,7 +62,7 @@ public sealed class PublicSchemaTests : IDisposable
         Raft.Reply[] replies =
         [
             new Raft.Committed(new LogIndex(4), 5L),
-            new Raft.Committed(new LogIndex(4), null) { NoResult = "why" },
+            new Raft.Committed(new LogIndex(4), null) { NoResultReason = "why" },
             new Raft.Rejected(RejectionReason.NotLeader, "words", facts) { LeaderAddress = "there" },
             new Raft.Indeterminate(IndeterminateReason.TimedOut, "words", facts),
             new Raft.Answered(new LogIndex(4), "x"),
@@ -86,7 +86,7 @@ public sealed class PublicSchemaTests : IDisposable
         Raft.Reply[] replies =
         [
             new Raft.Committed(new LogIndex(4), 5L),
-            new Raft.Committed(new LogIndex(4), null) { NoResult = "why" },
+            new Raft.Committed(new LogIndex(4), null) { NoResultReason = "why" },
             new Raft.Rejected(RejectionReason.NotLeader, "words", RequestFacts.None),
             new Raft.Indeterminate(IndeterminateReason.TimedOut, "words", RequestFacts.None),
             new Raft.Answered(new LogIndex(4), "x"),

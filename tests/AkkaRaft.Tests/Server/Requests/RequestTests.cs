@@ -27,7 +27,7 @@ public sealed class RequestTests() : RaftTestKit(stateMachine: () => new TypeTel
 
         var committed = await Reply<Raft.Committed>(leader, new Raft.Propose(command));
 
-        Assert.Equal((result, null), (committed.Result, committed.NoResult));
+        Assert.Equal((result, null), (committed.Result, committed.NoResultReason));
         Assert.Equal(committed.Index, Status(leader).LastApplied);
     }
 
@@ -249,7 +249,7 @@ public sealed class RequestTests() : RaftTestKit(stateMachine: () => new TypeTel
         var committed = await Reply<Raft.Committed>(leader, new Raft.Propose("bare"));
 
         Assert.Null(committed.Result);
-        AssertTells(committed.NoResult!, nameof(Bare));
+        AssertTells(committed.NoResultReason!, nameof(Bare));
     }
 
     [Fact]
