@@ -81,7 +81,7 @@ public sealed record RaftStatus : ISurrogated
     public long Incarnation { get; init; }
 
     /// <summary>Whether the server is waiting to form a cluster, or to be added to one.</summary>
-    public bool IsWaiting { get; init; }
+    public bool IsWaitingToJoin { get; init; }
 
     /// <summary>Whether a membership change is in progress.</summary>
     public bool IsChangingMembers { get; init; }

@@ -289,7 +289,7 @@ public sealed class SerializerTests : IDisposable
             OtherHistories = [new HistoryFound(Node2, 8, SomeSnapshot.Configuration)],
             IsChangingMembers = true,
             Incarnation = 8,
-            IsWaiting = true,
+            IsWaitingToJoin = true,
             IsRestored = true,
             SnapshotFailures = 2,
             PendingTimers = 21,

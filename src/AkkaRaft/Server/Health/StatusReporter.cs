@@ -105,7 +105,7 @@ internal sealed class StatusReporter(
             LastFailure = server.Now - _startedAt <= host.Settings.RestartBackoffMax ? lastFailure : null,
             Progress = protocol.Progress,
             Incarnation = journal.Extent.HasOwner ? journal.Incarnation : 0,
-            IsWaiting = !protocol.Configuration.Members.Any(),
+            IsWaitingToJoin = !protocol.Configuration.Members.Any(),
         };
     }
 }

@@ -101,7 +101,7 @@ public sealed class ClusterDiscoveryTests
         cluster.StartNodes(1, 2, 3);
 
         cluster.StartNode(4, joining);
-        await cluster.AwaitStatusAsync(4, "that it waits", status => status.IsWaiting);
+        await cluster.AwaitStatusAsync(4, "that it waits", status => status.IsWaitingToJoin);
         await cluster.Client.RaftClient.AddMemberAsync(new ServerId("node4"), $"{cluster.AddressOf(4)}");
         await cluster.AwaitStatusAsync(4, "that it votes", HasFourVoters);
 
