@@ -29,7 +29,7 @@ internal static class RegionSection
         // A proxy is not among the nodes, and neither is a node that has not been added yet.
         var host = region.Nodes.Any(node => node.Id == region.Node) ? $"is {Text(region.Node)}" : "has no replicas";
         return $"<p>{region.EntityGroups.Count()} groups, {moving} moving, {troubled} with a problem. This host {host}.</p>"
-            + string.Concat(region.Waits.Select(wait => $"<p>Waiting: {Text(wait)}.</p>"));
+            + string.Concat(region.BlockedMoves.Select(wait => $"<p>Waiting: {Text(wait)}.</p>"));
     }
 
     private static string Nodes(RegionStatus region)

@@ -24,7 +24,7 @@ public sealed record RegionStatus(string Name, string Node, IReadOnlyList<Region
     public long History { get; init; }
 
     /// <summary>Why replicas that should move do not move, with repairs first. Empty if nothing is held up.</summary>
-    public IReadOnlyList<string> Waits { get; init; } = [];
+    public IReadOnlyList<string> BlockedMoves { get; init; } = [];
 
     /// <summary>The groups that have a problem, with the worst first.</summary>
     public IEnumerable<RegionGroup> GroupsWithProblems => Groups.Where(group => group.Health != GroupHealth.Healthy)

@@ -117,7 +117,7 @@ public sealed class RegionPictureTests
         const string text = "\"'><img src=x>&";
         var group = new RegionGroup(0, [text], text, new Term(1)) { IsMoving = true, Arriving = [text], Leaving = [text] };
         var node = new RegionNode(text, text, RegionNodeState.Active, IsReachable: true) { Problem = text };
-        var region = new RegionStatus(text, text, [node], [WithProblem(group, GroupHealth.Faulty, text)]) { Waits = [text] };
+        var region = new RegionStatus(text, text, [node], [WithProblem(group, GroupHealth.Faulty, text)]) { BlockedMoves = [text] };
 
         Assert.Contains($"Group 0 on {text}: leader, leaving", TooltipsOf(Render(region)));
         Assert.Contains(text, Render(region with { WaitReason = text }).Element("p")!.Value);

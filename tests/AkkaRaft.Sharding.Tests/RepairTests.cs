@@ -27,7 +27,7 @@ public sealed class RepairTests
 
         var repaired = await cluster.AwaitAsync(1, "the repairs", status => IsAtRestWithout(status, dead, full));
         Assert.Equal("its disk is full", repaired.Nodes.Single(node => node.Id == full).Problem);
-        Assert.Equal([$"the replicas are not spread evenly: {full}: its disk is full"], repaired.Waits);
+        Assert.Equal([$"the replicas are not spread evenly: {full}: its disk is full"], repaired.BlockedMoves);
         await cluster.KillAsync(2);
         Assert.All(await cluster.DepositEverywhereAsync(1), balance => Assert.Equal(2m, balance));
     }
@@ -71,7 +71,7 @@ public sealed class RepairTests
         {
             await cluster[1].RemoveNodeAsync(removed);
 
-            var status = await cluster.AwaitAsync(1, "the wait", each => each.Waits.Any(wait => wait.Contains("no node can take it")));
+            var status = await cluster.AwaitAsync(1, "the wait", each => each.BlockedMoves.Any(wait => wait.Contains("no node can take it")));
             Assert.Equal([removed], status.EntityGroups.Single().Leaving);
             Assert.Equal([await cluster.IdOfAsync(4)], status.EntityGroups.Single().Arriving);
             Assert.Equal(3, status.EntityGroups.Single().WorkingVoters);
@@ -236,7 +236,7 @@ public sealed class RepairTests
         await cluster.AwaitHealthAsync(1, HealthStatus.Degraded, "group 1 has 2 of 3 working voters");
         var status = await cluster.AwaitAsync(1, "leaders", status => status.Groups.All(group => group.WorkingVoters == 2));
         Assert.All(status.Groups, group => Assert.Equal($"it has 2 of 3 working voters: {dead} is unreachable", group.Problem));
-        Assert.Equal([$"an unreachable node is replaced after ReplaceAfter (00:10:00), or when you remove it: {dead}"], status.Waits);
+        Assert.Equal([$"an unreachable node is replaced after ReplaceAfter (00:10:00), or when you remove it: {dead}"], status.BlockedMoves);
     }
 
     [Fact]

@@ -53,7 +53,7 @@ internal sealed class NodeCore
     public RegionFacts Facts() => _planning.Facts();
 
     /// <summary>Why replicas that should move do not move. Empty unless this node leads the placement group.</summary>
-    public IReadOnlyList<string> Waits() =>
+    public IReadOnlyList<string> BlockedMoves() =>
         Replicas.Of(RegionGroup.Placement) is { Leads: true } ? _planning.WaitsOf(Maps.Latest!) : [];
 
     public void AddNews(Heartbeat heartbeat)

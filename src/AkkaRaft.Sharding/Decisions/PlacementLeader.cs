@@ -74,7 +74,7 @@ internal sealed class PlacementLeader(NodeContext node, Func<Heartbeat> ownHeart
         var planner = new Planner(Facts(own, node.Peers.InCluster()), node.Options);
         var next =
             planner.Plan(map, heartbeats.SelectMany(heartbeat => heartbeat.Settled), heartbeats.SelectMany(heartbeat => heartbeat.Dropped));
-        waits = planner.Waits;
+        waits = planner.BlockedMoves;
         return next;
     }
 

@@ -12,7 +12,7 @@ internal sealed class Planner(RegionFacts facts, RaftRegionOptions options)
     private readonly PlannerWaits _waits = new();
 
     /// <summary>What <see cref="Plan"/> has held back, and why.</summary>
-    public IReadOnlyList<string> Waits => _waits.Lines;
+    public IReadOnlyList<string> BlockedMoves => _waits.Lines;
 
     /// <summary>Returns the next placement, or the same instance if nothing should change. Call this once.</summary>
     /// <param name="map">The current placement.</param>

@@ -30,7 +30,7 @@ internal static class RegionStatusCollector
     public static Proto.Report ReportOf(NodeCore node, string? journalFailure, string build)
     {
         var report = new Proto.Report { JournalFailure = journalFailure ?? "", BuildId = build, Trouble = node.Health.Trouble };
-        report.Waits.AddRange(node.Waits());
+        report.BlockedMoves.AddRange(node.BlockedMoves());
         var problems = 0;
 
         // Only the first problems are spelled out.
@@ -115,7 +115,7 @@ internal static class RegionStatusCollector
         return new RegionStatus(name, $"{view.Self}", [.. nodes], groups)
         {
             History = map.History,
-            Waits = groups[0].Leader is { } planner ? [.. answers[NodeId.In(planner)].Waits] : [NoPlanner],
+            BlockedMoves = groups[0].Leader is { } planner ? [.. answers[NodeId.In(planner)].BlockedMoves] : [NoPlanner],
         };
     }
 

@@ -38,7 +38,7 @@ internal static class RegionFormat
             Nodes = { status.Nodes.Select(Write) },
             Groups = { status.Groups.Select(group => Write(group, nodes, problems)) },
             Problems = { problems },
-            Waits = { status.Waits },
+            BlockedMoves = { status.BlockedMoves },
             History = status.History,
             IsUnformed = status.IsUnformed,
             OtherRegions = { answer.OtherRegions },
@@ -69,7 +69,7 @@ internal static class RegionFormat
             WaitReason = read.HasWaitReason ? read.WaitReason : null,
             History = read.History,
             IsUnformed = read.IsUnformed,
-            Waits = [.. read.Waits],
+            BlockedMoves = [.. read.BlockedMoves],
         };
         return new RegionAnswer(status, read.HasRefusal ? read.Refusal : null)
         {

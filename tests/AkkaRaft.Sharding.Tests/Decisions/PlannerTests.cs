@@ -402,7 +402,7 @@ public sealed class PlannerTests
     {
         var planner = new Planner(new RegionFacts(_facts), Options);
         var next = planner.Plan(map, settled, dropped);
-        _waits = planner.Waits;
+        _waits = planner.BlockedMoves;
         return next;
     }
 

@@ -73,7 +73,7 @@ internal sealed class PlacementRun
         for (var second = 0; second < SecondsToRest && why is not null; second++)
         {
             // An operator starts another node only if the status asks for one, and is right.
-            if (_faults.UsableNodes < PlacementMap.ReplicasPerGroup && Waits().Any(wait => wait.Contains("Start another node")))
+            if (_faults.UsableNodes < PlacementMap.ReplicasPerGroup && BlockedMoves().Any(wait => wait.Contains("Start another node")))
             {
                 _faults.Join();
             }
@@ -82,11 +82,11 @@ internal sealed class PlacementRun
             why = WhyNotAtRest();
         }
 
-        _world.Require(why is null, "Liveness", $"{why}. The planner says: {string.Join(". ", Waits())}");
+        _world.Require(why is null, "Liveness", $"{why}. The planner says: {string.Join(". ", BlockedMoves())}");
         _world.Note("at rest");
     }
 
-    private IEnumerable<string> Waits() => _world.Nodes.Where(node => node.IsRunning).SelectMany(node => node.Core.Waits());
+    private IEnumerable<string> BlockedMoves() => _world.Nodes.Where(node => node.IsRunning).SelectMany(node => node.Core.BlockedMoves());
 
     private string? WhyNotAtRest()
     {

@@ -167,7 +167,7 @@ internal static class GroupsCommand
         var moving = status.Groups.Count(group => group.IsMoving);
         var withProblems = status.GroupsWithProblems.Count();
         yield return $"{status.Name}: {status.EntityGroups.Count()} groups, {moving} moving, {withProblems} with a problem";
-        foreach (var wait in status.Waits)
+        foreach (var wait in status.BlockedMoves)
         {
             yield return $"Waiting: {wait}.";
         }
@@ -207,7 +207,7 @@ internal static class GroupsCommand
     {
         region = status.Name,
         waitReason = status.WaitReason,
-        waits = status.Waits,
+        blockedMoves = status.BlockedMoves,
         nodes = status.Nodes.Select(node => new
         {
             id = node.Id,
