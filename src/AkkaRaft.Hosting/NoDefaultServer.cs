@@ -12,7 +12,7 @@ internal sealed class NoDefaultServer : ReceiveActor
     {
         var paths = string.Join(", ", list.Items.Select(item => item.Path));
         var why = $"This host has no default state machine. Send the request to one of {paths}.";
-        var rejected = new Raft.Rejected(RejectionReason.WrongCluster, why, RequestFacts.None);
+        var rejected = new Raft.Rejected(RejectionReason.WrongCluster, why, RequestDiagnostics.None);
         Receive<ListStateMachines>(_ => Sender.Tell(list));
         Receive<Raft.Request>(request => Sender.Tell(rejected with { CorrelationId = request.CorrelationId }));
         Receive<AskMessage>(request => Sender.Tell(rejected with { CorrelationId = request.CorrelationId }));

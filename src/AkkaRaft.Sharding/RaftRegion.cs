@@ -421,10 +421,10 @@ public sealed class RaftRegion
     }
 
     private ProposalRejectedException RejectionWhileStarting() =>
-        new(RejectionReason.ShuttingDown, $"{WhyNotStarted}. {WaitAdvice}", RequestFacts.None);
+        new(RejectionReason.ShuttingDown, $"{WhyNotStarted}. {WaitAdvice}", RequestDiagnostics.None);
 
     private QueryFailedException QueryFailureWhileStarting() =>
-        new($"{WhyNotStarted}. {WaitAdvice}", RequestFacts.None, RejectionReason.ShuttingDown);
+        new($"{WhyNotStarted}. {WaitAdvice}", RequestDiagnostics.None, RejectionReason.ShuttingDown);
 
     private RaftClient ClientFor(string entityId, object message)
     {

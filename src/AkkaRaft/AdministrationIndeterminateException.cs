@@ -6,8 +6,8 @@ namespace AkkaRaft;
 /// <summary>The administrative change may or may not take effect. Check the status.</summary>
 public sealed class AdministrationIndeterminateException : RaftRequestException
 {
-    internal AdministrationIndeterminateException(IndeterminateReason reason, string explanation, RequestFacts facts)
-        : base($"It is not known whether the change took effect: {explanation}", facts) => Reason = reason;
+    internal AdministrationIndeterminateException(IndeterminateReason reason, string explanation, RequestDiagnostics diagnostics)
+        : base($"It is not known whether the change took effect: {explanation}", diagnostics) => Reason = reason;
 
     private AdministrationIndeterminateException(SerializationInfo info, StreamingContext context)
         : base(info, context)

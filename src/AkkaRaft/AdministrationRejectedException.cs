@@ -6,8 +6,8 @@ namespace AkkaRaft;
 /// <summary>The administrative change was rejected and had no effect.</summary>
 public sealed class AdministrationRejectedException : RaftRequestException
 {
-    internal AdministrationRejectedException(RejectionReason reason, string explanation, RequestFacts facts)
-        : base($"The change was rejected: {explanation}", facts) => Reason = reason;
+    internal AdministrationRejectedException(RejectionReason reason, string explanation, RequestDiagnostics diagnostics)
+        : base($"The change was rejected: {explanation}", diagnostics) => Reason = reason;
 
     private AdministrationRejectedException(SerializationInfo info, StreamingContext context)
         : base(info, context)

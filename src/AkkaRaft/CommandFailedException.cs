@@ -11,8 +11,8 @@ public sealed class CommandFailedException : RaftRequestException
 {
     private const string Separator = ": ";
 
-    internal CommandFailedException(string error, RequestFacts facts)
-        : base($"The command failed and had no effect: {error}", facts)
+    internal CommandFailedException(string error, RequestDiagnostics diagnostics)
+        : base($"The command failed and had no effect: {error}", diagnostics)
     {
         var parts = error.Split(Separator, 2);
         ExceptionType = parts[0];

@@ -5,8 +5,8 @@ namespace AkkaRaft;
 /// <summary>A server did not answer a status request.</summary>
 public sealed class ContactUnreachableException : RaftRequestException
 {
-    internal ContactUnreachableException(string message, RequestFacts facts)
-        : base(message, facts)
+    internal ContactUnreachableException(string message, RequestDiagnostics diagnostics)
+        : base(message, diagnostics)
     {
     }
 

@@ -6,8 +6,8 @@ namespace AkkaRaft;
 /// <summary>The command may or may not be committed, now or later.</summary>
 public sealed class ProposalIndeterminateException : RaftRequestException
 {
-    internal ProposalIndeterminateException(IndeterminateReason reason, string explanation, RequestFacts facts)
-        : base($"It is not known whether the proposal is committed: {explanation}", facts) => Reason = reason;
+    internal ProposalIndeterminateException(IndeterminateReason reason, string explanation, RequestDiagnostics diagnostics)
+        : base($"It is not known whether the proposal is committed: {explanation}", diagnostics) => Reason = reason;
 
     private ProposalIndeterminateException(SerializationInfo info, StreamingContext context)
         : base(info, context)

@@ -470,7 +470,7 @@ public sealed class Raft
     }
 
     /// <summary>The request was rejected and had no effect. It is safe to retry.</summary>
-    public sealed record Rejected(RejectionReason Reason, string Message, RequestFacts Facts) : Reply
+    public sealed record Rejected(RejectionReason Reason, string Message, RequestDiagnostics Diagnostics) : Reply
     {
         /// <summary>
         /// The key-value store's error, if the store refused the command; otherwise null. Forwarding to another node drops it.
@@ -487,7 +487,7 @@ public sealed class Raft
     }
 
     /// <summary>The command may or may not be committed, now or later. If you retry, it may be applied twice.</summary>
-    public sealed record Indeterminate(IndeterminateReason Reason, string Message, RequestFacts Facts) : Reply
+    public sealed record Indeterminate(IndeterminateReason Reason, string Message, RequestDiagnostics Diagnostics) : Reply
     {
         /// <summary>The leader's address, if known.</summary>
         public string? LeaderAddress { get; init; }
@@ -501,8 +501,8 @@ public sealed class Raft
     /// <summary>The query failed. It is safe to retry.</summary>
     /// <param name="Reason">Why a server rejected the query; null if none did.</param>
     /// <param name="Message">The error message.</param>
-    /// <param name="Facts">The replying server's view of the cluster.</param>
-    public sealed record QueryFailed(RejectionReason? Reason, string Message, RequestFacts Facts) : Reply
+    /// <param name="Diagnostics">The replying server's view of the cluster.</param>
+    public sealed record QueryFailed(RejectionReason? Reason, string Message, RequestDiagnostics Diagnostics) : Reply
     {
         /// <summary>The leader's address, if known.</summary>
         public string? LeaderAddress { get; init; }

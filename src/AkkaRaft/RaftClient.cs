@@ -169,7 +169,7 @@ public sealed class RaftClient : IDisposable
         var payload = _codec.Encode(command);
         if (WhyTooLarge(payload) is { } why)
         {
-            throw new ProposalRejectedException(RejectionReason.TooLarge, why, RequestFacts.None);
+            throw new ProposalRejectedException(RejectionReason.TooLarge, why, RequestDiagnostics.None);
         }
 
         using var span = RaftTracing.StartProposal(command);
@@ -192,7 +192,7 @@ public sealed class RaftClient : IDisposable
         }
         catch (SerializationException cause) when (outcome is not null)
         {
-            throw new ResultUnavailableException(outcome.Index, cause.Message, outcome.Facts, cause);
+            throw new ResultUnavailableException(outcome.Index, cause.Message, outcome.Diagnostics, cause);
         }
         catch (Exception cause) when (span is not null)
         {
@@ -302,7 +302,7 @@ public sealed class RaftClient : IDisposable
         }
         catch (ContactUnreachableException silence)
         {
-            throw new QueryFailedException($"{contactPoint} does not answer", silence.Facts, cause: silence);
+            throw new QueryFailedException($"{contactPoint} does not answer", silence.Diagnostics, cause: silence);
         }
 
         try
@@ -326,7 +326,7 @@ public sealed class RaftClient : IDisposable
         var payload = _codec.Encode(query);
         if (WhyTooLarge(payload) is { } why)
         {
-            throw new QueryFailedException(why, RequestFacts.None, RejectionReason.TooLarge) { IsFinal = true };
+            throw new QueryFailedException(why, RequestDiagnostics.None, RejectionReason.TooLarge) { IsFinal = true };
         }
 
         using var span = RaftTracing.StartQuery(query);
@@ -394,7 +394,7 @@ public sealed class RaftClient : IDisposable
         }
         catch (SerializationException cause)
         {
-            throw new QueryFailedException($"its result cannot be read: {cause.Message}", outcome.Facts, cause: cause) { IsFinal = true };
+            throw new QueryFailedException($"its result cannot be read: {cause.Message}", outcome.Diagnostics, cause: cause) { IsFinal = true };
         }
     }
 

@@ -31,7 +31,7 @@ public static class RaftClientReadiness
             }
             catch (QueryFailedException failure) when (!failure.IsFinal)
             {
-                var why = failure.Facts is { NoAnswerFrom: [_, ..] silent, Leader: null, OfOtherClusters: [] }
+                var why = failure.Diagnostics is { Unresponsive: [_, ..] silent, Leader: null, WrongClusterErrors: [] }
                     ? $"no leader, and no answer from {string.Join(", ", silent)}"
                     : failure.Message;
                 var now = client.System.Scheduler.MonotonicClock;
@@ -41,7 +41,7 @@ public static class RaftClientReadiness
                     nextLine = now + LogInterval;
                 }
 
-                if (failure.Facts.Elapsed < ShortestAttempt)
+                if (failure.Diagnostics.Elapsed < ShortestAttempt)
                 {
                     await client.System.PollDelayAsync(ShortestAttempt, cancellationToken).ConfigureAwait(false);
                 }

@@ -5,8 +5,8 @@ namespace AkkaRaft;
 /// <summary>The base class for request failures.</summary>
 public abstract class RaftRequestException : RaftException
 {
-    private protected RaftRequestException(string message, RequestFacts facts, Exception? cause = null)
-        : base($"{message} ({facts}).", cause) => Facts = facts;
+    private protected RaftRequestException(string message, RequestDiagnostics diagnostics, Exception? cause = null)
+        : base($"{message} ({diagnostics}).", cause) => Diagnostics = diagnostics;
 
     private protected RaftRequestException(SerializationInfo info, StreamingContext context)
         : base(info, context)
@@ -14,5 +14,5 @@ public abstract class RaftRequestException : RaftException
     }
 
     /// <summary>What is known about the cluster.</summary>
-    public RequestFacts Facts { get; } = RequestFacts.None;
+    public RequestDiagnostics Diagnostics { get; } = RequestDiagnostics.None;
 }

@@ -6,8 +6,8 @@ namespace AkkaRaft;
 /// <summary>The command is committed and applied, but its result cannot be serialized or exceeds the frame size.</summary>
 public sealed class ResultUnavailableException : RaftRequestException
 {
-    internal ResultUnavailableException(LogIndex index, string explanation, RequestFacts facts, Exception? cause = null)
-        : base($"The command at index {index} is committed, but its result is unavailable: {explanation}", facts, cause) => Index = index;
+    internal ResultUnavailableException(LogIndex index, string explanation, RequestDiagnostics diagnostics, Exception? cause = null)
+        : base($"The command at index {index} is committed, but its result is unavailable: {explanation}", diagnostics, cause) => Index = index;
 
     private ResultUnavailableException(SerializationInfo info, StreamingContext context)
         : base(info, context)

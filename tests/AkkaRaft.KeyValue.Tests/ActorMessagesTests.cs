@@ -182,7 +182,7 @@ public sealed class ActorMessagesTests : IAsyncLifetime
     {
         var probe = ProbeIn(_serverSystem);
 
-        _localServer.Tell(new Raft.Rejected(RejectionReason.InvalidCommand, "", RequestFacts.None), probe);
+        _localServer.Tell(new Raft.Rejected(RejectionReason.InvalidCommand, "", RequestDiagnostics.None), probe);
         _localServer.Tell(new Raft.Status(), probe);
 
         await probe.ExpectMsgAsync<Raft.StatusReply>(Timeout);

@@ -171,7 +171,7 @@ internal sealed class StoreConnection(RaftClient client, Credentials? user = nul
         catch (RaftRequestException failure) when (failure is not ProposalRejectedException)
         {
             var reason = (failure as QueryFailedException)?.Reason ?? RejectionReason.NoLeaderKnown;
-            throw new ProposalRejectedException(reason, "the login before it did not succeed", failure.Facts, failure);
+            throw new ProposalRejectedException(reason, "the login before it did not succeed", failure.Diagnostics, failure);
         }
     }
 

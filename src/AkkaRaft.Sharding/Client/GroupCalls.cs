@@ -193,10 +193,10 @@ internal sealed class GroupCalls : IServerView
         _ => rejected.Explain(server),
     };
 
-    public RequestFacts Facts(TimeSpan askedAt, TimeSpan now)
+    public RequestDiagnostics Diagnostics(TimeSpan askedAt, TimeSpan now)
     {
         var silent = Nodes.Where(node => !Peers.IsUp(node)).ToList();
-        return new RequestFacts(Leader.LastAnswer, Leader.Term, Leader.Id, [.. silent.Select(node => $"{node}")], now - askedAt)
+        return new RequestDiagnostics(Leader.LastAnswer, Leader.Term, Leader.Id, [.. silent.Select(node => $"{node}")], now - askedAt)
         {
             ConnectionFailures = Peers.Dials.Explain(silent.Select(Peers.AddressOf).OfType<Akka.Actor.Address>()),
         };

@@ -30,11 +30,11 @@ internal sealed class GroupRoute(IActorRef node, CallQueue calls, int group) : I
 
         if (call.IsCommand)
         {
-            call.Fail(new ProposalRejectedException(RejectionReason.ShuttingDown, why, RequestFacts.None));
+            call.Fail(new ProposalRejectedException(RejectionReason.ShuttingDown, why, RequestDiagnostics.None));
         }
         else if (call.Request is QueryRequest)
         {
-            call.Fail(new QueryFailedException(why, RequestFacts.None, RejectionReason.ShuttingDown) { IsFinal = true });
+            call.Fail(new QueryFailedException(why, RequestDiagnostics.None, RejectionReason.ShuttingDown) { IsFinal = true });
         }
 
         return call.IsDone;

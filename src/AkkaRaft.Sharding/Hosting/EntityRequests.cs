@@ -18,17 +18,17 @@ internal sealed class EntityRequests(RaftRegion region, IMessageExtractor extrac
     {
         if (request.IsQuery)
         {
-            return new Raft.QueryFailed(RejectionReason.ShuttingDown, $"The query failed: {Stopping}", RequestFacts.None);
+            return new Raft.QueryFailed(RejectionReason.ShuttingDown, $"The query failed: {Stopping}", RequestDiagnostics.None);
         }
 
         const string unknown = "It is not known whether the proposal is committed: the host has stopped before it had an answer.";
         return wasSent
-            ? new Raft.Indeterminate(IndeterminateReason.TimedOut, unknown, RequestFacts.None)
+            ? new Raft.Indeterminate(IndeterminateReason.TimedOut, unknown, RequestDiagnostics.None)
             : Reject(RejectionReason.ShuttingDown, Stopping);
     }
 
     public static Raft.Rejected Reject(RejectionReason reason, string why) =>
-        new(reason, $"The request was rejected: {why}", RequestFacts.None) { Detail = why };
+        new(reason, $"The request was rejected: {why}", RequestDiagnostics.None) { Detail = why };
 
     /// <summary>Finds the entity of a message. A sender wraps it in a <see cref="Raft.Request"/> to give it a correlation id.</summary>
     /// <exception cref="Exception">Whatever the extractor throws, or another exception for an invalid id or request.</exception>
@@ -107,14 +107,14 @@ internal sealed class EntityRequests(RaftRegion region, IMessageExtractor extrac
     private static Raft.Reply ReplyOf(Exception failure) => failure switch
     {
         ProposalRejectedException rejected =>
-            new Raft.Rejected(rejected.Reason, rejected.Message, rejected.Facts) { Detail = rejected.Detail },
-        ProposalIndeterminateException unknown => new Raft.Indeterminate(unknown.Reason, unknown.Message, unknown.Facts),
-        CommandFailedException failed => new Raft.Rejected(RejectionReason.CommandFailed, failed.Message, failed.Facts)
+            new Raft.Rejected(rejected.Reason, rejected.Message, rejected.Diagnostics) { Detail = rejected.Detail },
+        ProposalIndeterminateException unknown => new Raft.Indeterminate(unknown.Reason, unknown.Message, unknown.Diagnostics),
+        CommandFailedException failed => new Raft.Rejected(RejectionReason.CommandFailed, failed.Message, failed.Diagnostics)
         {
             Detail = $"{failed.ExceptionType}: {failed.ExceptionMessage}",
         },
         ResultUnavailableException lost => new Raft.Committed(lost.Index, null) { NoResultReason = lost.Message },
-        QueryFailedException query => new Raft.QueryFailed(query.Reason, query.Message, query.Facts) { IsFinal = query.IsFinal },
+        QueryFailedException query => new Raft.QueryFailed(query.Reason, query.Message, query.Diagnostics) { IsFinal = query.IsFinal },
         SerializationException => Reject(RejectionReason.Unreadable, failure.Message),
         _ => Reject(RejectionReason.ShuttingDown, Stopping),
     };

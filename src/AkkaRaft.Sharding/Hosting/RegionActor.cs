@@ -181,7 +181,7 @@ internal sealed class RegionActor : ReceiveActor
     {
         if ((_clientPermissions.WhyDenied(query, Sender) ?? _region.WhyNoNode) is { } why)
         {
-            Sender.Tell(new Raft.QueryFailed(RejectionReason.InvalidCommand, $"The backup was refused: {why}.", RequestFacts.None));
+            Sender.Tell(new Raft.QueryFailed(RejectionReason.InvalidCommand, $"The backup was refused: {why}.", RequestDiagnostics.None));
             return;
         }
 

@@ -32,7 +32,7 @@ internal sealed class RegionDownloads : ReceiveActor, IWithTimers
 
     protected override void PostStop() => Drop();
 
-    private static Raft.QueryFailed Failed(string why) => new(Reason: null, why, RequestFacts.None);
+    private static Raft.QueryFailed Failed(string why) => new(Reason: null, why, RequestDiagnostics.None);
 
     /// <summary>Writes the backup, and returns its SHA-256.</summary>
     private async Task<string> WriteAsync(ActorSystem system, FileStream file, CancellationToken cancellation)

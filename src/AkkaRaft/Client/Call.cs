@@ -169,4 +169,4 @@ internal readonly record struct Backoff(TimeSpan Delay, TimeSpan Until);
 /// <summary>A command's sequence number in its session.</summary>
 internal readonly record struct SessionSlot(ClientSession Session, long Sequence);
 
-internal sealed record CallResult(LogIndex Index, Payload? Result, RequestFacts Facts, StatusAnswer? Status = null);
+internal sealed record CallResult(LogIndex Index, Payload? Result, RequestDiagnostics Diagnostics, StatusAnswer? Status = null);

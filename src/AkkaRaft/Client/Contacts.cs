@@ -281,15 +281,15 @@ internal sealed class Contacts : IServerView
         }
     }
 
-    public RequestFacts Facts(TimeSpan askedAt, TimeSpan now)
+    public RequestDiagnostics Diagnostics(TimeSpan askedAt, TimeSpan now)
     {
         // Report only contacts that failed to answer a recent probe. The others may have recovered.
         var unanswered = _byPath.Where(pair => pair.Value.AskedAt >= askedAt - MembersSuffice).Select(pair => pair.Key);
         var unresponsive = Leader.UnresponsiveMembers.Select(member => member.Value);
-        return new RequestFacts(Leader.LastAnswer, Leader.Term, Leader.Id, [.. unanswered, .. unresponsive], now - askedAt)
+        return new RequestDiagnostics(Leader.LastAnswer, Leader.Term, Leader.Id, [.. unanswered, .. unresponsive], now - askedAt)
         {
             ConnectionFailures = [.. _byPath.Values.SelectMany(contact => ConnectionFailuresOf(contact, now))],
-            OfOtherClusters =
+            WrongClusterErrors =
             [
                 .. from pair in _byPath
                    where pair.Value.OtherCluster is not null

@@ -20,5 +20,5 @@ internal interface IServerView
     /// <summary>Explains a rejection, with advice that this client's callers can follow.</summary>
     Rejection Explain(Rejection rejected, ServerId server) => rejected.Explain(server);
 
-    RequestFacts Facts(TimeSpan askedAt, TimeSpan now);
+    RequestDiagnostics Diagnostics(TimeSpan askedAt, TimeSpan now);
 }

@@ -209,11 +209,11 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         switch (answer)
         {
             case ResultAnswer { Index.Value: 0, Result: { } rejection } when call.Request is ProposeRequest:
-                OnCallerRefused(call, new CallResult(LogIndex.Zero, rejection, FactsOf(call)));
+                OnCallerRefused(call, new CallResult(LogIndex.Zero, rejection, DiagnosticsOf(call)));
                 break;
             case ResultAnswer result:
-                var facts = new RequestFacts(answers.Server, answers.Term, answers.Server, [], now - call.AskedAt);
-                call.Succeed(new CallResult(result.Index, result.Result, facts));
+                var diagnostics = new RequestDiagnostics(answers.Server, answers.Term, answers.Server, [], now - call.AskedAt);
+                call.Succeed(new CallResult(result.Index, result.Result, diagnostics));
                 if (call is { IsCommand: true, IsLogin: false })
                 {
                     LastToken = call.Token;
@@ -250,8 +250,8 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
                 break;
             case NoResultAnswer none:
                 call.Fail(call.Request is QueryRequest
-                    ? new QueryFailedException(none.Why, FactsOf(call)) { TimedOut = none.TimedOut, IsFinal = !none.TimedOut }
-                    : new ResultUnavailableException(none.Index, none.Why, FactsOf(call)));
+                    ? new QueryFailedException(none.Why, DiagnosticsOf(call)) { TimedOut = none.TimedOut, IsFinal = !none.TimedOut }
+                    : new ResultUnavailableException(none.Index, none.Why, DiagnosticsOf(call)));
                 break;
             case FailureAnswer failure:
                 OnFailure(answers, call, failure);
@@ -269,7 +269,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     {
         if (Sent.Remove(answer.Id, out var call))
         {
-            call.Succeed(new CallResult(answer.Status.LastApplied, null, FactsOf(call), answer));
+            call.Succeed(new CallResult(answer.Status.LastApplied, null, DiagnosticsOf(call), answer));
         }
     }
 
@@ -470,7 +470,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         switch (answer.Failure)
         {
             case Rejection { Reason: RejectionReason.CommandFailed } failed:
-                call.Fail(new CommandFailedException($"{failed.Detail}", FactsOf(call)));
+                call.Fail(new CommandFailedException($"{failed.Detail}", DiagnosticsOf(call)));
                 break;
             case UnknownOutcome { Reason: IndeterminateReason.StateMachineHalted } halted when !call.IsOpening:
                 Fail(call, $"{halted.Detail}", halted.Reason);
@@ -566,23 +566,23 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
             unknown ??= IndeterminateReason.TimedOut;
         }
 
-        var facts = FactsOf(call);
+        var diagnostics = DiagnosticsOf(call);
         var rejection = call.Rejection?.Reason ?? RejectionReason.NoLeaderKnown;
         call.Fail((call, unknown) switch
         {
             // No caller awaits the request that opens a session. The commands that need the session have their own deadlines.
             ({ IsOpening: true }, _) => null,
             _ when call == _frameProbe => null,
-            ({ Request: ServerRequest }, _) => new ContactUnreachableException(why, facts),
-            ({ Request: QueryRequest }, _) => new QueryFailedException(why, facts, call.Rejection?.Reason),
-            ({ IsCommand: true }, { } reason) => new ProposalIndeterminateException(reason, why, facts),
-            ({ IsCommand: true }, null) => new ProposalRejectedException(rejection, why, facts) { Detail = call.Rejection?.Detail },
-            (_, { } reason) => new AdministrationIndeterminateException(reason, why, facts),
-            (_, null) => new AdministrationRejectedException(rejection, why, facts) { Detail = call.Rejection?.Detail },
+            ({ Request: ServerRequest }, _) => new ContactUnreachableException(why, diagnostics),
+            ({ Request: QueryRequest }, _) => new QueryFailedException(why, diagnostics, call.Rejection?.Reason),
+            ({ IsCommand: true }, { } reason) => new ProposalIndeterminateException(reason, why, diagnostics),
+            ({ IsCommand: true }, null) => new ProposalRejectedException(rejection, why, diagnostics) { Detail = call.Rejection?.Detail },
+            (_, { } reason) => new AdministrationIndeterminateException(reason, why, diagnostics),
+            (_, null) => new AdministrationRejectedException(rejection, why, diagnostics) { Detail = call.Rejection?.Detail },
         });
     }
 
-    private RequestFacts FactsOf(Call call) => contacts.Facts(call.AskedAt, clock());
+    private RequestDiagnostics DiagnosticsOf(Call call) => contacts.Diagnostics(call.AskedAt, clock());
 
     private string WhyNotSent(Call call) => contacts.Leader switch
     {

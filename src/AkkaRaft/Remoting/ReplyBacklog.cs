@@ -51,7 +51,7 @@ internal sealed class ReplyBacklog(IActorContext context)
 
         if (isFull && reply is Raft.Answered)
         {
-            var failure = new Raft.QueryFailed(RejectionReason.Overloaded, $"The query failed: {WhyFull}.", RequestFacts.None);
+            var failure = new Raft.QueryFailed(RejectionReason.Overloaded, $"The query failed: {WhyFull}.", RequestDiagnostics.None);
             return failure with { CorrelationId = reply.CorrelationId };
         }
 

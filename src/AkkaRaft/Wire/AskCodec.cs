@@ -60,12 +60,12 @@ internal sealed class AskCodec(PayloadCodec payloads, int maxCommandBytes, int m
     };
 
     /// <summary>Converts an answer to a reply. Pass <c>decode: false</c> for a remote caller, which decodes the result itself.</summary>
-    public Raft.Reply ReplyOf(Answer answer, bool isQuery, RequestFacts facts, bool decode = true)
+    public Raft.Reply ReplyOf(Answer answer, bool isQuery, RequestDiagnostics diagnostics, bool decode = true)
     {
         if (answer is NoResultAnswer(_, var at, var why, var timedOut))
         {
             return isQuery
-                ? new Raft.QueryFailed(null, $"The query failed: {why} ({facts}).", facts) { TimedOut = timedOut, IsFinal = !timedOut }
+                ? new Raft.QueryFailed(null, $"The query failed: {why} ({diagnostics}).", diagnostics) { TimedOut = timedOut, IsFinal = !timedOut }
                 : new Raft.Committed(at, null) { NoResultReason = why };
         }
 
@@ -75,14 +75,14 @@ internal sealed class AskCodec(PayloadCodec payloads, int maxCommandBytes, int m
             var result = decode && payload is not null ? payloads.Decode(payload) : payload;
             if (result is RefusedResult refused)
             {
-                return ReplyOf(refused, isQuery, facts);
+                return ReplyOf(refused, isQuery, diagnostics);
             }
 
             return isQuery ? new Raft.Answered(index, result) : new Raft.Committed(index, result);
         }
         catch (SerializationException cause)
         {
-            return ReplyOf(new NoResultAnswer(0, index, $"its result cannot be read: {cause.Message}"), isQuery, facts);
+            return ReplyOf(new NoResultAnswer(0, index, $"its result cannot be read: {cause.Message}"), isQuery, diagnostics);
         }
     }
 
@@ -108,12 +108,12 @@ internal sealed class AskCodec(PayloadCodec payloads, int maxCommandBytes, int m
         return new EntityMessage(id, message ?? throw new SerializationException("an envelope's message cannot be null"));
     }
 
-    private static Raft.Reply ReplyOf(RefusedResult refused, bool isQuery, RequestFacts facts)
+    private static Raft.Reply ReplyOf(RefusedResult refused, bool isQuery, RequestDiagnostics diagnostics)
     {
         const RejectionReason reason = RejectionReason.InvalidCommand;
         return isQuery
-            ? new Raft.QueryFailed(reason, refused.Cause.Message, facts) { IsFinal = true, Cause = refused.Cause }
-            : new Raft.Rejected(reason, refused.Cause.Message, facts) { Cause = refused.Cause };
+            ? new Raft.QueryFailed(reason, refused.Cause.Message, diagnostics) { IsFinal = true, Cause = refused.Cause }
+            : new Raft.Rejected(reason, refused.Cause.Message, diagnostics) { Cause = refused.Cause };
     }
 
     private AskMessage MessageOf(Raft.Request asked, Command? command, Rejection? refusal)

@@ -29,7 +29,7 @@ public sealed class WireSamples : IDisposable
     private static readonly Term Earlier = new(2);
     private static readonly LogIndex Index = new(7);
     private static readonly Command Command = new(17, "S", "hello"u8.ToArray());
-    private static readonly RequestFacts Facts = new(A, Term, B, ["c"], TimeSpan.FromSeconds(2));
+    private static readonly RequestDiagnostics Diagnostics = new(A, Term, B, ["c"], TimeSpan.FromSeconds(2));
 
     private static readonly ClusterConfiguration Members = new(
         [A, B], [A], [C], [KeyValuePair.Create(A, "akka.tcp://app@127.0.0.1:1")], [C], [KeyValuePair.Create(A, 12L)])
@@ -190,13 +190,13 @@ public sealed class WireSamples : IDisposable
         ["query-typed"] = new Raft.Query(new ListGuests()),
         ["committed"] = new Raft.Committed(Index, "done"),
         ["answered"] = new Raft.Answered(Index, 42L),
-        ["rejected"] = new Raft.Rejected(RejectionReason.NotLeader, "no", Facts),
-        ["indeterminate"] = new Raft.Indeterminate(IndeterminateReason.LeadershipLost, "perhaps", Facts),
-        ["query-failed"] = new Raft.QueryFailed(RejectionReason.NotCaughtUp, "later", Facts),
+        ["rejected"] = new Raft.Rejected(RejectionReason.NotLeader, "no", Diagnostics),
+        ["indeterminate"] = new Raft.Indeterminate(IndeterminateReason.LeadershipLost, "perhaps", Diagnostics),
+        ["query-failed"] = new Raft.QueryFailed(RejectionReason.NotCaughtUp, "later", Diagnostics),
         ["propose-correlated"] = new Raft.Propose("text") { CorrelationId = -2 },
         ["committed-correlated"] = new Raft.Committed(Index, "done") { CorrelationId = 3 },
-        ["rejected-correlated"] = new Raft.Rejected(RejectionReason.Overloaded, "no", Facts) { CorrelationId = 0 },
-        ["query-failed-correlated"] = new Raft.QueryFailed(null, "later", Facts) { CorrelationId = 4 },
+        ["rejected-correlated"] = new Raft.Rejected(RejectionReason.Overloaded, "no", Diagnostics) { CorrelationId = 0 },
+        ["query-failed-correlated"] = new Raft.QueryFailed(null, "later", Diagnostics) { CorrelationId = 4 },
         ["store-request"] = new StoreRequest(new PutRequest { Key = ByteString.CopyFromUtf8("key"), Lease = 5 }, "token"),
         ["store-response"] = new StoreResponse(new Ok(), 6, TokenIsOld: true),
     };

@@ -91,7 +91,7 @@ public sealed class ClientTests() : RaftTestKit(stateMachine: () => new Counter(
         var failure = await Assert.ThrowsAsync<ProposalIndeterminateException>(() => Await(doubtful));
 
         Assert.Equal(IndeterminateReason.LeadershipLost, failure.Reason);
-        Assert.NotNull(failure.Facts.Server);
+        Assert.NotNull(failure.Diagnostics.Server);
         Assert.Contains("term", failure.Message);
     }
 

@@ -46,7 +46,7 @@ public sealed class DownloadStallTests : IServerView
     {
     }
 
-    RequestFacts IServerView.Facts(TimeSpan askedAt, TimeSpan now) => new(null, Term.Zero, null, [], now - askedAt);
+    RequestDiagnostics IServerView.Diagnostics(TimeSpan askedAt, TimeSpan now) => new(null, Term.Zero, null, [], now - askedAt);
 
     private Call RequestPart()
     {

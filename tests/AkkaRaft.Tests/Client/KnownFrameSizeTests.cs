@@ -65,7 +65,7 @@ public sealed class KnownFrameSizeTests : IServerView
     {
     }
 
-    RequestFacts IServerView.Facts(TimeSpan askedAt, TimeSpan now) => new(null, Term.Zero, null, [], now - askedAt);
+    RequestDiagnostics IServerView.Diagnostics(TimeSpan askedAt, TimeSpan now) => new(null, Term.Zero, null, [], now - askedAt);
 
     private static ResultAnswer Result => new(0, new LogIndex(1), Result: null);
 

@@ -80,7 +80,7 @@ public sealed class ClientHealthTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_host_with_a_server_checks_only_the_clients_of_other_clusters()
+    public async Task A_host_with_a_server_checks_only_the_clients_wrong_cluster_errors()
     {
         await StartServerAsync(name: "orders");
         await StartWorkerAsync(akka => akka

@@ -40,7 +40,7 @@ public sealed class LateReplyTests : IAsyncLifetime
         var asked = Start(Client).ActorSelection(server.Path).Ask<object>(request, Timeout);
         var asker = await server.NextSenderAsync();
         formerAsker.Tell(new Raft.Committed(new LogIndex(1), "you have it"));
-        formerAsker.Tell(new Raft.Rejected(RejectionReason.Overloaded, "too many", RequestFacts.None));
+        formerAsker.Tell(new Raft.Rejected(RejectionReason.Overloaded, "too many", RequestDiagnostics.None));
         asker.Tell(new Raft.Committed(new LogIndex(2), "it is taken"));
 
         // This reply follows the others on one connection, so they have not harmed it.

@@ -62,7 +62,7 @@ public sealed class RemoteRequestTests : IAsyncLifetime
             (bare.Reason, large.Reason, foreign.Reason));
         Assert.Contains("serialization-bindings", bare.Message);
         Assert.Contains("10000000 bytes", large.Message);
-        Assert.NotNull(large.Facts.Leader);
+        Assert.NotNull(large.Diagnostics.Leader);
         Assert.StartsWith("akka.tcp://app@127.0.0.1:", large.LeaderAddress);
     }
 

@@ -55,19 +55,19 @@ public sealed class PublicSchemaTests : IDisposable
     [Fact]
     public void A_reply_has_all_that_it_had_when_it_was_sent()
     {
-        var facts = new RequestFacts(new ServerId("node1"), new Term(3), null, ["node2"], TimeSpan.FromMilliseconds(7))
+        var diagnostics = new RequestDiagnostics(new ServerId("node1"), new Term(3), null, ["node2"], TimeSpan.FromMilliseconds(7))
         {
-            OfOtherClusters = ["one of 'another'"],
+            WrongClusterErrors = ["one of 'another'"],
         };
         Raft.Reply[] replies =
         [
             new Raft.Committed(new LogIndex(4), 5L),
             new Raft.Committed(new LogIndex(4), null) { NoResultReason = "why" },
-            new Raft.Rejected(RejectionReason.NotLeader, "words", facts) { LeaderAddress = "there" },
-            new Raft.Indeterminate(IndeterminateReason.TimedOut, "words", facts),
+            new Raft.Rejected(RejectionReason.NotLeader, "words", diagnostics) { LeaderAddress = "there" },
+            new Raft.Indeterminate(IndeterminateReason.TimedOut, "words", diagnostics),
             new Raft.Answered(new LogIndex(4), "x"),
-            new Raft.QueryFailed(null, "words", facts) { TimedOut = true },
-            new Raft.QueryFailed(RejectionReason.NotCaughtUp, "words", facts) { IsFinal = true, LeaderAddress = "there" },
+            new Raft.QueryFailed(null, "words", diagnostics) { TimedOut = true },
+            new Raft.QueryFailed(RejectionReason.NotCaughtUp, "words", diagnostics) { IsFinal = true, LeaderAddress = "there" },
         ];
         foreach (var reply in replies)
         {
@@ -87,13 +87,13 @@ public sealed class PublicSchemaTests : IDisposable
         [
             new Raft.Committed(new LogIndex(4), 5L),
             new Raft.Committed(new LogIndex(4), null) { NoResultReason = "why" },
-            new Raft.Rejected(RejectionReason.NotLeader, "words", RequestFacts.None),
-            new Raft.Indeterminate(IndeterminateReason.TimedOut, "words", RequestFacts.None),
+            new Raft.Rejected(RejectionReason.NotLeader, "words", RequestDiagnostics.None),
+            new Raft.Indeterminate(IndeterminateReason.TimedOut, "words", RequestDiagnostics.None),
             new Raft.Answered(new LogIndex(4), "x"),
 
             // This one arrives as a QueryFailed, because its result has no serializer.
             new Raft.Answered(new LogIndex(4), new object()),
-            new Raft.QueryFailed(null, "words", RequestFacts.None),
+            new Raft.QueryFailed(null, "words", RequestDiagnostics.None),
             new Raft.StatusReply(new RaftStatus { ClusterId = "kv", Server = new ServerId("node1") }),
         ];
 
@@ -104,13 +104,13 @@ public sealed class PublicSchemaTests : IDisposable
     /// <summary>Records compare lists by reference, so this formats the lists as text.</summary>
     private static string Words(object reply) => reply switch
     {
-        Raft.Rejected rejected => $"{reply} {Lists(rejected.Facts)}",
-        Raft.Indeterminate doubt => $"{reply} {Lists(doubt.Facts)}",
-        Raft.QueryFailed failed => $"{reply} {Lists(failed.Facts)}",
+        Raft.Rejected rejected => $"{reply} {Lists(rejected.Diagnostics)}",
+        Raft.Indeterminate doubt => $"{reply} {Lists(doubt.Diagnostics)}",
+        Raft.QueryFailed failed => $"{reply} {Lists(failed.Diagnostics)}",
         _ => $"{reply}",
     };
 
-    private static string Lists(RequestFacts facts) => string.Join(", ", facts.NoAnswerFrom.Concat(facts.OfOtherClusters));
+    private static string Lists(RequestDiagnostics diagnostics) => string.Join(", ", diagnostics.Unresponsive.Concat(diagnostics.WrongClusterErrors));
 
     private object RoundTrip(object message)
     {

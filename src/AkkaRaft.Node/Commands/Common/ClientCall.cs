@@ -267,7 +267,7 @@ internal sealed class ClientCall(ParseResult parsed, Credentials? user)
         {
             var inDoubt = failure is ProposalIndeterminateException or AdministrationIndeterminateException;
             var exitCode = inDoubt ? ExitCodes.InDoubt : ExitCodes.Failure;
-            var isUnanswered = failure is RaftRequestException { Facts.Server: null };
+            var isUnanswered = failure is RaftRequestException { Diagnostics.Server: null };
             throw new NodeException(WithCauses(failure.Message, isUnanswered ? Contacts : []), exitCode, failure);
         }
         finally

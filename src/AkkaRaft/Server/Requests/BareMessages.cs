@@ -27,7 +27,7 @@ internal sealed class BareMessages(ServerId server, RaftServerLogger log)
             log.BareMessage(message.GetType(), sender.Path, advice, _count);
         }
 
-        var facts = RequestFacts.None with { Server = server };
-        sender.Tell(new Raft.Rejected(RejectionReason.InvalidCommand, $"The message is not a Raft request. {advice}", facts));
+        var diagnostics = RequestDiagnostics.None with { Server = server };
+        sender.Tell(new Raft.Rejected(RejectionReason.InvalidCommand, $"The message is not a Raft request. {advice}", diagnostics));
     }
 }

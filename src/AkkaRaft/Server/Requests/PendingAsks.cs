@@ -83,7 +83,7 @@ internal sealed class PendingAsks(
             if (_pending.TryGetValue(answer.Id, out var ask))
             {
                 FlowControl<PendingAsk>.OnAnswer(ask.Queue, ask.Ticket, answer, Now);
-                OnAnswer(answer, ask, new RequestFacts(answers.Server, answers.Term, answers.Server, [], Now - ask.AskedAt));
+                OnAnswer(answer, ask, new RequestDiagnostics(answers.Server, answers.Term, answers.Server, [], Now - ask.AskedAt));
             }
         }
 
@@ -236,7 +236,7 @@ internal sealed class PendingAsks(
         }
     }
 
-    private void OnAnswer(Answer answer, PendingAsk ask, RequestFacts facts)
+    private void OnAnswer(Answer answer, PendingAsk ask, RequestDiagnostics diagnostics)
     {
         switch (answer)
         {
@@ -253,40 +253,40 @@ internal sealed class PendingAsks(
                 ask.ResendAt = Now;
                 break;
             case FailureAnswer failed:
-                Fail(ask, failed.Failure, facts.Server, failed.LeaderAddress, failed.UnresponsiveMembers);
+                Fail(ask, failed.Failure, diagnostics.Server, failed.LeaderAddress, failed.UnresponsiveMembers);
                 break;
             case ResultAnswer answered:
-                Reply(ask, answered with { Result = IResultSelector.Select(answered.Result, ask.ResultKind) }, facts);
+                Reply(ask, answered with { Result = IResultSelector.Select(answered.Result, ask.ResultKind) }, diagnostics);
                 break;
             default:
-                Reply(ask, answer, facts);
+                Reply(ask, answer, diagnostics);
                 break;
         }
     }
 
-    private void Reply(PendingAsk ask, Answer answer, RequestFacts facts) =>
-        Reply(ask, _codec.ReplyOf(answer, ask.Request is QueryRequest, facts, decode: ask.Asker is not Akka.Remote.RemoteActorRef));
+    private void Reply(PendingAsk ask, Answer answer, RequestDiagnostics diagnostics) =>
+        Reply(ask, _codec.ReplyOf(answer, ask.Request is QueryRequest, diagnostics, decode: ask.Asker is not Akka.Remote.RemoteActorRef));
 
     private void Fail(
         PendingAsk ask, RequestFailure failure, ServerId? server = null, string? leaderAddress = null, params IEnumerable<ServerId> silent)
     {
         server ??= settings.ServerId;
         var silentNodes = settings.Members.Where(member => member.Address.Length > 0 && silent.Contains(member.Id));
-        var facts = new RequestFacts(server, failure.Term, failure.Leader, [.. silent.Select(id => id.Value)], Now - ask.AskedAt)
+        var diagnostics = new RequestDiagnostics(server, failure.Term, failure.Leader, [.. silent.Select(id => id.Value)], Now - ask.AskedAt)
         {
             ConnectionFailures = DialResults.Of(context.System).Explain(silentNodes.Select(member => member.Node)),
         };
         var rejection = failure is Rejection rejected ? rejected.Explain(server.Value) : null;
         var why =
-            $"{rejection?.Explanation ?? failure.Detail ?? $"{server} lost its leadership before the entry was committed"} ({facts}).";
+            $"{rejection?.Explanation ?? failure.Detail ?? $"{server} lost its leadership before the entry was committed"} ({diagnostics}).";
         var unknown = "It is not known whether the proposal is committed";
         var what = ask.Request is ServerRequest ? "request" : "proposal";
         Reply(ask, (ask.Request, failure) switch
         {
             (QueryRequest, _) =>
-                new Raft.QueryFailed(rejection?.Reason, $"The query failed: {why}", facts) { LeaderAddress = leaderAddress },
-            (_, UnknownOutcome doubt) => new Raft.Indeterminate(doubt.Reason, $"{unknown}: {why}", facts) { LeaderAddress = leaderAddress },
-            _ => new Raft.Rejected(rejection!.Reason, $"The {what} was rejected: {why}", facts)
+                new Raft.QueryFailed(rejection?.Reason, $"The query failed: {why}", diagnostics) { LeaderAddress = leaderAddress },
+            (_, UnknownOutcome doubt) => new Raft.Indeterminate(doubt.Reason, $"{unknown}: {why}", diagnostics) { LeaderAddress = leaderAddress },
+            _ => new Raft.Rejected(rejection!.Reason, $"The {what} was rejected: {why}", diagnostics)
             {
                 LeaderAddress = leaderAddress,
                 Detail = failure.Detail,

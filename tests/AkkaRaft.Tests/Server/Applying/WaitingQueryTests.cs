@@ -121,7 +121,7 @@ public sealed class WaitingQueryTests() : RaftTestKit(stateMachine: () => new Pa
 
         var failure = await Assert.ThrowsAsync<QueryFailedException>(() => Await(waiting));
         Assert.True(failure.TimedOut);
-        Assert.InRange(failure.Facts.Elapsed, TimeSpan.FromSeconds(20), TimeSpan.FromSeconds(21));
+        Assert.InRange(failure.Diagnostics.Elapsed, TimeSpan.FromSeconds(20), TimeSpan.FromSeconds(21));
         Assert.False(later.IsCompleted);
     }
 

@@ -102,7 +102,7 @@ public sealed class RequestTests() : RaftTestKit(stateMachine: () => new TypeTel
         var failed = await Reply<Raft.QueryFailed>(alone, new Raft.Query("x"));
 
         Assert.Equal((RejectionReason.NoLeaderKnown, RejectionReason.NoLeaderKnown), (rejected.Reason, failed.Reason));
-        Assert.Equal((alone, Status(alone).Term, null), (rejected.Facts.Server, rejected.Facts.Term, rejected.Facts.Leader));
+        Assert.Equal((alone, Status(alone).Term, null), (rejected.Diagnostics.Server, rejected.Diagnostics.Term, rejected.Diagnostics.Leader));
         AssertTells(rejected.Message, "The proposal was rejected: ", "has no leader", $"in term {Status(alone).Term}", "leader unknown");
         AssertTells(failed.Message, "The query failed: ", "has no leader");
     }
@@ -116,7 +116,7 @@ public sealed class RequestTests() : RaftTestKit(stateMachine: () => new TypeTel
 
         var rejected = await Reply<Raft.Rejected>(follower, new Raft.Propose(new string('x', 200_000)));
 
-        Assert.Equal((RejectionReason.TooLarge, leader), (rejected.Reason, rejected.Facts.Leader));
+        Assert.Equal((RejectionReason.TooLarge, leader), (rejected.Reason, rejected.Diagnostics.Leader));
         AssertTells(rejected.Message, "200000 bytes", "akka-raft.max-command-size", $"leader {leader}");
         Assert.Equal((AddressOf(leader), last), (rejected.LeaderAddress, Status(leader).LastLogIndex));
     }
@@ -156,7 +156,7 @@ public sealed class RequestTests() : RaftTestKit(stateMachine: () => new TypeTel
 
         var doubt = await Reply<Raft.Indeterminate>(leader, new Raft.Propose("x"));
 
-        Assert.Equal((IndeterminateReason.LeadershipLost, leader), (doubt.Reason, doubt.Facts.Server));
+        Assert.Equal((IndeterminateReason.LeadershipLost, leader), (doubt.Reason, doubt.Diagnostics.Server));
         AssertTells(doubt.Message, "It is not known whether", "lost its leadership", "leader unknown");
     }
 
@@ -176,7 +176,7 @@ public sealed class RequestTests() : RaftTestKit(stateMachine: () => new TypeTel
         var doubt = Assert.IsType<Raft.Indeterminate>(await asked);
 
         Assert.InRange(Elapsed - from, TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(6));
-        Assert.Equal((IndeterminateReason.TimedOut, successor), (doubt.Reason, doubt.Facts.Leader));
+        Assert.Equal((IndeterminateReason.TimedOut, successor), (doubt.Reason, doubt.Diagnostics.Leader));
         AssertTells(doubt.Message, "no answer came within 5", $"last answer from {follower}", $"leader {successor}");
     }
 
