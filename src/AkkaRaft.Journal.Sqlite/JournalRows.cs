@@ -5,7 +5,7 @@ namespace AkkaRaft.Journal.Sqlite;
 
 /// <summary>
 /// Checks a server's rows for damage that a replay would not notice. Events of other persistent actors are not damage:
-/// <see cref="SharedFileCheck"/> refuses them. Each method named Fault returns a description, or null.
+/// <see cref="SharedFileCheck"/> refuses them. Each method named Error returns a description, or null.
 /// </summary>
 internal sealed class JournalRows(SqliteConnection connection, string serverId)
 {
@@ -37,17 +37,17 @@ internal sealed class JournalRows(SqliteConnection connection, string serverId)
     /// <summary>Checks for lost or damaged rows at the end.</summary>
     /// <param name="file">The database, for the message.</param>
     /// <param name="synced">The number in the journal's end mark.</param>
-    public string? FaultOfEnd(string file, long synced)
+    public string? ErrorOfEnd(string file, long synced)
     {
         var hasTable = HasTable();
         var last = hasTable ? OfLastRecord("ordering") as long? ?? 0 : 0;
-        if (last > 0 && FaultOfLastRecord() is { } fault)
+        if (last > 0 && ErrorOfLastRecord() is { } error)
         {
-            return fault;
+            return error;
         }
 
         // SQLite's counter also counts rows that the application has removed, so it decides only if the mark is old or missing.
-        if (hasTable && last != synced && FaultOfCounter() is { } missing)
+        if (hasTable && last != synced && ErrorOfCounter() is { } missing)
         {
             return missing;
         }
@@ -58,7 +58,7 @@ internal sealed class JournalRows(SqliteConnection connection, string serverId)
     }
 
     /// <summary>Checks the columns that a record's checksum does not cover. A replay would blame the serializer's settings.</summary>
-    public string? FaultOfColumns()
+    public string? ErrorOfColumns()
     {
         // The replay reports a journal without any record of AkkaRaft, and an unknown manifest that may come from a newer version.
         // One serializer has written all records: that of a single server, or that of a region.
@@ -74,7 +74,7 @@ internal sealed class JournalRows(SqliteConnection connection, string serverId)
         return number is null ? null : $"record {number} has an invalid column";
     }
 
-    private string? FaultOfLastRecord()
+    private string? ErrorOfLastRecord()
     {
         var number = OfLastRecord("sequence_number");
         var owner = OfLastRecord("persistence_id");
@@ -107,7 +107,7 @@ internal sealed class JournalRows(SqliteConnection connection, string serverId)
         }
     }
 
-    private string? FaultOfCounter()
+    private string? ErrorOfCounter()
     {
         var last = Query("SELECT max(ordering) FROM journal") as long? ?? 0;
         return Query("SELECT seq FROM sqlite_sequence WHERE name = 'journal'") is long written && written != last

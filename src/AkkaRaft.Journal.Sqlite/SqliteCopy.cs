@@ -11,14 +11,14 @@ internal static class SqliteCopy
         "SELECT group_concat(type || ' ' || name, ',' ORDER BY type DESC, name) FROM sqlite_master WHERE name NOT LIKE 'sqlite_%'";
 
     // One damaged page can make SQLite report each of its rows.
-    private const int MaxShownFaults = 20;
+    private const int MaxShownErrors = 20;
 
     private static readonly string[] Endings = ["", "-wal", "-journal"];
 
     public static JournalCopy Make(string path, string serverId, string copyFolder, bool isInUse)
     {
         var synced = EndMark.Read(EndMarkOf(path));
-        var logFault = WriteAheadLog.FaultOf(WriteAheadLog.PathOf(path));
+        var logError = WriteAheadLog.ErrorOf(WriteAheadLog.PathOf(path));
         PrivateFiles.CreateNew(PathIn(copyFolder), FileShare.None).Dispose();
         using var copy = Connection(PathIn(copyFolder), SqliteOpenMode.ReadWriteCreate);
         if (isInUse)
@@ -49,23 +49,23 @@ internal static class SqliteCopy
             (long)Scalar(copy, "PRAGMA page_size")!,
             Scalar(copy, "PRAGMA journal_mode") is "wal" ? "wal" : "rollback",
             $"{Scalar(copy, SchemaQuery)}".Split(','));
-        if (logFault is not null)
+        if (logError is not null)
         {
-            source.Faults.Add(logFault);
+            source.Errors.Add(logError);
         }
 
         try
         {
             var integrity = Scalar(copy, "SELECT group_concat(integrity_check, char(10)) FROM pragma_integrity_check");
-            source.Faults.AddRange($"{integrity}".Split('\n').Where(line => line != "ok").Take(MaxShownFaults));
-            if (new JournalRows(copy, serverId).FaultOfEnd(path, synced) is { } fault)
+            source.Errors.AddRange($"{integrity}".Split('\n').Where(line => line != "ok").Take(MaxShownErrors));
+            if (new JournalRows(copy, serverId).ErrorOfEnd(path, synced) is { } error)
             {
-                source.Faults.Add(fault);
+                source.Errors.Add(error);
             }
         }
         catch (SqliteException failure)
         {
-            source.Faults.Add(failure.Message);
+            source.Errors.Add(failure.Message);
         }
 
         return source;

@@ -150,10 +150,10 @@ internal static class SqliteFile
         var synced = EndMark.Read(EndMarkOf(file));
         try
         {
-            var fault = WriteAheadLog.FaultOf(WriteAheadLog.PathOf(file)) ?? FaultOfDatabase(connectionString, serverId, synced);
-            if (fault is not null)
+            var error = WriteAheadLog.ErrorOf(WriteAheadLog.PathOf(file)) ?? ErrorOfDatabase(connectionString, serverId, synced);
+            if (error is not null)
             {
-                throw new DataDamagedException($"The journal {file} is damaged: {fault}.");
+                throw new DataDamagedException($"The journal {file} is damaged: {error}.");
             }
         }
         catch (SqliteException failure) when (IsDamage(failure))
@@ -162,7 +162,7 @@ internal static class SqliteFile
         }
     }
 
-    private static string? FaultOfDatabase(string connectionString, string serverId, long synced)
+    private static string? ErrorOfDatabase(string connectionString, string serverId, long synced)
     {
         var file = NameOf(connectionString);
         using var connection = Open(connectionString);
@@ -172,7 +172,7 @@ internal static class SqliteFile
         var rows = new JournalRows(connection, serverId);
         if (!rows.HasTable())
         {
-            return rows.FaultOfEnd(file, synced);
+            return rows.ErrorOfEnd(file, synced);
         }
 
         // Unlike quick_check, this also compares each row with the index, which the replay uses.
@@ -193,7 +193,7 @@ internal static class SqliteFile
                 $"The journal {file} belongs to the server {owner}, not to '{serverId}'. Check connection-string and akka-raft.server-id.");
         }
 
-        return rows.FaultOfEnd(file, synced) ?? rows.FaultOfColumns();
+        return rows.ErrorOfEnd(file, synced) ?? rows.ErrorOfColumns();
     }
 
     /// <summary>Throws if a table lacks one of the columns.</summary>

@@ -40,10 +40,10 @@ internal static class WriteAheadLog
     public static bool HasFrames(string path) => new FileInfo(path) is { Exists: true, Length: > HeaderLength };
 
     /// <summary>Returns a description of the damage, or null. It only reads the file.</summary>
-    public static string? FaultOf(string path)
+    public static string? ErrorOf(string path)
     {
         // If a writer overtakes the scan, new frames seem to follow an invalid one. Only real damage stays in one place.
-        return Scan(path) is { } fault && fault == Scan(path) ? fault : null;
+        return Scan(path) is { } error && error == Scan(path) ? error : null;
     }
 
     /// <summary>Syncs the log. A killed process may have left a commit in the page cache only, and SQLite treats it as durable.</summary>

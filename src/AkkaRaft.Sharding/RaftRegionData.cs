@@ -44,7 +44,7 @@ public static class RaftRegionData
 
         using var held = DirectoryLock.TryHold(path, out var obstacle);
         var isInUse = obstacle is not null;
-        var found = await InspectedDirectory.RepeatAsync(isInUse, ReadOnceAsync, inspection => inspection.Faults).ConfigureAwait(false);
+        var found = await InspectedDirectory.RepeatAsync(isInUse, ReadOnceAsync, inspection => inspection.Errors).ConfigureAwait(false);
         var replicas = found.Replicas.ToDictionary(replica => replica.Key, replica => RaftData.ReportOf(replica.Value));
         return new RegionDataReport(found.Region, replicas, found.Problems);
 
@@ -56,6 +56,6 @@ public static class RaftRegionData
 /// <summary>Describes the readable part of a node's data.</summary>
 /// <param name="Region">The name of the region that owns the data.</param>
 /// <param name="Replicas">The replicas that have records, by the number of their group.</param>
-/// <param name="Faults">What is damaged or missing, in a replica or in what they share. Empty if all checksums are valid.</param>
-public sealed record RegionDataReport(string Region, IReadOnlyDictionary<int, DataReport> Replicas, IReadOnlyList<string> Faults)
+/// <param name="Errors">What is damaged or missing, in a replica or in what they share. Empty if all checksums are valid.</param>
+public sealed record RegionDataReport(string Region, IReadOnlyDictionary<int, DataReport> Replicas, IReadOnlyList<string> Errors)
     : IPipedResult;

@@ -25,5 +25,5 @@ public sealed record DataReport : IPipedResult
     public required IReadOnlyList<SnapshotReport> Snapshots { get; init; }
 
     /// <summary>What is damaged or missing. Empty if all checksums are valid.</summary>
-    public required IReadOnlyList<string> Faults { get; init; }
+    public required IReadOnlyList<string> Errors { get; init; }
 }

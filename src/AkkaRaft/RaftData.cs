@@ -8,7 +8,7 @@ namespace AkkaRaft;
 /// <summary>Verifies backups and data directories without changing them, like <c>akkaraft inspect</c>.</summary>
 public static class RaftData
 {
-    /// <summary>Reads a whole backup or snapshot file. A file that is missing or damaged is reported in <c>Fault</c>.</summary>
+    /// <summary>Reads a whole backup or snapshot file. A file that is missing or damaged is reported in <c>Error</c>.</summary>
     /// <param name="file">The path of the file.</param>
     /// <param name="stateMachine">
     /// An empty state machine. It receives the state, which proves that it can read it. If null, only the checksums are verified.
@@ -52,7 +52,7 @@ public static class RaftData
             LastLogTerm = state.Entries.Count > 0 ? state.Entries[^1].Term : state.Snapshot?.LastIncludedTerm ?? Term.Zero,
             Members = [.. found.Journal.Configuration?.Members ?? []],
             Snapshots = [.. found.Snapshots.Select(ReportOf)],
-            Faults = found.Faults,
+            Errors = found.Errors,
         };
     }
 
@@ -76,6 +76,6 @@ public static class RaftData
         Index = file.Header?.LastIncludedIndex ?? LogIndex.Zero,
         Term = file.Header?.LastIncludedTerm ?? Term.Zero,
         Rows = file.Header?.Rows.Count ?? 0,
-        Fault = file.Fault,
+        Error = file.Error,
     };
 }

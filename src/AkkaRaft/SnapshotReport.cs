@@ -30,5 +30,5 @@ public sealed record SnapshotReport
     public long Rows { get; init; }
 
     /// <summary>Why the file cannot be used, or null if it is intact.</summary>
-    public string? Fault { get; init; }
+    public string? Error { get; init; }
 }

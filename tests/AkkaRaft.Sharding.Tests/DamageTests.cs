@@ -189,7 +189,7 @@ public sealed class DamageTests
     [InlineData("sqlite", "raft.db", "file is not a database")]
     [InlineData("file-journal", "*.segment", "the checksum of its header is wrong")]
     public async Task An_inspection_reads_each_replica_and_finds_damage_in_each_kind_of_file(
-        string journal, string journalFile, string journalFault)
+        string journal, string journalFile, string journalError)
     {
         await using var cluster = new RegionCluster(groups: 2) { Hocon = "akka-raft.snapshot-entries = 5" };
         cluster.Configure = (region, node) => Select(region, journal, cluster.DirectoryOf(node));
@@ -205,28 +205,28 @@ public sealed class DamageTests
         await cluster.StopAsync(3);
 
         var healthy = await RaftRegionData.InspectAsync(options);
-        Assert.Empty(healthy.Faults);
+        Assert.Empty(healthy.Errors);
         Assert.Equal([RegionGroup.Placement, 0, 1], healthy.Replicas.Keys);
         Assert.Equal(3, healthy.Replicas[1].Members.Count);
 
         var identityFile = Path.Combine(directory, DirectoryIdentity.FileName);
         var identity = File.ReadAllText(identityFile);
         File.WriteAllText(identityFile, identity.Replace("wallets", "orders"));
-        Assert.Contains("The journal belongs to the region 'wallets', not to 'orders'", await FaultsAsync());
+        Assert.Contains("The journal belongs to the region 'wallets', not to 'orders'", await ErrorsAsync());
         File.WriteAllText(identityFile, identity);
 
         Damage(Directory.GetDirectories(Path.Combine(directory, "groups"), "1.*").Single(), $"*{SnapshotFolder.Ending}");
-        Assert.StartsWith("wallets-1: ", await FaultsAsync());
+        Assert.StartsWith("wallets-1: ", await ErrorsAsync());
         Damage(directory, "placement");
-        Assert.Contains("placement is damaged", await FaultsAsync());
+        Assert.Contains("placement is damaged", await ErrorsAsync());
         Damage(directory, journalFile);
-        Assert.Contains(journalFault, await FaultsAsync());
+        Assert.Contains(journalError, await ErrorsAsync());
 
-        async Task<string> FaultsAsync()
+        async Task<string> ErrorsAsync()
         {
             try
             {
-                return string.Join('\n', (await RaftRegionData.InspectAsync(options)).Faults);
+                return string.Join('\n', (await RaftRegionData.InspectAsync(options)).Errors);
             }
             catch (RaftJournalException unopened)
             {

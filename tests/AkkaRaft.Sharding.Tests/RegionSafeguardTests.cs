@@ -93,7 +93,7 @@ public sealed class RegionSafeguardTests
         cluster.Configure = (region, node) => region.RestoreFrom = node == 4 ? latest : null;
         await cluster.LaunchAsync(4);
         var restored = new RaftRegionOptions().UseSqlite(cluster.DirectoryOf(4));
-        Assert.Empty((await RaftRegionData.InspectAsync(restored)).Faults);
+        Assert.Empty((await RaftRegionData.InspectAsync(restored)).Errors);
         await cluster.StartAsync(5, 6);
         Assert.All(await cluster.BalancesAsync(5), balance => Assert.Equal(5m, balance));
 

@@ -146,7 +146,7 @@ internal static class ClusterCommand
 
     // A killed process prints no error, and its exit code comes from the signal.
     private static string? ErrorOf(NodeProcess process) =>
-        process.ExitCode is > 0 and <= ExitCodes.Fault ? process.LastLines.LastOrDefault() : null;
+        process.ExitCode is > 0 and <= ExitCodes.InternalError ? process.LastLines.LastOrDefault() : null;
 
     private static string EndOf(NodeProcess process) =>
         $"{process.Node.Name} ended with {process.ExitCode}: {process.LastLines.LastOrDefault("it printed nothing")}";

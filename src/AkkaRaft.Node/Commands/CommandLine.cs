@@ -48,15 +48,15 @@ internal static class CommandLine
         {
             return Fail(errors, $"{damage.Message} {DataDamagedException.Advice}", ExitCodes.Failure);
         }
-        catch (Exception fault)
+        catch (Exception error)
         {
             // An unhandled exception is a bug. Print one line instead of a stack trace.
-            var at = new System.Diagnostics.StackTrace(fault).GetFrame(0)?.GetMethod();
-            var what = $"{fault.GetType().Name} in {at?.DeclaringType?.Name}.{at?.Name} ({fault.Message})";
+            var at = new System.Diagnostics.StackTrace(error).GetFrame(0)?.GetMethod();
+            var what = $"{error.GetType().Name} in {at?.DeclaringType?.Name}.{at?.Name} ({error.Message})";
 
             // Any value may be a secret, so print only the names of commands and options.
             var quoted = string.Join(' ', arguments.Select(argument => NamesIn(Root()).Contains(argument) ? $"'{argument}'" : "***"));
-            return Fail(errors, $"internal error, please report it: {what} for the arguments {quoted}", ExitCodes.Fault);
+            return Fail(errors, $"internal error, please report it: {what} for the arguments {quoted}", ExitCodes.InternalError);
         }
     }
 

@@ -35,7 +35,7 @@ internal static class DataDirectoryInspection
         return InspectedDirectory.RepeatAsync(
             isInUse,
             () => JournalInspection.ReadAsync(journal, identity, isInUse, source => RegionInspection.OfAsync(path, identity, source)),
-            inspection => inspection.Faults);
+            inspection => inspection.Errors);
     }
 
     public static DirectoryIdentity IdentityOf(string path)

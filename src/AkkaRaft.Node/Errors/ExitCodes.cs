@@ -11,5 +11,5 @@ internal static class ExitCodes
     public const int InDoubt = 3;
 
     /// <summary>An unhandled exception, which is a bug.</summary>
-    public const int Fault = 4;
+    public const int InternalError = 4;
 }

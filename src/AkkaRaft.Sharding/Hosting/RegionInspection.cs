@@ -21,7 +21,7 @@ internal sealed class RegionInspection(string path, string region)
     private const string Plugin = "akka-raft-regions.inspected";
 
     private readonly Dictionary<int, InspectedDirectory> _replicas = [];
-    private readonly List<string> _faults = [];
+    private readonly List<string> _errors = [];
 
     public string Directory => path;
 
@@ -40,13 +40,13 @@ internal sealed class RegionInspection(string path, string region)
     public IReadOnlyDictionary<int, InspectedDirectory> Replicas => _replicas;
 
     /// <summary>What is damaged, missing or unreadable, in a replica or in what they share.</summary>
-    public IReadOnlyList<string> Faults => _faults;
+    public IReadOnlyList<string> Errors => _errors;
 
     /// <inheritdoc cref="InspectedDirectory.IsDamaged" />
     public bool IsDamaged { get; private set; }
 
-    /// <summary>The ban and the faults.</summary>
-    public IReadOnlyList<string> Problems => Ban is null ? Faults : [Ban, .. Faults];
+    /// <summary>The ban and the errors.</summary>
+    public IReadOnlyList<string> Problems => Ban is null ? Errors : [Ban, .. Errors];
 
     /// <summary>Reads the journal, the placement and the snapshots once.</summary>
     /// <param name="path">The data directory.</param>
@@ -55,14 +55,14 @@ internal sealed class RegionInspection(string path, string region)
     /// <exception cref="RaftJournalException">The journal is in a database server that cannot be read.</exception>
     public static async Task<RegionInspection> OfAsync(string path, DirectoryIdentity identity, JournalCopy source)
     {
-        var inspection = new RegionInspection(path, identity.Cluster) { Facts = source.Facts, IsDamaged = source.Faults.Count > 0 };
+        var inspection = new RegionInspection(path, identity.Cluster) { Facts = source.Facts, IsDamaged = source.Errors.Count > 0 };
         await inspection.ReadAsync(source).ConfigureAwait(false);
         return inspection;
     }
 
     private async Task ReadAsync(JournalCopy source)
     {
-        _faults.AddRange(source.NamedFaults);
+        _errors.AddRange(source.NamedErrors);
         var shared = new HoconLines()
             .Add($"{Plugin}.class", $"{typeof(SharedJournal).FullName}, AkkaRaft.Sharding")
             .Add($"{Plugin}.storage", source.Plugin)
@@ -79,10 +79,10 @@ internal sealed class RegionInspection(string path, string region)
             // A database server that is down says nothing about the data.
             throw new RaftJournalException($"The journal's database cannot be read. {failure.Message}", failure);
         }
-        catch (Exception fault) when (fault is DataDamagedException or SerializationException or RaftJournalException)
+        catch (Exception error) when (error is DataDamagedException or SerializationException or RaftJournalException)
         {
-            IsDamaged |= fault is not SerializationException || InspectedJournal.IsDamage(fault);
-            _faults.Add(source.WithOriginalPaths(FailureText.Of(fault)));
+            IsDamaged |= error is not SerializationException || InspectedJournal.IsDamage(error);
+            _errors.Add(source.WithOriginalPaths(FailureText.Of(error)));
         }
     }
 
@@ -93,7 +93,7 @@ internal sealed class RegionInspection(string path, string region)
         var owner = await RegionData.ReadOwnerAsync(system, Plugin).ConfigureAwait(false);
         if (owner is not null && owner.ClusterId != region)
         {
-            _faults.Add($"The journal belongs to the region '{owner.ClusterId}', not to '{region}'.");
+            _errors.Add($"The journal belongs to the region '{owner.ClusterId}', not to '{region}'.");
             return;
         }
 
@@ -126,7 +126,7 @@ internal sealed class RegionInspection(string path, string region)
             HowToNameSnapshots = null,
         };
         _replicas.Add(group, found);
-        _faults.AddRange(found.Faults.Select(fault => $"{identity.Cluster}: {fault}"));
+        _errors.AddRange(found.Errors.Select(error => $"{identity.Cluster}: {error}"));
         IsDamaged |= found.IsDamaged;
     }
 }

@@ -204,9 +204,9 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
 
     private void BeginLoad()
     {
-        if (FaultOfDirectory() is { } fault)
+        if (ErrorOfDirectory() is { } error)
         {
-            FailLoad(fault);
+            FailLoad(error);
             return;
         }
 
@@ -214,16 +214,16 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
         Become(Loading);
     }
 
-    private IOException? FaultOfDirectory()
+    private IOException? ErrorOfDirectory()
     {
         try
         {
             _directory?.RequireInPlace();
             return null;
         }
-        catch (IOException fault)
+        catch (IOException error)
         {
-            return fault;
+            return error;
         }
     }
 
@@ -313,9 +313,9 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
 
     private void OnWritten()
     {
-        if (FaultOfDirectory() is { } fault)
+        if (ErrorOfDirectory() is { } error)
         {
-            OnWriteFailed(fault);
+            OnWriteFailed(error);
             return;
         }
 

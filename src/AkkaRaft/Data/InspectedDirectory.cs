@@ -11,14 +11,14 @@ internal sealed record InspectedDirectory(
     /// <summary>What the user does about snapshots in another folder. Null if they cannot be anywhere else.</summary>
     public string? HowToNameSnapshots { get; init; } = $"set {nameof(RaftServerOptions.SnapshotDirectory)}";
 
-    public IReadOnlyList<string> Faults => [.. Journal.Faults, .. SnapshotFaults()];
+    public IReadOnlyList<string> Errors => [.. Journal.Errors, .. SnapshotErrors()];
 
-    /// <summary>Whether a fault is damage, and not only something that this program cannot decode.</summary>
-    public bool IsDamaged => Faults.Count > Snapshots.Count(file => file.IsOnlyUnreadable) + (Journal.IsOnlyUnreadable ? 1 : 0);
+    /// <summary>Whether an error is damage, and not only something that this program cannot decode.</summary>
+    public bool IsDamaged => Errors.Count > Snapshots.Count(file => file.IsOnlyUnreadable) + (Journal.IsOnlyUnreadable ? 1 : 0);
 
     /// <summary>The newest intact snapshot that the journal refers to.</summary>
     public InspectedSnapshot? UsableSnapshot => Journal.State.Snapshots
-        .SelectMany(recorded => Snapshots.Where(file => file.Checksum == recorded.Checksum && file.Fault is null)).LastOrDefault();
+        .SelectMany(recorded => Snapshots.Where(file => file.Checksum == recorded.Checksum && file.Error is null)).LastOrDefault();
 
     /// <summary>Reads the journal and the snapshots that a host's options select. States are verified by their checksums.</summary>
     /// <exception cref="RaftJournalException">The directory is not a data directory, or its journal cannot be opened.</exception>
@@ -33,7 +33,7 @@ internal sealed record InspectedDirectory(
         Func<string, InspectedSnapshot> readSnapshot, bool isInUse)
     {
         snapshots ??= System.IO.Path.Combine(path, "snapshots");
-        return RepeatAsync(isInUse, ReadOnceAsync, inspection => inspection.Faults);
+        return RepeatAsync(isInUse, ReadOnceAsync, inspection => inspection.Errors);
 
         async Task<InspectedDirectory> ReadOnceAsync() =>
             Of(path, identity, await readJournal().ConfigureAwait(false), snapshots, readSnapshot);
@@ -49,14 +49,14 @@ internal sealed record InspectedDirectory(
     }
 
     /// <summary>
-    /// Runs a read, and repeats it if it finds faults in a directory that is in use. A running server may change files during a read.
+    /// Runs a read, and repeats it if it finds errors in a directory that is in use. A running server may change files during a read.
     /// </summary>
-    public static async Task<T> RepeatAsync<T>(bool isInUse, Func<Task<T>> read, Func<T, IReadOnlyList<string>> faultsOf)
+    public static async Task<T> RepeatAsync<T>(bool isInUse, Func<Task<T>> read, Func<T, IReadOnlyList<string>> errorsOf)
     {
         for (var attempt = 1; ; attempt++)
         {
             var inspection = await read().ConfigureAwait(false);
-            if (!isInUse || attempt == MaxAttempts || faultsOf(inspection).Count == 0)
+            if (!isInUse || attempt == MaxAttempts || errorsOf(inspection).Count == 0)
             {
                 return inspection;
             }
@@ -65,11 +65,11 @@ internal sealed record InspectedDirectory(
 
     public static InspectedSnapshot ReadChecksums(string file) => InspectedSnapshot.Read(file, _ => null, progress: null);
 
-    private IEnumerable<string> SnapshotFaults()
+    private IEnumerable<string> SnapshotErrors()
     {
-        foreach (var file in Snapshots.Where(file => file.Fault is not null || file.Header!.ClusterId != Identity.Cluster))
+        foreach (var file in Snapshots.Where(file => file.Error is not null || file.Header!.ClusterId != Identity.Cluster))
         {
-            yield return $"{file.Name}: {file.Fault ?? $"it belongs to the cluster '{file.Header!.ClusterId}'"}";
+            yield return $"{file.Name}: {file.Error ?? $"it belongs to the cluster '{file.Header!.ClusterId}'"}";
         }
 
         foreach (var recorded in Journal.State.Snapshots)
@@ -83,7 +83,7 @@ internal sealed record InspectedDirectory(
                 var advice = HowToNameSnapshots is null ? "" : $". If it is in another folder, {HowToNameSnapshots}";
                 yield return $"{name} is missing, but the journal refers to it{advice}";
             }
-            else if (found is { Fault: null } && found.Checksum != recorded.Checksum)
+            else if (found is { Error: null } && found.Checksum != recorded.Checksum)
             {
                 yield return $"{name}: its SHA-256 is {found.Checksum}, but the journal says {recorded.Checksum}";
             }

@@ -9,7 +9,7 @@ using AkkaRaft.Storage;
 
 namespace AkkaRaft.Data;
 
-/// <summary>The result of replaying a journal through its plugin, up to the first fault.</summary>
+/// <summary>The result of replaying a journal through its plugin, up to the first error.</summary>
 internal sealed class InspectedJournal(DirectoryIdentity identity)
 {
     private long _trimmedUpTo;
@@ -26,9 +26,9 @@ internal sealed class InspectedJournal(DirectoryIdentity identity)
 
     public long FirstRecord => Records == 0 ? 0 : LastRecord - Records + 1;
 
-    public List<string> Faults { get; } = [];
+    public List<string> Errors { get; } = [];
 
-    /// <summary>Whether the only fault is a record that this program cannot decode, although it found no damage.</summary>
+    /// <summary>Whether the only error is a record that this program cannot decode, although it found no damage.</summary>
     public bool IsOnlyUnreadable { get; private set; }
 
     public ClusterConfiguration? Configuration =>
@@ -48,9 +48,9 @@ internal sealed class InspectedJournal(DirectoryIdentity identity)
         ActorSystem system, JournalCopy source, string persistenceId, DirectoryIdentity identity)
     {
         var inspection = new InspectedJournal(identity);
-        if (await inspection.ReplayAsync(new JournalAccess(system, persistenceId, source.Plugin), source).ConfigureAwait(false) is { } fault)
+        if (await inspection.ReplayAsync(new JournalAccess(system, persistenceId, source.Plugin), source).ConfigureAwait(false) is { } error)
         {
-            inspection.Faults.Add(source.WithOriginalPaths(fault));
+            inspection.Errors.Add(source.WithOriginalPaths(error));
         }
 
         return inspection;
@@ -63,15 +63,15 @@ internal sealed class InspectedJournal(DirectoryIdentity identity)
         await using var closing = offline.ConfigureAwait(false);
         var inspection = await OfStreamAsync(offline.System, source, identity.Server, identity).ConfigureAwait(false);
         inspection.Facts = source.Facts;
-        inspection.Faults.InsertRange(0, source.NamedFaults);
+        inspection.Errors.InsertRange(0, source.NamedErrors);
         return inspection;
     }
 
     /// <summary>Whether an exception reports damage. A journal plugin may wrap the exception of the serializer.</summary>
-    public static bool IsDamage(Exception? fault) =>
-        fault is DataDamagedException || (fault is not null && IsDamage(fault.InnerException));
+    public static bool IsDamage(Exception? error) =>
+        error is DataDamagedException || (error is not null && IsDamage(error.InnerException));
 
-    /// <summary>Replays the journal. Returns the fault that ended the replay, or null.</summary>
+    /// <summary>Replays the journal. Returns the error that ended the replay, or null.</summary>
     private async Task<string?> ReplayAsync(JournalAccess journal, JournalCopy source)
     {
         await using var closing = journal.ConfigureAwait(false);
@@ -89,11 +89,11 @@ internal sealed class InspectedJournal(DirectoryIdentity identity)
             // Nothing was read from the database server, so report a connection problem rather than damage.
             throw new RaftJournalException($"The journal's database cannot be read: {failure.Message}.", failure);
         }
-        catch (Exception fault) when (fault is RaftJournalException or DataDamagedException or InvariantViolationException)
+        catch (Exception error) when (error is RaftJournalException or DataDamagedException or InvariantViolationException)
         {
-            IsOnlyUnreadable = source.Faults.Count == 0 && fault.InnerException is SerializationException && !IsDamage(fault);
-            var place = fault is RaftJournalException && Records > 0 ? $", record {LastRecord + 1}" : "";
-            return $"{source.Name}{place}: {fault.Message}";
+            IsOnlyUnreadable = source.Errors.Count == 0 && error.InnerException is SerializationException && !IsDamage(error);
+            var place = error is RaftJournalException && Records > 0 ? $", record {LastRecord + 1}" : "";
+            return $"{source.Name}{place}: {error.Message}";
         }
     }
 
@@ -118,11 +118,11 @@ internal sealed class InspectedJournal(DirectoryIdentity identity)
         LastRecord = number;
     }
 
-    private static void Require(bool condition, string fault)
+    private static void Require(bool condition, string error)
     {
         if (!condition)
         {
-            throw new DataDamagedException(fault);
+            throw new DataDamagedException(error);
         }
     }
 }

@@ -7,11 +7,11 @@ using Google.Protobuf;
 namespace AkkaRaft.Data;
 
 /// <summary>
-/// The result of reading a whole snapshot or backup file. <c>Fault</c> is null if the file is intact. <c>Digest</c> is null unless a state
+/// The result of reading a whole snapshot or backup file. <c>Error</c> is null if the file is intact. <c>Digest</c> is null unless a state
 /// machine has read the state and has a digest.
 /// </summary>
 internal sealed record InspectedSnapshot(
-    string Path, long SizeBytes, string Checksum, SnapshotHeader? Header, string? Digest, string? Fault)
+    string Path, long SizeBytes, string Checksum, SnapshotHeader? Header, string? Digest, string? Error)
 {
     public string Name => System.IO.Path.GetFileName(Path);
 
@@ -53,10 +53,10 @@ internal sealed record InspectedSnapshot(
 
             return new InspectedSnapshot(path, sizeBytes, checksum, header, (machine as IStateDigest)?.Digest, null);
         }
-        catch (Exception fault)
+        catch (Exception error)
         {
             // The user's Restore can throw anything.
-            return new InspectedSnapshot(path, sizeBytes, checksum, header, null, FailureText.MessageOf(fault))
+            return new InspectedSnapshot(path, sizeBytes, checksum, header, null, FailureText.MessageOf(error))
             {
                 IsOnlyUnreadable = !IsDamagedOrMissing(path),
             };
@@ -82,10 +82,10 @@ internal sealed record InspectedSnapshot(
             reader.ReadState(_ => { });
             return false;
         }
-        catch (Exception fault)
+        catch (Exception error)
         {
             // The reader decodes a block only after it has verified the checksum.
-            return fault is InvalidDataException { InnerException: not SerializationException }
+            return error is InvalidDataException { InnerException: not SerializationException }
                 or (IOException and not InvalidProtocolBufferException);
         }
     }

@@ -105,11 +105,11 @@ internal sealed class RegionBackupFile : IDisposable
                 throw new InvalidDataException($"its SHA-256 is not the one in {ManifestName}");
             }
         }
-        catch (InvalidDataException fault)
+        catch (InvalidDataException error)
         {
-            var why = $"group {number} of '{region.Name}': {fault.Message}";
-            var isOtherFormat = fault.InnerException is SerializationException;
-            throw isOtherFormat ? new SerializationException(why, fault) : new InvalidDataException(why, fault);
+            var why = $"group {number} of '{region.Name}': {error.Message}";
+            var isOtherFormat = error.InnerException is SerializationException;
+            throw isOtherFormat ? new SerializationException(why, error) : new InvalidDataException(why, error);
         }
     }
 
@@ -120,9 +120,9 @@ internal sealed class RegionBackupFile : IDisposable
             using var entry = OpenEntry(ManifestName);
             return JsonSerializer.Deserialize<T>(entry, Strict) ?? throw new InvalidDataException($"its {ManifestName} is empty");
         }
-        catch (JsonException fault)
+        catch (JsonException error)
         {
-            throw new InvalidDataException($"its {ManifestName} is invalid: {fault.Message}", fault);
+            throw new InvalidDataException($"its {ManifestName} is invalid: {error.Message}", error);
         }
     }
 

@@ -148,17 +148,17 @@ internal sealed partial class SnapshotFolder(string directory, FileStream lockFi
     /// </param>
     public string? WhatIsWrongWith(SnapshotMetadata snapshot, IStorageEngine? rowReader)
     {
-        var fault = OwnFileOf(snapshot).Fault();
-        if (fault is not null || snapshot.LinkedBytes == 0)
+        var error = OwnFileOf(snapshot).Error();
+        if (error is not null || snapshot.LinkedBytes == 0)
         {
-            return fault;
+            return error;
         }
 
         var header = HeaderOf(snapshot);
         var rows = RowsOf(PathOf(snapshot));
-        fault = header.LinkedFiles.Select(file => file.In(rows).Fault(checksOnlySize: file.IsShared && rowReader is null))
+        error = header.LinkedFiles.Select(file => file.In(rows).Error(checksOnlySize: file.IsShared && rowReader is null))
             .FirstOrDefault(found => found is not null);
-        return fault is not null || rowReader is null ? fault : RowCheck.FaultOf(rowReader, rows, header.Rows);
+        return error is not null || rowReader is null ? error : RowCheck.ErrorOf(rowReader, rows, header.Rows);
     }
 
     public void Dispose() => lockFile.Dispose();

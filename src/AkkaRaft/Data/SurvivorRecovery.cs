@@ -69,8 +69,8 @@ internal static class SurvivorRecovery
     public static string? WhyDamaged(InspectedDirectory survivor)
     {
         var first = survivor.UsableSnapshot?.Header?.LastIncludedIndex ?? LogIndex.Zero;
-        return survivor.Journal.Faults.Count > 0 || first < survivor.Journal.State.LastIncludedIndex
-            ? $"is {(survivor.IsDamaged ? "damaged" : "unreadable")}: {survivor.Faults[0]}. Use another survivor's data or a backup"
+        return survivor.Journal.Errors.Count > 0 || first < survivor.Journal.State.LastIncludedIndex
+            ? $"is {(survivor.IsDamaged ? "damaged" : "unreadable")}: {survivor.Errors[0]}. Use another survivor's data or a backup"
             : null;
     }
 

@@ -28,9 +28,9 @@ internal sealed class RaftServerLogger(BoundedLog log, RaftSettings settings, Lo
         NameOf(votedFor),
         snapshot?.ToString() ?? "no snapshot");
 
-    public void FellBack(Term term, string fault, SnapshotMetadata snapshot) =>
+    public void FellBack(Term term, string error, SnapshotMetadata snapshot) =>
         At(snapshot.LastIncludedIndex).Warning(
-            "{Server} term {Term}: falling back to {Snapshot} and the entries after it: {Fault}", _server, term.Value, snapshot, fault);
+            "{Server} term {Term}: falling back to {Snapshot} and the entries after it: {Error}", _server, term.Value, snapshot, error);
 
     public void SnapshotTaken(Term term, SnapshotMetadata snapshot, TimeSpan took) =>
         Info(At(snapshot.LastIncludedIndex), term, "took {Snapshot} in {Milliseconds} ms", snapshot, Milliseconds(took));

@@ -79,15 +79,15 @@ internal sealed class ServerStart(
         }
 
         var state = replay.State;
-        foreach (var fault in opened.Faults)
+        foreach (var error in opened.Errors)
         {
             if (state.Snapshots.Count < 2 || !state.FallBack())
             {
-                var faults = string.Join("; ", opened.Faults);
-                server.RefuseDamaged($"{faults}. The journal does not hold the entries that the snapshot covers.");
+                var errors = string.Join("; ", opened.Errors);
+                server.RefuseDamaged($"{errors}. The journal does not hold the entries that the snapshot covers.");
             }
 
-            server.Logger.FellBack(state.CurrentTerm, fault, state.Snapshot!);
+            server.Logger.FellBack(state.CurrentTerm, error, state.Snapshot!);
         }
 
         if (opened.Latest is { IsRestored: true } restored && restored.WhyNotFor(stateMachines.Name) is { } why)

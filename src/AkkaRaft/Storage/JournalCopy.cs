@@ -15,9 +15,9 @@ internal sealed record JournalCopy(string Name, string Plugin, Config Settings)
 
     public IReadOnlyList<Setup> Setups { get; init; } = [];
 
-    public List<string> Faults { get; } = [];
+    public List<string> Errors { get; } = [];
 
-    public IEnumerable<string> NamedFaults => Faults.Select(fault => $"{Name}: {fault}");
+    public IEnumerable<string> NamedErrors => Errors.Select(error => $"{Name}: {error}");
 
     /// <summary>Passes a journal to <c>read</c>: a copy if it is in local files, and otherwise the journal itself.</summary>
     /// <exception cref="RaftJournalException">The files are missing, or cannot be opened.</exception>
@@ -51,8 +51,8 @@ internal sealed record JournalCopy(string Name, string Plugin, Config Settings)
 
     public static long SizeOf(string path) => new FileInfo(path) is { Exists: true } file ? file.Length : 0;
 
-    public string WithOriginalPaths(string fault) =>
-        Folders is var (copy, original) ? fault.Replace(copy, original, StringComparison.Ordinal) : fault;
+    public string WithOriginalPaths(string error) =>
+        Folders is var (copy, original) ? error.Replace(copy, original, StringComparison.Ordinal) : error;
 
     private static JournalCopy InPlace(RaftJournal journal)
     {

@@ -21,7 +21,7 @@ internal sealed record KnownFile(string Path, long SizeBytes, string Checksum)
     }
 
     /// <summary>Returns what is wrong with the file, or null.</summary>
-    public string? Fault(bool checksOnlySize = false)
+    public string? Error(bool checksOnlySize = false)
     {
         try
         {
@@ -47,9 +47,9 @@ internal sealed record KnownFile(string Path, long SizeBytes, string Checksum)
     /// <exception cref="InvalidDataException">Something is wrong with the file.</exception>
     public void Require(bool checksOnlySize = false)
     {
-        if (Fault(checksOnlySize) is { } fault)
+        if (Error(checksOnlySize) is { } error)
         {
-            throw new InvalidDataException(fault);
+            throw new InvalidDataException(error);
         }
     }
 

@@ -60,7 +60,7 @@ internal static class RowCheck
 
     /// <summary>Reads every row of a saved database. Returns what is wrong with it, or null.</summary>
     /// <exception cref="StorageEngineException">The engine has failed for another reason than damage.</exception>
-    public static string? FaultOf(IStorageEngine engine, string folder, RowTotals expected)
+    public static string? ErrorOf(IStorageEngine engine, string folder, RowTotals expected)
     {
         try
         {

@@ -28,7 +28,7 @@ public sealed class RecordedDataTests
         await using var cluster = new HostCluster(machine, journal, size: 1);
         await ZipFile.ExtractToDirectoryAsync(new Release(version).Data(machine, journal), cluster.DirectoryOf(0));
         var report = await cluster.InspectAsync(0);
-        Assert.Empty(report.Faults);
+        Assert.Empty(report.Errors);
         Assert.True(Assert.Single(report.Snapshots).Index < report.LastLogIndex, "The recording needs a snapshot and later entries.");
 
         await cluster.StartAllAsync();
@@ -59,7 +59,7 @@ public sealed class RecordedDataTests
         }
 
         var report = await RaftRegionData.InspectAsync(nodes.WithJournal(new RaftRegionOptions(), 0));
-        Assert.Empty(report.Faults);
+        Assert.Empty(report.Errors);
         Assert.Contains(report.Replicas.Values, replica => replica.Snapshots is [var only] && only.Index < replica.LastLogIndex);
 
         await nodes.StartAsync(ThreeNodes.All);

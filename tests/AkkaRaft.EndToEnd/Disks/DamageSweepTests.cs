@@ -23,7 +23,7 @@ public sealed class DamageSweepTests(ITestOutputHelper output)
         await using var node = await KilledNode.CreateAsync(JournalKinds.Parse(journal));
         Assert.True(await node.StartAsync() >= node.Acknowledged);
         node.Reset();
-        Assert.Empty((await DataDirectoryInspection.OfAsync(node.Folder)).Faults);
+        Assert.Empty((await DataDirectoryInspection.OfAsync(node.Folder)).Errors);
 
         var failures = new List<string>();
         var damages = DamagesOf(node.Folder).ToList();
@@ -70,7 +70,7 @@ public sealed class DamageSweepTests(ITestOutputHelper output)
         FlipBit(log, File.ReadAllBytes(log).AsSpan().IndexOf("key-05"u8), bit: 0);
         var damaged = File.ReadAllBytes(log);
 
-        Assert.Contains((await DataDirectoryInspection.OfAsync(cluster.DataFolder(1))).Faults, fault => fault.Contains("raft.db-wal"));
+        Assert.Contains((await DataDirectoryInspection.OfAsync(cluster.DataFolder(1))).Errors, error => error.Contains("raft.db-wal"));
         cluster.StartNode(1);
         cluster.StartNode(2);
         await Eventually.IsTrueAsync("node2 to report the damage", () => Task.FromResult(cluster.LastLines(1).Contains("is damaged")));

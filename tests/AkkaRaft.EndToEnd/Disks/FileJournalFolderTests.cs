@@ -16,14 +16,14 @@ namespace AkkaRaft.EndToEnd.Disks;
 public sealed class FileJournalFolderTests(FileJournalData data) : IClassFixture<FileJournalData>
 {
     [Fact]
-    public async Task An_intact_log_is_accepted_has_no_faults_and_is_not_changed_by_inspection()
+    public async Task An_intact_log_is_accepted_has_no_errors_and_is_not_changed_by_inspection()
     {
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
         var before = InspectTests.ListingOf(directory);
 
         var inspection = await DataDirectoryInspection.OfAsync(directory);
-        Assert.Empty(inspection.Faults);
+        Assert.Empty(inspection.Errors);
         Assert.True(inspection.Journal.FirstRecord > 1, "No record is deleted.");
         var facts = Assert.IsType<FileJournalFacts>(inspection.Journal.Facts);
         Assert.Equal((FileJournalData.Segments(directory).Count, 1), (facts.Segments, facts.Format));
@@ -36,7 +36,7 @@ public sealed class FileJournalFolderTests(FileJournalData data) : IClassFixture
     }
 
     [Fact]
-    public async Task A_flipped_bit_is_a_fault_or_changes_nothing_but_the_last_frame()
+    public async Task A_flipped_bit_is_an_error_or_changes_nothing_but_the_last_frame()
     {
         const int sample = 400;
         using var folder = new TemporaryFolder();
@@ -54,14 +54,14 @@ public sealed class FileJournalFolderTests(FileJournalData data) : IClassFixture
             bytes[bit / 8] ^= (byte)(1 << (bit % 8));
             File.WriteAllBytes(segment, bytes);
             var inspection = (await DataDirectoryInspection.OfAsync(directory)).Journal;
-            if (inspection.Faults.Count == 0)
+            if (inspection.Errors.Count == 0)
             {
                 var isLastFrame = segment == segments[^1] && bit / 8 >= end.BeforeLast;
                 Assert.True(isLastFrame || inspection.LastRecord == whole.LastRecord, $"{segment}, bit {bit}: the log ends sooner.");
                 Assert.True(isLastFrame || inspection.State.LastIndex == whole.State.LastIndex, $"{segment}, bit {bit}: entries are missing.");
             }
 
-            found += inspection.Faults.Count > 0 ? 1 : 0;
+            found += inspection.Errors.Count > 0 ? 1 : 0;
             bytes[bit / 8] ^= (byte)(1 << (bit % 8));
             File.WriteAllBytes(segment, bytes);
         }
@@ -82,10 +82,10 @@ public sealed class FileJournalFolderTests(FileJournalData data) : IClassFixture
             File.WriteAllBytes(segment, bytes);
         }
 
-        var faults = (await DataDirectoryInspection.OfAsync(directory)).Faults;
+        var errors = (await DataDirectoryInspection.OfAsync(directory)).Errors;
 
-        Assert.All(segments.Take(2), segment => Assert.Contains(faults, fault =>
-            fault.Contains($"{segment} is damaged at ", StringComparison.Ordinal) && fault.Contains("record ", StringComparison.Ordinal)));
+        Assert.All(segments.Take(2), segment => Assert.Contains(errors, error =>
+            error.Contains($"{segment} is damaged at ", StringComparison.Ordinal) && error.Contains("record ", StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class FileJournalFolderTests(FileJournalData data) : IClassFixture
 
         var damaged = (await DataDirectoryInspection.OfAsync(directory)).Journal;
 
-        Assert.Contains($"{segment} is damaged at ", Assert.Single(damaged.Faults));
+        Assert.Contains($"{segment} is damaged at ", Assert.Single(damaged.Errors));
         Assert.Equal(whole.State.LastIndex, damaged.State.LastIndex);
     }
 
@@ -129,8 +129,8 @@ public sealed class FileJournalFolderTests(FileJournalData data) : IClassFixture
         var refusal = Assert.Throws<DataDamagedException>(() => FileJournalData.StartOn(directory));
 
         Assert.Contains(word, refusal.Message);
-        var faults = await FaultsOfAsync(directory);
-        Assert.Contains(faults, fault => fault.Contains(inspected, StringComparison.Ordinal));
+        var errors = await ErrorsOfAsync(directory);
+        Assert.Contains(errors, error => error.Contains(inspected, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -155,7 +155,7 @@ public sealed class FileJournalFolderTests(FileJournalData data) : IClassFixture
         var refusal = Assert.Throws<RaftJournalException>(() => FileJournalData.StartOn(directory));
 
         Assert.Contains("belongs to the persistence id 'node9'", refusal.Message);
-        Assert.Contains(await FaultsOfAsync(directory), fault => fault.Contains("persistence id 'node9'", StringComparison.Ordinal));
+        Assert.Contains(await ErrorsOfAsync(directory), error => error.Contains("persistence id 'node9'", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -201,7 +201,7 @@ public sealed class FileJournalFolderTests(FileJournalData data) : IClassFixture
         var refusal = Assert.Throws<RaftJournalException>(() => FileJournalData.StartOn(directory));
 
         Assert.Contains("in use by another process", refusal.Message);
-        Assert.Empty((await DataDirectoryInspection.OfAsync(directory, isInUse: true)).Faults);
+        Assert.Empty((await DataDirectoryInspection.OfAsync(directory, isInUse: true)).Errors);
     }
 
     [Fact]
@@ -250,16 +250,16 @@ public sealed class FileJournalFolderTests(FileJournalData data) : IClassFixture
 
         var refusal = await Assert.ThrowsAsync<NodeException>(() => DataDirectoryInspection.OfAsync(directory));
         Assert.Contains("pass --journal with its file-journal folder", refusal.Message);
-        Assert.Empty((await DataDirectoryInspection.OfAsync(directory, elsewhere)).Faults);
-        Assert.Empty((await DataDirectoryInspection.OfAsync(directory, Path.Combine(elsewhere, FileJournalData.ServerId))).Faults);
+        Assert.Empty((await DataDirectoryInspection.OfAsync(directory, elsewhere)).Errors);
+        Assert.Empty((await DataDirectoryInspection.OfAsync(directory, Path.Combine(elsewhere, FileJournalData.ServerId))).Errors);
         FileJournalData.StartOn(directory, $"akka.persistence.journal.file-journal.directory={elsewhere}");
     }
 
-    private static async Task<IReadOnlyList<string>> FaultsOfAsync(string directory)
+    private static async Task<IReadOnlyList<string>> ErrorsOfAsync(string directory)
     {
         try
         {
-            return (await DataDirectoryInspection.OfAsync(directory)).Faults;
+            return (await DataDirectoryInspection.OfAsync(directory)).Errors;
         }
         catch (NodeException refusal)
         {

@@ -12,14 +12,14 @@ namespace AkkaRaft.EndToEnd.Disks;
 public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
 {
     [Fact]
-    public async Task A_flipped_bit_in_the_journals_file_is_a_fault_or_changes_nothing()
+    public async Task A_flipped_bit_in_the_journals_file_is_an_error_or_changes_nothing()
     {
         const int sample = 400;
         using var folder = new TemporaryFolder();
         Folders.Copy(data.Settled, folder.Path);
         NodeData.Execute(folder.Path, "PRAGMA journal_mode = DELETE; PRAGMA page_size = 512; VACUUM");
         var whole = await DataDirectoryInspection.OfAsync(folder.Path);
-        Assert.Empty(whole.Faults);
+        Assert.Empty(whole.Errors);
         var file = SqliteFile.PathIn(folder.Path);
         var bytes = File.ReadAllBytes(file);
         var random = new Random(1);
@@ -101,7 +101,7 @@ public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
         bytes[^9] ^= 1;
         File.WriteAllBytes(snapshots[1], bytes);
 
-        Assert.NotEmpty((await DataDirectoryInspection.OfAsync(folder.Path)).Faults);
+        Assert.NotEmpty((await DataDirectoryInspection.OfAsync(folder.Path)).Errors);
         await data.RecoverFromAsync(folder.Path);
         File.Delete(snapshots[1]);
         await data.RecoverFromAsync(folder.Path);
@@ -111,13 +111,13 @@ public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
     }
 
     [Fact]
-    public async Task An_older_snapshot_that_the_server_has_deleted_is_not_a_fault()
+    public async Task An_older_snapshot_that_the_server_has_deleted_is_not_an_error()
     {
         using var folder = new TemporaryFolder();
         Folders.Copy(data.Settled, folder.Path);
         File.Delete(Directory.GetFiles(Path.Combine(folder.Path, "snapshots"), "*.snapshot").Order(StringComparer.Ordinal).First());
 
-        Assert.Empty((await DataDirectoryInspection.OfAsync(folder.Path)).Faults);
+        Assert.Empty((await DataDirectoryInspection.OfAsync(folder.Path)).Errors);
     }
 
     [Fact]
@@ -128,7 +128,7 @@ public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
         var elsewhere = Path.Combine(folder.Path, "elsewhere");
         Directory.Move(Path.Combine(folder.Path, "snapshots"), elsewhere);
 
-        Assert.Contains("pass --snapshots", (await DataDirectoryInspection.OfAsync(folder.Path)).Faults[0]);
+        Assert.Contains("pass --snapshots", (await DataDirectoryInspection.OfAsync(folder.Path)).Errors[0]);
         var run = await CommandLineRun.RunAsync("inspect", folder.Path, "--snapshots", elsewhere);
         Assert.True(run.ExitCode == 0, run.Output + run.Error);
     }
@@ -141,7 +141,7 @@ public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
 
         var inUse = await DataDirectoryInspection.OfAsync(folder.Path, isInUse: true);
 
-        Assert.Empty(inUse.Faults);
+        Assert.Empty(inUse.Errors);
         Assert.Equal((await DataDirectoryInspection.OfAsync(data.Settled)).Journal.LastRecord, inUse.Journal.LastRecord);
     }
 
@@ -165,15 +165,15 @@ public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
             return true;
         }
 
-        if (inspection.Faults.Count == 0)
+        if (inspection.Errors.Count == 0)
         {
             var lastRecord = inspection.Journal.LastRecord;
-            Assert.True(lastRecord == whole.Journal.LastRecord, $"Bit {bit}: the last record is {lastRecord}, without a fault.");
+            Assert.True(lastRecord == whole.Journal.LastRecord, $"Bit {bit}: the last record is {lastRecord}, without an error.");
             Assert.Equal(whole.Journal.State.LastIndex, inspection.Journal.State.LastIndex);
             Assert.Equal(whole.Journal.State.CurrentTerm, inspection.Journal.State.CurrentTerm);
         }
 
-        return inspection.Faults.Count > 0;
+        return inspection.Errors.Count > 0;
     }
 
     internal static string[] ListingOf(string directory) =>

@@ -11,10 +11,10 @@ public sealed class JournalEndTests(NodeData data) : IClassFixture<NodeData>
     private const string First = "(SELECT min(sequence_number) FROM journal WHERE NOT deleted)";
 
     [Fact]
-    public async Task An_intact_journal_is_accepted_and_has_no_faults()
+    public async Task An_intact_journal_is_accepted_and_has_no_errors()
     {
-        Assert.Empty((await DataDirectoryInspection.OfAsync(data.Killed)).Faults);
-        Assert.Empty((await DataDirectoryInspection.OfAsync(data.Settled)).Faults);
+        Assert.Empty((await DataDirectoryInspection.OfAsync(data.Killed)).Errors);
+        Assert.Empty((await DataDirectoryInspection.OfAsync(data.Settled)).Errors);
         using var folder = new TemporaryFolder();
         Folders.Copy(data.Killed, folder.Path);
         data.StartOn(folder.Path);
@@ -32,8 +32,8 @@ public sealed class JournalEndTests(NodeData data) : IClassFixture<NodeData>
         Folders.Copy(data.Settled, folder.Path);
         NodeData.Execute(folder.Path, damage);
 
-        var faults = (await DataDirectoryInspection.OfAsync(folder.Path)).Faults;
-        Assert.Contains(faults, fault => fault.Contains(word, StringComparison.Ordinal));
+        var errors = (await DataDirectoryInspection.OfAsync(folder.Path)).Errors;
+        Assert.Contains(errors, error => error.Contains(word, StringComparison.Ordinal));
         var refusal = Assert.Throws<DataDamagedException>(() => data.StartOn(folder.Path));
         Assert.Contains(word, refusal.Message);
     }
@@ -49,8 +49,8 @@ public sealed class JournalEndTests(NodeData data) : IClassFixture<NodeData>
         Folders.Copy(data.Settled, folder.Path);
         Assert.Equal(1, NodeData.Execute(folder.Path, damage));
 
-        var faults = (await DataDirectoryInspection.OfAsync(folder.Path)).Faults;
-        Assert.Contains(faults, fault => fault.Contains(word, StringComparison.Ordinal));
+        var errors = (await DataDirectoryInspection.OfAsync(folder.Path)).Errors;
+        Assert.Contains(errors, error => error.Contains(word, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -60,8 +60,8 @@ public sealed class JournalEndTests(NodeData data) : IClassFixture<NodeData>
         Folders.Copy(data.Killed, folder.Path);
         folder.File("identity.json", """{"Format":2,"Cluster":"end-to-end","Server":"node2","StateFormat":3}""");
 
-        var faults = (await DataDirectoryInspection.OfAsync(folder.Path)).Faults;
-        Assert.Contains(faults, fault => fault.Contains("'node1'", StringComparison.Ordinal));
+        var errors = (await DataDirectoryInspection.OfAsync(folder.Path)).Errors;
+        Assert.Contains(errors, error => error.Contains("'node1'", StringComparison.Ordinal));
         var refusal = Assert.Throws<RaftJournalException>(() => data.StartOn(folder.Path, serverId: "node2"));
         Assert.Contains("belongs to the server 'node1' of cluster 'end-to-end', not to 'node2'. Check connection-string", refusal.Message);
     }
@@ -73,8 +73,8 @@ public sealed class JournalEndTests(NodeData data) : IClassFixture<NodeData>
         Folders.Copy(data.Killed, folder.Path);
         folder.File("identity.json", """{"Format":2,"Cluster":"another","Server":"node1"}""");
 
-        var faults = (await DataDirectoryInspection.OfAsync(folder.Path)).Faults;
-        Assert.Contains(faults, fault => fault.Contains("'node1' of the cluster 'end-to-end'", StringComparison.Ordinal));
-        Assert.Contains(faults, fault => fault.Contains(".snapshot: it belongs to the cluster 'end-to-end'", StringComparison.Ordinal));
+        var errors = (await DataDirectoryInspection.OfAsync(folder.Path)).Errors;
+        Assert.Contains(errors, error => error.Contains("'node1' of the cluster 'end-to-end'", StringComparison.Ordinal));
+        Assert.Contains(errors, error => error.Contains(".snapshot: it belongs to the cluster 'end-to-end'", StringComparison.Ordinal));
     }
 }

@@ -96,11 +96,11 @@ public sealed class HostRecoveryTests
         await using var cluster = new HostCluster(machine, journal, size: 1);
         await FillAsync(cluster);
         var status = await cluster.StatusAsync(0);
-        Assert.Empty((await cluster.InspectAsync(0)).Faults);
+        Assert.Empty((await cluster.InspectAsync(0)).Errors);
         await cluster.StopAllAsync();
 
         var report = await cluster.InspectAsync(0);
-        Assert.Empty(report.Faults);
+        Assert.Empty(report.Errors);
         Assert.Equal(("app", status.Server, status.Term), (report.ClusterId, report.Server, report.LastLogTerm));
         Assert.True(report.LastLogIndex >= status.CommitIndex);
         var snapshot = Assert.Single(report.Snapshots);
@@ -108,7 +108,7 @@ public sealed class HostRecoveryTests
         Assert.Contains("All checksums are valid", (await CommandLineRun.RunAsync("inspect", cluster.DirectoryOf(0))).AssertSucceeded());
 
         await File.AppendAllTextAsync(snapshot.Path, "damage");
-        Assert.Contains((await cluster.InspectAsync(0)).Faults, fault => fault.Contains(Path.GetFileName(snapshot.Path)));
+        Assert.Contains((await cluster.InspectAsync(0)).Errors, error => error.Contains(Path.GetFileName(snapshot.Path)));
     }
 
     [Theory]
@@ -145,12 +145,12 @@ public sealed class HostRecoveryTests
 
         var report = RaftData.InspectBackup(backup, cluster.NewStateMachine());
 
-        Assert.Null(report.Fault);
+        Assert.Null(report.Error);
         Assert.Equal(("app", new FileInfo(backup).Length), (report.ClusterId, report.SizeBytes));
         Assert.Equal(report, RaftData.InspectBackup(backup));
-        Assert.Contains($"the state of {report.StateMachine}", RaftData.InspectBackup(backup, other.NewStateMachine()).Fault);
+        Assert.Contains($"the state of {report.StateMachine}", RaftData.InspectBackup(backup, other.NewStateMachine()).Error);
         await File.WriteAllBytesAsync(backup, (await File.ReadAllBytesAsync(backup))[..100]);
-        Assert.NotNull(RaftData.InspectBackup(backup).Fault);
+        Assert.NotNull(RaftData.InspectBackup(backup).Error);
     }
 
     [Theory]

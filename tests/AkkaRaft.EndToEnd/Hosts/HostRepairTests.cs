@@ -38,7 +38,7 @@ public sealed class HostRepairTests
         var committed = (await cluster.StatusAsync(0)).CommitIndex;
         await cluster.StopAllAsync();
         var report = await cluster.InspectAsync(0);
-        Assert.Empty(report.Faults);
+        Assert.Empty(report.Errors);
         Assert.True(report.LastLogIndex >= committed);
     }
 

@@ -34,7 +34,7 @@ public sealed class PersistenceOperationsTests
         (await CommandLineRun.RunAsync(["backup", hosts.PathOf("backup"), .. store])).AssertSucceeded();
 
         var report = RaftData.InspectBackup(hosts.PathOf("backup"), RaftPersistence.CreateStateMachine());
-        Assert.Null(report.Fault);
+        Assert.Null(report.Error);
         Assert.NotEqual(0, report.Rows);
     }
 

@@ -53,7 +53,7 @@ internal sealed class LogTrial(PowerLossRecording recording, int seed, SyncFault
         }
 
         // A journal without a record has no owner yet.
-        return journal.Records == 0 || journal.Faults.Count == 0 ? null : $"at {moment:O}: {string.Join("; ", journal.Faults)}";
+        return journal.Records == 0 || journal.Errors.Count == 0 ? null : $"at {moment:O}: {string.Join("; ", journal.Errors)}";
     }
 
     /// <summary>Does what a starting node does with its journal: checks it, and then opens it.</summary>

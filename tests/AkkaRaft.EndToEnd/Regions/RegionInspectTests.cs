@@ -14,7 +14,7 @@ public sealed class RegionInspectTests
     [Trait("Lane", "nightly-damaged-files")]
     [InlineData(HostCluster.Sqlite, "raft.db", "file is not a database")]
     [InlineData(HostCluster.Files, "*.segment", "the checksum of its header is wrong")]
-    public async Task It_describes_each_group_and_finds_damage_in_each_kind_of_file(string journal, string journalFile, string fault)
+    public async Task It_describes_each_group_and_finds_damage_in_each_kind_of_file(string journal, string journalFile, string error)
     {
         await using var nodes = new RegionNodes { Journal = journal };
         var directory = nodes.DirectoryOf(0);
@@ -28,19 +28,19 @@ public sealed class RegionInspectTests
         (await CommandLineRun.RunAsync("inspect", directory, "--snapshots", directory)).AssertRefused(ExitCodes.WrongUse, "--snapshots");
 
         File.WriteAllText(Path.Combine(directory, "banned"), "it is an outdated copy");
-        var banned = await FaultsAsync(directory);
+        var banned = await ErrorsAsync(directory);
         Assert.Matches("BANNED .*outdated copy", banned);
         Assert.DoesNotContain("DAMAGED", banned);
 
         Damage(directory, $"*{SnapshotFolder.Ending}");
-        Assert.Matches(@"DAMAGED guests-\d: ", await FaultsAsync(directory));
+        Assert.Matches(@"DAMAGED guests-\d: ", await ErrorsAsync(directory));
         Damage(directory, "placement");
-        Assert.Matches("DAMAGED .*placement is damaged", await FaultsAsync(directory));
+        Assert.Matches("DAMAGED .*placement is damaged", await ErrorsAsync(directory));
 
         // A write-ahead log would have an intact copy of the damaged page.
         Array.ForEach(Directory.GetFiles(directory, "raft.db-*"), File.Delete);
         Damage(directory, journalFile);
-        Assert.Contains(fault, await FaultsAsync(directory));
+        Assert.Contains(error, await ErrorsAsync(directory));
     }
 
     [FactWith(SystemPackage.PostgreSql)]
@@ -62,7 +62,7 @@ public sealed class RegionInspectTests
 
         const string lastButOne = "SELECT max(sequence_number) - 1 FROM journal";
         await database.ExecuteAsync($"DELETE FROM journal WHERE sequence_number = ({lastButOne})", "akkaraft_0");
-        Assert.Contains("DAMAGED", await FaultsAsync(where));
+        Assert.Contains("DAMAGED", await ErrorsAsync(where));
 
         await database.KillAsync();
         (await CommandLineRun.RunAsync(["inspect", .. where])).AssertRefused(ExitCodes.Failure, "database cannot be read");
@@ -90,7 +90,7 @@ public sealed class RegionInspectTests
         Assert.Contains("All checksums are valid", text);
     }
 
-    private static async Task<string> FaultsAsync(params string[] where)
+    private static async Task<string> ErrorsAsync(params string[] where)
     {
         var run = await CommandLineRun.RunAsync(["inspect", .. where]);
         Assert.True(run.ExitCode == ExitCodes.Failure, $"Exit code {run.ExitCode}. It printed: {run.Output}{run.Error}");

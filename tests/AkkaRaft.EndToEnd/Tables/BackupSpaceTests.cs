@@ -30,6 +30,6 @@ public sealed class BackupSpaceTests
             await copying;
         }
 
-        Assert.Null(RaftData.InspectBackup(cluster.PathOf("backup"), new Warehouse()).Fault);
+        Assert.Null(RaftData.InspectBackup(cluster.PathOf("backup"), new Warehouse()).Error);
     }
 }

@@ -156,7 +156,7 @@ internal sealed class WarehouseCluster : IAsyncDisposable
     /// </summary>
     public async Task<long> AssertRecoversAsync(string directory)
     {
-        Assert.Empty((await RaftData.InspectAsync(new RaftServerOptions().UseSqlite(directory))).Faults);
+        Assert.Empty((await RaftData.InspectAsync(new RaftServerOptions().UseSqlite(directory))).Errors);
         await using var recovered = new TestHosts();
         var host = await recovered.StartAsync(0, akka => akka
             .AddHocon("akka.stdout-loglevel = OFF, akka-raft.listen-before-forming = 1ms", HoconAddMode.Prepend)

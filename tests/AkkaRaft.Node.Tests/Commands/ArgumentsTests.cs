@@ -142,7 +142,7 @@ public sealed class ArgumentsTests
     {
         var (exitCode, error) = await RunAsync(["get", null!]);
 
-        Assert.Equal(ExitCodes.Fault, exitCode);
+        Assert.Equal(ExitCodes.InternalError, exitCode);
         Assert.Contains("internal error", error);
         Assert.Contains("'get'", error);
         Assert.Single(error.Split('\n', StringSplitOptions.RemoveEmptyEntries));

@@ -395,7 +395,7 @@ public sealed class PluginTests(OnRaft host)
         }
 
         var report = RaftData.InspectBackup(path, RaftPersistence.CreateStateMachine());
-        Assert.Null(report.Fault);
+        Assert.Null(report.Error);
         return (report.Rows, await File.ReadAllTextAsync(path, Encoding.Latin1));
     }
 

@@ -113,11 +113,11 @@ public abstract class TableSpecs : ShelfKit
         var bytes = backup.ToArray();
 
         await File.WriteAllBytesAsync(file, bytes);
-        Assert.True(RaftData.InspectBackup(file, new Shelf()) is { Rows: 2000, Fault: null });
+        Assert.True(RaftData.InspectBackup(file, new Shelf()) is { Rows: 2000, Error: null });
 
         bytes[bytes.Length / 2] ^= 1;
         await File.WriteAllBytesAsync(file, bytes);
-        Assert.Contains("checksum", RaftData.InspectBackup(file).Fault);
+        Assert.Contains("checksum", RaftData.InspectBackup(file).Error);
     }
 }
 

@@ -59,7 +59,7 @@ internal static class InspectCommand
 
             var snapshot = SnapshotInspection.Of(path);
             Console.WriteLine(json ? JsonSerializer.Serialize(ToJson(snapshot)) : ToText(snapshot));
-            return snapshot.Fault is null ? ExitCodes.Success : ExitCodes.Failure;
+            return snapshot.Error is null ? ExitCodes.Success : ExitCodes.Failure;
         }
 
         using var held = DirectoryLock.TryHold(path, out var obstacle);
@@ -75,7 +75,7 @@ internal static class InspectCommand
 
         var inspection = await DataDirectoryInspection.OfAsync(path, journal, snapshots, isInUse: obstacle is not null);
         Console.WriteLine(json ? JsonSerializer.Serialize(ToJson(inspection), JsonSerializerOptions.Web) : ToText(inspection));
-        return inspection.Faults.Count == 0 ? ExitCodes.Success : ExitCodes.Failure;
+        return inspection.Errors.Count == 0 ? ExitCodes.Success : ExitCodes.Failure;
     }
 
     private static async Task<int> InspectRegionAsync(string path, bool json, string? journal, bool isInUse)
@@ -97,10 +97,10 @@ internal static class InspectCommand
             Console.WriteLine(json ? JsonSerializer.Serialize(ToJson(path, backup)) : string.Join(Environment.NewLine, lines));
             return ExitCodes.Success;
         }
-        catch (Exception fault) when (fault is InvalidDataException or SerializationException)
+        catch (Exception error) when (error is InvalidDataException or SerializationException)
         {
-            var text = $"{name}: {LabelOf(isDamaged: fault is InvalidDataException)}: {fault.Message}";
-            Console.WriteLine(json ? JsonSerializer.Serialize(new { file = path, fault = fault.Message }) : text);
+            var text = $"{name}: {LabelOf(isDamaged: error is InvalidDataException)}: {error.Message}";
+            Console.WriteLine(json ? JsonSerializer.Serialize(new { file = path, error = error.Message }) : text);
             return ExitCodes.Failure;
         }
     }
@@ -112,7 +112,7 @@ internal static class InspectCommand
             $"{inspection.Path}: server '{inspection.Identity.Server}' of cluster '{inspection.Identity.Cluster}'.",
             inspection.Journal.Facts?.ToString(),
             .. StateOf(inspection),
-            .. VerdictOn(inspection.Faults, inspection.IsDamaged),
+            .. VerdictOn(inspection.Errors, inspection.IsDamaged),
         ];
         return string.Join(Environment.NewLine, lines.OfType<string>());
     }
@@ -124,8 +124,8 @@ internal static class InspectCommand
             $"{inspection.Directory}: {(inspection.Node is { } id ? $"node {id}" : "a node")} of region '{inspection.Region}'.",
             inspection.Facts?.ToString(),
             .. inspection.Replicas.SelectMany(replica => LinesOf(replica.Key, replica.Value)),
-            inspection is { Replicas.Count: 0, Faults.Count: 0 } ? "The node has no replicas." : null,
-            .. VerdictOn(inspection.Faults, inspection.IsDamaged),
+            inspection is { Replicas.Count: 0, Errors.Count: 0 } ? "The node has no replicas." : null,
+            .. VerdictOn(inspection.Errors, inspection.IsDamaged),
             inspection.Ban is { } ban ? $"BANNED {ban}" : null,
         ];
         return string.Join(Environment.NewLine, lines.OfType<string>());
@@ -157,10 +157,10 @@ internal static class InspectCommand
         ];
     }
 
-    private static IEnumerable<string> VerdictOn(IReadOnlyList<string> faults, bool isDamaged) =>
+    private static IEnumerable<string> VerdictOn(IReadOnlyList<string> errors, bool isDamaged) =>
     [
-        .. faults.Select(fault => $"{LabelOf(isDamaged)} {fault}"),
-        faults.Count == 0 ? "All checksums are valid." : $"{faults.Count} faults.",
+        .. errors.Select(error => $"{LabelOf(isDamaged)} {error}"),
+        errors.Count == 0 ? "All checksums are valid." : $"{errors.Count} errors.",
     ];
 
     private static string ToText(InspectedSnapshot snapshot)
@@ -168,11 +168,11 @@ internal static class InspectCommand
         var label = LabelOf(isDamaged: !snapshot.IsOnlyUnreadable);
         if (snapshot.Header is not { } header)
         {
-            return $"{snapshot.Name}: {snapshot.SizeBytes} bytes, {label}: {snapshot.Fault}";
+            return $"{snapshot.Name}: {snapshot.SizeBytes} bytes, {label}: {snapshot.Error}";
         }
 
         var digest = snapshot.Digest is null ? "" : $"digest {snapshot.Digest}, ";
-        var verdict = snapshot.Fault is { } fault ? $"{label}: {fault}" : $"{digest}SHA-256 {snapshot.Checksum}.";
+        var verdict = snapshot.Error is { } error ? $"{label}: {error}" : $"{digest}SHA-256 {snapshot.Checksum}.";
         var machine = header.StateMachine.Length > 0 ? $" of {header.StateMachine}" : "";
         var rows = header.Rows.Count > 0 ? $", {header.Rows.Count} rows" : "";
         return $"{snapshot.Name}: {snapshot.SizeBytes} bytes{machine}{rows}, from cluster '{header.ClusterId}', up to entry"
@@ -193,7 +193,7 @@ internal static class InspectCommand
             leftOut = region.From(GroupSource.None),
             fromSurvivor = region.From(GroupSource.Survivor),
         }),
-        fault = (string?)null,
+        error = (string?)null,
     };
 
     private static object ToJson(InspectedSnapshot snapshot) => new
@@ -207,7 +207,7 @@ internal static class InspectCommand
         term = snapshot.Header?.LastIncludedTerm.Value,
         members = snapshot.Header?.Configuration.Members.Select(member => member.Value),
         digest = snapshot.Digest,
-        fault = snapshot.Fault,
+        error = snapshot.Error,
     };
 
     private static object ToJson(RegionInspection inspection) => new
@@ -218,7 +218,7 @@ internal static class InspectCommand
         journalFile = inspection.Facts as SqliteFacts,
         journalLog = inspection.Facts as FileJournalFacts,
         groups = inspection.Replicas.Select(replica => new { group = replica.Key, replica = ToJson(replica.Value) }),
-        faults = inspection.Problems,
+        errors = inspection.Problems,
     };
 
     private static object ToJson(InspectedDirectory inspection) => new
@@ -239,6 +239,6 @@ internal static class InspectCommand
         lastEntry = inspection.Journal.State.LastIndex.Value,
         members = inspection.Journal.Configuration?.Members.Select(member => member.Value),
         snapshots = inspection.Snapshots.Select(ToJson),
-        faults = inspection.Faults,
+        errors = inspection.Errors,
     };
 }

@@ -62,9 +62,9 @@ internal static class RecoveryCommands
         var (restored, path) = await WorkProgress.ShowAsync(json: false, async progress =>
         {
             var backup = SnapshotInspection.Of(backupFile, progress);
-            if (backup.Fault is not null)
+            if (backup.Error is not null)
             {
-                throw new NodeException($"{backup.Path} cannot be restored: {backup.Fault}", ExitCodes.Failure);
+                throw new NodeException($"{backup.Path} cannot be restored: {backup.Error}", ExitCodes.Failure);
             }
 
             var directory = await new DataRecovery(node, progress).RestoreAsync(backup);

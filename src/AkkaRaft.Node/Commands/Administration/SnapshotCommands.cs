@@ -83,9 +83,9 @@ internal static class SnapshotCommands
 
         var read = SnapshotInspection.Of(path, progress);
         await download.WhenDroppedAsync(CancellationToken.None);
-        if (read.Fault is not null)
+        if (read.Error is not null)
         {
-            throw new NodeException($"{path} is {(read.IsOnlyUnreadable ? "unreadable" : "damaged")}: {read.Fault}", ExitCodes.Failure);
+            throw new NodeException($"{path} is {(read.IsOnlyUnreadable ? "unreadable" : "damaged")}: {read.Error}", ExitCodes.Failure);
         }
 
         return (summary, read.Digest);

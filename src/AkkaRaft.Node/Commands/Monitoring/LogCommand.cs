@@ -145,10 +145,10 @@ internal sealed class LogCommand
         var printer = new EntryPrinter(new PayloadCodec(call.Client.System, allowJson: false));
         var entries = state.Entries.Where(entry => entry.Index >= range.From && entry.Index <= range.To).Select(printer.Describe);
         await PrintAsync(call, identity.Server, entries.ToAsyncEnumerable(), status: null);
-        if (journal.Faults is [var fault, ..])
+        if (journal.Errors is [var error, ..])
         {
             var verdict = journal.IsOnlyUnreadable ? "unreadable" : "damaged";
-            throw new NodeException($"The journal is {verdict}, so entries may be missing: {fault}", ExitCodes.Failure);
+            throw new NodeException($"The journal is {verdict}, so entries may be missing: {error}", ExitCodes.Failure);
         }
     }
 

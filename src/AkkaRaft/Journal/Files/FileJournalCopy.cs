@@ -43,9 +43,9 @@ internal static class FileJournalCopy
                     LogFolder.CheckEnd(folder.FullName, synced, scan.LastRecord);
                 }
             }
-            catch (Exception fault) when (fault is JournalDamagedException or IOException)
+            catch (Exception error) when (error is JournalDamagedException or IOException)
             {
-                source.Faults.Add(fault.Message.TrimEnd('.'));
+                source.Errors.Add(error.Message.TrimEnd('.'));
             }
 
             if (scan is not null)

@@ -104,14 +104,14 @@ internal static class CertificateCheck
         return policy;
     }
 
-    /// <summary>Checks the certificates from the peer's up to the anchor. Of several faults, it reports the one to fix first.</summary>
+    /// <summary>Checks the certificates from the peer's up to the anchor. Of several errors, it reports the one to fix first.</summary>
     private static string? WhyInvalid(List<X509ChainElement> path, TlsCertificates trusted, string? host, bool isConnected)
     {
         var certificate = path[0].Certificate;
         var name = OneLine(certificate.Subject);
-        var faults = path.SelectMany(element => element.ChainElementStatus)
+        var errors = path.SelectMany(element => element.ChainElementStatus)
             .Aggregate(X509ChainStatusFlags.NoError, (flags, status) => flags | status.Status) & ~JudgedHere;
-        if (faults.HasFlag(X509ChainStatusFlags.NotValidForUsage))
+        if (errors.HasFlag(X509ChainStatusFlags.NotValidForUsage))
         {
             return $"presents a certificate that is not valid for TLS {(host is null ? "clients" : "servers")} ({name})";
         }
@@ -131,7 +131,7 @@ internal static class CertificateCheck
             return $"presents a certificate from a CA that {whyNotCa} ({name}, signed by {OneLine(certificate.Issuer)})";
         }
 
-        return faults == X509ChainStatusFlags.NoError ? null : $"presents a certificate that cannot be trusted ({name}: {faults})";
+        return errors == X509ChainStatusFlags.NoError ? null : $"presents a certificate that cannot be trusted ({name}: {errors})";
     }
 
     /// <summary>Checks that a node which this process has dialed is a member, and is the one that was meant.</summary>

@@ -25,7 +25,7 @@ internal sealed class SentFiles
         }
     }
 
-    /// <exception cref="InvalidDataException">A file is damaged or missing. A new snapshot will not have that fault.</exception>
+    /// <exception cref="InvalidDataException">A file is damaged or missing. A new snapshot will not have that error.</exception>
     /// <exception cref="StorageEngineException">A shared file is damaged, so new snapshots may be damaged too.</exception>
     public byte[] Read(long offset, int length)
     {
@@ -66,10 +66,10 @@ internal sealed class SentFiles
 
         public void Verify()
         {
-            if (!_isVerified && file.Fault() is { } fault)
+            if (!_isVerified && file.Error() is { } error)
             {
                 // A file that is gone may only belong to a snapshot that is no longer needed.
-                throw isShared && File.Exists(file.Path) ? new StorageEngineException(fault) : new InvalidDataException(fault);
+                throw isShared && File.Exists(file.Path) ? new StorageEngineException(error) : new InvalidDataException(error);
             }
 
             _isVerified = true;

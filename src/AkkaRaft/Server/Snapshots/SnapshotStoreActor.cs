@@ -86,15 +86,15 @@ internal sealed class SnapshotStoreActor : ReceiveActor
 
         _folder.DeleteOrphans(open.Known);
         var rowReader = RowCheck.IsRequestedIn(path) ? engine : null;
-        var faults = open.Known.Reverse().Select(snapshot => _folder.WhatIsWrongWith(snapshot, rowReader))
+        var errors = open.Known.Reverse().Select(snapshot => _folder.WhatIsWrongWith(snapshot, rowReader))
             .TakeWhile(why => why is not null).OfType<string>().ToList();
-        if (rowReader is not null && faults.Count == 0)
+        if (rowReader is not null && errors.Count == 0)
         {
             RowCheck.OnPassed(path);
         }
 
-        var latest = open.Known.SkipLast(faults.Count).LastOrDefault();
-        return new SnapshotsOpened(null, faults, latest is null ? null : _folder.HeaderOf(latest));
+        var latest = open.Known.SkipLast(errors.Count).LastOrDefault();
+        return new SnapshotsOpened(null, errors, latest is null ? null : _folder.HeaderOf(latest));
     }
 
     private void StartWriting(WriteSnapshot request, IActorRef server) => _writing = Task.Factory.StartNew(
@@ -187,5 +187,5 @@ internal sealed class SnapshotStoreActor : ReceiveActor
 /// <summary>Opens the snapshot folder. <c>Known</c> lists the snapshots recorded in the journal, oldest first.</summary>
 internal sealed record OpenSnapshots(IReadOnlyList<SnapshotMetadata> Known, bool JournalIsEmpty);
 
-/// <summary>The reply to OpenSnapshots. <c>Faults</c> has one error for each snapshot that had to be skipped, newest first.</summary>
-internal sealed record SnapshotsOpened(string? Refusal, IReadOnlyList<string> Faults, SnapshotHeader? Latest = null);
+/// <summary>The reply to OpenSnapshots. <c>Errors</c> has one error for each snapshot that had to be skipped, newest first.</summary>
+internal sealed record SnapshotsOpened(string? Refusal, IReadOnlyList<string> Errors, SnapshotHeader? Latest = null);

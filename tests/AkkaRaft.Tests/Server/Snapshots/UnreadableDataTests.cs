@@ -34,7 +34,7 @@ public sealed class UnreadableDataTests() : Akka.TestKit.Xunit2.TestKit(Raft.Def
         store.Tell(new OpenSnapshots([snapshot], JournalIsEmpty: false), TestActor);
 
         var opened = ExpectMsg<SnapshotsOpened>(TimeSpan.FromSeconds(30));
-        Assert.Empty(opened.Faults);
+        Assert.Empty(opened.Errors);
         Assert.Matches("checksum is valid.*Keep the files of all members", opened.Refusal);
     }
 
@@ -67,7 +67,7 @@ public sealed class UnreadableDataTests() : Akka.TestKit.Xunit2.TestKit(Raft.Def
         var identity = new DirectoryIdentity(DirectoryIdentity.LatestFormat, "spec", "node1");
         var inspected = await InspectedJournal.OfFilesAsync(journal.Files!, identity, isInUse: false);
 
-        Assert.Single(inspected.Faults);
+        Assert.Single(inspected.Errors);
         Assert.False(new InspectedDirectory(_folder.Path, identity, inspected, []).IsDamaged);
     }
 
@@ -95,7 +95,7 @@ public sealed class UnreadableDataTests() : Akka.TestKit.Xunit2.TestKit(Raft.Def
         var path = Path.Combine(_folder.Path, "backup");
         File.WriteAllBytes(path, bytes);
         var inspected = InspectedSnapshot.Read(path, _ => machine, progress: null);
-        Assert.NotNull(inspected.Fault);
+        Assert.NotNull(inspected.Error);
         return inspected;
     }
 }
