@@ -67,9 +67,9 @@ public static class RaftAdministration
     /// <summary>
     /// Changes a member's address. First start the member at the new address, with its data. Throws like <see cref="ChangeMembersAsync"/>.
     /// </summary>
-    public static Task<LogIndex> MoveMemberAsync(
+    public static Task<LogIndex> UpdateMemberAsync(
         this RaftClient client, ServerId id, string address, CancellationToken cancellationToken = default) =>
-        client.ChangeMembersAsync([new MoveMember(id, address)], cancellationToken);
+        client.ChangeMembersAsync([new UpdateMember(id, address)], cancellationToken);
 
     /// <summary>
     /// Makes all servers skip an entry that the state machine cannot apply (<see cref="RaftStatus.StateMachineFailure"/>). Replays and
@@ -114,7 +114,7 @@ public static class RaftAdministration
     private static MemberChange WithPath(MemberChange change, string? name) => change switch
     {
         AddMember add => add with { Address = NamedSettings.WithPath(add.Address, name) },
-        MoveMember move => move with { Address = NamedSettings.WithPath(move.Address, name) },
+        UpdateMember move => move with { Address = NamedSettings.WithPath(move.Address, name) },
         _ => change,
     };
 }

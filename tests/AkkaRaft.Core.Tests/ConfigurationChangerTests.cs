@@ -83,7 +83,7 @@ public class ConfigurationChangerTests
     {
         var current = Parse("s1 s2 s3", address: "there", incarnation: 7);
 
-        var moved = ConfigurationChanger.Apply(current, [new MoveMember(S3, "elsewhere")], out _)!;
+        var moved = ConfigurationChanger.Apply(current, [new UpdateMember(S3, "elsewhere")], out _)!;
         Assert.Equal(("elsewhere", 7), (moved.Addresses[S3], moved.Incarnations[S3]));
 
         var removed = ConfigurationChanger.Apply(current, [new RemoveMember(S3)], out _)!;
@@ -146,7 +146,7 @@ public class ConfigurationChangerTests
                 "add" => new AddMember(new ServerId(words[1]), "", 0, AsLearner: false),
                 "learn" => new AddMember(new ServerId(words[1]), "", 0, AsLearner: true),
                 "promote" => new PromoteMember(new ServerId(words[1])),
-                "move" => new MoveMember(new ServerId(words[1]), "elsewhere"),
+                "move" => new UpdateMember(new ServerId(words[1]), "elsewhere"),
                 _ => new RemoveMember(new ServerId(words[1])),
             })),
     ];

@@ -161,7 +161,7 @@ public sealed class BankOperationsTests(ITestOutputHelper output) : IAsyncLifeti
         _hosts.Kill(4);
         _hosts.Start(4, "--raft:Join=true", $"--raft:Members:node4={_hosts.AddressOf(4)}");
         await _hosts[4].PrintsAsync("Application started");
-        await AskBothAsync("member", "move", "node4", _hosts.AddressOf(4));
+        await AskBothAsync("member", "update", "node4", _hosts.AddressOf(4));
         await AssertMoneyAsync(4);
         await AskBothAsync("member", "promote", "node4");
         await AskBothAsync("member", "remove", "node1");

@@ -128,7 +128,7 @@ public sealed class GrownClusterTests : IAsyncLifetime
         await RestartAllAsync(file => $"{file}\nakka-raft.use-configured-addresses = on\n");
         foreach (var (node, address) in moved.Index())
         {
-            (await CommandLineRun.RunAsync(["member", "move", $"node{node + 1}", address, "--timeout", "50", "--contact", .. moved]))
+            (await CommandLineRun.RunAsync(["member", "update", $"node{node + 1}", address, "--timeout", "50", "--contact", .. moved]))
                 .AssertSucceeded();
         }
 

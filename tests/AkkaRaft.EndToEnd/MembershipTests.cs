@@ -71,7 +71,7 @@ public sealed class MembershipTests
         await Eventually.IsTrueAsync("the node to run at its new address", async () =>
             await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[moving].Contact) is { DownReason: null });
 
-        AssertDone(await MemberAsync(cluster, "move", cluster.Nodes[moving].Name, address));
+        AssertDone(await MemberAsync(cluster, "update", cluster.Nodes[moving].Name, address));
 
         await cluster.SetAsync("colour", "blue");
         await ClusterChecks.AssertNodesAgreeAsync(cluster);

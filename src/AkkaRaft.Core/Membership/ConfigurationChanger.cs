@@ -76,7 +76,7 @@ internal static class ConfigurationChanger
         AddMember => current.IsMember(change.Id) ? $"{change.Id} is already a member" : null,
         _ when !current.IsMember(change.Id) => $"{change.Id} is not a member; the members are {string.Join(", ", current.Members)}",
         PromoteMember when current.Voters.Contains(change.Id) => $"{change.Id} is already a voter",
-        PromoteMember or RemoveMember or MoveMember => null,
+        PromoteMember or RemoveMember or UpdateMember => null,
         _ => $"{change.GetType().Name} is not known",
     };
 
@@ -94,7 +94,7 @@ internal static class ConfigurationChanger
             addresses: current.Addresses.Remove(id),
             promotable: current.Promotable.Remove(id),
             incarnations: current.Incarnations.Remove(id)),
-        MoveMember move => current.With(addresses: current.Addresses.SetItem(move.Id, move.Address)),
+        UpdateMember move => current.With(addresses: current.Addresses.SetItem(move.Id, move.Address)),
         _ => current,
     };
 

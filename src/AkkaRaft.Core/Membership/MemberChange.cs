@@ -17,4 +17,4 @@ public sealed record PromoteMember(ServerId Id) : MemberChange(Id);
 public sealed record RemoveMember(ServerId Id) : MemberChange(Id);
 
 /// <summary>Changes a member's address.</summary>
-public sealed record MoveMember(ServerId Id, string Address) : MemberChange(Id);
+public sealed record UpdateMember(ServerId Id, string Address) : MemberChange(Id);

@@ -42,7 +42,7 @@ internal static class ClusterService
     {
         var status = await StatusForRootAsync(call);
         var name = Find(request.ID, status);
-        await call.Member.RaftClient.MoveMemberAsync(name, AddressOf(request.PeerURLs, call.Member, status, name));
+        await call.Member.RaftClient.UpdateMemberAsync(name, AddressOf(request.PeerURLs, call.Member, status, name));
         var members = await MembersAsync(call.Member);
         return new MemberUpdateResponse { Header = call.Header(), Members = { members } };
     }

@@ -127,7 +127,7 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
     {
         AddMember => status.Members.Any(member => member.Id == change.Id),
         RemoveMember => status.Members.All(member => member.Id != change.Id),
-        MoveMember move => status.Members.Any(member => member.Id == move.Id && member.Address == move.Address),
+        UpdateMember move => status.Members.Any(member => member.Id == move.Id && member.Address == move.Address),
         PromoteMember => !status.Learners.Contains(change.Id),
         _ => false,
     };

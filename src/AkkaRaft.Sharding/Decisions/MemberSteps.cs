@@ -26,7 +26,7 @@ internal static class MemberSteps
 
         if (generation < placement.Generation)
         {
-            return [.. configuration.Members.Select(member => new MoveMember(member, AddressOf(member, placement)))];
+            return [.. configuration.Members.Select(member => new UpdateMember(member, AddressOf(member, placement)))];
         }
 
         var wanted = placement.Replicas.Select(replica => replica.Name).ToList();

@@ -305,7 +305,7 @@ internal static partial class ProtoReader
         { Add: { } add } => new AddMember(Server(change.Id), add.Address, Number(add.Incarnation), add.AsLearner),
         { HasPromote: true } => new PromoteMember(Server(change.Id)),
         { HasRemove: true } => new RemoveMember(Server(change.Id)),
-        { HasMoveTo: true } => new MoveMember(Server(change.Id), change.MoveTo),
+        { HasMoveTo: true } => new UpdateMember(Server(change.Id), change.MoveTo),
         _ => throw Unknown("A membership change"),
     };
 

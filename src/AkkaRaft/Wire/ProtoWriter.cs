@@ -256,7 +256,7 @@ internal static partial class ProtoWriter
         AddMember add => new() { Id = change.Id.Value, Add = ContentOf(add) },
         PromoteMember => new() { Id = change.Id.Value, Promote = true },
         RemoveMember => new() { Id = change.Id.Value, Remove = true },
-        MoveMember move => new() { Id = change.Id.Value, MoveTo = move.Address },
+        UpdateMember move => new() { Id = change.Id.Value, MoveTo = move.Address },
         _ => throw NoSchema(change),
     };
 

@@ -41,7 +41,7 @@ internal static class RequestRanges
     {
         _ when !StoredText.IsValid(change.Id.Value) => "the member's id is missing or not valid Unicode",
         AddMember add => WhyNoAddress(add.Address) ?? WhyNoNumber("incarnation", add.Incarnation),
-        MoveMember move => WhyNoAddress(move.Address),
+        UpdateMember move => WhyNoAddress(move.Address),
         _ => null,
     };
 

@@ -116,7 +116,7 @@ public sealed class WireSamples : IDisposable
             new QueryRequest(Command, Consistency.Stale(TimeSpan.FromSeconds(1))) { Id = 3 },
             new TransferRequest(B) { Id = 4, Token = "token" },
             new ChangeMembersRequest(
-                [new AddMember(C, "h:1", 12, AsLearner: true), new PromoteMember(C), new RemoveMember(B), new MoveMember(A, "h:2")],
+                [new AddMember(C, "h:1", 12, AsLearner: true), new PromoteMember(C), new RemoveMember(B), new UpdateMember(A, "h:2")],
                 TimeSpan.FromSeconds(3)),
         ])
         {

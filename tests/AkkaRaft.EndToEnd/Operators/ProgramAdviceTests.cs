@@ -17,7 +17,7 @@ public sealed class ProgramAdviceTests
 
     [Fact]
     [RunsAdvice(
-        "AdministrationCommands: status", "ProblemMonitor: member move", "StatusReport: member remove", "FormationText: member add")]
+        "AdministrationCommands: status", "ProblemMonitor: member update", "StatusReport: member remove", "FormationText: member add")]
     public async Task The_advised_commands_move_remove_and_add_members()
     {
         await using var cluster = Prepare(new TestClusterOptions());
@@ -37,7 +37,7 @@ public sealed class ProgramAdviceTests
 
         await cluster.KillAsync(2);
         var address = cluster.MoveNode(2);
-        Assert.Contains(address, await Advice.FollowAsync(await LineAsync("member move"), "member move"));
+        Assert.Contains(address, await Advice.FollowAsync(await LineAsync("member update"), "member update"));
 
         await cluster.KillAsync(2);
         Assert.DoesNotContain("node3", await Advice.FollowAsync(await AdviceAfterAMinuteAsync(cluster, "node3"), "member remove"));

@@ -12,7 +12,7 @@ public sealed class ArgumentsTests
     private static readonly string[] Commands =
     [
         "set", "get", "delete", "cas", "list", "status", "transfer", "backup", "restore", "recover", "inspect", "node", "watch", "cluster",
-        "member list", "member add", "member remove", "member promote", "member move", "member", "lease grant", "lease keep-alive",
+        "member list", "member add", "member remove", "member promote", "member update", "member", "lease grant", "lease keep-alive",
         "lease show", "lease revoke", "lease", "endpoint health", "endpoint", "compact", "limits", "sett", "",
     ];
 

@@ -19,7 +19,7 @@ public sealed class MemberStepsTests
     public void A_leader_records_the_generation_adds_a_learner_waits_for_its_promotion_and_only_then_removes_a_voter()
     {
         Assert.Equal(
-            [new MoveMember(A.Name, "00000001.4"), new MoveMember(B.Name, "00000002.4"), new MoveMember(C.Name, "00000003.4")],
+            [new UpdateMember(A.Name, "00000001.4"), new UpdateMember(B.Name, "00000002.4"), new UpdateMember(C.Name, "00000003.4")],
             Next(Moved, MemberSteps.Initial([A, B, C], history: 1)));
         Assert.Equal([new AddMember(D.Name, D.Name.Value, 4, AsLearner: false)], Next(Moved, Members(generation: 4, [A, B, C])));
         Assert.Empty(Next(Moved, Members(generation: 4, [A, B, C], D)));

@@ -110,7 +110,7 @@ internal static class TraceText
         AddMember add => $"add {add.Id} at '{add.Address}' as {(add.AsLearner ? "learner" : "voter")}, incarnation {add.Incarnation}",
         PromoteMember promote => $"promote {promote.Id}",
         RemoveMember remove => $"remove {remove.Id}",
-        MoveMember move => $"move {move.Id} to '{move.Address}'",
+        UpdateMember move => $"move {move.Id} to '{move.Address}'",
         _ => $"{change}",
     };
 

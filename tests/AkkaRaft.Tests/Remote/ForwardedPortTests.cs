@@ -143,7 +143,7 @@ public sealed class ForwardedPortTests : IAsyncLifetime, IDisposable
         using var client = Connect(Operator);
 
         var refusal = await Assert.ThrowsAsync<AdministrationRejectedException>(
-            () => client.ChangeMembersAsync([new MoveMember(new ServerId("node2"), $"{Alias}")]));
+            () => client.ChangeMembersAsync([new UpdateMember(new ServerId("node2"), $"{Alias}")]));
 
         Assert.EndsWith($"members need each node's own address: use {Leader.WithPort(_ports[1])}", refusal.Detail);
     }

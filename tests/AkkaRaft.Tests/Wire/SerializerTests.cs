@@ -223,7 +223,7 @@ public sealed class SerializerTests : IDisposable
         MemberChange[] changes =
         [
             new AddMember(Node1, "akka.tcp://r@127.0.0.1:1", 12, AsLearner: true), new PromoteMember(Node1), new RemoveMember(Node2),
-            new MoveMember(Node2, "akka.tcp://r@127.0.0.1:2"),
+            new UpdateMember(Node2, "akka.tcp://r@127.0.0.1:2"),
         ];
 
         var read = Assert.IsType<ChangeMembersRequest>(InBatch(new ChangeMembersRequest(changes, TimeSpan.FromSeconds(3))));

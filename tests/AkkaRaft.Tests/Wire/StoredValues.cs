@@ -86,7 +86,7 @@ internal static class StoredValues
         from incarnation in AnyLong
         from asLearner in Flag
         from change in Gen.Elements<MemberChange>(
-            new AddMember(id, address, incarnation, asLearner), new MoveMember(id, address), new PromoteMember(id), new RemoveMember(id))
+            new AddMember(id, address, incarnation, asLearner), new UpdateMember(id, address), new PromoteMember(id), new RemoveMember(id))
         select change;
 
     /// <summary>The requests that a server accepts, and what a leader proposes by itself.</summary>

@@ -33,8 +33,8 @@ internal static class MemberCommand
                 ChangeAsync(call, new RemoveMember(IdIn(call))), RegionScope.Members),
             ClientCall.Define("promote", "Waits for a learner to catch up and makes it a voter.", [name, noWait], call =>
                 ChangeAsync(call, new PromoteMember(IdIn(call)), untilVoter: !call.Get(noWait)), RegionScope.Members),
-            ClientCall.Define("move", "Changes the address of a member that has moved with its data.", [name, address], call =>
-                ChangeAsync(call, new MoveMember(IdIn(call), AddressIn(call))), RegionScope.Members),
+            ClientCall.Define("update", "Changes the address of a member that has moved with its data.", [name, address], call =>
+                ChangeAsync(call, new UpdateMember(IdIn(call), AddressIn(call))), RegionScope.Members),
         };
 
         ServerId IdIn(ClientCall call) => new(call.Get(name));

@@ -215,7 +215,7 @@ internal sealed class ProblemMonitor(
             // The leader cannot reach this server, so the command needs other contacts too.
             var peers = directory.Members().Where(member => member.Id != Id).Select(member => member.ContactPath).Take(MaxOtherContacts);
             var self = new RaftMember(Id, actual).ContactPath;
-            var move = OperatorCommands.At([self, .. peers]).Quote($"member move {Id} {actual}");
+            var move = OperatorCommands.At([self, .. peers]).Quote($"member update {Id} {actual}");
             yield return new(
                 ProblemKind.AddressChanged,
                 $"the log has the address {logged} for {Id}, which now listens at {actual}. Run {move}. If"

@@ -18,7 +18,7 @@ internal sealed record FoundServers(ImmutableSortedDictionary<ServerId, FoundSer
         {
             if (configuration.IsMember(id) && !(configuration.Addresses.TryGetValue(id, out var logged) && found.HasAddress(logged)))
             {
-                changes.Add(new MoveMember(id, found.Address));
+                changes.Add(new UpdateMember(id, found.Address));
             }
         }
 

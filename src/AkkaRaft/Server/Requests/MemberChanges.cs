@@ -136,7 +136,7 @@ internal sealed class MemberChanges(
         var missingAddresses =
             from member in request.Changes.Any(one => one is AddMember) ? KnownMembers : []
             where !server.Configuration.Addresses.ContainsKey(member.Id) && request.Changes.All(one => one.Id != member.Id)
-            select new MoveMember(member.Id, member.Address);
+            select new UpdateMember(member.Id, member.Address);
         return [new ChangeMembers(server.Now, pending.Add(request), [.. changes, .. missingAddresses], request.IsForwarded)];
     }
 

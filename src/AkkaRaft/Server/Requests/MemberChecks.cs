@@ -11,7 +11,7 @@ internal static class MemberChecks
     public static RaftMember? Candidate(MemberChange change) => change switch
     {
         AddMember add => new RaftMember(add.Id, add.Address),
-        MoveMember move => new RaftMember(move.Id, move.Address),
+        UpdateMember move => new RaftMember(move.Id, move.Address),
         _ => null,
     };
 
@@ -62,9 +62,9 @@ internal static class MemberChecks
             _ when status.LatestVersion < version =>
                 $"the cluster uses version {version} of the state machine, but {id} supports only version"
                 + $" {status.LatestVersion}: deploy the newer code there first",
-            _ when change is MoveMember && (status.IsWaitingToJoin || (recorded != 0 && recorded != status.Incarnation)) =>
+            _ when change is UpdateMember && (status.IsWaitingToJoin || (recorded != 0 && recorded != status.Incarnation)) =>
                 $"{id} does not have its original data directory: it has lost its data, or is another server",
-            _ when change is MoveMember || recorded == status.Incarnation => null,
+            _ when change is UpdateMember || recorded == status.Incarnation => null,
             { LastLogIndex.Value: > 0 } => $"{id} has a used data directory, whose log ends at entry {status.LastLogIndex}: {remedy}",
             { IsWaitingToJoin: false } => $"{id} was started as a member of a separate cluster: {remedy}",
             _ => null,

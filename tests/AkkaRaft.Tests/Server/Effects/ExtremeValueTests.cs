@@ -40,7 +40,7 @@ public sealed class ExtremeValueTests : AgendaKit
             new ProposeRequest(new HandlerChange("\ud800", HandlerAction.Register)),
             new ProposeRequest(new OpenSession(TimeSpan.MaxValue)),
             new ProposeRequest(new OpenSession(Timeout.InfiniteTimeSpan)),
-            new ChangeMembersRequest([new MoveMember(leader, new string('x', RequestRanges.MaxAddressLength + 1))]),
+            new ChangeMembersRequest([new UpdateMember(leader, new string('x', RequestRanges.MaxAddressLength + 1))]),
         ];
 
         foreach (var request in requests)

@@ -96,7 +96,7 @@ public sealed class ServerTableTests
             KeyValuePair.Create(new ServerId("node3"), new FoundServer("akka.tcp://app@10.0.0.3:5001", IsPresent: false)),
             KeyValuePair.Create(new ServerId("node4"), new FoundServer("akka.tcp://app@10.0.0.4:5001", IsPresent: true)),
         ]));
-        var move = new MoveMember(Other, "akka.tcp://app@10.0.0.2:5001");
+        var move = new UpdateMember(Other, "akka.tcp://app@10.0.0.2:5001");
 
         Assert.Equal([move, move, move], Enumerable.Range(0, 3).Select(turn => found.ChangeTo(members, turn)));
         var moved = new ClusterConfiguration(
