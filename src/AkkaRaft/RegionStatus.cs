@@ -100,7 +100,7 @@ public sealed record RegionGroup(int Number, IReadOnlyList<string> Nodes, string
     /// </summary>
     public int WorkingVoters { get; init; }
 
-    /// <summary>How grave the group's <see cref="Problem"/> is.</summary>
+    /// <summary>How severe the group's <see cref="Problem"/> is.</summary>
     public GroupHealth Health { get; init; }
 
     /// <summary>The group's worst problem; null if the group is healthy.</summary>

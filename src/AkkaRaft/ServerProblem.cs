@@ -14,14 +14,14 @@ public sealed record ServerProblem(ProblemKind Kind, string Description)
     /// <summary>Whether restarting the process can help. Only such a problem fails the liveness check.</summary>
     public bool RestartHelps => Kind is ProblemKind.StateMachineHangs or ProblemKind.ServerDown;
 
-    /// <summary>Whether commands fail or are in danger. A warning can be grave too, if another leader would not do better.</summary>
-    internal bool IsGrave => MakesUnhealthy
+    /// <summary>Whether commands fail or are at risk. That includes some warnings, for which a change of leader would not help.</summary>
+    internal bool IsSevere => MakesUnhealthy
         || Kind is ProblemKind.EventBacklogFull or ProblemKind.JournalFails or ProblemKind.CommandLost or ProblemKind.Alarm;
 
     /// <summary>
     /// A rank that orders problems from the mildest to the worst. Those that make a server unhealthy are declared in that order.
     /// </summary>
-    internal int Severity => MakesUnhealthy ? 2 + (int)Kind : IsGrave ? 1 : 0;
+    internal int Severity => MakesUnhealthy ? 2 + (int)Kind : IsSevere ? 1 : 0;
 }
 
 /// <summary>The kinds of <see cref="ServerProblem"/>. Those up to <see cref="ServerDown"/> make a server unhealthy.</summary>

@@ -30,9 +30,9 @@ internal sealed record NodeInfo(string Address, bool IsUp)
     public IReadOnlyList<Stuck> Stuck { get; init; } = [];
 
     /// <summary>Whether the node can store new replicas.</summary>
-    public bool CanStore => IsUp && !IsGrave(Trouble);
+    public bool CanStore => IsUp && !IsSevere(Trouble);
 
-    public static bool IsGrave(NodeTrouble trouble) => trouble >= NodeTrouble.PlacementNotSaved;
+    public static bool IsSevere(NodeTrouble trouble) => trouble >= NodeTrouble.PlacementNotSaved;
 
     public static string Describe(NodeTrouble trouble) => trouble switch
     {

@@ -213,7 +213,7 @@ internal static class RegionStatusCollector
 
         public string? Problem => report switch
         {
-            _ when NodeInfo.IsGrave(report.Trouble) => NodeInfo.Describe(report.Trouble),
+            _ when NodeInfo.IsSevere(report.Trouble) => NodeInfo.Describe(report.Trouble),
             { IsDowned: true } => DownedNode.Description,
             { Exposure.Length: > 0 } => report.Exposure,
             { Certificates.Length: > 0 } => Shortened(report.Certificates),

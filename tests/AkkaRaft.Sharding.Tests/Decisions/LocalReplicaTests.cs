@@ -50,9 +50,9 @@ public sealed class LocalReplicaTests
     [InlineData(ProblemKind.ApplyLagging, ProblemKind.StateMachineHalted)]
     [InlineData(ProblemKind.SnapshotsNotDeleted, ProblemKind.EventBacklogFull)]
     [InlineData(ProblemKind.EventBacklogFull, ProblemKind.DiskFull)]
-    public void The_worst_problem_is_shown(ProblemKind mild, ProblemKind grave)
+    public void The_worst_problem_is_shown(ProblemKind mild, ProblemKind severe)
     {
-        Assert.Equal(grave, (Following with { Problems = [new(mild, ""), new(grave, "")] }).WorstProblem!.Kind);
-        Assert.Equal(grave, (Following with { Problems = [new(grave, ""), new(mild, "")] }).WorstProblem!.Kind);
+        Assert.Equal(severe, (Following with { Problems = [new(mild, ""), new(severe, "")] }).WorstProblem!.Kind);
+        Assert.Equal(severe, (Following with { Problems = [new(severe, ""), new(mild, "")] }).WorstProblem!.Kind);
     }
 }
