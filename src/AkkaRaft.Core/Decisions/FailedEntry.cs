@@ -115,8 +115,8 @@ internal sealed class FailedEntry(ServerState state)
     /// </summary>
     public void AskIfDue()
     {
-        var hasNews = IsUnresolved || state.Machine.Summary.UnrecordedLoss is not null;
-        if (!hasNews || !state.DeadlineTimer.IsDueElseSet(_nextExchange))
+        var hasUpdates = IsUnresolved || state.Machine.Summary.UnrecordedLoss is not null;
+        if (!hasUpdates || !state.DeadlineTimer.IsDueElseSet(_nextExchange))
         {
             return;
         }

@@ -78,7 +78,7 @@ internal sealed class StateReports(ServerState state)
     {
         var loss = _reportedLoss ?? state.Machine.Summary.UnrecordedLoss;
         _reportedLoss = null;
-        return loss is not null && state.Machine.Summary.IsNews(loss) ? loss : null;
+        return loss is not null && state.Machine.Summary.IsUnreported(loss) ? loss : null;
     }
 
     /// <summary>Begins a round: sends this server's report to all members, and asks for theirs.</summary>
@@ -108,7 +108,7 @@ internal sealed class StateReports(ServerState state)
 
         // A member whose snapshot has the command stops before its state machine can find the loss. Its mark shows that loss anyway.
         var loss = report.UnrecordedLoss ?? new CommandsLost(report.LastSkipped.Next, report.EverApplied);
-        if (state.Machine.Summary.IsNews(loss))
+        if (state.Machine.Summary.IsUnreported(loss))
         {
             _reportedLoss = loss with { IsAccepted = false };
         }

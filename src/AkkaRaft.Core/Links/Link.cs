@@ -27,7 +27,7 @@ internal sealed class Link
     public bool IsUp { get; private set; }
 
     /// <summary>Whether the other node is waiting for something, so that the next heartbeat should not wait for its time.</summary>
-    public bool HasNews => _owesClaims || _missed.Count > 0;
+    public bool HasUpdates => _owesClaims || _missed.Count > 0;
 
     public LinkHeartbeat NextHeartbeat()
     {

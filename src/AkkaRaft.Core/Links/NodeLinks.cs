@@ -19,7 +19,7 @@ internal sealed class NodeLinks(RaftOptions options)
     public bool IsUp(ServerId node) => _links.TryGetValue(node, out var link) && link.IsUp;
 
     /// <summary>Whether a node should get a heartbeat at once, because it waits for claims or heartbeats.</summary>
-    public bool HasNewsFor(ServerId node) => LinkTo(node).HasNews;
+    public bool HasUpdatesFor(ServerId node) => LinkTo(node).HasUpdates;
 
     /// <summary>Records the standing of this node's member of a group, or null if it does not run.</summary>
     /// <remarks>Report a new leader before it sends anything. Otherwise a follower could rely on a claim that is still missing.</remarks>

@@ -65,7 +65,7 @@ internal sealed record StateSummary
 
     internal bool IsLost(LogIndex index) => Presumed.Any(each => each.Index == index && each.IsLost);
 
-    internal bool IsNews(CommandsLost loss) => Presumed.Any(each => !each.IsLost && loss.Covers(each.Index));
+    internal bool IsUnreported(CommandsLost loss) => Presumed.Any(each => !each.IsLost && loss.Covers(each.Index));
 }
 
 /// <summary>When sessions can expire. Both values are null if there are none.</summary>

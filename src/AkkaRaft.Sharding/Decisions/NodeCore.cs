@@ -56,7 +56,7 @@ internal sealed class NodeCore
     public IReadOnlyList<string> BlockedMoves() =>
         Replicas.Of(RegionGroup.Placement) is { Leads: true } ? _planning.WaitsOf(Maps.Latest!) : [];
 
-    public void AddNews(Heartbeat heartbeat)
+    public void AddNodeState(Heartbeat heartbeat)
     {
         heartbeat.MapVersion = Maps.Latest?.Version ?? 0;
         heartbeat.Groups = _node.Options.Groups!.Value;
@@ -169,11 +169,11 @@ internal sealed class NodeCore
     // The placement.
 
     /// <inheritdoc cref="PlacementStore.Offer" />
-    public void Offer(PlacementMap map, bool isNews)
+    public void Offer(PlacementMap map, bool mustAnnounce)
     {
         if (Maps.IsNewer(map))
         {
-            Maps.Offer(map, isNews);
+            Maps.Offer(map, mustAnnounce);
             Review(Replicas.Follow(map));
         }
     }
@@ -266,7 +266,7 @@ internal sealed class NodeCore
     private Heartbeat OwnHeartbeat()
     {
         var heartbeat = new Heartbeat();
-        AddNews(heartbeat);
+        AddNodeState(heartbeat);
         return heartbeat;
     }
 

@@ -24,11 +24,11 @@ internal sealed class PlacementStore(NodeContext node, PlacementMap? stored)
     public bool IsNewer(PlacementMap map) => Latest is not { } latest || (map.History == latest.History && map.Version > latest.Version);
 
     /// <param name="map">A committed map that <see cref="IsNewer"/>.</param>
-    /// <param name="isNews">Whether this node has formed or changed it, so that no other node has it yet.</param>
-    public void Offer(PlacementMap map, bool isNews)
+    /// <param name="mustAnnounce">Whether this node has formed or changed it, so that no other node has it yet.</param>
+    public void Offer(PlacementMap map, bool mustAnnounce)
     {
         Latest = map;
-        foreach (var peer in node.Peers.All.Where(peer => isNews && peer.IsUp))
+        foreach (var peer in node.Peers.All.Where(peer => mustAnnounce && peer.IsUp))
         {
             // The first map is committed only once it is on the founder's disk.
             peer.MapDueAt = node.Now;

@@ -18,8 +18,8 @@ namespace AkkaRaft.Sharding.Links;
 /// <remarks>A proxy has these links too. But it is no peer of the nodes: they only answer it, see <see cref="ProxyReplies"/>.</remarks>
 /// <param name="context">The node's actor. The other nodes run theirs at the same path.</param>
 /// <param name="setup">The node's id and settings.</param>
-/// <param name="addNews">Adds what this node has to say, apart from its claims, to a heartbeat.</param>
-internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<Proto.Heartbeat> addNews)
+/// <param name="addNodeState">Adds what this node has to say, apart from its claims, to a heartbeat.</param>
+internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<Proto.Heartbeat> addNodeState)
     : KnownNodes(setup.Self, setup.Settings.Protocol)
 {
     /// <summary>Limits the nodes that are not in the placement, because a sender can claim any id.</summary>
@@ -175,7 +175,7 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
         }
 
         var inputs = Links.OnHeartbeat(id.Name, HeartbeatFormat.Read(peer.Heartbeat), Now);
-        if (Links.HasNewsFor(id.Name))
+        if (Links.HasUpdatesFor(id.Name))
         {
             SendHeartbeat(peer);
         }
@@ -256,7 +256,7 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
             heartbeat.SeenStart = seen.Start;
             heartbeat.SeenWritten = seen.WrittenBefore;
             heartbeat.IsDowned = Cluster.IsDowned;
-            addNews(heartbeat);
+            addNodeState(heartbeat);
             Send(peer, new Proto.Envelope { Heartbeat = heartbeat });
         }
     }

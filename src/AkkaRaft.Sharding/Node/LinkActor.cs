@@ -32,7 +32,7 @@ internal abstract class LinkActor : ReceiveActor, IWithTimers
     {
         _setup = setup;
         _calls = calls;
-        Peers = new PeerNodes(Context, setup, AddNews);
+        Peers = new PeerNodes(Context, setup, AddNodeState);
         Outbox = new Outbox(Self, setup, _serializer);
         Client = new RegionClient(setup, Peers, Outbox, ReplicaOf, WaitReason);
         Paths = new ReplicaPaths(Self, Peers);
@@ -73,7 +73,7 @@ internal abstract class LinkActor : ReceiveActor, IWithTimers
     protected abstract void OnTick();
 
     /// <summary>Adds what this process has to say to a heartbeat.</summary>
-    protected abstract void AddNews(Proto.Heartbeat heartbeat);
+    protected abstract void AddNodeState(Proto.Heartbeat heartbeat);
 
     /// <summary>Why no call can be sent yet, or null.</summary>
     protected abstract string? WaitReason();

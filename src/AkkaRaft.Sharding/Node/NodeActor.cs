@@ -94,7 +94,7 @@ internal sealed class NodeActor : LinkActor
         Receive<MeasureDisk>(_ => DiskMonitor.MeasureAsync(system, setup.Settings, setup.Data, _services.IsDiskFull)?.PipeTo(self));
         Receive<DiskMeasured>(OnDiskMeasured);
         Receive<MapSaved>(OnMapSaved);
-        Receive<MapCommitted>(committed => Offer(committed.Map, isNews: true));
+        Receive<MapCommitted>(committed => Offer(committed.Map, mustAnnounce: true));
         Receive<PlanEnded>(OnPlanEnded);
 
         // From the host.
@@ -178,7 +178,7 @@ internal sealed class NodeActor : LinkActor
                 // The sender may be left over from a region that is gone. This node must not join that one.
                 break;
             case { Map: { } map }:
-                Offer(MapFormat.Read(map), isNews: false);
+                Offer(MapFormat.Read(map), mustAnnounce: false);
                 break;
             case { ReportRequest: { } request }:
                 Sender.Tell(Peers.Stamp(new Proto.Envelope { Report = Report(request) }, new(envelope.From)));
@@ -259,9 +259,9 @@ internal sealed class NodeActor : LinkActor
         _core.Abandon();
     }
 
-    protected override void AddNews(Proto.Heartbeat heartbeat)
+    protected override void AddNodeState(Proto.Heartbeat heartbeat)
     {
-        _core.AddNews(heartbeat);
+        _core.AddNodeState(heartbeat);
         heartbeat.OlderNode = _admission.OlderNode ?? "";
         if (_core.Maps.Latest is null)
         {
@@ -344,7 +344,7 @@ internal sealed class NodeActor : LinkActor
         _reportForProxies = null;
         if (_core.Maps.Latest is null && _admission.TryForm(Context.System.Scheduler.Now) is { } first)
         {
-            Offer(first, isNews: true);
+            Offer(first, mustAnnounce: true);
         }
 
         if (_core.Maps.Latest is null && _admission.TakeMistake() is { } mistake)
@@ -404,7 +404,7 @@ internal sealed class NodeActor : LinkActor
     // The placement.
 
     /// <inheritdoc cref="PlacementStore.Offer" />
-    private void Offer(PlacementMap map, bool isNews)
+    private void Offer(PlacementMap map, bool mustAnnounce)
     {
         if (!_core.Maps.IsNewer(map))
         {
@@ -418,7 +418,7 @@ internal sealed class NodeActor : LinkActor
         }
 
         _setup.RequireGroups(map);
-        _core.Offer(map, isNews);
+        _core.Offer(map, mustAnnounce);
     }
 
     private void OnPlanEnded(PlanEnded ended)
@@ -426,7 +426,7 @@ internal sealed class NodeActor : LinkActor
         _core.OnPlanEnded(ended.Failure?.Message);
         if (ended.Map is { } map)
         {
-            Offer(map, isNews: true);
+            Offer(map, mustAnnounce: true);
         }
         else
         {

@@ -114,7 +114,7 @@ internal sealed class ProxyActor : LinkActor
         _problems.OnTick();
     }
 
-    protected override void AddNews(Proto.Heartbeat heartbeat) => heartbeat.MapVersion = Client.Map?.Version ?? 0;
+    protected override void AddNodeState(Proto.Heartbeat heartbeat) => heartbeat.MapVersion = Client.Map?.Version ?? 0;
 
     protected override string? WaitReason()
     {

@@ -52,7 +52,7 @@ public sealed class NodeHealthTests
     {
         var heartbeat = new Heartbeat();
         _core.OnTick();
-        _core.AddNews(heartbeat);
+        _core.AddNodeState(heartbeat);
         return heartbeat;
     }
 }

@@ -141,9 +141,9 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
         });
     }
 
-    public void AddNews(Proto.Heartbeat heartbeat)
+    public void AddNodeState(Proto.Heartbeat heartbeat)
     {
-        Core.AddNews(heartbeat);
+        Core.AddNodeState(heartbeat);
         switch (world.Mutation)
         {
             case RegionMutation.HidesTrouble:
@@ -214,7 +214,7 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
                 break;
             case SendMap(var to, var map):
                 var sent = MapFormat.Write(map);
-                Peers.Send(to, node => node.Offer(MapFormat.Read(sent), isNews: false));
+                Peers.Send(to, node => node.Offer(MapFormat.Read(sent), mustAnnounce: false));
                 break;
             case ReadMap(var known):
                 Ask(known, changed: null, Core.OnPlanEnded);
@@ -287,14 +287,14 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
         Core.OnMapSaved(map);
     }
 
-    private void Offer(PlacementMap map, bool isNews)
+    private void Offer(PlacementMap map, bool mustAnnounce)
     {
         if (MissesMaps)
         {
             return;
         }
 
-        Core.Offer(map, isNews);
+        Core.Offer(map, mustAnnounce);
         foreach (var replica in Core.Replicas.All.Where(_ => world.Mutation == RegionMutation.SkipsGeneration))
         {
             Core.OnReport(replica, Falsify(replica, replica.State));
@@ -329,7 +329,7 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
             onEnded(stored is null ? "there was no answer" : null);
             if (stored is not null)
             {
-                Offer(PlacementClient.Newer(known, stored), isNews: true);
+                Offer(PlacementClient.Newer(known, stored), mustAnnounce: true);
             }
         }
     }

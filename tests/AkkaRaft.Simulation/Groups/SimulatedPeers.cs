@@ -84,7 +84,7 @@ internal sealed class SimulatedPeers(GroupWorld world, SimulatedNode owner) : Kn
         }
 
         var inputs = Links.OnHeartbeat(from.Id.Name, HeartbeatFormat.Read(heartbeat), Now);
-        if (Links.HasNewsFor(from.Id.Name))
+        if (Links.HasUpdatesFor(from.Id.Name))
         {
             SendHeartbeat(peer);
         }
@@ -123,7 +123,7 @@ internal sealed class SimulatedPeers(GroupWorld world, SimulatedNode owner) : Kn
 
         var heartbeat = HeartbeatFormat.Write(Links.HeartbeatFor(peer.Name));
         (heartbeat.SeenStart, heartbeat.SeenWritten) = StartCheck.AnswerFor(peer.Id);
-        owner.AddNews(heartbeat);
+        owner.AddNodeState(heartbeat);
         var from = Stamp();
         world.Send(owner, peer.Machine, () => peer.Machine.OnHeartbeat(from, peer.Id, heartbeat));
     }
