@@ -96,8 +96,8 @@ public static class RaftRegionExtensions
 
         // A front end needs the serializers too.
         RegionsOf(akka);
-        HostedServers.Of(akka).Trust([$"/user/{DowningWatch.Name}"], akka);
-        return akka.WithRaftDefaults(DowningSettings.Of(role)).WithActors((system, _) => StartDowningWatch(system, role));
+        HostedServers.Of(akka).Trust([$"/user/{DowningMonitor.Name}"], akka);
+        return akka.WithRaftDefaults(DowningSettings.Of(role)).WithActors((system, _) => StartDowningMonitor(system, role));
     }
 
     /// <summary>
@@ -131,7 +131,7 @@ public static class RaftRegionExtensions
         return akka.WithActors(new ActorStarterWithResolver(region.StartAsync));
     }
 
-    private static void StartDowningWatch(ActorSystem system, string? role)
+    private static void StartDowningMonitor(ActorSystem system, string? role)
     {
         try
         {
@@ -142,7 +142,7 @@ public static class RaftRegionExtensions
             throw new HostFailures(system).CannotStart(cause.Message, cause);
         }
 
-        system.ActorOf(Props.Create(() => new DowningWatch(role)), DowningWatch.Name);
+        system.ActorOf(Props.Create(() => new DowningMonitor(role)), DowningMonitor.Name);
     }
 
     private static HostedRegions RegionsOf(AkkaConfigurationBuilder akka)

@@ -25,7 +25,7 @@ internal static class DowningSettings
           down-all-when-unstable = off
         }
 
-        # DowningWatch ends only the downed hosts that have no replicas.
+        # DowningMonitor ends only the downed hosts that have no replicas.
         {{ShutdownKey}} = off
         """);
 

@@ -14,7 +14,7 @@ namespace AkkaRaft.Sharding.Hosting;
 /// running: they do not depend on membership, and it may be the only one that can tell an outdated disk from a current one. This actor also
 /// downs this member in two cases in which the split-brain resolver sees nothing unreachable.
 /// </summary>
-internal sealed class DowningWatch : ReceiveActor, IWithTimers
+internal sealed class DowningMonitor : ReceiveActor, IWithTimers
 {
     public const string Name = "raft-downing";
 
@@ -36,7 +36,7 @@ internal sealed class DowningWatch : ReceiveActor, IWithTimers
     /// <summary>When a host with a region was last a member. Null before the first one.</summary>
     private TimeSpan? _sawRegionHostAt;
 
-    public DowningWatch(string? role)
+    public DowningMonitor(string? role)
     {
         _role = role;
 
