@@ -256,7 +256,7 @@ public sealed class RaftRegion
 
     /// <summary>Returns the placement, the leaders and the problems of all groups. It asks each node once, and wakes no group.</summary>
     public async Task<RegionStatus> StatusAsync(CancellationToken cancellationToken = default) => HasStarted
-        ? (await SurveyAsync(new Proto.ReportRequest(), cancellationToken).ConfigureAwait(false)).Status
+        ? (await CollectReportsAsync(new Proto.ReportRequest(), cancellationToken).ConfigureAwait(false)).Status
         : StatusWhileStarting;
 
     /// <summary>
@@ -337,7 +337,7 @@ public sealed class RaftRegion
         AskNodeAsync<NodeView>(new GetNodeView(new Proto.ReportRequest()), cancellationToken);
 
     /// <summary>Sends a request to this node, and to all that it can reach.</summary>
-    internal async Task<SurveyAnswers> SurveyAsync(Proto.ReportRequest request, CancellationToken cancellationToken)
+    internal async Task<NodeReports> CollectReportsAsync(Proto.ReportRequest request, CancellationToken cancellationToken)
     {
         var view = await AskNodeAsync<NodeView>(new GetNodeView(request), cancellationToken).ConfigureAwait(false);
         return await RegionStatusCollector.RunAsync(Name, view, cancellationToken).ConfigureAwait(false);

@@ -164,7 +164,7 @@ public sealed class ProxyPermissionsTests : IAsyncLifetime, IDisposable
         Assert.False(answer.Envelope.Report.IsPaused);
         Assert.True(HostedRegions.Of(Cluster.SystemOf(1))["wallets"].Handlers.WaitAsync(CancellationToken.None).IsCompleted);
         await Cluster.DepositEverywhereAsync(1);
-        var after = await Cluster[1].SurveyAsync(new Proto.ReportRequest(), CancellationToken.None);
+        var after = await Cluster[1].CollectReportsAsync(new Proto.ReportRequest(), CancellationToken.None);
         Assert.True(after.View.Map!.Version < map.Version + 100);
         Assert.All(after.Status.Groups, group => Assert.True(group.Term < term));
 

@@ -376,7 +376,7 @@ internal sealed class RegionActor : ReceiveActor
             refusal = cause.Message;
         }
 
-        var answers = await _region.SurveyAsync(new(), CancellationToken.None).ConfigureAwait(false);
+        var answers = await _region.CollectReportsAsync(new(), CancellationToken.None).ConfigureAwait(false);
         return new RegionAnswer(answers.Status, refusal)
         {
             Recovered = recovery.Recovered,

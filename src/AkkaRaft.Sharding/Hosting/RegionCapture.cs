@@ -204,8 +204,8 @@ internal sealed class RegionCapture(RaftRegion region)
         return new PausedRegion(answers.Status, [.. paused]);
     }
 
-    private Task<SurveyAnswers> AskAsync(Proto.PauseStep step, CancellationToken cancellation) =>
-        region.SurveyAsync(new Proto.ReportRequest { Pause = step, Backup = _id }, cancellation);
+    private Task<NodeReports> AskAsync(Proto.PauseStep step, CancellationToken cancellation) =>
+        region.CollectReportsAsync(new Proto.ReportRequest { Pause = step, Backup = _id }, cancellation);
 
     private sealed record Part(GroupSource Source, BackupDownload Download);
 }

@@ -60,7 +60,7 @@ internal sealed class RegionRecovery(RaftRegion region, ActorSystem system)
         }
     }
 
-    private static RecoveryPlanner PlannerOf(SurveyAnswers answers, HashSet<NodeId> lost)
+    private static RecoveryPlanner PlannerOf(NodeReports answers, HashSet<NodeId> lost)
     {
         var survivors =
             from report in answers.Reports
@@ -78,7 +78,7 @@ internal sealed class RegionRecovery(RaftRegion region, ActorSystem system)
     private async Task<RecoveryPlan?> TryAsync(HashSet<NodeId> lost, CancellationToken cancellation)
     {
         var request = new Proto.ReportRequest { Lost = { lost.Select(node => node.Value) } };
-        var answers = await region.SurveyAsync(request, cancellation).ConfigureAwait(false);
+        var answers = await region.CollectReportsAsync(request, cancellation).ConfigureAwait(false);
         var map = MapOf(answers.View);
         var planner = PlannerOf(answers, lost);
         var heard = answers.Reports.Values.SelectMany(report => report.Linked).Select(node => new NodeId(node));

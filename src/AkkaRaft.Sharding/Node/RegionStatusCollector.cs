@@ -80,7 +80,7 @@ internal static class RegionStatusCollector
 
     public static string WorkingVoters(int count, GroupPlacement group) => $"{count} of {group.Replicas.Length} working voters";
 
-    public static async Task<SurveyAnswers> RunAsync(string name, NodeView view, CancellationToken cancellationToken)
+    public static async Task<NodeReports> RunAsync(string name, NodeView view, CancellationToken cancellationToken)
     {
         var asked = view.Map is null ? [] : view.Peers.Select(peer => AskAsync(peer, cancellationToken));
         var answers = await Task.WhenAll(asked).ConfigureAwait(false);
@@ -91,7 +91,7 @@ internal static class RegionStatusCollector
             reports[view.Self] = own;
         }
 
-        return new SurveyAnswers(view, reports, StatusOf(name, view, reports));
+        return new NodeReports(view, reports, StatusOf(name, view, reports));
     }
 
     private static RegionStatus StatusOf(string name, NodeView view, Dictionary<NodeId, Proto.Report> answers)
@@ -236,7 +236,7 @@ internal static class RegionStatusCollector
 internal sealed record GetNodeView(Proto.ReportRequest Request);
 
 /// <summary>The reports of the nodes that have answered, including this one, and the status that follows from them.</summary>
-internal sealed record SurveyAnswers(NodeView View, IReadOnlyDictionary<NodeId, Proto.Report> Reports, RegionStatus Status);
+internal sealed record NodeReports(NodeView View, IReadOnlyDictionary<NodeId, Proto.Report> Reports, RegionStatus Status);
 
 /// <summary>What a node or a proxy knows without asking the others, and how to ask them. A proxy has no report of its own.</summary>
 internal sealed record NodeView(
