@@ -29,7 +29,7 @@ internal sealed class RegionFormation(string name, FormingNode self, int initial
     public string WaitReason { get; private set; } = "the node is starting";
 
     /// <summary>What is wrong with the nodes' settings, or null. Waiting does not end it.</summary>
-    public string? Mistake { get; private set; }
+    public string? ConfigurationError { get; private set; }
 
     /// <inheritdoc cref="RegionStatus.IsUnformed" />
     /// <remarks>Once this node has agreed to a formation, a node with a region is just its founder.</remarks>
@@ -66,7 +66,7 @@ internal sealed class RegionFormation(string name, FormingNode self, int initial
     {
         View = 0;
         List<FormingNode> nodes = [.. others.Append(self).OrderBy(node => node.Id.Value)];
-        Mistake = _withRegion.Count == 0 ? MistakeIn(nodes) : null;
+        ConfigurationError = _withRegion.Count == 0 ? ConfigurationErrorIn(nodes) : null;
         var obstacle = WhyNot(nodes, [.. members.Except(others.Select(node => node.Address))], now);
         if (obstacle is not null)
         {
@@ -91,7 +91,7 @@ internal sealed class RegionFormation(string name, FormingNode self, int initial
         return PlacementMap.First(history, placed, self.Groups, restorer?.Id) with { SampleGroups = [.. self.SampleGroups] };
     }
 
-    private string? MistakeIn(List<FormingNode> nodes)
+    private string? ConfigurationErrorIn(List<FormingNode> nodes)
     {
         var restorers = nodes.FindAll(node => node.HasBackup).ConvertAll(node => node.Address);
         if (restorers.Count > 1)
@@ -124,9 +124,9 @@ internal sealed class RegionFormation(string name, FormingNode self, int initial
             return self.HasBackup ? WhyNotJoin(formed) : $"{waits}: {formed} has a region";
         }
 
-        if (Mistake is not null)
+        if (ConfigurationError is not null)
         {
-            return Mistake;
+            return ConfigurationError;
         }
 
         // Join prevents an empty region that nobody has asked for. An operator has asked for a restore.

@@ -347,9 +347,9 @@ internal sealed class NodeActor : LinkActor
             Offer(first, mustAnnounce: true);
         }
 
-        if (_core.Maps.Latest is null && _admission.TakeMistake() is { } mistake)
+        if (_core.Maps.Latest is null && _admission.TakeConfigurationError() is { } error)
         {
-            Log.Error("{Region}: {Why}", _setup.Name, mistake);
+            Log.Error("{Region}: {Why}", _setup.Name, error);
         }
 
         Peers.OnTick();

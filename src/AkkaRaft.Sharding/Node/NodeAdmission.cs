@@ -19,7 +19,7 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
     /// <summary>When each member of the Akka.Cluster last said that it is a proxy. Only a node without a placement keeps this.</summary>
     private readonly Dictionary<Address, TimeSpan> _proxies = [];
 
-    private string? _loggedMistake;
+    private string? _loggedConfigurationError;
 
     /// <inheritdoc cref="RegionFormation.View" />
     public ulong View => _formation.View;
@@ -90,15 +90,15 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
     }
 
     /// <summary>Returns why only an operator can let the region form, once for each reason. Otherwise null.</summary>
-    public string? TakeMistake()
+    public string? TakeConfigurationError()
     {
-        if (_formation.Mistake is not { } mistake || mistake == _loggedMistake)
+        if (_formation.ConfigurationError is not { } error || error == _loggedConfigurationError)
         {
             return null;
         }
 
-        _loggedMistake = mistake;
-        return $"the region cannot form: {mistake}";
+        _loggedConfigurationError = error;
+        return $"the region cannot form: {error}";
     }
 
     /// <summary>Returns the first placement if this node is the founder, and all others agree.</summary>
