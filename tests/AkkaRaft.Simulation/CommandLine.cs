@@ -116,7 +116,7 @@ internal sealed record CommandLine
     private static long Whole(string name, string value) =>
         long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? number
-            : throw new ArgumentException($"{name} needs a whole number, not '{value}'.");
+            : throw new ArgumentException($"{name} needs an integer, not '{value}'.");
 
     private static double Number(string name, string value) =>
         double.TryParse(value, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number)

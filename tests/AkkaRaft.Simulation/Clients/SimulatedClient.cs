@@ -142,7 +142,7 @@ internal sealed class SimulatedClient(World world, int number, SimulationRandom 
         _waitingFor = null;
         world.Statistics.Timeouts++;
         RetryOrGiveUp(attempt);
-        GoOn();
+        TryNextServer();
         Rest();
     }
 
@@ -243,7 +243,7 @@ internal sealed class SimulatedClient(World world, int number, SimulationRandom 
     }
 
     /// <summary>Moves to the next server, round-robin, so that dead servers do not block a client for long.</summary>
-    private void GoOn() => _server = Knows[(Knows.ToList().IndexOf(_server) + 1) % Knows.Count];
+    private void TryNextServer() => _server = Knows[(Knows.ToList().IndexOf(_server) + 1) % Knows.Count];
 
     private void GoTo(ServerId? leader)
     {
@@ -254,7 +254,7 @@ internal sealed class SimulatedClient(World world, int number, SimulationRandom 
         }
         else
         {
-            GoOn();
+            TryNextServer();
         }
     }
 

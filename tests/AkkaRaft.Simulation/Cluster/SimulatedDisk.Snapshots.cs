@@ -70,7 +70,7 @@ internal sealed partial class SimulatedDisk
             ? -1
             : _file.FindIndex(0, _syncedRecords, record => record.Events.Any(written => IsOf(written, oldestBase)));
         var gone = 0;
-        while (gone < needed && !_file[gone].Events.Any(written => IsBehind(written, upTo)))
+        while (gone < needed && !_file[gone].Events.Any(written => IsAfter(written, upTo)))
         {
             gone++;
         }
@@ -79,7 +79,7 @@ internal sealed partial class SimulatedDisk
         _syncedRecords -= gone;
     }
 
-    private static bool IsBehind(RaftEvent written, LogIndex upTo) =>
+    private static bool IsAfter(RaftEvent written, LogIndex upTo) =>
         written is EntriesAppended { Entries: [.., { } last] } && last.Index > upTo;
 
     private static bool IsOf(RaftEvent written, SnapshotMetadata snapshot) =>

@@ -22,7 +22,7 @@ internal sealed class Link
 }
 
 /// <summary>A message in flight, with its sender's identity.</summary>
-internal sealed record Letter(RaftMessage Message, long Incarnation, long Start, long History);
+internal sealed record Envelope(RaftMessage Message, long Incarnation, long Start, long History);
 
 /// <summary>
 /// Links between servers, and between clients and servers. In-order messages arrive in the order they were sent, as on one connection. A
@@ -58,11 +58,11 @@ internal sealed class SimulatedNetwork(World world, int servers, SimulationRando
             return;
         }
 
-        Transmit(from, to, new SimulatedEvent(EventKind.Message, to, 0, LetterOf(message, world.Servers[from])), mayBeDuplicated: true);
+        Transmit(from, to, new SimulatedEvent(EventKind.Message, to, 0, EnvelopeOf(message, world.Servers[from])), mayBeDuplicated: true);
     }
 
     /// <summary>Wraps a message with its sender's current identity.</summary>
-    public static Letter LetterOf(RaftMessage message, SimulatedServer sender) =>
+    public static Envelope EnvelopeOf(RaftMessage message, SimulatedServer sender) =>
         new(message, sender.Disk.Incarnation, sender.LatestStart, sender.Core?.History ?? 0);
 
     /// <summary>Forwards a client's request to another server. As in Akka, delivery is at most once.</summary>

@@ -163,7 +163,7 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
         }
         catch (InvariantViolationException failure)
         {
-            throw new InvariantBrokenException(nameof(NothingHalts), $"{Id} stops for good: {failure.Message}");
+            throw new InvariantBrokenException(nameof(NothingHalts), $"{Id} stops permanently: {failure.Message}");
         }
         catch (OutdatedBuildException)
         {

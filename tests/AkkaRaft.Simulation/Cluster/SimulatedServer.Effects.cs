@@ -27,14 +27,14 @@ internal sealed partial class SimulatedServer
     public void ProposeUnchecked(EntryPayload payload) =>
         Step(new Propose(LocalTime, [new Proposal(new RequestId(++_nextRequest), payload, Forwarded: true)]));
 
-    private void OnMessage(Letter letter)
+    private void OnMessage(Envelope envelope)
     {
-        if (PassesStartCheck(letter))
+        if (PassesStartCheck(envelope))
         {
-            Step(new MessageReceived(LocalTime, letter.Message)
+            Step(new MessageReceived(LocalTime, envelope.Message)
             {
-                Incarnation = letter.Incarnation,
-                History = letter.History,
+                Incarnation = envelope.Incarnation,
+                History = envelope.History,
             });
         }
     }

@@ -73,7 +73,7 @@ internal sealed partial class SimulatedServer
         switch (simulatedEvent.Kind)
         {
             case EventKind.Message:
-                PassesStartCheck((Letter)simulatedEvent.Payload!);
+                PassesStartCheck((Envelope)simulatedEvent.Payload!);
                 break;
             case EventKind.StartCheckTimeout:
                 TakePart();
@@ -95,9 +95,9 @@ internal sealed partial class SimulatedServer
         }
     }
 
-    private bool PassesStartCheck(Letter letter)
+    private bool PassesStartCheck(Envelope envelope)
     {
-        var reception = _startCheck!.Receive(letter.Message, letter.Incarnation, letter.Start);
+        var reception = _startCheck!.Receive(envelope.Message, envelope.Incarnation, envelope.Start);
         if (reception.Proof is { } proof)
         {
             History.Invariants.OlderDisks.OnProvedOlder(this, proof);

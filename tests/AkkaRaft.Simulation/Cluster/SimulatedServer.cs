@@ -390,7 +390,7 @@ internal sealed partial class SimulatedServer
         switch (simulatedEvent.Kind)
         {
             case EventKind.Message:
-                OnMessage((Letter)simulatedEvent.Payload!);
+                OnMessage((Envelope)simulatedEvent.Payload!);
                 break;
             case EventKind.Disconnected:
                 Step(new PeerDisconnected(LocalTime, World.IdOf((int)simulatedEvent.Number)));

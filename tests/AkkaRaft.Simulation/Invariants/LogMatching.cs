@@ -29,7 +29,7 @@ internal sealed class LogMatching : Invariant
             Require(
                 (ReferenceEquals(other, entry) || other == entry) && otherPrevious == previous,
                 server,
-                $"entry {index} of term {entry.Term}, behind term {previous}, is not that of another log, behind term {otherPrevious}");
+                $"entry {index} of term {entry.Term}, after term {previous}, is not that of another log, after term {otherPrevious}");
         }
     }
 }

@@ -34,7 +34,7 @@ internal static class DecisionScenarios
         FixCode(stage);
         stage.Await(() => world.Running.All(server => server.StateMachine.Rules == 2), 5 * Duration.Second, "the new rules are active");
 
-        stage.ChangeAtLast(stage.Add(3));
+        stage.ChangeWithRetries(stage.Add(3));
         RequireState(stage);
         stage.Check(world.Statistics.SnapshotsReceived > 0 == snapshotEntries > 0, "the new member gets a snapshot if there is one");
 

@@ -29,7 +29,7 @@ internal static class DiskScenarios
             var options = new RaftOptions { SnapshotEntries = round % 3 == 0 ? 20 : 0 };
             var stage = script.Stage(round % 4 == 3 ? 5 : 3, options, salt: (ulong)round);
             var leader = stage.StartWithLeader();
-            stage.LetClientsLoose();
+            stage.StartClients();
             stage.RunFor(random.Between(100 * Duration.Millisecond, Duration.Second));
             var (member, away) = (stage.Others(leader).First(), stage.Others(leader).Last());
             var copy = member.Disk.Copy();
@@ -69,7 +69,7 @@ internal static class DiskScenarios
     {
         var stage = script.Stage(5);
         stage.StartWithLeader();
-        stage.LetClientsLoose();
+        stage.StartClients();
         for (var round = 0; round < 10; round++)
         {
             stage.RunFor(700 * Duration.Millisecond);
@@ -137,7 +137,7 @@ internal static class DiskScenarios
             }
 
             stage.Start();
-            stage.LetClientsLoose();
+            stage.StartClients();
             stage.Await(
                 () => stage.World.Statistics.Operations > 20,
                 10 * Duration.Second,
@@ -171,7 +171,7 @@ internal static class DiskScenarios
     {
         var stage = script.Stage(3);
         var leader = stage.StartWithLeader();
-        stage.LetClientsLoose();
+        stage.StartClients();
         stage.RunFor(Duration.Second);
         var before = stage.LeadersElected;
         leader.Disk.StallUntil(stage.World.Now + (2 * stage.ElectionTimeout));
@@ -193,7 +193,7 @@ internal static class DiskScenarios
         {
             var stage = script.Stage(1, clients: 2, salt: (ulong)effects);
             stage.Start();
-            stage.LetClientsLoose();
+            stage.StartClients();
             for (var round = 0; round < 5; round++)
             {
                 stage.RunFor(300 * Duration.Millisecond);

@@ -146,7 +146,7 @@ internal static class ElectionScenarios
         var term = leader.Core!.CurrentTerm;
         var others = stage.Others(leader).ToArray();
         stage.World.Network.CutBothWays(leader.Index, others[0].Index, 1);
-        stage.LetClientsLoose(leader.Index, others[1].Index);
+        stage.StartClients(leader.Index, others[1].Index);
         var statistics = stage.World.Statistics;
 
         stage.RunFor(30 * Duration.Second);

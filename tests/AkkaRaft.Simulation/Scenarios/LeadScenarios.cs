@@ -51,7 +51,7 @@ internal static class LeadScenarios
     {
         var stage = script.Stage(3, clients: 8);
         stage.StartWithLeader();
-        stage.LetClientsLoose();
+        stage.StartClients();
         stage.RunFor(500 * Duration.Millisecond);
         for (var round = 0; round < 10; round++)
         {

@@ -32,7 +32,7 @@ internal static class MembershipScenarios
             refused is { Failure: Rejection { Reason: RejectionReason.LeaderNotReady } }, $"before its first commit it answers {refused}");
         stage.World.Network.Drops = null;
 
-        stage.ChangeAtLast(stage.Add(3));
+        stage.ChangeWithRetries(stage.Add(3));
         stage.AwaitVoters(0, 1, 2, 3);
         stage.End();
     }
@@ -44,7 +44,7 @@ internal static class MembershipScenarios
         {
             var stage = script.Stage(3, spares: 3, salt: (ulong)effects);
             stage.StartWithLeader();
-            stage.LetClientsLoose();
+            stage.StartClients();
             Through(stage, effects, [0, 1, 2, 3, 4], stage.Add(3), stage.Add(4));
             Through(stage, effects, [1, 2, 3, 4, 5], stage.Add(5), stage.Remove(0));
             Through(stage, effects, [3, 4, 5], stage.Remove(1), stage.Remove(2));
@@ -59,7 +59,7 @@ internal static class MembershipScenarios
         stage.Servers.First(server => server.EffectsUntilCrash >= 0).DownTimeAfterCrash = 200 * Duration.Millisecond;
         for (var tries = 0; tries < 20 && !AreMembers(); tries++)
         {
-            stage.ChangeAtLast(changes);
+            stage.ChangeWithRetries(changes);
             stage.RunFor(300 * Duration.Millisecond);
         }
 
@@ -71,14 +71,14 @@ internal static class MembershipScenarios
     private static void OldAnswersAfterReAddingAreRefused(Script script)
     {
         var stage = script.Stage(4);
-        var answers = new List<Letter>();
+        var answers = new List<Envelope>();
         var leader = stage.StartWithLeader();
         var again = stage.Others(leader).First();
         stage.World.Network.Drops = message =>
         {
             if (message is AppendEntriesReply && message.From == again.Id)
             {
-                answers.Add(SimulatedNetwork.LetterOf(message, again));
+                answers.Add(SimulatedNetwork.EnvelopeOf(message, again));
             }
 
             return false;
@@ -88,13 +88,13 @@ internal static class MembershipScenarios
             stage.Write(leader, "x", $"{i}");
         }
 
-        stage.ChangeAtLast(stage.Remove(again.Index));
+        stage.ChangeWithRetries(stage.Remove(again.Index));
         stage.Await(() => !leader.Log.Configuration.IsMember(again.Id), Duration.Second, "it is no member");
         again.Members = [];
         again.Wipe(restartAfter: Duration.Millisecond);
         stage.RunFor(10 * Duration.Millisecond);
         stage.World.Network.Drops = message => message.To == again.Id;
-        stage.ChangeAtLast(stage.Add(again.Index));
+        stage.ChangeWithRetries(stage.Add(again.Index));
         foreach (var answer in answers)
         {
             stage.Inject(answer);
@@ -113,11 +113,11 @@ internal static class MembershipScenarios
         var stage = script.Stage(2, spares: 1);
         var leader = stage.StartWithLeader();
         var learner = stage.Servers[2];
-        stage.ChangeAtLast(stage.Add(2, asLearner: true));
+        stage.ChangeWithRetries(stage.Add(2, asLearner: true));
         stage.Await(() => learner.Core?.LastApplied == leader.Core!.LastLogIndex, 2 * Duration.Second, "the learner has all");
         stage.World.Network.Drops = message => message is AppendEntries append && append.To == learner.Id
             && append.Entries.Any(entry => entry.Payload is ConfigurationChange change && change.Configuration.Voters.Contains(learner.Id));
-        stage.ChangeAtLast(new PromoteMember(learner.Id));
+        stage.ChangeWithRetries(new PromoteMember(learner.Id));
         stage.AwaitVoters(0, 1, 2);
         stage.Check(!learner.Log.Configuration.IsVoter(learner.Id), "it does not know that it votes");
 
@@ -134,14 +134,14 @@ internal static class MembershipScenarios
         var network = stage.World.Network;
         stage.StartWithLeader();
         var learner = stage.Servers[5];
-        stage.ChangeAtLast(stage.Add(5, asLearner: true));
+        stage.ChangeWithRetries(stage.Add(5, asLearner: true));
         var first = stage.AwaitCommonLeader();
 
         // The promotion reaches only one follower.
         var witness = stage.Others(first).First();
         network.Drops = message => message is AppendEntries append && append.To != witness.Id
             && append.Entries.Any(entry => entry.Payload is ConfigurationChange { Configuration.IsJoint: true });
-        stage.ChangeAtLast(new PromoteMember(learner.Id));
+        stage.ChangeWithRetries(new PromoteMember(learner.Id));
         stage.Await(() => witness.Log.Configuration.IsJoint, 2 * Duration.Second, "one follower has the promotion");
         first.Stop("it is killed", restartAfter: -1);
         stage.Isolate(witness);
@@ -167,7 +167,7 @@ internal static class MembershipScenarios
         var leader = stage.StartWithLeader();
         var removed = stage.Others(leader).First();
         stage.Isolate(removed);
-        stage.ChangeAtLast(stage.Remove(removed.Index));
+        stage.ChangeWithRetries(stage.Remove(removed.Index));
         stage.Await(() => !stage.World.Ledger.Configuration.IsMember(removed.Id), 2 * Duration.Second, "it is removed");
         stage.RunFor(5 * Duration.Second);
         var term = leader.Core!.CurrentTerm;
@@ -175,7 +175,7 @@ internal static class MembershipScenarios
         stage.RunFor(20 * Duration.Second);
         stage.Check(leader.IsLeader && leader.Core.CurrentTerm == term, "who was removed and does not know it unsettles nobody");
 
-        stage.ChangeAtLast(stage.Remove(leader.Index));
+        stage.ChangeWithRetries(stage.Remove(leader.Index));
         stage.Await(
             () => stage.World.Leader is { } next && next != leader && !stage.World.Ledger.Configuration.IsMember(leader.Id),
             2 * stage.ElectionTimeout,

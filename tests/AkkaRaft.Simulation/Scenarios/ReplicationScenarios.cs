@@ -70,7 +70,7 @@ internal static class ReplicationScenarios
             return false;
         };
         var leader = stage.StartWithLeader();
-        stage.LetClientsLoose();
+        stage.StartClients();
         for (var second = 0; second < 10; second++)
         {
             stage.RunFor(Duration.Second);
@@ -199,7 +199,7 @@ internal static class ReplicationScenarios
         }
 
         stage.Start();
-        stage.LetClientsLoose();
+        stage.StartClients();
         stage.RunFor(600 * Duration.Second);
         var served = stage.World.Statistics.Operations;
         foreach (var link in stage.World.Network.Links)

@@ -25,7 +25,7 @@ internal static class SnapshotScenarios
         var leader = stage.StartWithLeader();
         var slow = stage.Others(leader).First();
         stage.Isolate(slow);
-        stage.LetClientsLoose(leader.Index);
+        stage.StartClients(leader.Index);
         stage.RunFor(2 * Duration.Second);
         slow.MeanSnapshotTime = 10 * Duration.Second;
         stage.Rejoin(slow);
@@ -121,7 +121,7 @@ internal static class SnapshotScenarios
         var leader = stage.StartWithLeader();
         var learner = stage.Servers[3];
         stage.Isolate(learner);
-        stage.ChangeAtLast(stage.Add(3));
+        stage.ChangeWithRetries(stage.Add(3));
         for (var i = 0; i < 50; i++)
         {
             stage.Write(leader, "x", $"{i}");

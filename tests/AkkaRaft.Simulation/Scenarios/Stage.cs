@@ -197,7 +197,7 @@ internal sealed class Stage
     }
 
     /// <summary>Retries a membership change on the leader until it succeeds.</summary>
-    public void ChangeAtLast(params MemberChange[] changes)
+    public void ChangeWithRetries(params MemberChange[] changes)
     {
         for (var tries = 0; tries < 20; tries++)
         {
@@ -226,7 +226,7 @@ internal sealed class Stage
     }
 
     /// <summary>Lets all clients send requests on their own, only to these servers.</summary>
-    public void LetClientsLoose(params int[] servers)
+    public void StartClients(params int[] servers)
     {
         foreach (var client in World.Clients)
         {
@@ -237,11 +237,11 @@ internal sealed class Stage
     }
 
     /// <summary>Delivers a message now. It may be stale, duplicated or fabricated.</summary>
-    public void Inject(RaftMessage message) => Inject(SimulatedNetwork.LetterOf(message, Servers[World.IndexOf(message.From)]));
+    public void Inject(RaftMessage message) => Inject(SimulatedNetwork.EnvelopeOf(message, Servers[World.IndexOf(message.From)]));
 
-    /// <summary>Delivers a message now, with the sender's identity from the letter.</summary>
-    public void Inject(Letter letter) =>
-        World.Schedule(World.Now, new SimulatedEvent(EventKind.Message, World.IndexOf(letter.Message.To), 0, letter));
+    /// <summary>Delivers a message now, with the sender's identity from the envelope.</summary>
+    public void Inject(Envelope envelope) =>
+        World.Schedule(World.Now, new SimulatedEvent(EventKind.Message, World.IndexOf(envelope.Message.To), 0, envelope));
 
     public void Isolate(SimulatedServer server)
     {

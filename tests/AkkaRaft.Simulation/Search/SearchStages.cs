@@ -42,7 +42,7 @@ internal static class SearchStages
     public static Stage WithLearner(Script script)
     {
         var stage = Elect(script.Stage(2, Plain, clients: 0, spares: 1));
-        stage.ChangeAtLast(stage.Add(2, asLearner: true));
+        stage.ChangeWithRetries(stage.Add(2, asLearner: true));
         return Settle(stage);
     }
 

@@ -178,8 +178,8 @@ internal sealed class StepRunner
         {
             switch (next)
             {
-                case { Payload: Letter letter }:
-                    sent.Add(Number(next, letter.Message.From));
+                case { Payload: Envelope envelope }:
+                    sent.Add(Number(next, envelope.Message.From));
                     break;
                 case { Payload: StateReport report }:
                     sent.Add(Number(next, report.From));

@@ -53,7 +53,7 @@ public class SearchTests
         var stage = new Script(Seed: 1, trace).Stage(3, new RaftOptions { SnapshotEntries = 10 }, acts: CodeChanges.Never);
         stage.World.Acting!.HasMutableState = true;
         stage.StartWithLeader();
-        stage.LetClientsLoose();
+        stage.StartClients();
         for (var round = 1; round <= 2000; round++)
         {
             stage.RunFor(2 * Duration.Millisecond);
