@@ -41,7 +41,7 @@ internal sealed class DowningMonitor : ReceiveActor, IWithTimers
         _role = role;
 
         // The other members quarantine a downed node, but its groups still need it.
-        _associations = Associations.Of(_system, liftBans: HasReplicas);
+        _associations = Associations.Of(_system, liftQuarantines: HasReplicas);
         Receive<Tick>(_ => OnTick());
         Receive<ClusterEvent.MemberRemoved>(OnRemoved);
         Receive<RemovalNotice>(OnNotice);

@@ -141,7 +141,7 @@ internal sealed class ProxyActor : LinkActor
             : $"{silence}. A proxy needs each node's own address, and cannot use a forwarded port";
     }
 
-    /// <summary>Akka.Remote takes a second system with the same address for a restart, and bans the first one permanently.</summary>
+    /// <summary>Akka.Remote takes a second system with the same address for a restart, and quarantines the first one.</summary>
     private string QuarantineAdvice() => Peers.All.Any(peer => !peer.IsUp && peer.Address == _quarantinedBy)
         ? $". {_quarantinedBy} has quarantined this host. Restart it, and check that no other process has the address {Peers.Cluster.Self}"
         : "";

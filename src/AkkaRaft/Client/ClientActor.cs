@@ -179,7 +179,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         call.Gateway = server.Gateway;
         if (request is ServerRequest single)
         {
-            _contacts.LiftBan(path ?? Leader.Path!);
+            _contacts.LiftQuarantine(path ?? Leader.Path!);
             _contacts.Send(path ?? Leader.Path!, single, now);
         }
         else if (batches.TryGetValue(server, out var batch))

@@ -40,7 +40,7 @@ internal sealed class Contacts : IServerView
         ClusterId = settings.ClusterId;
         Leader = leader;
         _associations = Associations.Of(context.System);
-        _associations.LiftsBans |= settings.LiftQuarantine;
+        _associations.LiftsQuarantines |= settings.LiftQuarantine;
         _dials = DialResults.Of(context.System);
         _routes = new Routes(settings.Gateway);
         _hasGivenGateway = settings.Gateway is not null;
@@ -143,7 +143,7 @@ internal sealed class Contacts : IServerView
     /// Lifts the quarantine of a server that the caller names. That server may not be a member, and then no probe would find out that it is
     /// quarantined.
     /// </summary>
-    public void LiftBan(string path) => _associations.LiftBan(Add(path).Address);
+    public void LiftQuarantine(string path) => _associations.LiftQuarantine(Add(path).Address);
 
     /// <summary>Whether a server belongs to the client's cluster. If no cluster id is configured, the first answer sets it.</summary>
     public bool IsOfCluster(string clusterId, ActorPath server)

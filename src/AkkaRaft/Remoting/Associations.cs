@@ -15,10 +15,10 @@ namespace AkkaRaft.Remoting;
 /// already given up the second, because its handshake timed out, the link works in one direction only, and neither end reports an error.
 /// So this class checks each link that has had a second, a failed or a lost connection, whichever actors use it. Akka.Cluster's join
 /// depends on that, as do the user's actors. Servers and clients also report silent nodes with <see cref="NoteRequest"/>.</para>
-/// <para>A quarantine with a uid bans the actor system that has that uid. Akka.Remote can ban a healthy system in two cases: when
+/// <para>A quarantine with a uid is permanent. Akka.Remote can quarantine a healthy actor system in two cases: when
 /// <c>quarantine-after-silence</c> expires, and when a node restarts and a connection from the old process is accepted after one from the
-/// new process. An address has one banned uid at a time, so banning <see cref="NoUid"/> lifts the ban. Akka.Cluster needs downed nodes to
-/// stay banned, so with Akka.Cluster a ban is lifted only if <c>akka-raft.lift-quarantine</c> is on.</para>
+/// new process. An address has one quarantined uid at a time, so quarantining <see cref="NoUid"/> lifts the earlier quarantine.
+/// Akka.Cluster needs downed nodes to stay quarantined, so there this happens only if <c>akka-raft.lift-quarantine</c> is on.</para>
 /// </summary>
 internal sealed class Associations : IExtension
 {
@@ -50,7 +50,7 @@ internal sealed class Associations : IExtension
     private readonly ConcurrentDictionary<Address, TimeSpan> _associatedAt = new();
     private readonly ConcurrentDictionary<Address, TimeSpan> _renewedFor = new();
     private readonly ConcurrentDictionary<Address, TimeSpan> _endedHereAt = new();
-    private readonly ConcurrentDictionary<Address, TimeSpan> _banned = new();
+    private readonly ConcurrentDictionary<Address, TimeSpan> _quarantined = new();
     private readonly ConcurrentDictionary<Address, int> _echoes = new();
     private readonly ConcurrentDictionary<Address, bool> _servers = new();
     private readonly ActorSystem _system;
@@ -68,22 +68,22 @@ internal sealed class Associations : IExtension
             _listener = system.SystemActorOf(Props.Create(() => new Listener(this)), ListenerName);
 
             // Akka's own setting does not recognize a custom provider that is derived from that of Akka.Cluster.
-            LiftsBans = !system.Settings.HasCluster && !_provider.GetType().Name.Contains("Cluster", StringComparison.Ordinal);
+            LiftsQuarantines = !system.Settings.HasCluster && !_provider.GetType().Name.Contains("Cluster", StringComparison.Ordinal);
         }
     }
 
-    public bool LiftsBans { get; set; }
+    public bool LiftsQuarantines { get; set; }
 
     private bool HasChecks => !_suspectedAt.IsEmpty || (_endpoints.NeedsVerifying && !_established.IsEmpty);
 
     private TimeSpan Now => _system.Scheduler.HighResMonotonicClock;
 
-    public static Associations Of(ActorSystem system, bool liftBans = false)
+    public static Associations Of(ActorSystem system, bool liftQuarantines = false)
     {
         var associations = system.WithExtension<Associations, Provider>();
-        if (liftBans)
+        if (liftQuarantines)
         {
-            associations.LiftsBans = true;
+            associations.LiftsQuarantines = true;
         }
 
         return associations;
@@ -132,7 +132,7 @@ internal sealed class Associations : IExtension
             return false;
         }
 
-        LiftBan(node);
+        LiftQuarantine(node);
         if (ConnectionTo(node) is not { } connection || connection.MayBeOpening(Now, _handshakeTimeout))
         {
             return false;
@@ -160,15 +160,15 @@ internal sealed class Associations : IExtension
         return true;
     }
 
-    public void LiftBan(Address node)
+    public void LiftQuarantine(Address node)
     {
-        if (LiftsBans && _banned.TryRemove(node, out _))
+        if (LiftsQuarantines && _quarantined.TryRemove(node, out _))
         {
             _provider!.Quarantine(node, NoUid);
         }
     }
 
-    /// <summary>Records that a node runs a server. Its bans are lifted at once, because no client may report its silence.</summary>
+    /// <summary>Records that a node runs a server. Its quarantines are lifted at once, because no client may report its silence.</summary>
     public void NoteServer(Address node) => Remember(_servers, node, true);
 
     public bool HasServer(Address node) => _servers.ContainsKey(node);
@@ -257,11 +257,11 @@ internal sealed class Associations : IExtension
                 ConnectionTo(node)?.OnAnswer();
                 Remember(_echoes, node, EchoesOf(node) + 1);
                 break;
-            case QuarantinedEvent banned when banned.Uid != NoUid:
-                Remember(_banned, banned.Address, Now);
-                if (HasServer(banned.Address))
+            case QuarantinedEvent quarantined when quarantined.Uid != NoUid:
+                Remember(_quarantined, quarantined.Address, Now);
+                if (HasServer(quarantined.Address))
                 {
-                    LiftBan(banned.Address);
+                    LiftQuarantine(quarantined.Address);
                 }
 
                 break;
@@ -270,8 +270,8 @@ internal sealed class Associations : IExtension
                 _associatedAt.TryRemove(ended.RemoteAddress, out _);
                 if (ended is AssociationErrorEvent { Cause.InnerException: AkkaProtocolException })
                 {
-                    // A connection existed, so the node is running, and either side may have banned the other.
-                    Remember(_banned, ended.RemoteAddress, Now);
+                    // A connection existed, so the node is running, and either side may have quarantined the other.
+                    Remember(_quarantined, ended.RemoteAddress, Now);
                 }
 
                 // A failed connection attempt does not mean that a process died: it may never have started.

@@ -44,7 +44,7 @@ internal sealed class ServerDetector : ReceiveActor, IWithTimers
     /// </summary>
     private void Ask(Address node)
     {
-        if (_associations.LiftsBans && !ClientAddress.IsAssigned(node))
+        if (_associations.LiftsQuarantines && !ClientAddress.IsAssigned(node))
         {
             Context.ActorSelection($"{node}{NamedSettings.PathOf(name: null)}").Tell(new Identify($"{node}"));
         }

@@ -94,7 +94,7 @@ public sealed class AssociationsTests : IAsyncLifetime
         await EchoAsync(Timeout);
         ((IRemoteActorRefProvider)((ExtendedActorSystem)_here).Provider).Quarantine(There, UidOf(_there));
         await AwaitSilenceAsync();
-        Assert.False(await TryEchoAsync(TimeSpan.FromSeconds(2)), "The ban ended by itself: is Associations.LiftBan still needed?");
+        Assert.False(await TryEchoAsync(TimeSpan.FromSeconds(2)), "The quarantine ended by itself: is Associations.LiftQuarantine still needed?");
 
         associations.Renew(There);
 
@@ -109,7 +109,7 @@ public sealed class AssociationsTests : IAsyncLifetime
         try
         {
             Assert.False(RaftClientSettings.From(clustered.Settings.Config).LiftQuarantine);
-            Assert.False(Associations.Of(clustered).LiftsBans);
+            Assert.False(Associations.Of(clustered).LiftsQuarantines);
         }
         finally
         {
