@@ -50,7 +50,7 @@ internal static class RegionPicture
     {
         var placement = columns[0].Length > 0 ? "P" : "";
         var numbers = columns.Skip(1).Chunk(ColumnsPerNumber).Select(run => $"""<span class="number">{run[0][0].Number}</span>""");
-        var health = columns.Select(ConditionCell);
+        var health = columns.Select(HealthCell);
         var nodes = region.Nodes.Select(node => NodeRow(node, node.Id == region.Node, columns));
         return $"""<div class="band"><b>Group</b><span>{placement}</span>{string.Concat(numbers)}"""
             + $"<b>Health</b>{string.Concat(health)}{string.Concat(nodes)}</div>";
@@ -71,7 +71,7 @@ internal static class RegionPicture
         return $"""<b class="{style}" title="{Text(node.Address)}">{Text(node.Id)} <small>{note}</small></b>{string.Concat(cells)}""";
     }
 
-    private static string ConditionCell(RegionGroup[] column)
+    private static string HealthCell(RegionGroup[] column)
     {
         if (column.MaxBy(group => group.Health) is not { } worst)
         {

@@ -5,7 +5,7 @@ namespace AkkaRaft.Journal.Sqlite;
 
 /// <summary>
 /// Checks a server's rows for damage that a replay would not notice. Events of other persistent actors are not damage:
-/// <see cref="SharedFileCheck"/> refuses them. Each method named Error returns a description, or null.
+/// <see cref="SharedFileCheck"/> refuses them. Each <c>ErrorOf</c> method returns a description, or null.
 /// </summary>
 internal sealed class JournalRows(SqliteConnection connection, string serverId)
 {

@@ -130,8 +130,8 @@ internal sealed class TestServer
         var before = _checked;
         _checked = Status is { } status
             ? new Position(
-                Starts, status.DownReason, status.Role, status.Term, status.LastLogIndex, status.CommitIndex, status.LastApplied, status.Digest,
-                Journal.HighestSequenceNr)
+                Starts, status.DownReason, status.Role, status.Term, status.LastLogIndex, status.CommitIndex, status.LastApplied,
+                status.Digest, Journal.HighestSequenceNr)
             : null;
         return _checked is not null && _checked != before;
     }
@@ -151,7 +151,8 @@ internal sealed class TestServer
     }
 
     private readonly record struct Position(
-        int Starts, string? DownReason, RaftRole Role, Term Term, LogIndex Last, LogIndex Commit, LogIndex Applied, string? Digest, long Records);
+        int Starts, string? DownReason, RaftRole Role, Term Term, LogIndex Last, LogIndex Commit, LogIndex Applied, string? Digest,
+        long Records);
 
     /// <summary>Gives the server an address that survives restarts. Clients use the relay; peers use its child actor.</summary>
     private sealed class Relay : UntypedActor

@@ -18,7 +18,7 @@ public sealed class ProposalRejectedException : RaftRequestException
     public RejectionReason Reason { get; }
 
     /// <summary>
-    /// The server's own words, without the diagnostics about the cluster; null if it gave none. If <c>Accepts</c> refused the command, this is
+    /// The server's own words, without the diagnostics; null if it gave none. If <c>Accepts</c> refused the command, this is
     /// the text that it passed to <see cref="Acceptance.No"/>.
     /// </summary>
     public string? Detail { get; internal init; }

@@ -6,7 +6,8 @@ namespace AkkaRaft;
 /// <summary>The query failed. It is safe to retry.</summary>
 public sealed class QueryFailedException : RaftRequestException
 {
-    internal QueryFailedException(string explanation, RequestDiagnostics diagnostics, RejectionReason? reason = null, Exception? cause = null)
+    internal QueryFailedException(
+        string explanation, RequestDiagnostics diagnostics, RejectionReason? reason = null, Exception? cause = null)
         : base($"The query failed: {explanation}", diagnostics, cause) => Reason = reason;
 
     private QueryFailedException(SerializationInfo info, StreamingContext context)

@@ -394,7 +394,8 @@ public sealed class RaftClient : IDisposable
         }
         catch (SerializationException cause)
         {
-            throw new QueryFailedException($"its result cannot be read: {cause.Message}", outcome.Diagnostics, cause: cause) { IsFinal = true };
+            var why = $"its result cannot be read: {cause.Message}";
+            throw new QueryFailedException(why, outcome.Diagnostics, cause: cause) { IsFinal = true };
         }
     }
 

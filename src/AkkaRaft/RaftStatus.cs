@@ -96,7 +96,7 @@ public sealed record RaftStatus : ISurrogated
     /// <summary>Whether an operator began the history with restored or recovered data.</summary>
     public bool IsRestored { get; init; }
 
-    /// <summary>The server's lasting problems; empty if it has none. A server that has stopped says why in <see cref="DownReason"/>.</summary>
+    /// <summary>The server's lasting problems; empty if it has none. A stopped server says why in <see cref="DownReason"/>.</summary>
     public IReadOnlyList<ServerProblem> Problems { get; init; } = [];
 
     /// <summary>

@@ -7,7 +7,8 @@ namespace AkkaRaft;
 public sealed class ResultUnavailableException : RaftRequestException
 {
     internal ResultUnavailableException(LogIndex index, string explanation, RequestDiagnostics diagnostics, Exception? cause = null)
-        : base($"The command at index {index} is committed, but its result is unavailable: {explanation}", diagnostics, cause) => Index = index;
+        : base($"The command at index {index} is committed, but its result is unavailable: {explanation}", diagnostics, cause) =>
+            Index = index;
 
     private ResultUnavailableException(SerializationInfo info, StreamingContext context)
         : base(info, context)

@@ -31,7 +31,8 @@ public sealed class AbsentMemberTests
         cluster.StartNode(2);
 
         await Eventually.IsTrueAsync("node3 to vote", async () =>
-            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[2].Contact) is { DownReason: null, Membership: MembershipStatus.Voter });
+            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[2].Contact)
+                is { DownReason: null, Membership: MembershipStatus.Voter });
         await ClusterChecks.AssertNodesAgreeAsync(cluster);
 
         Task LineAsync(string words) => Eventually.IsTrueAsync(

@@ -135,7 +135,8 @@ public sealed class LostDisksTests
         cluster.StartNode(0);
 
         await Eventually.IsTrueAsync("the damaged member to vote again", async () =>
-            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact) is { DownReason: null, Membership: MembershipStatus.Voter });
+            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact)
+                is { DownReason: null, Membership: MembershipStatus.Voter });
         await cluster.SetAsync("after", "the damage");
         await ClusterChecks.AssertNodesAgreeAsync(cluster);
         Assert.Contains(
@@ -161,7 +162,8 @@ public sealed class LostDisksTests
 
         cluster.StartNode(2);
         await Eventually.IsTrueAsync("the member to repair itself", async () =>
-            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact) is { DownReason: null, Membership: MembershipStatus.Voter });
+            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact)
+                is { DownReason: null, Membership: MembershipStatus.Voter });
         Assert.Equal("value 10", (await cluster.Session.KeyValue.GetAsync("key 10"))!.Value.Text);
     }
 
@@ -220,7 +222,8 @@ public sealed class LostDisksTests
     }
 
     private static Task UntilVoterAsync(TestCluster cluster, int node) => Eventually.IsTrueAsync($"node{node + 1} to vote", async () =>
-        await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[node].Contact) is { DownReason: null, Membership: MembershipStatus.Voter });
+        await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[node].Contact)
+            is { DownReason: null, Membership: MembershipStatus.Voter });
 
     private static async Task FillAsync(TestCluster cluster)
     {

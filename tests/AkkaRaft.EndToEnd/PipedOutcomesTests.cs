@@ -77,7 +77,8 @@ public sealed class PipedOutcomesTests
             where result is { IsGenericParameter: false, IsAbstract: false } && result.Namespace!.StartsWith("AkkaRaft")
             where !result.IsAssignableTo(typeof(IAsyncDisposable)) && !result.IsAssignableTo(typeof(IDisposable))
             select result.IsGenericType ? result.GetGenericTypeDefinition().MakeGenericType(typeof(string)) : result;
-        Type[] told = [typeof(LeadershipGained), typeof(KeyRead), typeof(KeysSubscribed), typeof(RequestDiagnostics), typeof(SnapshotReport)];
+        Type[] told =
+            [typeof(LeadershipGained), typeof(KeyRead), typeof(KeysSubscribed), typeof(RequestDiagnostics), typeof(SnapshotReport)];
 
         Assert.All(awaited.Union(told), type =>
         {

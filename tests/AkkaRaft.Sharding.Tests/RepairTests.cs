@@ -71,7 +71,8 @@ public sealed class RepairTests
         {
             await cluster[1].RemoveNodeAsync(removed);
 
-            var status = await cluster.AwaitAsync(1, "the wait", each => each.BlockedMoves.Any(wait => wait.Contains("no node can take it")));
+            var status = await cluster.AwaitAsync(
+                1, "the wait", each => each.BlockedMoves.Any(wait => wait.Contains("no node can take it")));
             Assert.Equal([removed], status.EntityGroups.Single().Leaving);
             Assert.Equal([await cluster.IdOfAsync(4)], status.EntityGroups.Single().Arriving);
             Assert.Equal(3, status.EntityGroups.Single().WorkingVoters);
@@ -236,7 +237,8 @@ public sealed class RepairTests
         await cluster.AwaitHealthAsync(1, HealthStatus.Degraded, "group 1 has 2 of 3 working voters");
         var status = await cluster.AwaitAsync(1, "leaders", status => status.Groups.All(group => group.WorkingVoters == 2));
         Assert.All(status.Groups, group => Assert.Equal($"it has 2 of 3 working voters: {dead} is unreachable", group.Problem));
-        Assert.Equal([$"an unreachable node is replaced after ReplaceAfter (00:10:00), or when you remove it: {dead}"], status.BlockedMoves);
+        Assert.Equal(
+            [$"an unreachable node is replaced after ReplaceAfter (00:10:00), or when you remove it: {dead}"], status.BlockedMoves);
     }
 
     [Fact]

@@ -174,7 +174,8 @@ internal sealed class RegionCapture(RaftRegion region)
         var client = region.ClientOf(group);
         var asked = nodes.Select(node => client.StatusAsync(node, cancellationToken: cancellation));
         var statuses = await Task.WhenAll(asked).ConfigureAwait(false);
-        if (statuses.Where(status => status is { DownReason: null, LastLogIndex.Value: > 0 }).MaxBy(status => status.LastApplied) is not { } best)
+        var withData = statuses.Where(status => status is { DownReason: null, LastLogIndex.Value: > 0 });
+        if (withData.MaxBy(status => status.LastApplied) is not { } best)
         {
             return;
         }

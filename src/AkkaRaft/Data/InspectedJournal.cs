@@ -48,7 +48,8 @@ internal sealed class InspectedJournal(DirectoryIdentity identity)
         ActorSystem system, JournalCopy source, string persistenceId, DirectoryIdentity identity)
     {
         var inspection = new InspectedJournal(identity);
-        if (await inspection.ReplayAsync(new JournalAccess(system, persistenceId, source.Plugin), source).ConfigureAwait(false) is { } error)
+        var journal = new JournalAccess(system, persistenceId, source.Plugin);
+        if (await inspection.ReplayAsync(journal, source).ConfigureAwait(false) is { } error)
         {
             inspection.Errors.Add(source.WithOriginalPaths(error));
         }

@@ -148,7 +148,7 @@ internal sealed partial class SnapshotFolder(string directory, FileStream lockFi
     /// </param>
     public string? WhatIsWrongWith(SnapshotMetadata snapshot, IStorageEngine? rowReader)
     {
-        var error = OwnFileOf(snapshot).Error();
+        var error = OwnFileOf(snapshot).FindError();
         if (error is not null || snapshot.LinkedBytes == 0)
         {
             return error;
@@ -156,7 +156,7 @@ internal sealed partial class SnapshotFolder(string directory, FileStream lockFi
 
         var header = HeaderOf(snapshot);
         var rows = RowsOf(PathOf(snapshot));
-        error = header.LinkedFiles.Select(file => file.In(rows).Error(checksOnlySize: file.IsShared && rowReader is null))
+        error = header.LinkedFiles.Select(file => file.In(rows).FindError(checksOnlySize: file.IsShared && rowReader is null))
             .FirstOrDefault(found => found is not null);
         return error is not null || rowReader is null ? error : RowCheck.ErrorOf(rowReader, rows, header.Rows);
     }

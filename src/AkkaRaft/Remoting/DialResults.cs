@@ -60,7 +60,7 @@ internal sealed class DialResults(ActorSystem system)
     public void OnGreeted(Address node, Address advertised, bool takesAnyAddress) =>
         Remember(node, new Result(Now, Failure: null, advertised, takesAnyAddress));
 
-    /// <summary>Returns the advertised address of the node that an address leads to. If that is unknown, it returns the same address.</summary>
+    /// <summary>Returns the advertised address of the node that an address leads to. If that is unknown, returns the argument.</summary>
     public Address NodeAt(Address dialed) => _results.GetValueOrDefault(new Endpoint(dialed))?.Advertised ?? dialed;
 
     /// <summary>Forgets a failure, because one of the two ends has connected.</summary>

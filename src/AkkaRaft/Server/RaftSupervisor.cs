@@ -490,7 +490,8 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         // A new process replays the journal, or repairs it. It would meet wrong settings, older code or damage at startup again.
         if (cause is InvariantViolationException or FileGoneException || (cause is DataDamagedException && _startOutcome is ServerStarted))
         {
-            _down = _down with { Problems = [new ServerProblem(ProblemKind.ServerDown, $"{_settings.ServerId} is down: {_down.DownReason}")] };
+            var problem = new ServerProblem(ProblemKind.ServerDown, $"{_settings.ServerId} is down: {_down.DownReason}");
+            _down = _down with { Problems = [problem] };
         }
 
         _repairing.Cancel();

@@ -21,7 +21,7 @@ internal sealed record KnownFile(string Path, long SizeBytes, string Checksum)
     }
 
     /// <summary>Returns what is wrong with the file, or null.</summary>
-    public string? Error(bool checksOnlySize = false)
+    public string? FindError(bool checksOnlySize = false)
     {
         try
         {
@@ -47,7 +47,7 @@ internal sealed record KnownFile(string Path, long SizeBytes, string Checksum)
     /// <exception cref="InvalidDataException">Something is wrong with the file.</exception>
     public void Require(bool checksOnlySize = false)
     {
-        if (Error(checksOnlySize) is { } error)
+        if (FindError(checksOnlySize) is { } error)
         {
             throw new InvalidDataException(error);
         }

@@ -65,7 +65,11 @@ internal sealed class AskCodec(PayloadCodec payloads, int maxCommandBytes, int m
         if (answer is NoResultAnswer(_, var at, var why, var timedOut))
         {
             return isQuery
-                ? new Raft.QueryFailed(null, $"The query failed: {why} ({diagnostics}).", diagnostics) { TimedOut = timedOut, IsFinal = !timedOut }
+                ? new Raft.QueryFailed(null, $"The query failed: {why} ({diagnostics}).", diagnostics)
+                {
+                    TimedOut = timedOut,
+                    IsFinal = !timedOut,
+                }
                 : new Raft.Committed(at, null) { NoResultReason = why };
         }
 

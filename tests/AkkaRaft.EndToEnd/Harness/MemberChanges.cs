@@ -15,7 +15,8 @@ internal static class MemberChanges
     /// <summary>Waits until a server that was started to join the cluster is running.</summary>
     public static Task AwaitWaitingAsync(TestCluster cluster, int node) =>
         Eventually.IsTrueAsync($"{cluster.Nodes[node].Name} to wait to be added", async () =>
-            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[node].Contact) is { DownReason: null, Membership: MembershipStatus.None });
+            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[node].Contact)
+                is { DownReason: null, Membership: MembershipStatus.None });
 
     /// <summary>Adds a running server, and waits until it is a voter.</summary>
     public static async Task AddAsync(TestCluster cluster, int node)

@@ -23,7 +23,8 @@ public sealed class HostRepairTests
         Damage(cluster.DirectoryOf(0), damaged);
 
         await Task.WhenAll(cluster.StartAsync(0, WithoutWaiting), cluster.StartAsync(1));
-        await Eventually.IsTrueAsync("a to wait", async () => (await cluster.StatusAsync(0)).DownReason?.Contains("waiting to repair") == true);
+        await Eventually.IsTrueAsync(
+            "a to wait", async () => (await cluster.StatusAsync(0)).DownReason?.Contains("waiting to repair") == true);
         await Eventually.IsTrueAsync("b to ask for votes", async () => (await cluster.StatusAsync(1)).Role != RaftRole.Follower);
         Assert.Empty(Directory.GetFileSystemEntries(cluster.DirectoryOf(0), SetAside));
 

@@ -20,7 +20,8 @@ public sealed class ChangedKeyTests
 
         host = await StartAsync<string>();
         var status = await Eventually.GetAsync(
-            "a verdict", async () => await host.Client.StatusAsync(contact) is ({ DownReason: not null } or { LastApplied.Value: > 0 }) and var now ? now : null);
+            "a verdict", async () => await host.Client.StatusAsync(contact)
+                is ({ DownReason: not null } or { LastApplied.Value: > 0 }) and var now ? now : null);
         Assert.Contains("The table 'seats' has keys of the kind (integer)", status.DownReason);
 
         host = await StartAsync<long>();

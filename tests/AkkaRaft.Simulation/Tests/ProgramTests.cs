@@ -138,7 +138,8 @@ public sealed class ProgramTests : IDisposable
     [InlineData("--mutation", "Nonsense")]
     [InlineData("--threads", "0")]
     [InlineData("--unknown")]
-    public void Invalid_arguments_are_rejected(params string[] arguments) => Assert.Throws<ArgumentException>(() => CommandLine.Parse(arguments));
+    public void Invalid_arguments_are_rejected(params string[] arguments) =>
+        Assert.Throws<ArgumentException>(() => CommandLine.Parse(arguments));
 
     [Fact]
     public void A_replay_command_includes_every_setting_of_the_run()

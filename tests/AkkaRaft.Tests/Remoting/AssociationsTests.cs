@@ -94,7 +94,8 @@ public sealed class AssociationsTests : IAsyncLifetime
         await EchoAsync(Timeout);
         ((IRemoteActorRefProvider)((ExtendedActorSystem)_here).Provider).Quarantine(There, UidOf(_there));
         await AwaitSilenceAsync();
-        Assert.False(await TryEchoAsync(TimeSpan.FromSeconds(2)), "The quarantine ended by itself: is Associations.LiftQuarantine still needed?");
+        Assert.False(
+            await TryEchoAsync(TimeSpan.FromSeconds(2)), "The quarantine ended by itself: is Associations.LiftQuarantine still needed?");
 
         associations.Renew(There);
 

@@ -90,7 +90,8 @@ public sealed class EngineFailureTests : ShelfKit
 
     private async Task<T> ThroughFailures<T>(Task<T> request)
     {
-        await Await(() => Servers.Any(server => Status(server).DownReason?.Contains("No space left on device") == true), "a server to say why");
+        await Await(
+            () => Servers.Any(server => Status(server).DownReason?.Contains("No space left on device") == true), "a server to say why");
         await Await(() => _engine.Failures >= Servers.Count, "more failures");
         Assert.False(request.IsCompleted);
         _engine.Failing = null;

@@ -143,7 +143,8 @@ public sealed class LinkedSnapshotTests : ShelfKit
 
         await Restart(Node3);
 
-        await Await(() => Status(Node3).DownReason?.StartsWith("UseStateOnDisk is not called", StringComparison.Ordinal) == true, "a refusal");
+        await Await(
+            () => Status(Node3).DownReason?.StartsWith("UseStateOnDisk is not called", StringComparison.Ordinal) == true, "a refusal");
         Assert.Single(FoldersOf(Node3));
     }
 

@@ -110,7 +110,8 @@ public sealed class PublicSchemaTests : IDisposable
         _ => $"{reply}",
     };
 
-    private static string Lists(RequestDiagnostics diagnostics) => string.Join(", ", diagnostics.Unresponsive.Concat(diagnostics.WrongClusterErrors));
+    private static string Lists(RequestDiagnostics diagnostics) =>
+        string.Join(", ", diagnostics.Unresponsive.Concat(diagnostics.WrongClusterErrors));
 
     private object RoundTrip(object message)
     {

@@ -50,7 +50,9 @@ internal abstract class HostHealth
     public async Task<IReadOnlyList<HealthCheck>> ReadyAsync()
     {
         var host = await TryAskAsync().ConfigureAwait(false) ?? HostCondition.Waiting(NoAnswer);
-        var running = WaitReason(host) is { } why ? new HealthCheck(ServerCheck, why) : Judge(ServerCheck, host, server => server.DownReason);
+        var running = WaitReason(host) is { } why
+            ? new HealthCheck(ServerCheck, why)
+            : Judge(ServerCheck, host, server => server.DownReason);
         if (running.Failure is not null)
         {
             return [running, NotAsked("member"), NotAsked("health"), NotAsked("leader"), NotAsked("applied")];

@@ -272,20 +272,22 @@ internal sealed class PendingAsks(
     {
         server ??= settings.ServerId;
         var silentNodes = settings.Members.Where(member => member.Address.Length > 0 && silent.Contains(member.Id));
-        var diagnostics = new RequestDiagnostics(server, failure.Term, failure.Leader, [.. silent.Select(id => id.Value)], Now - ask.AskedAt)
+        var elapsed = Now - ask.AskedAt;
+        var diagnostics = new RequestDiagnostics(server, failure.Term, failure.Leader, [.. silent.Select(id => id.Value)], elapsed)
         {
             ConnectionFailures = DialResults.Of(context.System).Explain(silentNodes.Select(member => member.Node)),
         };
         var rejection = failure is Rejection rejected ? rejected.Explain(server.Value) : null;
-        var why =
-            $"{rejection?.Explanation ?? failure.Detail ?? $"{server} lost its leadership before the entry was committed"} ({diagnostics}).";
+        var cause = rejection?.Explanation ?? failure.Detail ?? $"{server} lost its leadership before the entry was committed";
+        var why = $"{cause} ({diagnostics}).";
         var unknown = "It is not known whether the proposal is committed";
         var what = ask.Request is ServerRequest ? "request" : "proposal";
         Reply(ask, (ask.Request, failure) switch
         {
             (QueryRequest, _) =>
                 new Raft.QueryFailed(rejection?.Reason, $"The query failed: {why}", diagnostics) { LeaderAddress = leaderAddress },
-            (_, UnknownOutcome doubt) => new Raft.Indeterminate(doubt.Reason, $"{unknown}: {why}", diagnostics) { LeaderAddress = leaderAddress },
+            (_, UnknownOutcome doubt) =>
+                new Raft.Indeterminate(doubt.Reason, $"{unknown}: {why}", diagnostics) { LeaderAddress = leaderAddress },
             _ => new Raft.Rejected(rejection!.Reason, $"The {what} was rejected: {why}", diagnostics)
             {
                 LeaderAddress = leaderAddress,

@@ -66,7 +66,7 @@ internal sealed class SentFiles
 
         public void Verify()
         {
-            if (!_isVerified && file.Error() is { } error)
+            if (!_isVerified && file.FindError() is { } error)
             {
                 // A file that is gone may only belong to a snapshot that is no longer needed.
                 throw isShared && File.Exists(file.Path) ? new StorageEngineException(error) : new InvalidDataException(error);

@@ -84,7 +84,8 @@ public sealed class DeploymentTests : AgendaKit
 
         await Restart(leader);
 
-        await Await(() => others.All(server => LossOn(server) is not null) && Status(leader).DownReason is not null, "the report and the stop");
+        await Await(
+            () => others.All(server => LossOn(server) is not null) && Status(leader).DownReason is not null, "the report and the stop");
     }
 
     [Fact]

@@ -70,7 +70,8 @@ public sealed class ServerTableTests
         _table.Update([First, Second]);
 
         _table.OnAnswer(First.Address, new() { ClusterId = "other", Server = Other }, $"{First.Address}", TimeSpan.Zero);
-        _table.OnAnswer(Second.Address, new() { ClusterId = "kv", Server = Other, DownReason = "it failed" }, $"{Second.Address}", TimeSpan.Zero);
+        _table.OnAnswer(
+            Second.Address, new() { ClusterId = "kv", Server = Other, DownReason = "it failed" }, $"{Second.Address}", TimeSpan.Zero);
 
         Assert.Null(Found);
     }

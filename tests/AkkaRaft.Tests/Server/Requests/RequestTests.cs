@@ -102,7 +102,8 @@ public sealed class RequestTests() : RaftTestKit(stateMachine: () => new TypeTel
         var failed = await Reply<Raft.QueryFailed>(alone, new Raft.Query("x"));
 
         Assert.Equal((RejectionReason.NoLeaderKnown, RejectionReason.NoLeaderKnown), (rejected.Reason, failed.Reason));
-        Assert.Equal((alone, Status(alone).Term, null), (rejected.Diagnostics.Server, rejected.Diagnostics.Term, rejected.Diagnostics.Leader));
+        Assert.Equal(
+            (alone, Status(alone).Term, null), (rejected.Diagnostics.Server, rejected.Diagnostics.Term, rejected.Diagnostics.Leader));
         AssertTells(rejected.Message, "The proposal was rejected: ", "has no leader", $"in term {Status(alone).Term}", "leader unknown");
         AssertTells(failed.Message, "The query failed: ", "has no leader");
     }
