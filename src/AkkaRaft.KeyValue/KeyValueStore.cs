@@ -38,14 +38,14 @@ public sealed class KeyValueStore
     // No user's code reads the store's format, so reading it back would only cost time and memory.
     bool ISnapshotStateMachine.VerifiesSnapshots => false;
 
-    /// <inheritdoc />
-    public bool NeedsTime => State.Leases.Count > 0 || Auth.Tokens.Count > 0 || State.Compactor.NeedsTime || State.Import.IsRunning;
+    bool ITimedStateMachine.NeedsTime =>
+        State.Leases.Count > 0 || Auth.Tokens.Count > 0 || State.Compactor.NeedsTime || State.Import.IsRunning;
 
     /// <summary>
     /// The text of the alarm, or null. It is set from the first write that exceeds the quota until an operator clears it, like etcd's
     /// NOSPACE.
     /// </summary>
-    public string? Alarm => State.Metadata.IsOutOfSpace
+    string? IAlarmStateMachine.Alarm => State.Metadata.IsOutOfSpace
         ? "NOSPACE: the store refuses puts and new leases, because it has reached its quota or its leader was short of memory. Delete keys,"
             + $" or raise the quota or the memory limit. Then run {_commands.Quote("limits --clear-alarm")}"
         : null;
@@ -165,8 +165,7 @@ public sealed class KeyValueStore
         return new StoreResponse(Read(request.Body), revision, tokenIsOld);
     }
 
-    /// <inheritdoc />
-    public void AdvanceTime(LogIndex index, TimeSpan now)
+    void ITimedStateMachine.AdvanceTime(LogIndex index, TimeSpan now)
     {
         using var scope = Gate.EnterScope();
         State.AdvanceTime(now.Ticks);
@@ -177,7 +176,7 @@ public sealed class KeyValueStore
     /// Skips the revisions that clients may have seen before a restore or recovery. Older watches fail as compacted. All logins end too,
     /// because the backup may hold some that have ended since.
     /// </summary>
-    public void BeginHistory(LogIndex index, HistoryStart history)
+    void IHistoryStateMachine.BeginHistory(LogIndex index, HistoryStart history)
     {
         using var scope = Gate.EnterScope();
         var keys = State.Keys;

@@ -35,7 +35,7 @@ public sealed class HistoryStartTests
     private static long FirstTicket(long last, HistoryStart history)
     {
         IHistoryStateMachine machine = new Tickets(last);
-        machine.BeginHistory(new LogIndex(1), history);
+        ((IHistoryStateMachine)machine).BeginHistory(new LogIndex(1), history);
         return (long)machine.Apply(new LogIndex(2), new Draw())!;
     }
 

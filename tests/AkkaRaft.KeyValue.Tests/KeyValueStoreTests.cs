@@ -52,7 +52,7 @@ public sealed class KeyValueStoreTests
 
         _store.AdvanceTime(10.5);
         Assert.Equal(["c"], _store.Keys());
-        Assert.False(_store.Machine.NeedsTime);
+        Assert.False(_store.NeedsTime);
         Assert.Equal(StoreErrors.LeaseNotFound, _store.Apply(new KeepLeaseAlive { Id = lease }).Body);
     }
 
@@ -145,14 +145,14 @@ public sealed class KeyValueStoreTests
         _store.AdvanceTime(0);
         _store.AdvanceTime(10);
         Assert.Equal(["k3", "k4", "k5", "k6"], _store.Keys());
-        Assert.True(_store.Machine.NeedsTime);
+        Assert.True(_store.NeedsTime);
         Assert.Equal(StoreErrors.LeaseNotFound, _store.Apply(new KeepLeaseAlive { Id = lease }).Body);
         Assert.Equal(StoreErrors.LeaseNotFound, _store.Apply(Put("new", "1", lease)).Body);
 
         _store.AdvanceTime(10.5);
         _store.AdvanceTime(11);
         Assert.Empty(_store.Keys());
-        Assert.False(_store.Machine.NeedsTime);
+        Assert.False(_store.NeedsTime);
     }
 
     [Fact]

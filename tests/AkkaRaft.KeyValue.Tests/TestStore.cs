@@ -17,6 +17,10 @@ internal sealed class TestStore(KeyValueStore? machine = null)
 
     public string Token { get; set; } = "";
 
+    public bool NeedsTime => Timed.NeedsTime;
+
+    private ITimedStateMachine Timed => Machine;
+
     public static ByteString Bytes(ValueBytes text) => text.ToByteString();
 
     public static PutRequest Put(ValueBytes key, ValueBytes value, long lease = 0) =>
@@ -65,7 +69,9 @@ internal sealed class TestStore(KeyValueStore? machine = null)
 
     public BlockingQuery Wait(WatchKeys query) => Assert.IsAssignableFrom<BlockingQuery>(Machine.Query(new StoreRequest(query, Token)));
 
-    public void AdvanceTime(double seconds) => Machine.AdvanceTime(new LogIndex(++_index), TimeSpan.FromSeconds(seconds));
+    public void AdvanceTime(double seconds) => Timed.AdvanceTime(new LogIndex(++_index), TimeSpan.FromSeconds(seconds));
+
+    public void BeginHistory(HistoryStart history) => ((IHistoryStateMachine)Machine).BeginHistory(default, history);
 
     public TestStore With(KeyValueLimits limits)
     {

@@ -37,7 +37,7 @@ public sealed class StoreAuthTests
     {
         _store.Token = _root;
 
-        _store.Machine.BeginHistory(default, new HistoryStart(1L << 40));
+        _store.BeginHistory(new HistoryStart(1L << 40));
 
         _store.AssertRefused(StoreErrors.InvalidToken, Put("k", "v"));
         LogIn("root");
@@ -214,10 +214,10 @@ public sealed class StoreAuthTests
             store.AdvanceTime(459);
             Assert.Equal([Passwords.IdOf(_root)], store.Machine.State.Metadata.Auth.Tokens.Keys);
             Assert.NotNull(store.Get("c"));
-            Assert.True(store.Machine.NeedsTime);
+            Assert.True(store.NeedsTime);
             store.AdvanceTime(460);
             store.AssertRefused(StoreErrors.InvalidToken, Put("c", "v"));
-            Assert.False(store.Machine.NeedsTime);
+            Assert.False(store.NeedsTime);
         }
     }
 

@@ -131,7 +131,7 @@ public sealed class StoreImportTests
     private void AssertUntouched()
     {
         Assert.Empty(_store.Keys());
-        Assert.False(_store.Machine.NeedsTime);
+        Assert.False(_store.NeedsTime);
         Assert.Equal(2, _store.Set("c", "3").Revision);
         Assert.Equal(_store.Machine.Digest, Restored(_store.Snapshot()).Machine.Digest);
     }

@@ -183,7 +183,7 @@ public sealed class StoreLimitsTests
 
     private void Idle(int from)
     {
-        for (var second = from; _store.Machine.NeedsTime; second++)
+        for (var second = from; _store.NeedsTime; second++)
         {
             Assert.True(second < from + 200, "The store never stops requesting time entries.");
             _store.AdvanceTime(second);

@@ -58,7 +58,7 @@ public sealed class StoredFormatTests
             }
         }
 
-        store.Machine.BeginHistory(default, new HistoryStart(HistoryStart.NewId(restoredAt, random: 0)));
+        store.BeginHistory(new HistoryStart(HistoryStart.NewId(restoredAt, random: 0)));
         AssertComesBack(store);
     });
 
