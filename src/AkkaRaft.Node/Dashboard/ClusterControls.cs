@@ -119,7 +119,7 @@ internal sealed class ClusterControls : IAsyncDisposable
             case ["nodes", var name, var action]:
                 ChangeProcess(name, action);
                 break;
-            case ["links", var one, var other, var action and ("cut" or "mend")]:
+            case ["links", var one, var other, var action and ("cut" or "heal")]:
                 ChangeLink(IndexOf(one), IndexOf(other), isCut: action == "cut");
                 break;
             case ["time"]:

@@ -54,7 +54,7 @@ public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassF
         await Expect(RowOf(first)).Not.ToContainTextAsync($"follows {second}");
         foreach (var link in links)
         {
-            await ClickAsync($"Mend link between {link}");
+            await ClickAsync($"Heal link between {link}");
         }
 
         await Expect(RowOf(first)).ToContainTextAsync(LeadsOrFollows());

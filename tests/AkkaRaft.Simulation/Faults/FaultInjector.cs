@@ -293,11 +293,11 @@ internal sealed class FaultInjector
 
     private Action CutOffFounders(bool withClients)
     {
-        var mend = Cut(Pairs().Where(pair => IsFounder(pair.From) != IsFounder(pair.To)));
+        var heal = Cut(Pairs().Where(pair => IsFounder(pair.From) != IsFounder(pair.To)));
         _world.Network.CutsOffLaterMembers = withClients;
         return () =>
         {
-            mend();
+            heal();
             _world.Network.CutsOffLaterMembers = false;
         };
 

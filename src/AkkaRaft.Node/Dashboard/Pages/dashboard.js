@@ -63,7 +63,7 @@ function showSpeed() {
 function begin(first) {
   const names = first.nodes.map(node => node.name);
   first.nodes.forEach(node => nodes.set(node.name, { ...node, seenAt: performance.now() }));
-  ring = new Ring(by('ring'), names, time, (one, other, cut) => post(`links/${one}/${other}/${cut ? 'cut' : 'mend'}`));
+  ring = new Ring(by('ring'), names, time, (one, other, cut) => post(`links/${one}/${other}/${cut ? 'cut' : 'heal'}`));
   logs = new Logs(by('logs'), names, first.canPause, (name, action) => post(`nodes/${name}/${action}`));
   by('proposal').elements.node.append(...names.map(name => new Option(name, name)));
 }
@@ -95,7 +95,7 @@ function onCluster(next) {
   const key = link => link.join(' and ');
   const [cutBefore, cutNow] = [(before?.cut ?? []).map(key), next.cut.map(key)];
   cutNow.filter(link => !cutBefore.includes(link)).forEach(link => tell(`The link between ${link} is cut.`));
-  cutBefore.filter(link => !cutNow.includes(link)).forEach(link => tell(`The link between ${link} is mended.`));
+  cutBefore.filter(link => !cutNow.includes(link)).forEach(link => tell(`The link between ${link} is healed.`));
   if (next.speed !== (before?.speed ?? 1)) {
     time.run(next.speed);
     ring.clear();

@@ -77,8 +77,8 @@ export class Ring {
       link.isCut = cut.some(([a, b]) => key === `${a} ${b}`);
       link.line.classList.toggle('cut', link.isCut);
       link.button.classList.toggle('cut', link.isCut);
-      link.button.firstChild.textContent = link.isCut ? 'Mend link' : 'Cut link';
-      link.button.title = `${link.isCut ? 'Mend' : 'Cut'} link between ${link.names}`;
+      link.button.firstChild.textContent = link.isCut ? 'Heal link' : 'Cut link';
+      link.button.title = `${link.isCut ? 'Heal' : 'Cut'} link between ${link.names}`;
       link.button.setAttribute('aria-label', link.button.title);
     }
   }
