@@ -30,7 +30,8 @@ internal sealed class RaftOnlyAdapter(ExtendedActorSystem system) : IWriteEventA
         }
 
         throw new RaftJournalException(
-            $"An event of type {evt.GetType()} cannot be stored in the journal of a Raft server. Give the application's persistent actors"
-            + " another plugin on another file, and select the server's plugin with akka-raft.journal-plugin-id.");
+            $"An event of type {evt.GetType()} cannot be stored through this plugin, because a Raft server keeps its log there. Leave the"
+            + " plugin and its file to the server, and set akka-raft.journal-plugin-id to this plugin. Give the application's persistent"
+            + " actors a new plugin on a new file.");
     }
 }

@@ -48,6 +48,52 @@ public sealed class OwnJournalTests
         }
     }
 
+    /// <summary>Regression: the error read as if the server had to move to another plugin, where its log was then missing.</summary>
+    [Fact]
+    public async Task A_server_that_has_taken_the_default_journal_keeps_its_log_if_the_user_follows_the_error()
+    {
+        using var folder = new TemporaryFolder();
+        var (_, refused) = await AddAndPersistAsync(folder.Path, "akka-raft.journal-plugin-id = \"\"");
+        Assert.Contains("set akka-raft.journal-plugin-id to this plugin", Assert.IsType<RaftJournalException>(refused).Message);
+
+        var moved = await Assert.ThrowsAsync<DataDamagedException>(() => AddAndPersistAsync(folder.Path, settings: ""));
+        Assert.Contains("change it back", moved.Message);
+
+        var advised =
+            $$"""
+              akka-raft.journal-plugin-id = "akka.persistence.journal.sql"
+              akka.persistence.journal {
+                plugin = "akka.persistence.journal.app"
+                app {
+                  class = "Akka.Persistence.Sql.Journal.SqlWriteJournal, Akka.Persistence.Sql"
+                  provider-name = "SQLite.MS"
+                  connection-string = "Data Source={{Path.Combine(folder.Path, "new.db")}}"
+                }
+              }
+              """;
+        Assert.Equal((10, "written"), await AddAndPersistAsync(folder.Path, advised));
+    }
+
+    /// <summary>Starts the program, adds 5, and persists an event. Returns the sum and the outcome of that write.</summary>
+    private static async Task<(long Sum, object Outcome)> AddAndPersistAsync(string folder, string settings)
+    {
+        var config = ConfigurationFactory.ParseString(settings).WithFallback(ConfigIn(folder));
+        var system = ActorSystem.Create("app", Raft.CreateSetup(config));
+        try
+        {
+            await Raft.WhenStarted(Raft.Start(system, () => new Counter())).WaitAsync(Timeout);
+            using var client = RaftClient.Create(system, "akka://app");
+            var sum = (await client.ProposeAsync<long>(5L)).Result;
+            var writer = await StartAsync(system, "cart");
+            return (sum, await writer.Ask("an item", Timeout));
+        }
+        finally
+        {
+            await system.Terminate();
+            SqliteConnection.ClearAllPools();
+        }
+    }
+
     private static async Task<IActorRef> StartAsync(ActorSystem system, string persistenceId)
     {
         var recovered = new TaskCompletionSource();

@@ -357,7 +357,9 @@ internal sealed class DataDirectory : IDisposable
                 $"The journal {files.Location} belongs to the server '{other}', not to '{Owner.Server}'. Check the journal's directory.");
         }
 
-        throw new DataDamagedException($"The journal {files.Location} is missing or empty, but the data directory is not new.");
+        throw new DataDamagedException(
+            $"The journal {files.Location} is missing or empty, but the data directory is not new. If you have changed the journal's plugin"
+            + " or its location, change it back.");
     }
 }
 
