@@ -24,7 +24,8 @@ internal sealed class RaftOnlyAdapter(ExtendedActorSystem system) : IWriteEventA
 
     public object ToJournal(object evt)
     {
-        if (system.Serialization.FindSerializerFor(evt).Identifier is RaftMessageSerializer.Id or JournalRecord.RegionSerializerId)
+        // A server's own records go to SerializingAdapter instead, so only those of a region get here.
+        if (system.Serialization.FindSerializerFor(evt).Identifier == JournalRecord.RegionSerializerId)
         {
             return evt;
         }

@@ -162,10 +162,15 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
         Assert.Contains("event-adapters.tagger", failure.Message);
     }
 
-    [Fact]
-    public void Another_actor_cannot_write_through_the_servers_plugin()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Another_actor_cannot_write_through_the_servers_plugin(bool storesRaftReply)
     {
-        _journal.Tell(new WriteMessages([new AtomicWrite(new Persistent("an item", 1, "cart"))], TestActor, actorInstanceId: 1));
+        // A reply has the same serializer as the server's records.
+        object stored = storesRaftReply ? new Raft.Committed(new LogIndex(1), Result: null) : "an item";
+
+        _journal.Tell(new WriteMessages([new AtomicWrite(new Persistent(stored, 1, "cart"))], TestActor, actorInstanceId: 1));
 
         Assert.Contains("akka-raft.journal-plugin-id", $"{ExpectMsg<WriteMessagesFailed>().Cause}");
         ExpectMsg<WriteMessageFailure>();
