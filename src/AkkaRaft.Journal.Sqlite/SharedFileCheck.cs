@@ -10,6 +10,8 @@ namespace AkkaRaft.Journal.Sqlite;
 /// </summary>
 internal static class SharedFileCheck
 {
+    private const string UriScheme = "file:";
+
     /// <summary>The query for a table of another user.</summary>
     /// <remarks>Litestream adds tables to the databases that it copies. They hold none of the application's data.</remarks>
     private const string OtherTable =
@@ -86,9 +88,12 @@ internal static class SharedFileCheck
     {
         try
         {
-            return Path.GetFullPath(SqliteFile.NameOf(connectionString)) == file;
+            // SQLite also takes a URI, such as file:raft.db?mode=rw.
+            var name = SqliteFile.NameOf(connectionString);
+            var path = name.StartsWith(UriScheme, StringComparison.Ordinal) ? name[UriScheme.Length..].Split('?')[0] : name;
+            return Path.GetFullPath(path) == file;
         }
-        catch (Exception failure) when (failure is ArgumentException or FormatException)
+        catch (Exception failure) when (failure is ArgumentException or FormatException or OverflowException)
         {
             // The connection string is empty, or for another database.
             return false;

@@ -143,9 +143,12 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
     {
         Write(1);
         RefuseShared("""carts.connection-string = "Host=db1" """);
+        RefuseShared("""carts.connection-string = "Data Source=db1;Default Timeout=99999999999" """);
 
         var carts = $"carts.connection-string = {HoconText.Quote($"Filename={Database}")}";
         Assert.Contains("the plugin carts", Assert.Throws<RaftJournalException>(() => RefuseShared(carts)).Message);
+        var asUri = $"carts.connection-string = {HoconText.Quote($"Filename=file:{Database}?mode=rw")}";
+        Assert.Contains("the plugin carts", Assert.Throws<RaftJournalException>(() => RefuseShared(asUri)).Message);
         Execute("CREATE TABLE customers (name)");
         Assert.Contains("the table 'customers'", Assert.Throws<RaftJournalException>(Prepare).Message);
 
