@@ -134,8 +134,10 @@ internal sealed class RaftMessageSerializer : SerializerWithStringManifest
         where T : Raft.Reply => Plain<T, Proto.Answer>(
             manifest,
             reply => ProtoWriter.Write(write(reply), reply.CorrelationId),
-            answer => Asks.ReplyOf(ProtoReader.Read(answer), isQuery, RequestDiagnostics.None)
-                with { CorrelationId = answer.CorrelationId });
+            answer => Asks.ReplyOf(ProtoReader.Read(answer), isQuery, RequestDiagnostics.None) with
+            {
+                CorrelationId = answer.CorrelationId,
+            });
 
     private static Format Stored<T, TProto>(
         string manifest, Func<T, uint, TProto> write, Func<TProto, object> read, Func<TProto, uint> format)
