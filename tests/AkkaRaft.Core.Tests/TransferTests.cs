@@ -202,7 +202,7 @@ public class TransferTests
         scene.Receive(new TimeoutNow(S2, S1, T(1))).ShouldBe(
             "Candidate in term 2, leader none", "write 1: term 2 vote s1");
         scene.DiskCatchesUp().ShouldBe(
-            "to s2: vote in 2? last 1/1, for a transfer", "to s3: vote in 2? last 1/1, as the leader wants");
+            "to s2: vote in 2? last 1/1, for a transfer", "to s3: vote in 2? last 1/1, for a transfer");
     }
 
     [Fact]
