@@ -15,7 +15,7 @@ namespace AkkaRaft.Remoting;
 /// already given up the second, because its handshake timed out, the link works in one direction only, and neither end reports an error.
 /// So this class checks each link that has had a second, a failed or a lost connection, whichever actors use it. Akka.Cluster's join
 /// depends on that, as do the user's actors. Servers and clients also report silent nodes with <see cref="NoteRequest"/>.</para>
-/// <para>A quarantine with a uid is permanent. Akka.Remote can quarantine a healthy actor system in two cases: when
+/// <para>A quarantine with a uid does not end by itself. Akka.Remote can quarantine a healthy actor system in two cases: when
 /// <c>quarantine-after-silence</c> expires, and when a node restarts and a connection from the old process is accepted after one from the
 /// new process. An address has one quarantined uid at a time, so quarantining <see cref="NoUid"/> lifts the earlier quarantine.
 /// Akka.Cluster needs downed nodes to stay quarantined, so there this happens only if <c>akka-raft.lift-quarantine</c> is on.</para>
