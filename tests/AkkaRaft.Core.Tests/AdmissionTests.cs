@@ -91,6 +91,31 @@ public sealed class AdmissionTests
     }
 
     [Fact]
+    public void A_client_shortens_a_standing_queue_whose_excess_the_server_drops()
+    {
+        var queue = new RequestQueue<string>(long.MaxValue, At(500), Drop);
+
+        // Each request waits for two seconds. Once the queue has stopped growing, the server drops every fourth.
+        for (var now = 0; now < 9000; now += 50)
+        {
+            queue.TryAdd(TicketAt("flood", now, timeLeftMs: 5000));
+            if (now < 2000 || queue.Next(At(now)) is not { } next)
+            {
+                continue;
+            }
+
+            queue.Start(next, At(now));
+            next.Release();
+            if (now > 5000 && now % 200 == 0)
+            {
+                queue.OnShed(next, At(now), queueDelay: At(1000));
+            }
+        }
+
+        Assert.InRange(queue.Count, 0, 10);
+    }
+
+    [Fact]
     public void The_pacer_remembers_a_limited_number_of_types()
     {
         var pacer = new Pacer();
@@ -138,6 +163,9 @@ public sealed class AdmissionTests
 
     private static Ticket<string> TicketOf(string name, int flow, int sizeBytes = 10) =>
         new(name) { Flow = flow, SizeBytes = sizeBytes, ArrivedAt = At(0), Deadline = At(5000) };
+
+    private static Ticket<string> TicketAt(string name, int now, int timeLeftMs) =>
+        new(name) { Flow = 1, SizeBytes = 10, ArrivedAt = At(now), Deadline = At(now + timeLeftMs) };
 
     /// <summary>Starts as many requests as fit, and completes them a millisecond later.</summary>
     private static int RoundTrip(RequestQueue<string> queue, TimeSpan now)

@@ -25,6 +25,9 @@ internal sealed class RequestQueue<T>(long capacityBytes, TimeSpan maxDelay, Act
     private readonly DelayLimit _limit = new(maxDelay);
     private long _starts;
 
+    /// <summary>The number of requests that wait, or that have been dropped here or by a server.</summary>
+    private long _unserved;
+
     /// <summary>The number of waiting requests.</summary>
     public int Count => _queue.Count;
 
@@ -35,6 +38,8 @@ internal sealed class RequestQueue<T>(long capacityBytes, TimeSpan maxDelay, Act
     public bool TryAdd(Ticket<T> ticket)
     {
         _limit.OnArrived();
+        _unserved++;
+        ticket.UnservedAtArrival = _unserved;
         ticket.StartsBefore = _starts;
         return _queue.TryEnqueue(ticket);
     }
@@ -64,6 +69,7 @@ internal sealed class RequestQueue<T>(long capacityBytes, TimeSpan maxDelay, Act
         _window.Start(ticket, now);
         _limit.OnStarted(now);
         _starts++;
+        _unserved--;
     }
 
     /// <summary>Shrinks the window, because the server has dropped a request. Release the ticket when that request ends.</summary>
@@ -73,7 +79,10 @@ internal sealed class RequestQueue<T>(long capacityBytes, TimeSpan maxDelay, Act
     public void OnShed(Ticket<T> ticket, TimeSpan now, TimeSpan queueDelay)
     {
         ticket.Window?.LimitRequests(ticket, now, queueDelay);
-        _limit.OnShed(ticket.Waited, HasGrownSince(ticket), now);
+
+        // A server that drops the excess keeps this queue at one length. So growth shows only if its drops are counted too.
+        _unserved++;
+        _limit.OnShed(ticket.Waited, hasGrown: _unserved > ticket.UnservedAtArrival, now);
     }
 
     /// <summary>Drops the late requests of all flows. Call this several times a second while any request waits.</summary>

@@ -34,6 +34,9 @@ internal sealed class Ticket<T>(T request)
     /// <summary>How many requests of its queue had started when it arrived.</summary>
     internal long StartsBefore { get; set; }
 
+    /// <summary>How many requests of its queue were waiting or had been dropped when it arrived, itself included.</summary>
+    internal long UnservedAtArrival { get; set; }
+
     /// <summary>The window's latency when the request started.</summary>
     internal TimeSpan LatencyBefore { get; set; }
 
