@@ -115,6 +115,31 @@ public sealed class AdmissionTests
         Assert.InRange(queue.Count, 0, 10);
     }
 
+    [Theory]
+    [InlineData(1100, false)]
+    [InlineData(1400, true)]
+    public void Requests_that_still_have_time_are_dropped_only_if_the_queue_is_clearly_above_its_target(int timeLeftMs, bool areDropped)
+    {
+        var queue = new RequestQueue<string>(long.MaxValue, maxDelay: At(1000), Drop);
+
+        // Three requests arrive while two are served, so the queue grows until the hurried ones expire.
+        for (var now = 0; now < 10_000; now += 50)
+        {
+            queue.TryAdd(TicketAt("hurried", now, timeLeftMs));
+            if (now % 100 == 0)
+            {
+                queue.TryAdd(TicketAt("patient", now, timeLeftMs: 5000));
+            }
+
+            var next = queue.Next(At(now))!;
+            queue.Start(next, At(now));
+            next.Complete(At(now));
+        }
+
+        Assert.Contains("hurried", _dropped);
+        Assert.Equal(areDropped, _dropped.Contains("patient"));
+    }
+
     [Fact]
     public void The_pacer_remembers_a_limited_number_of_types()
     {

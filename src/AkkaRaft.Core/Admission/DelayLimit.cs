@@ -19,6 +19,9 @@ internal sealed class DelayLimit(TimeSpan target)
     /// <summary>The seconds by which the limit falls each second. Failing a whole queue at once would stall the process.</summary>
     private const int Descent = 3;
 
+    /// <summary>Overload begins only at this multiple of the target. It then lasts while requests are dropped at the target.</summary>
+    private const double Hysteresis = 1.25;
+
     private TimeSpan _intervalStart;
     private int _arrived;
     private int _started;
@@ -43,6 +46,12 @@ internal sealed class DelayLimit(TimeSpan target)
     {
         // This request came with little time left, so this queue is not the one that is too long.
         if (waited < target)
+        {
+            return;
+        }
+
+        // A queue that stands at its target passes it by chance, even seconds after a flood. Shortening it would gain next to nothing.
+        if (_targetAt is null && waited < Hysteresis * target)
         {
             return;
         }
