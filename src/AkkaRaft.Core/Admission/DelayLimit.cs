@@ -50,7 +50,7 @@ internal sealed class DelayLimit(TimeSpan target)
             return;
         }
 
-        // A queue that stands at its target passes it by chance, even seconds after a flood. Shortening it would gain next to nothing.
+        // A standing queue near the target exceeds it by chance. That must not start the shedding seconds after a flood has ended.
         if (_targetAt is null && waited < Hysteresis * target)
         {
             return;

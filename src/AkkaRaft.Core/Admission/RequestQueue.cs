@@ -25,7 +25,7 @@ internal sealed class RequestQueue<T>(long capacityBytes, TimeSpan maxDelay, Act
     private readonly DelayLimit _limit = new(maxDelay);
     private long _starts;
 
-    /// <summary>The number of requests that wait, or that have been dropped here or by a server.</summary>
+    /// <summary>The waiting requests, plus all that were ever rejected here or dropped by a server. Only its change matters.</summary>
     private long _unserved;
 
     /// <summary>The number of waiting requests.</summary>

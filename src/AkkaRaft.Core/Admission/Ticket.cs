@@ -34,7 +34,7 @@ internal sealed class Ticket<T>(T request)
     /// <summary>How many requests of its queue had started when it arrived.</summary>
     internal long StartsBefore { get; set; }
 
-    /// <summary>How many requests of its queue were waiting or had been dropped when it arrived, itself included.</summary>
+    /// <summary>Its queue's count of unserved requests when it arrived, itself included.</summary>
     internal long UnservedAtArrival { get; set; }
 
     /// <summary>The window's latency when the request started.</summary>
