@@ -115,6 +115,55 @@ public sealed class AdmissionTests
         Assert.InRange(queue.Count, 0, 10);
     }
 
+    [Fact]
+    public void A_few_drops_by_the_server_do_not_shorten_the_queue_of_callers_who_wait_for_their_answers()
+    {
+        var queue = new RequestQueue<string>(long.MaxValue, At(500), Drop);
+
+        // Sixty callers send again as soon as their request ends, so each waits for three seconds. The server drops four in a row.
+        for (var now = 0; now < 15_000; now += 50)
+        {
+            if (now >= 3000 && queue.Next(At(now)) is { } next)
+            {
+                queue.Start(next, At(now));
+                next.Release();
+                if (now is >= 8000 and < 8200)
+                {
+                    queue.OnShed(next, At(now), queueDelay: At(1000));
+                }
+            }
+
+            queue.TryAdd(TicketAt("caller", now, timeLeftMs: 5000));
+        }
+
+        Assert.Empty(_dropped);
+    }
+
+    [Fact]
+    public void A_stall_drops_only_the_late_requests_of_callers_who_wait_for_their_answers()
+    {
+        var queue = new RequestQueue<string>(long.MaxValue, At(500), Drop);
+
+        // Eighty callers send again as soon as their request ends, so each waits for four seconds. Nothing starts from 8 s to 9.5 s.
+        for (var now = 0; now < 20_000; now += 50)
+        {
+            queue.DropLate(At(now));
+            if (now is (>= 4000 and < 8000) or >= 9500 && queue.Next(At(now)) is { } next)
+            {
+                queue.Start(next, At(now));
+                next.Complete(At(now));
+            }
+
+            while (queue.Count < Math.Min(80, 1 + (now / 50)))
+            {
+                queue.TryAdd(TicketAt(now < 9500 ? "before" : "after", now, timeLeftMs: 4500));
+            }
+        }
+
+        Assert.Contains("before", _dropped);
+        Assert.DoesNotContain("after", _dropped);
+    }
+
     [Theory]
     [InlineData(1100, false)]
     [InlineData(1400, true)]

@@ -23,6 +23,7 @@ internal sealed class RequestQueue<T>(long capacityBytes, TimeSpan maxDelay, Act
     private readonly FairQueue<T> _queue = new(capacityBytes);
     private readonly Window<T> _window = new();
     private readonly DelayLimit _limit = new(maxDelay);
+    private readonly StallDetector _stall = new();
     private long _starts;
 
     /// <summary>The waiting requests, plus all that were ever rejected here or dropped by a server. Only its change matters.</summary>
@@ -38,6 +39,7 @@ internal sealed class RequestQueue<T>(long capacityBytes, TimeSpan maxDelay, Act
     public bool TryAdd(Ticket<T> ticket)
     {
         _limit.OnArrived();
+        _stall.OnArrived(waiting: Count, inProgress: _window.Count, ticket.ArrivedAt);
         _unserved++;
         ticket.UnservedAtArrival = _unserved;
         ticket.StartsBefore = _starts;
@@ -82,7 +84,9 @@ internal sealed class RequestQueue<T>(long capacityBytes, TimeSpan maxDelay, Act
 
         // A server that drops the excess keeps this queue at one length. So growth shows only if its drops are counted too.
         _unserved++;
-        _limit.OnShed(ticket.Waited, hasGrown: _unserved > ticket.UnservedAtArrival, now);
+        _stall.OnDropped(ticket.ArrivedAt, now);
+        var hasGrown = _unserved > ticket.UnservedAtArrival && !_stall.Explains(ticket.ArrivedAt);
+        _limit.OnShed(ticket.Waited, hasGrown, now);
     }
 
     /// <summary>Drops the late requests of all flows. Call this several times a second while any request waits.</summary>
@@ -112,7 +116,9 @@ internal sealed class RequestQueue<T>(long capacityBytes, TimeSpan maxDelay, Act
     private void Drop(Ticket<T> ticket, TimeSpan now)
     {
         ticket.Waited = now - ticket.ArrivedAt;
-        _limit.OnDropped(ticket.Waited, HasGrownSince(ticket), now);
+        _stall.OnDropped(ticket.ArrivedAt, now);
+        var hasGrown = HasGrownSince(ticket) && !_stall.Explains(ticket.ArrivedAt);
+        _limit.OnDropped(ticket.Waited, hasGrown, now);
         drop(ticket);
     }
 }

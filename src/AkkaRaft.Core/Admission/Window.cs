@@ -30,12 +30,14 @@ internal sealed class Window<T>
     /// <summary>After this much idle time, the window starts again (RFC 7661). The next requests may be of another kind.</summary>
     private static readonly TimeSpan RestartAfter = TimeSpan.FromSeconds(1);
 
-    private int _requests;
     private long _requestBytes;
     private double _requestLimit = InitialRequests;
     private double _byteLimit = MaxGrowth * SpareBytes;
     private long _bytesPerAnswer;
     private Delivered _delivered;
+
+    /// <summary>The number of requests in progress.</summary>
+    public int Count { get; private set; }
 
     /// <summary>The last round trip, without the wait in the server's queue.</summary>
     public TimeSpan Latency { get; private set; }
@@ -47,11 +49,11 @@ internal sealed class Window<T>
     public TimeSpan? AnsweredAt { get; private set; }
 
     /// <summary>Whether another request may start. It may exceed the limit on bytes, or a large one would never fit.</summary>
-    public bool HasRoom => _requests < _requestLimit && _requestBytes + (_requests * _bytesPerAnswer) < _byteLimit;
+    public bool HasRoom => Count < _requestLimit && _requestBytes + (Count * _bytesPerAnswer) < _byteLimit;
 
     public void Start(Ticket<T> ticket, TimeSpan now)
     {
-        if (_requests == 0 && now - AnsweredAt > RestartAfter)
+        if (Count == 0 && now - AnsweredAt > RestartAfter)
         {
             _requestLimit = InitialRequests;
             _byteLimit = MaxGrowth * SpareBytes;
@@ -63,7 +65,7 @@ internal sealed class Window<T>
         ticket.IsInProgress = true;
         ticket.DeliveredBefore = _delivered;
         ticket.LatencyBefore = Latency;
-        _requests++;
+        Count++;
         _requestBytes += ticket.SizeBytes;
     }
 
@@ -72,7 +74,7 @@ internal sealed class Window<T>
         if (ticket.IsInProgress)
         {
             ticket.IsInProgress = false;
-            _requests--;
+            Count--;
             _requestBytes -= ticket.SizeBytes;
         }
     }
