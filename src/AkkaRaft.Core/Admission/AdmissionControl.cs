@@ -20,6 +20,9 @@ internal sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeO
     /// <summary>The longest wait under overload. The clients' windows keep the wait below this, unless there are very many.</summary>
     private static readonly TimeSpan MaxQueueDelay = TimeSpan.FromSeconds(1);
 
+    /// <summary>A server must notice overload early. Later, it would shed the backlog that its clients send after the flood.</summary>
+    private const int MinExcess = 1;
+
     /// <summary>This much work needs no budget. So quick requests are served while other groups are flooded.</summary>
     private static readonly TimeSpan Allowance = TimeSpan.FromMilliseconds(2);
 
@@ -35,10 +38,10 @@ internal sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeO
     private TimeSpan _admitted;
 
     /// <summary>A leader's commands. Their window also limits what waits for the disks and the followers.</summary>
-    public RequestQueue<T> Commands { get; } = new(capacityBytes, MaxQueueDelay, drop);
+    public RequestQueue<T> Commands { get; } = new(capacityBytes, MaxQueueDelay, drop, minExcess: MinExcess);
 
     /// <summary>The queries that the protocol has allowed. A later state meets their consistency level too.</summary>
-    public RequestQueue<T> Queries { get; } = new(capacityBytes, MaxQueueDelay, drop);
+    public RequestQueue<T> Queries { get; } = new(capacityBytes, MaxQueueDelay, drop, minExcess: MinExcess);
 
     /// <summary>Whether any request waits. If so, call <see cref="DropLate"/> and <see cref="Admit"/> every 50 ms.</summary>
     public bool HasWaiting => Commands.Count + Queries.Count > 0;

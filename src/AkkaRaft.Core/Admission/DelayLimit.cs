@@ -9,7 +9,8 @@ namespace AkkaRaft.Core.Admission;
 /// answer. So overload begins only when requests miss their deadlines, and still more arrive than start.
 /// </remarks>
 /// <param name="target">The longest wait under overload.</param>
-internal sealed class DelayLimit(TimeSpan target)
+/// <param name="minExcess">How many more requests must arrive than start, in half a second.</param>
+internal sealed class DelayLimit(TimeSpan target, int minExcess)
 {
     /// <summary>If nothing has started for this long, there is an outage. Its requests may wait for its end.</summary>
     private static readonly TimeSpan OutageAfter = TimeSpan.FromSeconds(2);
@@ -84,7 +85,7 @@ internal sealed class DelayLimit(TimeSpan target)
         if (now - _intervalStart >= Interval)
         {
             // At a low rate, an interval may have no drop by chance. The queue would then have to fill up again.
-            var isGrowing = _droppedAfter is not null && _arrived > _started;
+            var isGrowing = _droppedAfter is not null && _arrived - _started >= minExcess;
             var staysShort = now >= _targetAt && now - _droppedAt < 2 * Interval;
             var isOverloaded = (isGrowing || staysShort) && now - _startedAt < OutageAfter;
             _targetAt = isOverloaded ? _targetAt ?? now + ((_droppedAfter - target) / Descent) : null;

@@ -11,8 +11,12 @@ namespace AkkaRaft.Core.Admission;
 /// <param name="maxDelay">The longest wait under overload. In a burst, a request may wait until its deadline.</param>
 /// <param name="drop">Rejects a request. It must not use this queue.</param>
 /// <param name="isCanceled">Whether a request's caller has given up, or null if callers cannot.</param>
+/// <param name="minExcess">
+/// See <see cref="DelayLimit"/>. The default is for clients: among many slow ones, some always have an excess of one by chance.
+/// </param>
 [SuppressMessage("Naming", "CA1711", Justification = "It is a queue, although not a collection.")]
-internal sealed class RequestQueue<T>(long capacityBytes, TimeSpan maxDelay, Action<Ticket<T>> drop, Func<T, bool>? isCanceled = null)
+internal sealed class RequestQueue<T>(
+    long capacityBytes, TimeSpan maxDelay, Action<Ticket<T>> drop, Func<T, bool>? isCanceled = null, int minExcess = 2)
 {
     /// <summary>For the flows' shares, one tick of 100 ns counts as this many bytes. That is a link of 100 MB/s.</summary>
     private const int BytesPerTick = 10;
@@ -22,7 +26,7 @@ internal sealed class RequestQueue<T>(long capacityBytes, TimeSpan maxDelay, Act
 
     private readonly FairQueue<T> _queue = new(capacityBytes);
     private readonly Window<T> _window = new();
-    private readonly DelayLimit _limit = new(maxDelay);
+    private readonly DelayLimit _limit = new(maxDelay, minExcess);
     private readonly StallDetector _stall = new();
     private long _starts;
 
