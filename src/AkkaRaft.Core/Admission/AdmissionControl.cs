@@ -20,7 +20,7 @@ internal sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeO
     /// <summary>The longest wait under overload. The clients' windows keep the wait below this, unless there are very many.</summary>
     private static readonly TimeSpan MaxQueueDelay = TimeSpan.FromSeconds(1);
 
-    /// <summary>A server must notice overload early. Later, it would shed the backlog that its clients send after the flood.</summary>
+    /// <summary>Lower than a client's. A server that noticed overload late would shed its clients' backlog after the flood.</summary>
     private const int MinExcess = 1;
 
     /// <summary>This much work needs no budget. So quick requests are served while other groups are flooded.</summary>

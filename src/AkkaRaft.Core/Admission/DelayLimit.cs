@@ -57,7 +57,7 @@ internal sealed class DelayLimit(TimeSpan target, int minExcess)
             return;
         }
 
-        // The queue is draining. At a low rate, one interval could still look like overload by chance.
+        // The queue is draining, or has only stalled. At a low rate, one interval could still look like overload by chance.
         if (_targetAt is null && !hasGrown)
         {
             return;

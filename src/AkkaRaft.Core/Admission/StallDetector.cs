@@ -2,7 +2,7 @@ namespace AkkaRaft.Core.Admission;
 
 /// <summary>Tells the drops that follow a stall from those of overload. All times are monotonic.</summary>
 /// <remarks>
-/// Callers who wait for their answers send again at once when they are rejected. So if a stall started the shedding, it would never end.
+/// Callers who wait for their answers send again at once when they are rejected. So shedding that a stall had started would never end.
 /// Their number is constant, and a stall hits only the requests that were already waiting. Overload has neither property.
 /// </remarks>
 internal sealed class StallDetector
