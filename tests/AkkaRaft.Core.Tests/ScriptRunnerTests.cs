@@ -1,4 +1,5 @@
 using AkkaRaft.Core.Tests.Scripts;
+using AkkaRaft.Simulation;
 
 namespace AkkaRaft.Core.Tests;
 
@@ -106,9 +107,13 @@ public class ScriptRunnerTests
 
     /// <summary>Leader Completeness: a voter that does not compare logs elects a candidate that lacks committed entries.</summary>
     [Fact]
-    public void A_broken_property_of_figure_3_fails_whatever_was_recorded()
+    [Trait("Lane", "nightly-mutations")]
+    public void A_broken_property_of_figure_3_fails_whatever_was_recorded() =>
+        new Mutant(CoreMutation.SkipUpToDateCheck).Find(ElectServerThatLacksAnEntry)();
+
+    private static void ElectServerThatLacksAnEntry()
     {
-        var run = new ScriptRun(MutatedRules.Of(CoreMutation.SkipUpToDateCheck));
+        var run = new ScriptRun();
         Run("options pre-vote=off check-quorum=off", "servers 3", "elect s1", "cut s3", "propose s1 x", "settle", "cut s1", "heal s2 s3");
 
         var failure = Assert.Throws<ScriptException>(() => Run("elect s3"));

@@ -23,7 +23,7 @@ public sealed class ArchitectureTests
     [Theory]
     [InlineData(
         "AkkaRaft.Core",
-        "Admission", "Membership", "Log", "Messages", "Identity", "Links", "Replicated", "Snapshots", "Leader", "Decisions", "Roles")]
+        "Admission", "Membership", "Log", "Messages", "Identity", "Replicated", "Snapshots", "Leader", "Links", "Decisions", "Roles")]
     [InlineData(
         "AkkaRaft",
         "Messages", "Settings", "Diagnostics", "Security", "Dispatch", "Storage", "Wire.Json", "Wire", "Remoting", "Remote.Tls",

@@ -16,6 +16,12 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
 
     public LogIndex CommitIndex { get; private set; } = commitIndex;
 
+    /// <summary>The commit index in the latest AppendEntries.</summary>
+    public LogIndex LeaderCommit { get; private set; }
+
+    /// <summary>Whether there has been an AppendEntries since the start, and since the last snapshot was received.</summary>
+    public bool IsLeaderCommitRecent { get; private set; }
+
     /// <summary>The last entry whose outcome this server knows: a leader has applied it, or this log has its skip.</summary>
     public LogIndex LastOutcome { get; private set; } = commitIndex;
 
@@ -26,7 +32,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         {
             // The committed no-op tells later leaders that they must ask this one.
             var mayTry = state.Term.Role == RaftRole.Leader && state.Log.Holds(CommitIndex, state.CurrentTerm);
-            return state.Rules.LastToApply(state.Skips, mayTry ? CommitIndex : LastOutcome, known: CommitIndex);
+            return state.Skips.LastToApply(mayTry ? CommitIndex : LastOutcome, known: CommitIndex);
         }
     }
 
@@ -65,6 +71,12 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         }
 
         CommitIndex = index;
+    }
+
+    public void NoteLeaderCommit(LogIndex leaderCommit)
+    {
+        LeaderCommit = leaderCommit;
+        IsLeaderCommitRecent = true;
     }
 
     public void LearnOutcomes(LogIndex upTo) => LastOutcome = LogIndex.Max(LastOutcome, LogIndex.Min(upTo, CommitIndex));
@@ -114,7 +126,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     public void Issue(IProposers? proposers = null)
     {
         var end = ApplyLimit;
-        var next = state.Rules.NextToApply(LastIssued);
+        var next = LastIssued.Next;
         while (next <= end)
         {
             var last = LogIndex.Min(end, next.Previous + state.Options.MaxBatchEntries);
@@ -133,6 +145,9 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         LastIssued = CommitIndex;
         _applyBase = CommitIndex;
         LastOutcome = CommitIndex;
+
+        // The leader may have committed far more during the transfer, and the chunks do not say how much.
+        IsLeaderCommitRecent = false;
         Restore(snapshot);
         ServeReads();
     }

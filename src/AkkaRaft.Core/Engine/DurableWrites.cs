@@ -108,10 +108,15 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
     }
 
     /// <summary>Holds a message until the state it depends on is durable, then sends it (Raft paper, figure 2).</summary>
+    /// <remarks>
+    /// A reply is a promise that must survive a crash. Suppose that s2 votes for s1, and restarts before the vote is on its disk. It could
+    /// then vote for s3 in the same term, and both would lead. So a message waits for the term and the vote, and an acknowledgement also
+    /// waits for its entries.
+    /// </remarks>
     public void SendWhenDurable(RaftMessage message, LogIndex acknowledged)
     {
         var needed = Math.Max(acknowledged <= DurableIndex ? 0 : SequenceThatWrites(acknowledged), _termSequence);
-        if (!state.Rules.MustWait(needed, DurableSequence))
+        if (needed <= DurableSequence)
         {
             SendNow(message);
         }

@@ -29,12 +29,6 @@ internal sealed class HealthMonitor(ServerState state)
     /// </summary>
     public bool WasToldOfRemoval { get; set; }
 
-    /// <summary>The commit index in the latest AppendEntries.</summary>
-    public LogIndex LeaderCommit { get; set; }
-
-    /// <summary>Whether there has been an AppendEntries since the start, and since the last snapshot was received.</summary>
-    public bool IsLeaderCommitRecent { get; set; }
-
     public UnhealthyReasons Reasons =>
         When(state.Writes.HasStalled, UnhealthyReasons.JournalStalled)
         | When(state.Writes.DiskIsFull, UnhealthyReasons.DiskFull)
@@ -92,7 +86,7 @@ internal sealed class HealthMonitor(ServerState state)
             }
 
             // When all disks are full, nothing is committed, and every follower can still serve reads.
-            return reasons == UnhealthyReasons.DiskFull && state.Commits.CommitIndex >= LeaderCommit;
+            return reasons == UnhealthyReasons.DiskFull && state.Commits.CommitIndex >= state.Commits.LeaderCommit;
         }
     }
 

@@ -9,6 +9,8 @@ namespace AkkaRaft.Core.Engine;
 /// <summary>An action for the shell, the code that hosts a server. The shell runs effects in order; the core never calls it.</summary>
 internal abstract record RaftEffect;
 
+// The paper's figure 2: the disk, messages, the state machine, timers and roles.
+
 /// <summary>
 /// Write events to the journal, and report <see cref="Persisted"/> when they are durable. The shell need not wait, because the core holds
 /// back dependent messages.
@@ -27,51 +29,13 @@ internal sealed record Send(RaftMessage Message) : RaftEffect;
 /// <param name="Requests">For each entry, the request that waits for its result on this server, or null.</param>
 internal sealed record Apply(IReadOnlyList<LogEntry> Entries, IReadOnlyList<RequestId?> Requests) : RaftEffect;
 
-/// <summary>Skip an entry of an earlier <see cref="Apply"/>. Pass this to <see cref="Applier{TAnswer}.Skip"/>.</summary>
-/// <param name="Index">The entry.</param>
-/// <param name="Error">The error for its client, or null if an operator has skipped it.</param>
-internal sealed record ApplySkip(LogIndex Index, string? Error) : RaftEffect
-{
-    /// <summary>Whether a former leader could not be asked about the entry. See <see cref="SkipEntry.IsPresumed"/>.</summary>
-    public bool IsPresumed { get; init; }
-}
+/// <summary>Set or replace a timer. The delay is relative to the time of the input.</summary>
+internal sealed record SetTimer(RaftTimer Timer, TimeSpan After) : RaftEffect;
 
-/// <summary>Answers <see cref="RebuildRequested"/>. Read the snapshot, and pass it to <see cref="Applier{TAnswer}.Rebuild"/>.</summary>
-/// <param name="Number">The request's number.</param>
-/// <param name="Snapshot">A complete local snapshot. Index 0 has no file and means the initial state.</param>
-/// <param name="Entries">The entries to apply after it.</param>
-internal sealed record RebuildState(long Number, SnapshotMetadata Snapshot, IReadOnlyList<LogEntry> Entries) : RaftEffect;
+/// <summary>The server's role, term or known leader has changed.</summary>
+internal sealed record RoleChanged(RaftRole Role, Term Term, ServerId? Leader) : RaftEffect;
 
-/// <summary>Send a report to a member. Delivery is not guaranteed.</summary>
-internal sealed record SendReport(StateReport Report) : RaftEffect;
-
-/// <summary>Report that a command has thrown on this server, and that a leader has skipped it.</summary>
-internal sealed record CommandSkipped(EntryFailure Failure) : RaftEffect;
-
-/// <summary>Report that the state machine has halted, and call <see cref="Applier{TAnswer}.Halt"/>. Repeated if the facts change.</summary>
-/// <param name="Failure">The exception.</param>
-/// <param name="Servers">The servers that have failed at the same entry.</param>
-/// <param name="Members">The number of members.</param>
-/// <param name="Reason">Why the entry is not skipped.</param>
-/// <param name="AppliedBy">The members whose state has the entry. If there are any, it cannot be skipped.</param>
-internal sealed record StateMachineHalted(
-    EntryFailure Failure, IReadOnlyList<ServerId> Servers, int Members, HaltReason Reason, IReadOnlyList<ServerId> AppliedBy) : RaftEffect;
-
-/// <summary>Why the servers do not skip an entry by themselves.</summary>
-internal enum HaltReason
-{
-    /// <summary>The kind of failure or the server's settings rule that out.</summary>
-    CannotSkip,
-
-    /// <summary>A leader has applied the entry, now or in an earlier run.</summary>
-    WasApplied,
-
-    /// <summary>A former leader may have applied the entry. It is away or has forgotten, and its code proves nothing.</summary>
-    LeaderUnheard,
-}
-
-/// <summary>Try an entry again that has thrown here and succeeded before. Pass this to <see cref="Applier{TAnswer}.Retry"/>.</summary>
-internal sealed record RetryEntry(LogIndex Index) : RaftEffect;
+// Clients (Raft paper, section 8).
 
 /// <summary>Answer a read. Emitted after the <see cref="Apply"/> effects for all entries up to the read index.</summary>
 internal sealed record Serve(RequestId Request, LogIndex ReadIndex) : RaftEffect;
@@ -84,6 +48,8 @@ internal sealed record Forward(RequestId Request, ServerId Leader) : RaftEffect;
 
 /// <summary>Tell a client that its leadership transfer succeeded.</summary>
 internal sealed record Done(RequestId Request) : RaftEffect;
+
+// Snapshots (Raft paper, section 7).
 
 /// <summary>
 /// Capture the state between two entries and make it durable in the background. Then report <see cref="SnapshotTaken"/> or
@@ -122,6 +88,56 @@ internal sealed record Compact(LogIndex UpTo, IReadOnlyList<SnapshotMetadata> Ke
     public SnapshotMetadata? OldestBase => Keep.Count == 0 ? null : Keep[0];
 }
 
+// Commands that throw.
+
+/// <summary>Skip an entry of an earlier <see cref="Apply"/>. Pass this to <see cref="Applier{TAnswer}.Skip"/>.</summary>
+/// <param name="Index">The entry.</param>
+/// <param name="Error">The error for its client, or null if an operator has skipped it.</param>
+internal sealed record ApplySkip(LogIndex Index, string? Error) : RaftEffect
+{
+    /// <summary>Whether a former leader could not be asked about the entry. See <see cref="SkipEntry.IsPresumed"/>.</summary>
+    public bool IsPresumed { get; init; }
+}
+
+/// <summary>Try an entry again that has thrown here and succeeded before. Pass this to <see cref="Applier{TAnswer}.Retry"/>.</summary>
+internal sealed record RetryEntry(LogIndex Index) : RaftEffect;
+
+/// <summary>Answers <see cref="RebuildRequested"/>. Read the snapshot, and pass it to <see cref="Applier{TAnswer}.Rebuild"/>.</summary>
+/// <param name="Number">The request's number.</param>
+/// <param name="Snapshot">A complete local snapshot. Index 0 has no file and means the initial state.</param>
+/// <param name="Entries">The entries to apply after it.</param>
+internal sealed record RebuildState(long Number, SnapshotMetadata Snapshot, IReadOnlyList<LogEntry> Entries) : RaftEffect;
+
+/// <summary>Send a report to a member. Delivery is not guaranteed.</summary>
+internal sealed record SendReport(StateReport Report) : RaftEffect;
+
+/// <summary>Report that a command has thrown on this server, and that a leader has skipped it.</summary>
+internal sealed record CommandSkipped(EntryFailure Failure) : RaftEffect;
+
+/// <summary>Report that the state machine has halted, and call <see cref="Applier{TAnswer}.Halt"/>. Repeated if the facts change.</summary>
+/// <param name="Failure">The exception.</param>
+/// <param name="Servers">The servers that have failed at the same entry.</param>
+/// <param name="Members">The number of members.</param>
+/// <param name="Reason">Why the entry is not skipped.</param>
+/// <param name="AppliedBy">The members whose state has the entry. If there are any, it cannot be skipped.</param>
+internal sealed record StateMachineHalted(
+    EntryFailure Failure, IReadOnlyList<ServerId> Servers, int Members, HaltReason Reason, IReadOnlyList<ServerId> AppliedBy) : RaftEffect;
+
+/// <summary>Why the servers do not skip an entry by themselves.</summary>
+internal enum HaltReason
+{
+    /// <summary>The kind of failure or the server's settings rule that out.</summary>
+    CannotSkip,
+
+    /// <summary>A leader has applied the entry, now or in an earlier run.</summary>
+    WasApplied,
+
+    /// <summary>A former leader may have applied the entry. It is away or has forgotten, and its code proves nothing.</summary>
+    LeaderUnheard,
+}
+
+// Forming, and histories.
+
 /// <summary>The server has joined a cluster. Start the state machine from its initial state, with this configuration.</summary>
 internal sealed record Joined(ClusterConfiguration Configuration, long History) : RaftEffect;
 
@@ -130,9 +146,3 @@ internal sealed record FormationChanged(FormationStatus Status) : RaftEffect;
 
 /// <summary>Report a server with the same cluster id but another history. The two servers reject each other's messages.</summary>
 internal sealed record OtherHistoryFound(HistoryFound Other) : RaftEffect;
-
-/// <summary>Set or replace a timer. The delay is relative to the time of the input.</summary>
-internal sealed record SetTimer(RaftTimer Timer, TimeSpan After) : RaftEffect;
-
-/// <summary>The server's role, term or known leader has changed.</summary>
-internal sealed record RoleChanged(RaftRole Role, Term Term, ServerId? Leader) : RaftEffect;

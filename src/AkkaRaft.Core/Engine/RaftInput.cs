@@ -9,6 +9,8 @@ namespace AkkaRaft.Core.Engine;
 /// <param name="Now">The time of the event on a monotonic clock with any origin.</param>
 internal abstract record RaftInput(TimeSpan Now);
 
+// The paper's figure 2: messages, timers, clients, the disk and the state machine.
+
 /// <summary>The first input: the journal has been replayed and the server is ready.</summary>
 internal sealed record Started(TimeSpan Now) : RaftInput(Now);
 
@@ -25,6 +27,31 @@ internal sealed record MessageReceived(TimeSpan Now, RaftMessage Message) : Raft
 /// <summary>A timer set by <see cref="SetTimer"/> has fired. Replaced or canceled timers may still fire harmlessly.</summary>
 internal sealed record TimerElapsed(TimeSpan Now, RaftTimer Timer) : RaftInput(Now);
 
+/// <summary>A server's timers. At most one of each kind is pending.</summary>
+internal enum RaftTimer
+{
+    /// <summary>Follower or candidate: start an election. Leader: check that a quorum still answers.</summary>
+    Election,
+
+    /// <summary>Leader: send heartbeats.</summary>
+    Heartbeat,
+
+    /// <summary>Any server: retry or expire pending local reads.</summary>
+    Reads,
+
+    /// <summary>Leader: tell idle followers how far they may apply.</summary>
+    CommitNotice,
+
+    /// <summary>Any server: a replicated timer or a session is due, or the members must be asked about their state machines.</summary>
+    Deadline,
+}
+
+/// <summary>Clients propose commands, which enter the log in the given order.</summary>
+internal sealed record Propose(TimeSpan Now, IReadOnlyList<Proposal> Proposals) : RaftInput(Now);
+
+/// <summary>One payload of a <see cref="Propose"/>. A proposal is forwarded at most once.</summary>
+internal readonly record struct Proposal(RequestId Request, EntryPayload Payload, bool Forwarded);
+
 /// <summary>All writes up to and including a <see cref="Persist.Sequence"/> are durable.</summary>
 internal sealed record Persisted(TimeSpan Now, long UpTo) : RaftInput(Now);
 
@@ -35,33 +62,7 @@ internal sealed record Applied(TimeSpan Now, LogIndex UpTo) : RaftInput(Now)
     public StateSummary State { get; init; } = StateSummary.Initial;
 }
 
-/// <summary>Clients propose commands, which enter the log in the given order.</summary>
-internal sealed record Propose(TimeSpan Now, IReadOnlyList<Proposal> Proposals) : RaftInput(Now);
-
-/// <summary>One payload of a <see cref="Propose"/>. A proposal is forwarded at most once.</summary>
-internal readonly record struct Proposal(RequestId Request, EntryPayload Payload, bool Forwarded);
-
-/// <summary>
-/// An operator requests a <see cref="SkipEntry"/> or <see cref="ActivateVersion"/>. The leader appends it once every member has agreed. It
-/// is never forwarded.
-/// </summary>
-internal sealed record Decide(TimeSpan Now, RequestId Request, EntryPayload Decision) : RaftInput(Now);
-
-/// <summary>The state machine has thrown at the entry after the last applied one, and waits for a skip or a retry.</summary>
-internal sealed record ApplyThrew(TimeSpan Now, EntryFailure Failure) : RaftInput(Now);
-
-/// <summary>The state can no longer be trusted, and the state machine waits for a <see cref="RebuildState"/>.</summary>
-/// <param name="Now">Monotonic time.</param>
-/// <param name="Number">Identifies the request.</param>
-/// <param name="UpTo">The last entry to apply again.</param>
-/// <param name="Undone">An entry that has changed the state although it is skipped, or null.</param>
-internal sealed record RebuildRequested(TimeSpan Now, long Number, LogIndex UpTo, LogIndex? Undone) : RaftInput(Now);
-
-/// <summary>A member's report on its state machine has arrived.</summary>
-internal sealed record ReportReceived(TimeSpan Now, StateReport Report) : RaftInput(Now);
-
-/// <summary>Begins a graceful shutdown. Watch <see cref="RaftServer.StopPhase"/>, and pass on no further requests.</summary>
-internal sealed record Stopping(TimeSpan Now) : RaftInput(Now);
+// The dissertation: reads, members and leadership transfer.
 
 /// <summary>A client requests a read (dissertation, section 6.4). Each attempt has its own id and is forwarded at most once.</summary>
 internal sealed record Read(TimeSpan Now, RequestId Request, bool Forwarded) : RaftInput(Now)
@@ -75,6 +76,24 @@ internal sealed record Read(TimeSpan Now, RequestId Request, bool Forwarded) : R
     /// <summary>For <see cref="ReadConsistency.AtIndex"/>: the entry that the result must include.</summary>
     public LogIndex Index { get; init; }
 }
+
+/// <summary>Requests membership changes that take effect together (dissertation, chapter 4). Forwarded at most once.</summary>
+internal sealed record ChangeMembers(TimeSpan Now, RequestId Request, IReadOnlyList<MemberChange> Changes, bool Forwarded) : RaftInput(Now);
+
+/// <summary>Requests a leadership transfer (dissertation, section 3.10).</summary>
+/// <param name="Now">Monotonic time.</param>
+/// <param name="Request">The request to answer, or null if no reply is needed.</param>
+/// <param name="Target">The new leader, or null to choose the most suitable voter.</param>
+/// <param name="Forwarded">Whether another server forwarded the request. If so, it is not forwarded again.</param>
+internal sealed record TransferLeadership(TimeSpan Now, RequestId? Request, ServerId? Target, bool Forwarded) : RaftInput(Now)
+{
+    /// <summary>
+    /// Whether the transfer only spreads the load. It is then refused while the target runs another build, or while all commands fail.
+    /// </summary>
+    public bool IsOptional { get; init; }
+}
+
+// Snapshots (Raft paper, section 7).
 
 /// <summary>Requests a snapshot even if none is due. Ignored while another is in progress.</summary>
 internal sealed record SnapshotRequested(TimeSpan Now) : RaftInput(Now);
@@ -97,27 +116,31 @@ internal sealed record SnapshotReceived(TimeSpan Now, SnapshotMetadata Snapshot)
 /// <summary>An incoming snapshot could not be stored or has the wrong checksum. The transfer starts over.</summary>
 internal sealed record SnapshotReceptionFailed(TimeSpan Now, SnapshotMetadata Snapshot) : RaftInput(Now);
 
-/// <summary>Requests a leadership transfer (dissertation, section 3.10).</summary>
-/// <param name="Now">Monotonic time.</param>
-/// <param name="Request">The request to answer, or null if no reply is needed.</param>
-/// <param name="Target">The new leader, or null to choose the most suitable voter.</param>
-/// <param name="Forwarded">Whether another server forwarded the request. If so, it is not forwarded again.</param>
-internal sealed record TransferLeadership(TimeSpan Now, RequestId? Request, ServerId? Target, bool Forwarded) : RaftInput(Now)
-{
-    /// <summary>
-    /// Whether the transfer only spreads the load. It is then refused while the target runs another build, or while all commands fail.
-    /// </summary>
-    public bool IsOptional { get; init; }
-}
+// Commands that throw, and versions of the state machine.
 
-/// <summary>Requests membership changes that take effect together (dissertation, chapter 4). Forwarded at most once.</summary>
-internal sealed record ChangeMembers(TimeSpan Now, RequestId Request, IReadOnlyList<MemberChange> Changes, bool Forwarded) : RaftInput(Now);
+/// <summary>The state machine has thrown at the entry after the last applied one, and waits for a skip or a retry.</summary>
+internal sealed record ApplyThrew(TimeSpan Now, EntryFailure Failure) : RaftInput(Now);
+
+/// <summary>The state can no longer be trusted, and the state machine waits for a <see cref="RebuildState"/>.</summary>
+/// <param name="Now">Monotonic time.</param>
+/// <param name="Number">Identifies the request.</param>
+/// <param name="UpTo">The last entry to apply again.</param>
+/// <param name="Undone">An entry that has changed the state although it is skipped, or null.</param>
+internal sealed record RebuildRequested(TimeSpan Now, long Number, LogIndex UpTo, LogIndex? Undone) : RaftInput(Now);
+
+/// <summary>A member's report on its state machine has arrived.</summary>
+internal sealed record ReportReceived(TimeSpan Now, StateReport Report) : RaftInput(Now);
 
 /// <summary>
-/// An operator forms a new cluster without some members, which join later. Ignored if <see cref="RaftServer.WhyNotFormWithout"/> returns a
-/// reason.
+/// An operator requests a <see cref="SkipEntry"/> or <see cref="ActivateVersion"/>. The leader appends it once every member has agreed. It
+/// is never forwarded.
 /// </summary>
-internal sealed record FormCluster(TimeSpan Now, IReadOnlyList<ServerId> Absent) : RaftInput(Now);
+internal sealed record Decide(TimeSpan Now, RequestId Request, EntryPayload Decision) : RaftInput(Now);
+
+// Health, forming and stopping.
+
+/// <summary>The connection to a peer has closed, so the peer may have crashed. A follower may start an election early.</summary>
+internal sealed record PeerDisconnected(TimeSpan Now, ServerId Peer) : RaftInput(Now);
 
 /// <summary>The disk is full, or has space again. A server with a full disk accepts no new commands but keeps running.</summary>
 internal sealed record DiskSpaceChanged(TimeSpan Now, bool IsFull) : RaftInput(Now);
@@ -125,11 +148,19 @@ internal sealed record DiskSpaceChanged(TimeSpan Now, bool IsFull) : RaftInput(N
 /// <summary>The state differs from that of a majority, or agrees with it again. See <see cref="UnhealthyReasons.Diverged"/>.</summary>
 internal sealed record DivergenceChanged(TimeSpan Now, bool HasDiverged) : RaftInput(Now);
 
+/// <summary>
+/// An operator forms a new cluster without some members, which join later. Ignored if <see cref="RaftServer.WhyNotFormWithout"/> returns a
+/// reason.
+/// </summary>
+internal sealed record FormCluster(TimeSpan Now, IReadOnlyList<ServerId> Absent) : RaftInput(Now);
+
 /// <summary>The host will stop once its open requests have ended. From now on, a leader does not prefer this server.</summary>
 internal sealed record Draining(TimeSpan Now) : RaftInput(Now);
 
-/// <summary>The connection to a peer has closed, so the peer may have crashed. A follower may start an election early.</summary>
-internal sealed record PeerDisconnected(TimeSpan Now, ServerId Peer) : RaftInput(Now);
+/// <summary>Begins a graceful shutdown. Watch <see cref="RaftServer.StopPhase"/>, and pass on no further requests.</summary>
+internal sealed record Stopping(TimeSpan Now) : RaftInput(Now);
+
+// Regions.
 
 /// <summary>
 /// Gives a server without data its first configuration, including the history and all incarnations. It replaces the formation of a
@@ -148,22 +179,3 @@ internal sealed record LeaderGone(TimeSpan Now, Term Term) : RaftInput(Now);
 
 /// <summary>For <see cref="RaftOptions.Sleeps"/>: a member does not follow this server, and asks for a heartbeat.</summary>
 internal sealed record LeaderMissed(TimeSpan Now) : RaftInput(Now);
-
-/// <summary>A server's timers. At most one of each kind is pending.</summary>
-internal enum RaftTimer
-{
-    /// <summary>Follower or candidate: start an election. Leader: check that a quorum still answers.</summary>
-    Election,
-
-    /// <summary>Leader: send heartbeats.</summary>
-    Heartbeat,
-
-    /// <summary>Any server: retry or expire pending local reads.</summary>
-    Reads,
-
-    /// <summary>Leader: tell idle followers how far they may apply.</summary>
-    CommitNotice,
-
-    /// <summary>Any server: a replicated timer or a session is due, or the members must be asked about their state machines.</summary>
-    Deadline,
-}

@@ -14,8 +14,8 @@ namespace AkkaRaft.Core.Engine;
 /// Algorithm"; Ongaro's dissertation). It has no clock, no thread and no I/O; the same inputs give the same effects.
 /// </summary>
 /// <remarks>
-/// The paper's rules are in <see cref="RoleState"/> (vote check), <see cref="FollowerState"/> (log matching), <see cref="LeaderState"/>
-/// (commit rule), <see cref="MembershipChanges"/> (joint consensus) and <see cref="LeaderReads"/> (ReadIndex). Not thread-safe.
+/// The rules of the paper's figure 2 are in <see cref="TermRule"/>, <see cref="RoleState"/> (RequestVote), <see cref="FollowerState"/>
+/// (AppendEntries), <see cref="CandidateState"/> (elections) and <see cref="LeaderState"/> (the commit rule). Not thread-safe.
 /// </remarks>
 internal sealed class RaftServer
 {
@@ -95,13 +95,13 @@ internal sealed class RaftServer
     {
         get
         {
-            var isRecent = Role == RaftRole.Leader || _state.Health.IsLeaderCommitRecent;
+            var isRecent = Role == RaftRole.Leader || _state.Commits.IsLeaderCommitRecent;
             if (!isRecent || !_state.Log.Holds(CommitIndex, CurrentTerm))
             {
                 return null;
             }
 
-            return LogIndex.Max(CommitIndex, LogIndex.Max(_state.Health.LeaderCommit, _receiver.IncomingIndex));
+            return LogIndex.Max(CommitIndex, LogIndex.Max(_state.Commits.LeaderCommit, _receiver.IncomingIndex));
         }
     }
 
@@ -220,12 +220,6 @@ internal sealed class RaftServer
     /// <summary>How far a graceful shutdown has come.</summary>
     public StopPhase StopPhase => _state.Stop.Phase;
 
-    internal ProtocolRules Rules
-    {
-        get => _state.Rules;
-        set => _state.Rules = value;
-    }
-
     private ProgressTracker? Followers => (_role as LeaderState)?.Followers;
 
     /// <summary>The entry at an index, or null when the log does not hold it.</summary>
@@ -295,6 +289,22 @@ internal sealed class RaftServer
         return DrainEffects(newRole);
     }
 
+    private void OnMessage(MessageReceived received)
+    {
+        var message = received.Message;
+        if (!IsOfThisCluster(received) || !TermRule.Passes(message, _role, _state, this))
+        {
+            return;
+        }
+
+        if (message is AppendEntries or InstallSnapshot && message.Term == CurrentTerm)
+        {
+            _state.History.ForgetIncarnations();
+        }
+
+        _role.Handle(received);
+    }
+
     /// <summary>Switches to the follower role. Roles change only through the four Become methods (Raft paper, figure 4).</summary>
     internal RoleState BecomeFollower(Term term, ServerId? leader)
     {
@@ -325,6 +335,7 @@ internal sealed class RaftServer
 
     internal void BecomePreCandidate() => BeginCampaign(RaftRole.PreCandidate).RequestVotes(isTransfer: false);
 
+    /// <summary>Increments the term, votes for itself, and asks the others for their votes (Raft paper, figure 2).</summary>
     internal void BecomeCandidate(bool isTransfer = false)
     {
         var candidate = BeginCampaign(RaftRole.Candidate);
@@ -409,7 +420,10 @@ internal sealed class RaftServer
                 BeginIfNew(bootstrap.Initial);
                 break;
             case LinksChanged changed:
-                OnLinksChanged(changed);
+                _role.Handle(_state.Links.OnChanged(changed));
+                break;
+            case LeaderGone gone:
+                _role.Handle(_state.Links.OnLeaderGone(gone));
                 break;
             case FormCluster form:
                 _formation.OnFormCluster(form);
@@ -512,15 +526,8 @@ internal sealed class RaftServer
         }
     }
 
-    private void OnLinksChanged(LinksChanged changed)
-    {
-        _state.Require(Options.Sleeps, $"only a group that sleeps has links");
-        var reliedOnLink = ReliesOnLink;
-        _state.Links.Linked = changed.Linked;
-        _role.Handle(reliedOnLink && !ReliesOnLink ? new LeaderGone(changed.Now, CurrentTerm) : changed);
-    }
-
-    private void OnMessage(MessageReceived received)
+    /// <summary>Checks who has sent a message, and returns whether Raft may see it. The paper assumes that no disk is ever lost.</summary>
+    private bool IsOfThisCluster(MessageReceived received)
     {
         var message = received.Message;
         var concernsFormation = History == 0 || received.History != History || message is JoinRequest or JoinReply;
@@ -529,12 +536,12 @@ internal sealed class RaftServer
         {
             // The server neither leads, votes nor follows, so that members that have not met the older history cannot continue either.
             BecomeFollower(CurrentTerm, null);
-            return;
+            return false;
         }
 
         if (isHandled)
         {
-            return;
+            return false;
         }
 
         if (message is PreVoteReply { ReceiverWasRemoved: true })
@@ -548,15 +555,7 @@ internal sealed class RaftServer
             _state.History.Join(received.History);
         }
 
-        if (IsAdmitted(received) && (message.Term == CurrentTerm || TermRule.Passes(message, _role, _state, this)))
-        {
-            if (message is AppendEntries or InstallSnapshot)
-            {
-                _state.History.ForgetIncarnations();
-            }
-
-            _role.Handle(received);
-        }
+        return IsAdmitted(received);
     }
 
     /// <summary>

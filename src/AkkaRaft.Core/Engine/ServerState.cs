@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using AkkaRaft.Core.Admission;
 using AkkaRaft.Core.Decisions;
 using AkkaRaft.Core.Identity;
+using AkkaRaft.Core.Links;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
@@ -47,8 +48,6 @@ internal sealed class ServerState
 
     public RaftOptions Options { get; }
 
-    public ProtocolRules Rules { get; set; } = ProtocolRules.Correct;
-
     public TimeSpan Now { get; set; }
 
     public TermState Term { get; }
@@ -88,7 +87,8 @@ internal sealed class ServerState
 
     public LogIndex SettledIndex => LogIndex.Max(Commits.CommitIndex, Log.LastIncludedIndex);
 
-    public ClusterConfiguration Configuration => Rules.ConfigurationInForce(this);
+    /// <summary>The latest configuration in the log applies, committed or not (dissertation, section 4.1).</summary>
+    public ClusterConfiguration Configuration => Configurations.Latest;
 
     public bool IsChangingMembers => Configurations.Latest.IsJoint || Configurations.LatestIndex > Commits.CommitIndex;
 

@@ -241,7 +241,9 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
     {
         var participants = Participants.ToList();
         var confirmed = 1 + participants.Count(member => IsConfirmed(member) && HasConfirmed(_confirmations[member].Request));
-        if (Founder != state.Id || !KnowsOfNoCluster || !state.Rules.MayForm(confirmed, participants.Count))
+
+        // A majority is not enough: a silent member may have the only copy of the data.
+        if (Founder != state.Id || !KnowsOfNoCluster || confirmed != participants.Count)
         {
             return;
         }

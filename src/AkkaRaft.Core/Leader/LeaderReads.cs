@@ -16,7 +16,7 @@ internal sealed class LeaderReads(ServerState state, ProgressTracker progress, R
 
     public bool ArePending => _waiting.Count + _outstanding.Count > 0;
 
-    private bool HasLease => state.Options.LeaseReads && state.Rules.IsLeaseValid(state.Now, _leaseUntil);
+    private bool HasLease => state.Options.LeaseReads && state.Now < _leaseUntil;
 
     public void OnRead(PendingRead read, bool mayUseLease)
     {

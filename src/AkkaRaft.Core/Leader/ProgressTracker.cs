@@ -107,7 +107,6 @@ internal sealed class ProgressTracker : ISnapshotInstalls
 
     private TimeSpan LastContactOf(ServerId id) => id == _state.Id ? _state.Now : Of(id)?.Contact.Last ?? TimeSpan.Zero;
 
-    private LogIndex MatchOf(ServerId id) => id == _state.Id
-        ? _state.Rules.OwnMatch(_state.Writes.DurableIndex, _state.Log.LastIndex)
-        : Of(id)?.MatchIndex ?? LogIndex.Zero;
+    /// <summary>The leader writes its log while it replicates, so only its durable entries count (dissertation, section 10.2.1).</summary>
+    private LogIndex MatchOf(ServerId id) => id == _state.Id ? _state.Writes.DurableIndex : Of(id)?.MatchIndex ?? LogIndex.Zero;
 }

@@ -161,7 +161,7 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Lo
         }
 
         var committed = LogIndex.Min(state.Commits.CommitIndex, held);
-        return state.Rules.LastToApply(state.Skips, LogIndex.Min(state.Machine.LeaderApplied, committed), known: committed);
+        return state.Skips.LastToApply(LogIndex.Min(state.Machine.LeaderApplied, committed), known: committed);
     }
 
     private void Send(Progress peer, IReadOnlyList<LogEntry> entries)

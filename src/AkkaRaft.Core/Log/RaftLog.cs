@@ -42,6 +42,9 @@ internal sealed class RaftLog
 
     public bool Holds(LogIndex index, Term term) => index >= LastIncludedIndex && index <= LastIndex && TermAt(index) == term;
 
+    /// <summary>Whether this log agrees with a leader's entry. Discarded entries are committed, so they match every leader's.</summary>
+    public bool Matches(LogIndex index, Term term) => index < LastIncludedIndex || Holds(index, term);
+
     /// <summary>A hash of an entry that is the same on every server, or 0 if the log lacks the entry. It is part of the protocol.</summary>
     public ulong HashAt(LogIndex index) => HasEntry(index) ? HashOf(this[index].Payload).Value : 0;
 

@@ -12,6 +12,7 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
 {
     private readonly Dictionary<ServerId, bool> _votes = [];
 
+    /// <summary>Resets the election timer, and sends RequestVote to all other voters (Raft paper, figure 2).</summary>
     public void RequestVotes(bool isTransfer)
     {
         AwaitOutcome();
@@ -47,7 +48,8 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
 
                 Count(reply.From, reply.Granted);
                 break;
-            case MessageReceived { Message: AppendEntries or InstallSnapshot } received:
+            case MessageReceived { Message: AppendEntries or InstallSnapshot } received when received.Message.Term == State.CurrentTerm:
+                // Another server has won this term.
                 Server.BecomeFollower(State.CurrentTerm, received.Message.From).Handle(input);
                 break;
             case Persisted when !isPreVote && State.Writes.TermAndVoteAreDurable && !_votes.ContainsKey(State.Id):
@@ -103,7 +105,7 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
         }
     }
 
-    /// <summary>Counts a vote, and changes role once the result is known. A late rejection does not undo a granted vote.</summary>
+    /// <summary>Counts a vote, and becomes leader with a majority. A late rejection does not undo a granted vote.</summary>
     private void Count(ServerId from, bool granted)
     {
         _votes[from] = granted || _votes.GetValueOrDefault(from);

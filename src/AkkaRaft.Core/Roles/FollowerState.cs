@@ -48,20 +48,166 @@ internal sealed class FollowerState(
                 OnPeerDisconnected(disconnected.Peer);
                 break;
             case TimerElapsed { Timer: RaftTimer.Election } when State.Links.VouchForLeader:
-                // The follower falls asleep, and the leader's next message sets the timer again. But its time passes only with inputs, so
-                // it must stay awake to notice a state machine that hangs.
-                if (State.Commits.LastApplied < State.Commits.LastIssued)
-                {
-                    State.Timer.Reset();
-                }
-
-                break;
-            case LeaderGone gone when gone.Term == State.CurrentTerm && State.Term.Leader is { } leader:
-                OnPeerDisconnected(leader);
+                State.Links.LetFollowerSleep();  // Only in a region.
                 break;
             default:
                 base.Handle(input);
                 break;
+        }
+    }
+
+    /// <summary>The receiver of AppendEntries (Raft paper, figure 2 and section 5.3).</summary>
+    private void OnAppendEntries(AppendEntries request)
+    {
+        // Rule 1: reject a leader of an earlier term.
+        if (request.Term < State.CurrentTerm)
+        {
+            RejectFormerLeader(request);
+            return;
+        }
+
+        FollowLeader(request.From);
+        LostWriteCheck.Check(State, request);                   // Not in the paper: a leader from an old copy of a disk.
+        State.Commits.NoteLeaderCommit(request.LeaderCommit);   // Not in the paper: how far this server lags.
+        BeginLogIfNew(request);                                 // Not in the paper: a new member's first configuration.
+
+        // Rule 2: reject the request unless the log has the entry before the new ones.
+        if (!State.Log.Matches(request.PrevLogIndex, request.PrevLogTerm))
+        {
+            RejectAppend(request);
+            return;
+        }
+
+        // Not in the paper: backpressure. The leader sends the request again.
+        if (!HasRoomFor(request))
+        {
+            return;
+        }
+
+        AppendNewEntries(request.Entries);                      // Rules 3 and 4
+        AdvanceCommitIndex(request);                            // Rule 5
+        AcknowledgeWhenDurable(request);
+    }
+
+    /// <summary>Deletes a conflicting entry and all that follow it (rule 3), and appends the entries that the log lacks (rule 4).</summary>
+    /// <remarks>
+    /// Requests can arrive late or twice. Suppose that this server has acknowledged the entries 4 to 6, and then gets an old request with
+    /// only entry 4. If it replaced everything after entry 3, it would delete two entries that the leader may have committed. So it
+    /// truncates its log only where a term differs.
+    /// </remarks>
+    private void AppendNewEntries(IReadOnlyList<LogEntry> entries)
+    {
+        var held = 0;
+        while (held < entries.Count && State.Log.Matches(entries[held].Index, entries[held].Term))
+        {
+            held++;
+        }
+
+        if (held == entries.Count)
+        {
+            return;
+        }
+
+        if (entries[held].Index <= State.Log.LastIndex)
+        {
+            State.CutFrom(entries[held].Index);
+        }
+
+        State.Append(held == 0 ? entries : [.. entries.Skip(held)]);
+    }
+
+    /// <summary>Adopts the leader's commit index (rule 5), and passes the committed entries to the state machine.</summary>
+    /// <remarks>
+    /// The log is known to match the leader's only up to the end of the request. Suppose that it has entry 5 from a former leader, and a
+    /// heartbeat after entry 4 says that the commit index is 5. That means another entry 5. So the commit index stops at entry 4.
+    /// </remarks>
+    private void AdvanceCommitIndex(AppendEntries request)
+    {
+        State.Commits.CommitTo(LogIndex.Min(request.LeaderCommit, LastCoveredBy(request)));
+        State.Commits.LearnOutcomes(request.LeaderApplied);
+        State.Commits.Issue();
+    }
+
+    private static LogIndex LastCoveredBy(AppendEntries request) => request.PrevLogIndex + request.Entries.Count;
+
+    /// <summary>
+    /// Acknowledges entries once they are durable. Heartbeat replies do not wait for pending entries, so that a slow disk does not look
+    /// like a failed server.
+    /// </summary>
+    private void AcknowledgeWhenDurable(AppendEntries request)
+    {
+        var lastCovered = LastCoveredBy(request);
+        var isHeartbeat = request.Entries.Count == 0;
+        var match = isHeartbeat ? LogIndex.Min(lastCovered, State.Writes.DurableIndex) : lastCovered;
+        var reply = new AppendEntriesReply(
+            State.Id, request.From, State.CurrentTerm, request.HeartbeatSequence, true, match, LogIndex.Zero, LogIndex.Zero, Term.Zero)
+        {
+            Priority = State.Options.Priority,
+            BuildId = State.Machine.Profile.BuildId,
+        };
+        State.Post(reply, acknowledged: match);
+    }
+
+    private void RejectAppend(AppendEntries request)
+    {
+        var conflict = State.Log.LastIndexWithTermAtMost(request.PrevLogTerm, request.PrevLogIndex) ?? State.Log.LastIncludedIndex;
+        State.Post(new AppendEntriesReply(
+            State.Id, request.From, State.CurrentTerm, request.HeartbeatSequence, Success: false, MatchIndex: LogIndex.Zero,
+            RejectedIndex: request.PrevLogIndex, ConflictIndex: conflict, ConflictTerm: State.Log.TermAt(conflict)));
+    }
+
+    private void FollowLeader(ServerId leader)
+    {
+        State.Require(State.Term.Leader is null || State.Term.Leader == leader, $"{leader} and {State.Term.Leader} both lead this term");
+        State.Term.Leader = leader;
+        State.Term.LastLeaderContact = State.Now;
+        State.Health.WasToldOfRemoval = false;
+        State.BlocksCandidate = false;
+        _hasLetOthersCampaign = false;
+        State.Timer.Reset();
+        EndTransfer();
+    }
+
+    private void BeginLogIfNew(AppendEntries request)
+    {
+        if (State.History.IsNew && request.Initial is { } initial)
+        {
+            State.History.BeginLog(initial, State.History.Id);
+        }
+    }
+
+    /// <summary>Whether the disk has space, and the entries that wait for a slow state machine leave enough memory.</summary>
+    private bool HasRoomFor(AppendEntries request)
+    {
+        // A halted follower keeps accepting entries while one of them may skip its failed entry.
+        var mayNeedSkip = State.Failures.FailedAt > request.LeaderApplied;
+        var isFull = State.Writes.DiskIsFull || (State.Commits.Backlog.IsFull && !mayNeedSkip);
+        return !isFull || LetsANewLeaderServe(request);
+    }
+
+    /// <summary>
+    /// Whether the request holds only entries that a new leader must commit before it can serve reads. A follower accepts these few entries
+    /// even when its disk is full.
+    /// </summary>
+    private static bool LetsANewLeaderServe(AppendEntries request) => request.Entries.All(
+        entry => entry.Index > request.LeaderCommit && (entry.Term < request.Term || entry.Payload is NoOp));
+
+    /// <summary>The receiver of InstallSnapshot (Raft paper, figure 13). <see cref="SnapshotReceiver"/> has the rules after the first.</summary>
+    private void OnInstallSnapshot(InstallSnapshot install)
+    {
+        if (install.Term < State.CurrentTerm)
+        {
+            RejectFormerLeader(install);
+            return;
+        }
+
+        FollowLeader(install.From);
+        LostWriteCheck.Check(State, install);
+
+        // A snapshot would be restored only after the backlog, so it would not help. But it takes a state machine past a failed entry.
+        if (!State.Commits.Backlog.IsFull || State.Failures.Current is not null)
+        {
+            receiver.OnInstallSnapshot(install);
         }
     }
 
@@ -101,9 +247,14 @@ internal sealed class FollowerState(
     }
 
     /// <summary>If the peer is the live leader, stops refusing votes for its sake and returns true.</summary>
+    /// <remarks>
+    /// This needs pre-vote, so that a false alarm does not disrupt a live leader. Lease reads rule it out, because they rely on every
+    /// server waiting for the whole election timeout (dissertation, section 6.4.1).
+    /// </remarks>
     private bool TryDoubtLeader(ServerId peer)
     {
-        if (State.Term.Leader != peer || State.Term.LastLeaderContact is null || !State.Rules.MayDoubtLeader(State.Options))
+        var mayDoubt = State.Options.PreVote && !State.Options.LeaseReads;
+        if (!mayDoubt || State.Term.Leader != peer || State.Term.LastLeaderContact is null)
         {
             return false;
         }
@@ -123,128 +274,6 @@ internal sealed class FollowerState(
         {
             State.Timer.AwaitOutcome();
         }
-    }
-
-    /// <summary>Log matching (Raft paper, section 5.3, and the "receiver implementation" of AppendEntries in figure 2).</summary>
-    private void OnAppendEntries(AppendEntries request)
-    {
-        FollowLeader(request.From);
-        LostWriteCheck.Check(State, request);
-        State.Health.LeaderCommit = request.LeaderCommit;
-        State.Health.IsLeaderCommitRecent = true;
-        if (State.History.IsNew && request.Initial is { } initial)
-        {
-            State.History.BeginLog(initial, State.History.Id);
-        }
-
-        if (!State.Rules.HasPrevious(State.Log, request.PrevLogIndex, request.PrevLogTerm))
-        {
-            RejectAppend(request);
-            return;
-        }
-
-        if (State.Writes.DiskIsFull && !LetsANewLeaderServe(request))
-        {
-            // Drop the request. The leader resends it until there is space.
-            return;
-        }
-
-        // A halted follower keeps accepting entries while one of them may skip its failed entry.
-        var mayNeedSkip = State.Failures.FailedAt > request.LeaderApplied;
-        if (State.Commits.Backlog.IsFull && !mayNeedSkip && !LetsANewLeaderServe(request))
-        {
-            // Drop the request, or the entries that wait for a slow state machine would fill the memory.
-            return;
-        }
-
-        AppendNewEntries(request.Entries);
-        var lastCovered = request.PrevLogIndex + request.Entries.Count;
-        State.Commits.CommitTo(LogIndex.Min(request.LeaderCommit, lastCovered));
-        State.Commits.LearnOutcomes(request.LeaderApplied);
-        State.Commits.Issue();
-        Acknowledge(request, lastCovered);
-    }
-
-    private void OnInstallSnapshot(InstallSnapshot install)
-    {
-        FollowLeader(install.From);
-        LostWriteCheck.Check(State, install);
-
-        // A snapshot would be restored only after the backlog, so it would not help. But it takes a state machine past a failed entry.
-        if (!State.Commits.Backlog.IsFull || State.Failures.Current is not null)
-        {
-            receiver.OnInstallSnapshot(install);
-        }
-    }
-
-    /// <summary>
-    /// Whether the request holds only entries that a new leader must commit before it can serve reads. A follower accepts these few entries
-    /// even when its disk is full.
-    /// </summary>
-    private bool LetsANewLeaderServe(AppendEntries request) => request.Entries.All(
-        entry => entry.Index > request.LeaderCommit && (entry.Term < request.Term || entry.Payload is NoOp));
-
-    private void FollowLeader(ServerId leader)
-    {
-        State.Require(State.Term.Leader is null || State.Term.Leader == leader, $"{leader} and {State.Term.Leader} both lead this term");
-        State.Term.Leader = leader;
-        State.Term.LastLeaderContact = State.Now;
-        State.Health.WasToldOfRemoval = false;
-        State.BlocksCandidate = false;
-        _hasLetOthersCampaign = false;
-        State.Timer.Reset();
-        EndTransfer();
-    }
-
-    /// <summary>
-    /// Appends the entries that the log lacks. It truncates the log only on a conflict, because a delayed request must not remove newer
-    /// entries (Raft paper, section 5.3).
-    /// </summary>
-    private void AppendNewEntries(IReadOnlyList<LogEntry> entries)
-    {
-        // Entries covered by a snapshot are committed, so they always match.
-        var held = 0;
-        while (held < entries.Count && State.Rules.AlreadyHas(State.Log, entries[held]))
-        {
-            held++;
-        }
-
-        if (held == entries.Count)
-        {
-            return;
-        }
-
-        if (entries[held].Index <= State.Log.LastIndex)
-        {
-            State.CutFrom(entries[held].Index);
-        }
-
-        State.Append(held == 0 ? entries : [.. entries.Skip(held)]);
-    }
-
-    /// <summary>
-    /// Acknowledges entries once they are durable. Heartbeat replies do not wait for pending entries, so that a slow disk does not look
-    /// like a failed server.
-    /// </summary>
-    private void Acknowledge(AppendEntries request, LogIndex lastCovered)
-    {
-        var isHeartbeat = request.Entries.Count == 0;
-        var match = isHeartbeat ? LogIndex.Min(lastCovered, State.Writes.DurableIndex) : lastCovered;
-        var reply = new AppendEntriesReply(
-            State.Id, request.From, State.CurrentTerm, request.HeartbeatSequence, true, match, LogIndex.Zero, LogIndex.Zero, Term.Zero)
-        {
-            Priority = State.Options.Priority,
-            BuildId = State.Machine.Profile.BuildId,
-        };
-        State.Post(reply, acknowledged: match);
-    }
-
-    private void RejectAppend(AppendEntries request)
-    {
-        var conflict = State.Log.LastIndexWithTermAtMost(request.PrevLogTerm, request.PrevLogIndex) ?? State.Log.LastIncludedIndex;
-        State.Post(new AppendEntriesReply(
-            State.Id, request.From, State.CurrentTerm, request.HeartbeatSequence, Success: false, MatchIndex: LogIndex.Zero,
-            RejectedIndex: request.PrevLogIndex, ConflictIndex: conflict, ConflictTerm: State.Log.TermAt(conflict)));
     }
 
     private void EndTransfer()

@@ -1,6 +1,7 @@
 using AkkaRaft.Core.Decisions;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Leader;
+using AkkaRaft.Core.Links;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
@@ -41,7 +42,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         _transfers = new LeadershipTransfers(state, Followers, _replicator, _proposals, _streak);
         _reads = new LeaderReads(state, Followers, _replicator, _proposals);
         _membership = new MembershipChanges(state, Followers, _transfers, _proposals);
-        _sleep = new LeaderSleep(state, Followers);
+        _sleep = new LeaderSleep(state, Followers, _replicator, _transfers, _reads);
         _failedCommands = new FailedCommands(state, Followers, this);
         _decisions = new StateMachineDecisions(state, this);
         _due = new DueEntries(state, this);
@@ -85,6 +86,147 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         AppendConfiguration(_membership.WithCurrentHistory(), null);
     }
 
+    public override void Handle(RaftInput input)
+    {
+        switch (input)
+        {
+            case var _ when _sleep.TryHandle(input):  // Only in a region.
+                break;
+            case Propose propose when IsLeaving:
+                foreach (var proposal in propose.Proposals)
+                {
+                    State.Reject(proposal.Request, RejectionReason.LeaderNotReady);
+                }
+
+                break;
+            case Propose propose:
+                OnPropose(propose);
+                break;
+            case Persisted:
+                if (AdvanceCommitIndex() && !IsRemoved)
+                {
+                    AnnounceCommit();
+                }
+
+                break;
+            case MessageReceived { Message: AppendEntriesReply reply } when Followers.Of(reply.From) is { } peer:
+                OnAppendEntriesReply(peer, reply);
+                break;
+            case MessageReceived { Message: InstallSnapshotReply reply } when Followers.Of(reply.From) is { } peer:
+                OnInstallSnapshotReply(peer, reply);
+                break;
+            case MessageReceived { Message: ReadIndexRequest request } when Followers.Of(request.From) is not null:
+                OnRead(new PendingRead(null, request.From, request.ReadContext));
+                break;
+            case MessageReceived { Message: AppendEntries or InstallSnapshot } received when received.Message.Term == State.CurrentTerm:
+                State.Require(false, $"{received.Message.From} also claims to lead this term");
+                break;
+            case Read read:
+                OnRead(new PendingRead(read.Request));
+                break;
+            case TimerElapsed { Timer: RaftTimer.Election }:
+                var deadline = State.Timer.Deadline;
+                State.Timer.SetDeadline(deadline > State.Now ? deadline : State.Now + State.Options.ElectionTimeoutMax);
+                break;
+            case TimerElapsed { Timer: RaftTimer.Heartbeat }:
+                OnHeartbeatTimer();
+                break;
+            case TimerElapsed { Timer: RaftTimer.CommitNotice }:
+                _replicator.OnCommitNoticeTimer();
+                break;
+            case TransferLeadership transfer:
+                _transfers.OnRequest(transfer);
+                break;
+            case ChangeMembers change:
+                AppendConfiguration(_membership.Accept(change), change.Request);
+                break;
+            case Decide decide:
+                _decisions.OnRequest(decide);
+                break;
+            case Stopping:
+                _transfers.OnRequest(new TransferLeadership(State.Now, Request: null, Target: null, Forwarded: true));
+                break;
+            case Applied:
+                _replicator.SendNotices();
+                break;
+            case ApplyThrew:
+                _streak.OnFailed();
+                break;
+            case DiskSpaceChanged or DivergenceChanged:
+                _transfers.BeginIfUnhealthy();
+                break;
+            case SnapshotUnreadable unreadable:
+                _replicator.CancelInstalls(unreadable.Snapshot);
+                break;
+            case SnapshotFailed when _keeper.LastIsUnreadable && _keeper.LastReadable is null:
+                _transfers.TransferBecauseSnapshotIsDamaged();
+                break;
+            default:
+                base.Handle(input);
+                break;
+        }
+    }
+
+    /// <summary>Appends commands to the log, and sends them to the followers (Raft paper, figure 2).</summary>
+    private void OnPropose(Propose propose)
+    {
+        if (_transfers.Current is { } transfer)
+        {
+            transfer.HoldBack(propose);
+            return;
+        }
+
+        _due.BeforeProposals();
+        if (_proposals.EntriesOf(propose) is { Count: > 0 } entries)
+        {
+            Append(entries);
+        }
+    }
+
+    /// <summary>Advances a follower's nextIndex and matchIndex, or backs up and tries again (Raft paper, figure 2).</summary>
+    private void OnAppendEntriesReply(Progress peer, AppendEntriesReply reply)
+    {
+        peer.Contact.Record(reply.HeartbeatSequence, State.Now);
+        peer.Contact.HealthLevel = reply.HealthLevel;
+        if (reply.Success)
+        {
+            peer.Contact.Priority = reply.Priority;
+            peer.Contact.HasOtherBuild = State.Machine.IsOtherBuild(reply.BuildId);
+            State.Require(reply.MatchIndex <= State.Log.LastIndex, $"{peer.Id} acknowledged entry {reply.MatchIndex}, beyond the log");
+            OnMatch(peer, reply.HeartbeatSequence, reply.MatchIndex);
+            return;
+        }
+
+        if (!peer.IsStaleReply(reply.HeartbeatSequence, reply.RejectedIndex))
+        {
+            _replicator.OnAppendRejected(peer, reply);
+        }
+
+        _reads.ServeConfirmed();
+    }
+
+    /// <summary>The commit rule (Raft paper, figure 2 and section 5.4.2). Returns whether the commit index has advanced.</summary>
+    /// <remarks>
+    /// A majority is not enough for an entry of an earlier term, because a later leader could still overwrite it. In figure 8, s1 copies
+    /// its entry of term 2 to a majority in term 4, and dies. s5 has an entry of term 3 at that index, so it wins the next election, and
+    /// replaces the entry everywhere. So a leader counts replicas only for an entry of its own term. Once a majority has that one, s5
+    /// cannot win, and all earlier entries are committed with it.
+    /// </remarks>
+    private bool AdvanceCommitIndex()
+    {
+        // The paper's N: the highest index that a majority has on disk.
+        var reached = Followers.QuorumMatch;
+        if (reached <= State.Commits.CommitIndex || State.Log.TermAt(reached) != State.CurrentTerm)
+        {
+            return false;
+        }
+
+        State.Commits.CommitTo(reached);
+        State.Commits.Issue(_proposals);
+        ContinueMembershipChange();  // Section 6
+        return true;
+    }
+
     /// <summary>Fails pending requests when the leader steps down. Returns any unfinished transfer; FollowerState completes it.</summary>
     public LeadershipTransfer? Leave()
     {
@@ -105,7 +247,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
     /// <summary>Check-quorum: true if no quorum has replied for an election timeout (dissertation, section 6.2).</summary>
     public bool HasExpired()
     {
-        if (IsAsleep || !State.Rules.StepsDownWithoutQuorum(State.Options) || State.Now < State.Timer.Deadline)
+        if (IsAsleep || !State.Options.CheckQuorum || State.Now < State.Timer.Deadline)
         {
             return false;
         }
@@ -114,23 +256,8 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         return State.Now >= State.Timer.Deadline;
     }
 
-    /// <summary>Call this before each input. It wakes a sleeping leader for everything that may need heartbeats or replies.</summary>
-    public void WakeFor(RaftInput input)
-    {
-        if (!IsAsleep)
-        {
-            return;
-        }
-
-        _sleep.RefreshContact();
-        var needsFollowers = input is Propose or TransferLeadership or ChangeMembers or ApplyThrew or Stopping
-            or Read { Consistency: not (ReadConsistency.Local or ReadConsistency.AtIndex) }
-            or MessageReceived { Message: ReadIndexRequest or AppendEntriesReply { Success: false } };
-        if (needsFollowers)
-        {
-            _sleep.Wake();
-        }
-    }
+    /// <inheritdoc cref="LeaderSleep.WakeFor" />
+    public void WakeFor(RaftInput input) => _sleep.WakeFor(input);
 
     /// <summary>Appends the entries that no client asks for. Call this after each input, so that none of them can be missed.</summary>
     public void AppendOwnEntries()
@@ -168,93 +295,6 @@ internal sealed class LeaderState : RoleState, IOwnEntries
 
     public void HandOver() => _transfers.AskToCampaign(_transfers.Successor());
 
-    public override void Handle(RaftInput input)
-    {
-        switch (input)
-        {
-            case Propose propose when IsLeaving:
-                foreach (var proposal in propose.Proposals)
-                {
-                    State.Reject(proposal.Request, RejectionReason.LeaderNotReady);
-                }
-
-                break;
-            case Propose propose:
-                OnPropose(propose);
-                break;
-            case Persisted:
-                if (AdvanceCommit() && !IsRemoved)
-                {
-                    AnnounceCommit();
-                }
-
-                break;
-            case MessageReceived { Message: AppendEntriesReply reply } when Followers.Of(reply.From) is { } peer:
-                OnAppendEntriesReply(peer, reply);
-                break;
-            case MessageReceived { Message: InstallSnapshotReply reply } when Followers.Of(reply.From) is { } peer:
-                OnInstallSnapshotReply(peer, reply);
-                break;
-            case MessageReceived { Message: ReadIndexRequest request } when Followers.Of(request.From) is not null:
-                OnRead(new PendingRead(null, request.From, request.ReadContext));
-                break;
-            case MessageReceived { Message: AppendEntries or InstallSnapshot } received:
-                State.Require(false, $"{received.Message.From} also claims to lead this term");
-                break;
-            case Read read:
-                OnRead(new PendingRead(read.Request));
-                break;
-            case TimerElapsed { Timer: RaftTimer.Election or RaftTimer.Heartbeat } when IsAsleep:
-                break;
-            case LinksChanged when IsAsleep && !(_sleep.IsSettled && _sleep.IsLastHeartbeatAnswered):
-            case LeaderMissed:
-                _sleep.Wake();
-                _replicator.SendHeartbeats();
-                break;
-            case TimerElapsed { Timer: RaftTimer.Election }:
-                var deadline = State.Timer.Deadline;
-                State.Timer.SetDeadline(deadline > State.Now ? deadline : State.Now + State.Options.ElectionTimeoutMax);
-                break;
-            case TimerElapsed { Timer: RaftTimer.Heartbeat }:
-                OnHeartbeatTimer();
-                break;
-            case TimerElapsed { Timer: RaftTimer.CommitNotice }:
-                _replicator.OnCommitNoticeTimer();
-                break;
-            case TransferLeadership transfer:
-                _transfers.OnRequest(transfer);
-                break;
-            case ChangeMembers change:
-                AppendConfiguration(_membership.Accept(change), change.Request);
-                break;
-            case Decide decide:
-                _decisions.OnRequest(decide);
-                break;
-            case Stopping:
-                _transfers.OnRequest(new TransferLeadership(State.Now, Request: null, Target: null, Forwarded: true));
-                break;
-            case Applied:
-                _replicator.SendNotices();
-                break;
-            case ApplyThrew:
-                _streak.OnFailed();
-                break;
-            case DiskSpaceChanged or DivergenceChanged:
-                _sleep.Wake();
-                _transfers.BeginIfUnhealthy();
-                break;
-            case SnapshotUnreadable unreadable:
-                _replicator.CancelInstalls(unreadable.Snapshot);
-                break;
-            case SnapshotFailed when _keeper.LastIsUnreadable && _keeper.LastReadable is null:
-                _transfers.TransferBecauseSnapshotIsDamaged();
-                break;
-            default:
-                base.Handle(input);
-                break;
-        }
-    }
-
     /// <summary>
     /// Handles a read. Once this leader has sent TimeoutNow, it stops using its lease for the rest of the term, because that message could
     /// arrive late and start an election while the lease is valid.
@@ -264,11 +304,6 @@ internal sealed class LeaderState : RoleState, IOwnEntries
 
     private void OnHeartbeatTimer()
     {
-        if (State.Options.Sleeps && _sleep.TryFallAsleep(hasRequests: _transfers.Current is not null || _reads.ArePending))
-        {
-            return;
-        }
-
         State.Emit(new SetTimer(RaftTimer.Heartbeat, State.Options.HeartbeatInterval));
         if (_transfers.GiveUpIfDue() is { Proposals.Count: > 0 } heldBack)
         {
@@ -281,49 +316,11 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         _reads.SendHeartbeats();
     }
 
-    private void OnPropose(Propose propose)
-    {
-        if (_transfers.Current is { } transfer)
-        {
-            transfer.HoldBack(propose);
-            return;
-        }
-
-        _due.BeforeProposals();
-        if (_proposals.EntriesOf(propose) is { Count: > 0 } entries)
-        {
-            Append(entries);
-        }
-    }
-
-    private void OnAppendEntriesReply(Progress peer, AppendEntriesReply reply)
-    {
-        peer.Contact.Record(reply.HeartbeatSequence, State.Now);
-        peer.Contact.HealthLevel = reply.HealthLevel;
-        if (reply.Success)
-        {
-            peer.Contact.Priority = reply.Priority;
-            peer.Contact.HasOtherBuild = State.Machine.IsOtherBuild(reply.BuildId);
-            State.Require(reply.MatchIndex <= State.Log.LastIndex, $"{peer.Id} acknowledged entry {reply.MatchIndex}, beyond the log");
-            OnMatch(peer, reply.HeartbeatSequence, reply.MatchIndex);
-            return;
-        }
-
-        if (!peer.IsStaleReply(reply.HeartbeatSequence, reply.RejectedIndex))
-        {
-            _replicator.OnAppendRejected(peer, reply);
-        }
-
-        _reads.ServeConfirmed();
-    }
-
     private void OnInstallSnapshotReply(Progress peer, InstallSnapshotReply reply)
     {
         peer.Contact.Record(reply.HeartbeatSequence, State.Now);
         if (reply.Installed)
         {
-            // Only a heartbeat after the snapshot tells the follower that it has caught up.
-            _sleep.Wake();
             OnMatch(peer, reply.HeartbeatSequence, reply.SnapshotIndex);
             return;
         }
@@ -340,7 +337,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
     {
         var hasRisen = peer.Accepted(sequence, match, State.Now);
         _snapshots.OnMatch(peer);
-        var hasCommitted = hasRisen && AdvanceCommit();
+        var hasCommitted = hasRisen && AdvanceCommitIndex();
         if (hasCommitted && IsRemoved)
         {
             // This reply has committed the leader's own removal, so it no longer leads.
@@ -384,24 +381,6 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         {
             Append([_membership.EntryOf(next, request)]);
         }
-    }
-
-    /// <summary>
-    /// The commit rule (Raft paper, sections 5.3 and 5.4.2, figure 8): finds the last entry that a quorum has on disk, and commits up to
-    /// that entry only if it is from the current term.
-    /// </summary>
-    private bool AdvanceCommit()
-    {
-        var reached = Followers.QuorumMatch;
-        if (reached <= State.Commits.CommitIndex || !State.Rules.MayCommit(State.Log.TermAt(reached), State.CurrentTerm))
-        {
-            return false;
-        }
-
-        State.Commits.CommitTo(reached);
-        State.Commits.Issue(_proposals);
-        ContinueMembershipChange();
-        return true;
     }
 
     private void AnnounceCommit()

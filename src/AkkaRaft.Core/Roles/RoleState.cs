@@ -3,7 +3,7 @@ using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Core.Roles;
 
-/// <summary>Default behavior of all roles: vote, and forward client requests to the leader.</summary>
+/// <summary>What all roles do unless they decide otherwise: vote, start an election at a timeout, and send clients to the leader.</summary>
 internal abstract class RoleState(ServerState state, RaftServer server)
 {
     protected ServerState State { get; } = state;
@@ -25,13 +25,14 @@ internal abstract class RoleState(ServerState state, RaftServer server)
     {
         switch (input)
         {
-            case MessageReceived { Message: PreVote request }:
-                AnswerPreVote(request);
-                NoteCandidate(request.LastLogIndex, request.LastLogTerm, request.ToIncarnation);
-                break;
             case MessageReceived { Message: RequestVote request }:
-                AnswerRequestVote(request);
-                NoteCandidate(request.LastLogIndex, request.LastLogTerm, request.ToIncarnation);
+                OnRequestVote(request);
+                break;
+            case MessageReceived { Message: PreVote request }:
+                OnPreVote(request);
+                break;
+            case MessageReceived { Message: AppendEntries or InstallSnapshot } received when received.Message.Term < State.CurrentTerm:
+                RejectFormerLeader(received.Message);
                 break;
             case TimerElapsed { Timer: RaftTimer.Election } when State.Now < State.Timer.Deadline:
                 State.Timer.SetDeadline(State.Timer.Deadline);
@@ -70,10 +71,85 @@ internal abstract class RoleState(ServerState state, RaftServer server)
         }
     }
 
+    /// <summary>The receiver of RequestVote (Raft paper, figure 2 and section 5.2).</summary>
+    /// <remarks><see cref="TermRule"/> has already adopted a later term, which clears the vote.</remarks>
+    private void OnRequestVote(RequestVote request)
+    {
+        // Rule 1: refuse a candidate of an earlier term.
+        if (request.Term < State.CurrentTerm)
+        {
+            ReplyWhenDurable(request, granted: false);
+            return;
+        }
+
+        // Rule 2: grant the vote if it is free or already the candidate's, and if the candidate's log is at least as up-to-date as ours.
+        // If this term already has a leader, no other candidate can win it, so the vote is no longer free.
+        var isFree = State.Term.VotedFor is null && State.Term.Leader is null;
+        var granted = (isFree || State.Term.VotedFor == request.From)
+            && IsUpToDate(request.LastLogIndex, request.LastLogTerm)
+            && State.MayVoteAs(request.ToIncarnation);  // Not in the paper: a server that has lost its disk must not vote.
+        if (granted)
+        {
+            GrantVote(request.From);
+        }
+
+        ReplyWhenDurable(request, granted);
+        NoteBlockedCandidate(request.LastLogIndex, request.LastLogTerm, request.ToIncarnation);
+    }
+
+    /// <summary>The election restriction: whether a candidate's log is at least as up-to-date as ours (Raft paper, section 5.4.1).</summary>
+    /// <remarks>
+    /// A leader overwrites whatever differs from its own log, so it must already have every committed entry. Suppose that s1 and s2 have
+    /// committed entry 5, and s1 dies. If s2 voted for s3, whose log ends at entry 4, s3 would replace entry 5. So a voter refuses an older
+    /// log. Each majority of voters includes a server that has the entry, and so s3 cannot win.
+    /// </remarks>
+    private bool IsUpToDate(LogIndex lastLogIndex, Term lastLogTerm) =>
+        lastLogTerm > State.Log.LastTerm || (lastLogTerm == State.Log.LastTerm && lastLogIndex >= State.Log.LastIndex);
+
+    private void GrantVote(ServerId candidate)
+    {
+        if (State.Term.Role != RaftRole.Follower)
+        {
+            // Give up our own campaign and wait for the candidate's result.
+            Server.BecomeFollower(State.CurrentTerm, null);
+        }
+
+        if (State.Term.VotedFor is null)
+        {
+            State.SetTermAndVote(State.CurrentTerm, candidate);
+        }
+
+        State.Timer.Reset();
+    }
+
+    private void ReplyWhenDurable(RequestVote request, bool granted) =>
+        State.Post(new RequestVoteReply(State.Id, request.From, State.CurrentTerm, granted));
+
+    /// <summary>Whether to ignore a candidate, without adopting its term (dissertation, section 4.2.3).</summary>
+    /// <remarks>
+    /// A later term deposes the leader, even if its candidate cannot win. Suppose that s3 was removed, and gets no heartbeats. It would
+    /// start one election after another, and each would interrupt the cluster. So a server ignores candidates while it has a live leader,
+    /// unless that leader has asked for the election.
+    /// </remarks>
+    public bool IsDisruptive(RequestVote request) =>
+        request.Term > State.CurrentTerm && !request.LeadershipTransfer && State.Options.CheckQuorum
+        && (HasLiveLeader || State.MustHonorLease);
+
+    /// <summary>Tells a deposed leader the current term, so that it steps down (Raft paper, section 5.1).</summary>
+    protected void RejectFormerLeader(RaftMessage request)
+    {
+        var term = State.CurrentTerm;
+        var none = LogIndex.Zero;
+        State.Post(request is InstallSnapshot
+            ? new InstallSnapshotReply(State.Id, request.From, term, none, 0, Installed: false, 0)
+            : new AppendEntriesReply(State.Id, request.From, term, 0, Success: false, none, none, none, Term.Zero));
+    }
+
     protected virtual void OnPreVoteGranted(ServerId asking)
     {
     }
 
+    /// <summary>Starts an election, because the election timeout has elapsed (Raft paper, figure 2 and section 5.2).</summary>
     protected virtual void Campaign()
     {
         if (!MayCampaign)
@@ -93,10 +169,10 @@ internal abstract class RoleState(ServerState state, RaftServer server)
     }
 
     /// <summary>Answers a pre-vote without changing the term or the vote (dissertation, section 9.6).</summary>
-    private void AnswerPreVote(PreVote request)
+    private void OnPreVote(PreVote request)
     {
         var couldVote = request.Term >= State.CurrentTerm
-            && State.Rules.IsUpToDate(State.Log, request.LastLogIndex, request.LastLogTerm)
+            && IsUpToDate(request.LastLogIndex, request.LastLogTerm)
             && !State.Writes.HasStalled
             && State.MayVoteAs(request.ToIncarnation);
         var granted = couldVote && !HasLiveLeader && !State.MustHonorLease;
@@ -108,6 +184,8 @@ internal abstract class RoleState(ServerState state, RaftServer server)
         {
             OnPreVoteGranted(request.From);
         }
+
+        NoteBlockedCandidate(request.LastLogIndex, request.LastLogTerm, request.ToIncarnation);
     }
 
     /// <summary>
@@ -121,54 +199,18 @@ internal abstract class RoleState(ServerState state, RaftServer server)
         return HasLiveLeader && !hasNewerLog && !State.IsChangingMembers && !State.Configuration.IsMember(request.From);
     }
 
-    /// <summary>The vote check: at most one vote per term, for an up-to-date log (Raft paper, sections 5.2 and 5.4.1).</summary>
-    /// <remarks>The request is for the current term: <c>TermRule.Passes</c> has rejected a lower term or adopted a higher one.</remarks>
-    private void AnswerRequestVote(RequestVote request)
-    {
-        // If this term already has a leader, no other candidate can win it, so the server casts no new vote.
-        var isFree = State.Term.VotedFor is null && State.Term.Leader is null;
-
-        // MayVoteAs is not in the paper. A server that lost its disk must not vote, because it has forgotten its log and its last vote.
-        var granted = (isFree || State.Term.VotedFor == request.From)
-            && State.Rules.IsUpToDate(State.Log, request.LastLogIndex, request.LastLogTerm)
-            && State.MayVoteAs(request.ToIncarnation);
-        if (granted)
-        {
-            GrantVote(request.From);
-        }
-
-        // Post holds the reply until the term and vote are durable.
-        State.Post(new RequestVoteReply(State.Id, request.From, State.CurrentTerm, granted));
-    }
-
     /// <summary>Notes whether this server blocks a candidate because of that candidate's older log.</summary>
     /// <remarks>
     /// A candidate asks a learner only if its own log makes that learner a voter. If that log is older, the candidate may be unable to win
     /// without the learner, and the other voters may be unable to win without the candidate. So the learner must campaign itself.
     /// </remarks>
-    private void NoteCandidate(LogIndex lastLogIndex, Term lastLogTerm, long incarnation)
+    private void NoteBlockedCandidate(LogIndex lastLogIndex, Term lastLogTerm, long incarnation)
     {
         // A leader sends its log to the candidate anyway, even if its quorum is late.
         var hasLeader = HasLiveLeader || State.Term.Role == RaftRole.Leader;
-        if (!hasLeader && State.MayVoteAs(incarnation) && !State.Rules.IsUpToDate(State.Log, lastLogIndex, lastLogTerm))
+        if (!hasLeader && State.MayVoteAs(incarnation) && !IsUpToDate(lastLogIndex, lastLogTerm))
         {
             State.BlocksCandidate = true;
         }
-    }
-
-    private void GrantVote(ServerId candidate)
-    {
-        if (State.Term.Role != RaftRole.Follower)
-        {
-            // Give up our own campaign and wait for the candidate's result.
-            Server.BecomeFollower(State.CurrentTerm, null);
-        }
-
-        if (State.Term.VotedFor is null)
-        {
-            State.SetTermAndVote(State.CurrentTerm, candidate);
-        }
-
-        State.Timer.Reset();
     }
 }

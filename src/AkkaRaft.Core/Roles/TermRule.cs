@@ -3,51 +3,37 @@ using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Core.Roles;
 
-/// <summary>Raft paper, figure 2, "all servers": become a follower on a higher term, and reject messages from a lower one.</summary>
+/// <summary>The rule that all servers apply to each message, before their role sees it (Raft paper, figure 2 and section 5.1).</summary>
 internal static class TermRule
 {
-    /// <summary>Returns whether the role should handle a message whose term is not the current one.</summary>
+    /// <summary>Adopts a later term, and returns whether the role should handle the message.</summary>
     public static bool Passes(RaftMessage message, RoleState role, ServerState state, RaftServer server)
     {
+        // Not in the paper: a pre-vote changes no term, and a disruptive candidate is ignored.
         if (message is PreVote)
         {
-            // A pre-vote never changes our term, and is answered in any term.
             return true;
         }
 
-        if (message.Term < state.CurrentTerm)
+        if (message is RequestVote request && role.IsDisruptive(request))
         {
-            ReplyToEarlierTerm(message, state);
-            return message is PreVoteReply;
-        }
-
-        if (message is RequestVote { LeadershipTransfer: false }
-            && state.Options.CheckQuorum
-            && (role.HasLiveLeader || state.MustHonorLease))
-        {
-            // A server with a live leader ignores disruptive candidates (dissertation, section 4.2.3).
             return false;
         }
 
-        server.BecomeFollower(message.Term, message is AppendEntries or InstallSnapshot ? message.From : null);
-        return true;
+        // If a request or a reply has a later term, adopt that term and become a follower.
+        if (message.Term > state.CurrentTerm)
+        {
+            var leader = message is AppendEntries or InstallSnapshot ? message.From : (ServerId?)null;
+            server.BecomeFollower(message.Term, leader);
+        }
+
+        return message.Term == state.CurrentTerm || MattersInEarlierTerm(message);
     }
 
-    private static void ReplyToEarlierTerm(RaftMessage message, ServerState state)
-    {
-        var id = state.Id;
-        var term = state.CurrentTerm;
-        RaftMessage? reply = message switch
-        {
-            AppendEntries => new AppendEntriesReply(
-                id, message.From, term, 0, false, LogIndex.Zero, LogIndex.Zero, LogIndex.Zero, Term.Zero),
-            InstallSnapshot => new InstallSnapshotReply(id, message.From, term, LogIndex.Zero, 0, false, 0),
-            RequestVote => new RequestVoteReply(id, message.From, term, false),
-            _ => null,
-        };
-        if (reply is not null)
-        {
-            state.Post(reply);
-        }
-    }
+    /// <summary>
+    /// Whether a message of an earlier term needs the role. The role rejects these requests, so that their sender learns the current term.
+    /// A voter grants a pre-vote without adopting its term, so that reply may have an earlier one. All other messages are stale.
+    /// </summary>
+    private static bool MattersInEarlierTerm(RaftMessage message) =>
+        message is RequestVote or AppendEntries or InstallSnapshot or PreVoteReply;
 }

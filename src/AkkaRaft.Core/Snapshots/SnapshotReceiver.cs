@@ -89,7 +89,7 @@ internal sealed class SnapshotReceiver(ServerState state, LogCompactor keeper)
         }
 
         var index = snapshot.LastIncludedIndex;
-        if (state.Rules.IsSuperseded(index, state.Commits.CommitIndex) || state.Term.Role == RaftRole.Leader)
+        if (index <= state.Commits.CommitIndex || state.Term.Role == RaftRole.Leader)
         {
             // Installing the snapshot would take the state back.
             keeper.Compact();
@@ -98,9 +98,6 @@ internal sealed class SnapshotReceiver(ServerState state, LogCompactor keeper)
 
         ReplaceLog(snapshot);
         state.Commits.CommitSnapshot(snapshot);
-
-        // The leader may have committed far more during the transfer, and the chunks do not say how much.
-        state.Health.IsLeaderCommitRecent = false;
         if (state.Term.Leader is { } leader && received?.Asked.Term == state.CurrentTerm)
         {
             ReplyInstalled(leader, index, received.Asked.Sequence);
@@ -132,8 +129,8 @@ internal sealed class SnapshotReceiver(ServerState state, LogCompactor keeper)
 
     private void ReplyStored(IncomingSnapshot incoming)
     {
-        if (state.Term is { Leader: { } leader, Role: RaftRole.Follower }
-            && state.Rules.MayReportSnapshot(incoming.Asked.Term, state.CurrentTerm))
+        // The reply echoes a heartbeat sequence, which means nothing to the leader of a later term.
+        if (state.Term is { Leader: { } leader, Role: RaftRole.Follower } && incoming.Asked.Term == state.CurrentTerm)
         {
             var index = incoming.Snapshot.LastIncludedIndex;
             var sequence = incoming.Asked.Sequence;

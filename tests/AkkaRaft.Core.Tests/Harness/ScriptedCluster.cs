@@ -57,9 +57,6 @@ internal sealed partial class ScriptedCluster
     /// <summary>Reports the end of each step of any server.</summary>
     public event Action? Stepped;
 
-    /// <summary>The rules of the servers that are added later.</summary>
-    public ProtocolRules Rules { get; init; } = ProtocolRules.Correct;
-
     public IReadOnlyDictionary<ServerId, ScriptedNode> Nodes => _nodes;
 
     /// <summary>The messages in flight, in the order in which they were sent.</summary>
@@ -272,10 +269,7 @@ internal sealed partial class ScriptedCluster
         var node = _nodes[id];
         var seed = (_seed * 1000) + id.Value[^1];
         node.Server = new RaftServer(
-            id, node.Members.Members, node.Replay(), _optionsOf(id), seed, node.Incarnation, newHistory: 1 + Now.Ticks)
-        {
-            Rules = Rules,
-        };
+            id, node.Members.Members, node.Replay(), _optionsOf(id), seed, node.Incarnation, newHistory: 1 + Now.Ticks);
         Step(id, new Started(Now));
     }
 

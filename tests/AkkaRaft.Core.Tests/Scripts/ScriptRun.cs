@@ -11,10 +11,10 @@ internal sealed class ScriptRun
     private long _requests;
     private long _shownEffects;
 
-    public ScriptRun(ProtocolRules rules)
+    public ScriptRun()
     {
         var properties = new ScriptProperties();
-        Cluster = new ScriptedCluster(OptionsOf, seed: 0) { Rules = rules };
+        Cluster = new ScriptedCluster(OptionsOf, seed: 0);
         Cluster.CarriedOut += Show;
         Cluster.Stepped += () => properties.Check(Servers.Where(node => node.Server is not null));
     }

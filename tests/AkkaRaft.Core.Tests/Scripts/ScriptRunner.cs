@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using AkkaRaft.Core.Engine;
 
 namespace AkkaRaft.Core.Tests.Scripts;
 
@@ -44,10 +43,10 @@ internal static class ScriptRunner
     }
 
     /// <summary>Runs a script, and fails at the first line that differs from the recorded output.</summary>
-    public static void Check(string name, string text, ProtocolRules? rules = null)
+    public static void Check(string name, string text)
     {
         var file = new ScriptFile(name, text);
-        var run = new ScriptRun(rules ?? ProtocolRules.Correct);
+        var run = new ScriptRun();
         foreach (var block in file.Blocks)
         {
             Compare(file, block, Run(block, run));
@@ -58,7 +57,7 @@ internal static class ScriptRunner
     public static (string Text, ScriptException? Error) Record(string name, string text)
     {
         var file = new ScriptFile(name, text);
-        var run = new ScriptRun(ProtocolRules.Correct);
+        var run = new ScriptRun();
         List<IReadOnlyList<string>> outputs = [];
         ScriptException? error = null;
         foreach (var block in file.Blocks)

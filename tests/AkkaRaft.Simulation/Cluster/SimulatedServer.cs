@@ -156,10 +156,7 @@ internal sealed partial class SimulatedServer
         NewStateMachine();
         StateMachine.State.Configuration = state.Bootstrap ?? ClusterConfiguration.Empty;
         Process = ProcessState.Running;
-        Core = new RaftServer(Id, Members, state, Options, _random.NextULong(), Disk.Incarnation, _world.Histories.NewName(), Profile)
-        {
-            Rules = MutatedRules.Of(_world.Mutation),
-        };
+        Core = new RaftServer(Id, Members, state, Options, _random.NextULong(), Disk.Incarnation, _world.Histories.NewName(), Profile);
         _world.Trace?.Note($"{Id} starts with entries from {Log.LastIncludedIndex + 1} to {Log.LastIndex}");
         History.Invariants.AfterStart(this);
         AskForPromises(onDisk, isNew);

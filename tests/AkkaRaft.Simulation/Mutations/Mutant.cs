@@ -6,7 +6,7 @@ using Microsoft.CodeAnalysis.CSharp;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>A second copy of the simulator in this process, on a core that is compiled with one deliberate bug.</summary>
+/// <summary>A second copy of this test assembly in this process, on a core that is compiled with one deliberate bug.</summary>
 internal sealed class Mutant(CoreMutation fault) : AssemblyLoadContext($"{fault}")
 {
     private static readonly AssemblyName Core = typeof(ServerId).Assembly.GetName();
@@ -19,7 +19,7 @@ internal sealed class Mutant(CoreMutation fault) : AssemblyLoadContext($"{fault}
         global using System.Linq;
         global using System.Threading;
         [assembly: System.Reflection.AssemblyVersion("{Core.Version}")]
-        [assembly: System.Runtime.CompilerServices.InternalsVisibleTo("AkkaRaft.Simulation")]
+        [assembly: System.Runtime.CompilerServices.InternalsVisibleTo("{typeof(Mutant).Assembly.GetName().Name}")]
         """;
 
     private static readonly MetadataReference[] Framework =
@@ -35,8 +35,8 @@ internal sealed class Mutant(CoreMutation fault) : AssemblyLoadContext($"{fault}
     /// <summary>Returns the same static method in the mutant. Its signature may use only types of .NET, which both copies share.</summary>
     public TMethod Find<TMethod>(TMethod method) where TMethod : Delegate
     {
-        var simulator = LoadFromAssemblyName(typeof(Mutant).Assembly.GetName());
-        var copy = (MethodInfo)simulator.ManifestModule.ResolveMethod(method.Method.MetadataToken)!;
+        var tests = LoadFromAssemblyName(typeof(Mutant).Assembly.GetName());
+        var copy = (MethodInfo)tests.ManifestModule.ResolveMethod(method.Method.MetadataToken)!;
         return copy.CreateDelegate<TMethod>();
     }
 

@@ -3,9 +3,6 @@ using AkkaRaft.Core;
 namespace AkkaRaft.Simulation;
 
 /// <summary>The changes to the core's source that make each deliberate bug.</summary>
-/// <remarks>
-/// A bug without a row breaks one of the paper's rules in <see cref="MutatedRules"/>, or is a fault of the simulated disk.
-/// </remarks>
 internal static class MutationTable
 {
     /// <summary>Turns the core's own assertions off, so that the simulator's invariants have to find the bug.</summary>
@@ -20,7 +17,15 @@ internal static class MutationTable
 
     private static SourceEdit[] BugOf(CoreMutation fault) => fault switch
     {
+        // The simulated disk has this bug, and not the core.
+        CoreMutation.None or CoreMutation.ForgetVoteAtRestart => [],
+
         // Votes and quorums
+        CoreMutation.SkipUpToDateCheck => [new("Roles/RoleState.cs", "lastLogTerm > State.Log.LastTerm ||", "true ||")],
+        CoreMutation.AnswerBeforeWrite => [new("Engine/DurableWrites.cs", "if (needed <= DurableSequence)", "if (true)")],
+        CoreMutation.KeepLeadingWithoutQuorum => [new("Roles/LeaderState.cs", "!State.Options.CheckQuorum", "true")],
+        CoreMutation.ChangeAtCommit =>
+            [new("Engine/ServerState.cs", "Configuration => Configurations.Latest;", "Configuration => Configurations.At(SettledIndex);")],
         CoreMutation.CountVoteTwice => [CountAsAnotherVoter(when: "granted && _votes.ContainsKey(from)")],
         CoreMutation.LearnerCountsOwnVote => [CountAsAnotherVoter(when: "State.Configuration.Learners.Contains(from)")],
         CoreMutation.DecideByOneMajority => [new("Membership/Quorum.cs", "return configuration.IsJoint ?", "return false ?")],
@@ -31,6 +36,21 @@ internal static class MutationTable
         ],
 
         // Replication and reads
+        CoreMutation.CommitEarlierTerm => [new("Roles/LeaderState.cs", " || State.Log.TermAt(reached) != State.CurrentTerm", "")],
+        CoreMutation.SkipLogCheck =>
+        [
+            new("Roles/FollowerState.cs", "!State.Log.Matches(request.PrevLogIndex, request.PrevLogTerm)",
+                "request.PrevLogIndex > State.Log.LastIndex"),
+        ],
+        CoreMutation.CutOnPrefix =>
+        [
+            new("Roles/FollowerState.cs", "State.Log.Matches(entries[held].Index, entries[held].Term)",
+                "entries[held].Index <= State.Log.LastIncludedIndex"),
+        ],
+        CoreMutation.LeaderCountsUnwrittenEntries =>
+            [new("Leader/ProgressTracker.cs", "? _state.Writes.DurableIndex :", "? _state.Log.LastIndex :")],
+        CoreMutation.ApplyTwice =>
+            [new("Engine/CommitState.cs", "next = LastIssued.Next;", "next = LogIndex.Max(LastIssued, new LogIndex(1));")],
         CoreMutation.LetMatchFall => [new("Leader/Progress.cs", "return risen;", "MatchIndex = matchIndex; return risen;")],
         CoreMutation.AcknowledgeBeyondRequest =>
         [
@@ -38,9 +58,13 @@ internal static class MutationTable
                 "State.Writes.DurableIndex"),
         ],
         CoreMutation.ReadWithoutQuorum => [new("Leader/LeaderReads.cs", "mayUseLease && HasLease", "true")],
+        CoreMutation.LeaseWithoutBound => [new("Leader/LeaderReads.cs", "state.Now < _leaseUntil", "_leaseUntil > TimeSpan.Zero")],
+        CoreMutation.DoubtLeaderDespiteLease => [new("Roles/FollowerState.cs", " && !State.Options.LeaseReads", "")],
         CoreMutation.LeaseOutlivesTransfer => [new("Roles/LeaderState.cs", " && !_transfers.HasSentTimeoutNow", "")],
 
         // Identity
+        CoreMutation.FormWithMajority =>
+            [new("Identity/ClusterFormation.cs", "confirmed != participants.Count", "2 * confirmed <= participants.Count")],
         CoreMutation.IgnoreIncarnations =>
         [
             new("Engine/RaftServer.cs", "_state.IncarnationOf(received.Message.From) == received.Incarnation", "true"),
@@ -69,6 +93,10 @@ internal static class MutationTable
         CoreMutation.HandOverToEquallySlow => [new("Engine/HealthMonitor.cs", "IsDraining || wasSlow", "IsDraining")],
 
         // Snapshots
+        CoreMutation.InstallOverNewerCommit =>
+            [new("Snapshots/SnapshotReceiver.cs", "index <= state.Commits.CommitIndex || state.Term.Role", "state.Term.Role")],
+        CoreMutation.AnswerFormerLeadersRound =>
+            [new("Snapshots/SnapshotReceiver.cs", " && incoming.Asked.Term == state.CurrentTerm", "")],
         CoreMutation.SnapshotWithoutSessions =>
             [new("Replicated/ReplicatedState.cs", "_sessions.Capture()", "new SessionTable<TAnswer>().Capture()")],
         CoreMutation.SnapshotWithoutVersion =>
@@ -84,6 +112,13 @@ internal static class MutationTable
         CoreMutation.PeriodicTimerCatchesUp => [new("Replicated/CommandContext.cs", "OnFired(fired, Now)", "OnFired(fired, fired.Due)")],
 
         // Failed commands
+        CoreMutation.ApplyBeforeSkip =>
+        [
+            new("Engine/CommitState.cs", "state.Skips.LastToApply(mayTry ? CommitIndex : LastOutcome, known: CommitIndex)",
+                "mayTry ? CommitIndex : LastOutcome"),
+            new("Leader/Replicator.cs", "state.Skips.LastToApply(LogIndex.Min(state.Machine.LeaderApplied, committed), known: committed)",
+                "LogIndex.Min(state.Machine.LeaderApplied, committed)"),
+        ],
         CoreMutation.FailedCommandActs => [new("Replicated/ReplicatedState.cs", "Context.Discard();", "")],
         CoreMutation.KeepChangedState => [new("Replicated/ReplicatedState.cs", "isOfCommand && _code.ApplyIsAtomic", "isOfCommand")],
         CoreMutation.StopAtRepeatedDecision => [new("Replicated/ReplicatedState.cs", "decision.Skipped <= _lastDecided", "false")],
@@ -93,7 +128,7 @@ internal static class MutationTable
         CoreMutation.ForgetPresumedFailures => [new("Replicated/ReplicatedState.cs", "if (failed.IsPresumed && ", "if (false && ")],
         CoreMutation.ForgetMarkAtRestart => [new("Replicated/Applier.cs", "shell.Store(_keeper.Mark);", "")],
         CoreMutation.ApplyBeforeTheLeader => [new("Roles/FollowerState.cs", "(request.LeaderApplied)", "(request.LeaderCommit)")],
-        _ => [],
+        _ => throw new ArgumentException($"Add {fault} to {nameof(MutationTable)}."),
     };
 
     private static SourceEdit CountAsAnotherVoter(string when) => new(

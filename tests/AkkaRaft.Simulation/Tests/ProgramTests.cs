@@ -17,11 +17,17 @@ public sealed class ProgramTests : IDisposable
     }
 
     [Fact]
-    public void A_failing_seed_is_shown_with_the_invariant_the_last_steps_and_how_to_replay_it()
-    {
-        Assert.Equal(1, Execute("--seed", "1", "--mutation", "AnswerBeforeWrite", "--trace", "5"));
+    [Trait("Lane", "nightly-simulator")]
+    public void A_failing_seed_is_shown_with_the_invariant_the_last_steps_and_how_to_replay_it() =>
+        new Mutant(CoreMutation.AnswerBeforeWrite).Find(ShowFailingSeed)();
 
-        var shown = _output.ToString();
+    private static void ShowFailingSeed()
+    {
+        var output = new StringWriter();
+
+        Assert.Equal(1, Commands.Execute(CommandLine.Parse(["--seed", "1", "--mutation", "AnswerBeforeWrite", "--trace", "5"]), output));
+
+        var shown = output.ToString();
         Assert.Contains("DurableBeforeAnswer is broken after", shown);
         Assert.Contains("BROKEN DurableBeforeAnswer", shown);
         Assert.Contains("dotnet run --project tests/AkkaRaft.Simulation -- --seed 1 --seconds 60 --mutation AnswerBeforeWrite", shown);
@@ -118,17 +124,21 @@ public sealed class ProgramTests : IDisposable
 
     [Fact]
     [Trait("Lane", "nightly-simulator")]
-    public void A_failing_run_is_shrunk_to_a_shorter_one_that_breaks_the_same_invariant()
+    public void A_failing_run_is_shrunk_to_a_shorter_one_that_breaks_the_same_invariant() =>
+        new Mutant(CoreMutation.SkipUpToDateCheck).Find(ShrinkFailingRun)();
+
+    private static void ShrinkFailingRun()
     {
+        var output = new StringWriter();
         var seed = MutationSeeds.Recorded()[nameof(CoreMutation.SkipUpToDateCheck)];
         var failing = Run.Of(new RunSettings { Seed = (ulong)seed, Mutation = CoreMutation.SkipUpToDateCheck });
 
-        var shrunk = new Shrinker(failing, _output).Shrink();
+        var shrunk = new Shrinker(failing, output).Shrink();
 
         Assert.Equal(failing.Broken!.Invariant, shrunk.Broken!.Invariant);
         Assert.True(Shrinker.Weight(shrunk) < Shrinker.Weight(failing));
         Assert.Equal(shrunk.EndedAt, Run.Of(shrunk.Settings).EndedAt);
-        Assert.Contains("Shrunk in", _output.ToString());
+        Assert.Contains("Shrunk in", output.ToString());
     }
 
     [Theory]
