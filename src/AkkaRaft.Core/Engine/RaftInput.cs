@@ -149,15 +149,15 @@ internal sealed record DiskSpaceChanged(TimeSpan Now, bool IsFull) : RaftInput(N
 internal sealed record DivergenceChanged(TimeSpan Now, bool HasDiverged) : RaftInput(Now);
 
 /// <summary>
-/// An operator forms a new cluster without some members, which join later. Ignored if <see cref="RaftServer.WhyNotFormWithout"/> returns a
-/// reason.
+/// An operator forms a new cluster without some members, which join later. Ignored if <see cref="ProtocolView.WhyNotFormWithout"/> returns
+/// a reason.
 /// </summary>
 internal sealed record FormCluster(TimeSpan Now, IReadOnlyList<ServerId> Absent) : RaftInput(Now);
 
 /// <summary>The host will stop once its open requests have ended. From now on, a leader does not prefer this server.</summary>
 internal sealed record Draining(TimeSpan Now) : RaftInput(Now);
 
-/// <summary>Begins a graceful shutdown. Watch <see cref="RaftServer.StopPhase"/>, and pass on no further requests.</summary>
+/// <summary>Begins a graceful shutdown. Watch <see cref="ProtocolView.StopPhase"/>, and pass on no further requests.</summary>
 internal sealed record Stopping(TimeSpan Now) : RaftInput(Now);
 
 // Regions.

@@ -22,7 +22,7 @@ internal readonly record struct Claim(int Group, Term Term);
 
 /// <summary>What a node's member of a group relies on, or what others may rely on.</summary>
 /// <param name="Term">The member's term.</param>
-/// <param name="Follows">The leader's node if <see cref="RaftServer.ReliesOnLink"/>; otherwise null.</param>
+/// <param name="Follows">The leader's node if <see cref="ProtocolView.ReliesOnLink"/>; otherwise null.</param>
 /// <param name="Leads">The nodes of the other members if it is the leader; otherwise empty.</param>
 internal sealed record Standing(Term Term, ServerId? Follows, IReadOnlyList<ServerId> Leads);
 

@@ -32,7 +32,7 @@ internal sealed class PeerLinks(ServerState state)
     public RaftInput OnLeaderGone(LeaderGone gone) =>
         gone.Term == state.CurrentTerm && state.Term.Leader is { } leader ? new PeerDisconnected(gone.Now, leader) : gone;
 
-    /// <summary>Handles the election timeout of a follower that relies on the link. The leader's next message sets the timer again.</summary>
+    /// <summary>Handles the timeout of a follower that relies on the link. The leader's next message sets the timer again.</summary>
     public void LetFollowerSleep()
     {
         // Time passes only with inputs, so a follower must stay awake to notice a state machine that hangs.

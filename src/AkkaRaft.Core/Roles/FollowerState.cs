@@ -192,7 +192,7 @@ internal sealed class FollowerState(
     private static bool LetsANewLeaderServe(AppendEntries request) => request.Entries.All(
         entry => entry.Index > request.LeaderCommit && (entry.Term < request.Term || entry.Payload is NoOp));
 
-    /// <summary>The receiver of InstallSnapshot (Raft paper, figure 13). <see cref="SnapshotReceiver"/> has the rules after the first.</summary>
+    /// <summary>The receiver of InstallSnapshot (Raft paper, figure 13). <see cref="SnapshotReceiver"/> has its other rules.</summary>
     private void OnInstallSnapshot(InstallSnapshot install)
     {
         if (install.Term < State.CurrentTerm)

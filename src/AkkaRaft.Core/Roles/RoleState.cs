@@ -97,7 +97,7 @@ internal abstract class RoleState(ServerState state, RaftServer server)
         NoteBlockedCandidate(request.LastLogIndex, request.LastLogTerm, request.ToIncarnation);
     }
 
-    /// <summary>The election restriction: whether a candidate's log is at least as up-to-date as ours (Raft paper, section 5.4.1).</summary>
+    /// <summary>The election restriction: a candidate's log must be at least as up-to-date as ours (Raft paper, section 5.4.1).</summary>
     /// <remarks>
     /// A leader overwrites whatever differs from its own log, so it must already have every committed entry. Suppose that s1 and s2 have
     /// committed entry 5, and s1 dies. If s2 voted for s3, whose log ends at entry 4, s3 would replace entry 5. So a voter refuses an older

@@ -42,7 +42,7 @@ internal sealed class ServerViewer(ActorSystem system, RaftSettings settings)
         }
     }
 
-    private (ServerView, List<LogEntry>) Read(RaftServer server, SlowNetwork network)
+    private (ServerView, List<LogEntry>) Read(ProtocolView server, SlowNetwork network)
     {
         var first = Math.Max(server.LastIncludedIndex.Value, server.LastLogIndex.Value - ShownEntries) + 1;
         var entries = Enumerable.Range(0, ShownEntries).Select(i => server.EntryAt(new LogIndex(first + i))).OfType<LogEntry>();

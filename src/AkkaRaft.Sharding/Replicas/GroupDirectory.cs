@@ -39,9 +39,10 @@ internal sealed class GroupDirectory(Replica replica, ServerContext server) : IP
     }
 
     public IReadOnlyList<ServerId> Unresponsive() =>
-        [.. server.Configuration.Members.Where(id => id != server.Id && !replica.Linked.Contains(id))];
+        [.. server.Protocol.Configuration.Members.Where(id => id != server.Id && !replica.Linked.Contains(id))];
 
     public IReadOnlyList<ServerId> LostMembers() => [];
 
-    public IReadOnlyList<RaftMember> Members() => [.. server.Configuration.Members.Select(id => new RaftMember(id, AddressOf(id) ?? ""))];
+    public IReadOnlyList<RaftMember> Members() =>
+        [.. server.Protocol.Configuration.Members.Select(id => new RaftMember(id, AddressOf(id) ?? ""))];
 }

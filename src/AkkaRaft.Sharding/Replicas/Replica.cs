@@ -115,7 +115,7 @@ internal sealed class Replica(LocalReplica local, ReplicaServices node) : IServe
     /// <remarks>The placement group goes on, because only a new placement can replace a node that fails to catch up.</remarks>
     public string? WhyTooFewVoters(ServerContext server, IPeerDirectory peers)
     {
-        var voters = server.Configuration.Voters.Length;
+        var voters = server.Protocol.Configuration.Voters.Length;
         var isBeingFilled = local is { Placement.Seed: not null, Group: not RegionGroup.Placement };
         return isBeingFilled && voters < local.Placement.Replicas.Length ? TooFewVoters(voters) : null;
     }

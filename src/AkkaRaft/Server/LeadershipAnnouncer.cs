@@ -25,14 +25,14 @@ internal sealed class LeadershipAnnouncer(ServerContext server, LeadershipFeed f
             _term = changed.Term;
 
             // The step that won the election has already appended the term's first entries.
-            _announceAt = server.LastLogIndex;
+            _announceAt = server.Protocol.LastLogIndex;
         }
     }
 
     /// <summary>Publishes LeadershipGained once the term's first entry is applied, which means that the state is up to date.</summary>
     public void AnnounceIfReady()
     {
-        if (_term is { } term && _announceAt is { } index && server.LastApplied >= index)
+        if (_term is { } term && _announceAt is { } index && server.Protocol.LastApplied >= index)
         {
             _announceAt = null;
             feed.Gained(term);

@@ -367,9 +367,9 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     {
         if (_requests.TakeProposals() is { } batch)
         {
-            _server.Diagnostics.Traces.Begin(batch.Traces, first: _server.LastLogIndex.Next);
+            _server.Diagnostics.Traces.Begin(batch.Traces, first: _server.Protocol.LastLogIndex.Next);
             Step(batch.Input);
-            _server.Diagnostics.Traces.End(last: _server.LastLogIndex);
+            _server.Diagnostics.Traces.End(last: _server.Protocol.LastLogIndex);
         }
 
         ServeQueries();
@@ -461,7 +461,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         IReadOnlyList<RaftEffect> effects;
         try
         {
-            effects = _server.Protocol.Step(input, _server.UtcNow);
+            effects = _start.Protocol.Step(input, _server.UtcNow);
         }
         catch (InvariantViolationException cause) when (cause.IsLostWrite && _host.Data is { } directory)
         {
@@ -477,7 +477,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _host.Hooks.OnStep?.Invoke(input, effects);
         _hostLink.ReportIfChanged();
         _start.WriteHistoryOnce();
-        _server.Logger.MembersIfChanged(_server.CurrentTerm, _server.Configuration);
+        _server.Logger.MembersIfChanged(_server.CurrentTerm, _server.Protocol.Configuration);
         for (var i = 0; i < effects.Count; i++)
         {
             CarryOut(effects[i]);
@@ -555,7 +555,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
                 _server.Logger.Waits(_server.CurrentTerm, FormationText.Of(_server.Id, formation.Status, _host.Settings.Members));
                 break;
             case OtherHistoryFound found:
-                _server.Logger.OtherHistory(_server.CurrentTerm, found.Other, _server.History);
+                _server.Logger.OtherHistory(_server.CurrentTerm, found.Other, _server.Protocol.History);
                 break;
             default:
                 throw new InvariantViolationException($"RaftActor has no handler for the effect {effect.GetType().Name}.");
@@ -692,7 +692,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     /// </remarks>
     private void HandOverIfLeader()
     {
-        if (_server.Role == RaftRole.Leader)
+        if (_server.Protocol.Role == RaftRole.Leader)
         {
             SubmitBatch();
             Step(new TransferLeadership(_server.Now, Request: null, Target: null, Forwarded: true));
@@ -734,7 +734,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         }
         else if (phase == StopPhase.TimedOut)
         {
-            _server.Logger.StopsUnapplied(_server.CurrentTerm, _server.LastApplied.Next, _options.MaxWriteStall);
+            _server.Logger.StopsUnapplied(_server.CurrentTerm, _server.Protocol.LastApplied.Next, _options.MaxWriteStall);
         }
 
         _isReadyToStop = true;

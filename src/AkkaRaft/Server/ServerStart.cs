@@ -39,11 +39,18 @@ internal sealed class ServerStart(
 {
     private bool _hasWrittenHistory;
 
+    /// <summary>The protocol, for the actor to step. The other parts get only its view.</summary>
+    public RaftServer Protocol
+    {
+        get => field ?? throw new InvalidOperationException("The server has not read its journal yet.");
+        private set;
+    }
+
     /// <summary>Whether the last run stopped between recording a trim and deleting the records.</summary>
     public bool HasUnfinishedTrim => replay.HasUnfinishedTrim;
 
     private IEnumerable<ServerId> OtherVoters =>
-        server.Configuration.Voters.Union(server.Configuration.OutgoingVoters).Where(voter => voter != settings.ServerId);
+        server.Protocol.Configuration.Voters.Union(server.Protocol.Configuration.OutgoingVoters).Where(voter => voter != settings.ServerId);
 
     public StartPhase OnReplayed(long lastSequenceNr)
     {
@@ -164,7 +171,7 @@ internal sealed class ServerStart(
             Announce(OtherVoters);
         }
 
-        if (settings.Join && !server.Configuration.Members.Any())
+        if (settings.Join && !server.Protocol.Configuration.Members.Any())
         {
             server.Logger.WaitsToBeAdded(server.CurrentTerm);
         }
@@ -178,7 +185,7 @@ internal sealed class ServerStart(
             return server.Protocol.WhyNotFormWithout(absent);
         }
 
-        return server.Configuration.Members.Any() ? null : $"{settings.ServerId} is waiting to be added to a cluster";
+        return server.Protocol.Configuration.Members.Any() ? null : $"{settings.ServerId} is waiting to be added to a cluster";
     }
 
     public void OnJoined(Joined joined)
@@ -193,10 +200,11 @@ internal sealed class ServerStart(
     /// </summary>
     public void WriteHistoryOnce()
     {
-        if (!_hasWrittenHistory && host.Data is { } directory && server.History != 0 && server.Configuration.Members.Any())
+        var protocol = server.Protocol;
+        if (!_hasWrittenHistory && host.Data is { } directory && protocol.History != 0 && protocol.Configuration.Members.Any())
         {
             _hasWrittenHistory = true;
-            WriteInBackground(directory, server.History);
+            WriteInBackground(directory, protocol.History);
         }
     }
 
@@ -296,8 +304,9 @@ internal sealed class ServerStart(
         var isNew = state.IsEmpty && host.Incarnation is null;
         peers.StartCheck = new StartCheck(settings.ServerId, UnixMilliseconds(), onDisk, isNew);
         var founderIds = founders.Select(member => member.Id);
-        server.Open(new RaftServer(
-            settings.ServerId, founderIds, state, options, host.Hooks.Seed(), journal.Incarnation, NewHistory(), ProfileWith(mark)));
+        Protocol = new RaftServer(
+            settings.ServerId, founderIds, state, options, host.Hooks.Seed(), journal.Incarnation, NewHistory(), ProfileWith(mark));
+        server.Open(Protocol.View);
 
         // The protocol has the entries now. A second reference would keep them in memory after a trim.
         replay.State = new PersistentState();

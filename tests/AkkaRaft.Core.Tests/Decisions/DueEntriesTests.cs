@@ -18,10 +18,10 @@ public class DueEntriesTests
         var scene = Leader(new StateMachineProfile { UsesTime = true });
         var waiting = new Applied(scene.Now, I(1)) { State = new StateSummary { FirstDue = Noon.AddMilliseconds(30) } };
 
-        Assert.Equal([new SetTimer(RaftTimer.Deadline, TimeSpan.FromMilliseconds(30))], scene.Server.Step(waiting, Noon));
+        Assert.Equal([new SetTimer(RaftTimer.Deadline, TimeSpan.FromMilliseconds(30))], scene.Core.Step(waiting, Noon));
 
         scene.Pass(30);
-        var fired = Assert.Single(Entries(scene.Server.Step(new TimerElapsed(scene.Now, RaftTimer.Deadline), Noon.AddMilliseconds(30))));
+        var fired = Assert.Single(Entries(scene.Core.Step(new TimerElapsed(scene.Now, RaftTimer.Deadline), Noon.AddMilliseconds(30))));
         Assert.Equal((FireTimer.Instance, Noon.AddMilliseconds(30)), (fired.Payload, fired.Time));
     }
 

@@ -14,11 +14,13 @@ internal sealed class Scene
     public Scene(PersistentState disk, RaftOptions? options = null, ClusterConfiguration? members = null, long incarnation = 0,
         long newHistory = 0, StateMachineProfile? stateMachine = null)
     {
-        Server = new RaftServer(S1, members?.Members ?? [], disk, options ?? Settings, seed: 1, incarnation, newHistory, stateMachine);
+        Core = new RaftServer(S1, members?.Members ?? [], disk, options ?? Settings, seed: 1, incarnation, newHistory, stateMachine);
         Opening = Step(new Started(Now));
     }
 
-    public RaftServer Server { get; }
+    public RaftServer Core { get; }
+
+    public ProtocolView Server => Core.View;
 
     public TimeSpan Now { get; private set; } = TimeSpan.FromSeconds(1);
 
@@ -105,7 +107,7 @@ internal sealed class Scene
 
     public IReadOnlyList<RaftEffect> Step(RaftInput input)
     {
-        var effects = Server.Step(input);
+        var effects = Core.Step(input);
         foreach (var persist in effects.OfType<Persist>())
         {
             Assert.Equal(_issued + 1, persist.Sequence);

@@ -64,9 +64,9 @@ internal sealed partial class ScriptedCluster
 
     public TimeSpan Now { get; private set; } = TimeSpan.FromSeconds(1);
 
-    public IEnumerable<RaftServer> Servers => _nodes.Values.Where(node => node.Server is not null).Select(node => node.Server!);
+    public IEnumerable<ProtocolView> Servers => _nodes.Values.Where(node => node.Server is not null).Select(node => node.Server!);
 
-    public RaftServer this[ServerId id] => _nodes[id].Server ?? throw new InvalidOperationException($"{id} is down.");
+    public ProtocolView this[ServerId id] => _nodes[id].Server ?? throw new InvalidOperationException($"{id} is down.");
 
     public IReadOnlyList<LogEntry> AppliedBy(ServerId id) => _nodes[id].Applied;
 
@@ -95,7 +95,7 @@ internal sealed partial class ScriptedCluster
     /// <summary>Kills the process. Writes that were not durable and messages that were not sent are lost.</summary>
     public void Crash(ServerId id)
     {
-        _nodes[id].Server = null;
+        _nodes[id].Core = null;
         _nodes[id].Unwritten.Clear();
         _nodes[id].Timers.Clear();
         _nodes[id].Applied.Clear();
@@ -268,7 +268,7 @@ internal sealed partial class ScriptedCluster
     {
         var node = _nodes[id];
         var seed = (_seed * 1000) + id.Value[^1];
-        node.Server = new RaftServer(
+        node.Core = new RaftServer(
             id, node.Members.Members, node.Replay(), _optionsOf(id), seed, node.Incarnation, newHistory: 1 + Now.Ticks);
         Step(id, new Started(Now));
     }
@@ -282,7 +282,7 @@ internal sealed partial class ScriptedCluster
         {
             List<RaftInput> results = [];
             var former = node.Server!.Role;
-            foreach (var effect in node.Server.Step(next))
+            foreach (var effect in node.Core!.Step(next))
             {
                 Interpret(node, effect, results);
                 CarriedOut?.Invoke(node, effect, former);

@@ -30,7 +30,9 @@ internal sealed class ScriptedNode
     public ServerId Id { get; }
 
     /// <summary>Null while it is down.</summary>
-    public RaftServer? Server { get; set; }
+    public RaftServer? Core { get; set; }
+
+    public ProtocolView? Server => Core?.View;
 
     public long Incarnation { get; init; }
 

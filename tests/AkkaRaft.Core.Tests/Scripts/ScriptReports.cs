@@ -87,7 +87,7 @@ internal static class ScriptReports
         }
     }
 
-    private static string CellOf(RaftServer server, LogIndex index) =>
+    private static string CellOf(ProtocolView server, LogIndex index) =>
         server.EntryAt(index) is { } entry ? entry.Term.ToString() : index <= server.LastLogIndex ? "." : "";
 
     private static string NameOf(ServerId? id) => id?.Value ?? "-";

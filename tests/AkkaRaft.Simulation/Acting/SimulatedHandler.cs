@@ -11,7 +11,7 @@ internal sealed class SimulatedHandler(World world, SimulatedServer server, Simu
 
     private const int PageBytes = 1000;
 
-    private readonly RaftServer _core = server.Core!;
+    private readonly ProtocolView _core = server.Core!;
     private readonly Term _term = server.Core!.CurrentTerm;
     private LogIndex _lastAdvance;
     private long _handled;

@@ -32,7 +32,7 @@ internal sealed class HistoryFinder(World world, string client, SimulationRandom
         return world.Histories.Named(_choice.Current) ?? world.Histories.Latest;
     }
 
-    private void Observe(RaftServer server)
+    private void Observe(ProtocolView server)
     {
         var before = world.Histories.Named(_choice.Current);
         var report = new HistoryReport(server.Id, server.History, server.Configuration.Voters, server.CommitIndex)

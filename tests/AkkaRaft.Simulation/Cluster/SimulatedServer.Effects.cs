@@ -129,7 +129,7 @@ internal sealed partial class SimulatedServer
         IReadOnlyList<RaftEffect> effects;
         try
         {
-            effects = core.Step(input, WallClock);
+            effects = _core!.Step(input, WallClock);
         }
         catch (Exception failure) when (failure is InvariantViolationException or ArgumentException or InvalidOperationException)
         {

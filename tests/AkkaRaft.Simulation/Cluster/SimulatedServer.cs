@@ -35,6 +35,7 @@ internal sealed partial class SimulatedServer
 
     /// <summary>Incremented when the fsync in progress is rescheduled, which invalidates its earlier event.</summary>
     private long _sync;
+    private RaftServer? _core;
 
     /// <summary>How long it will be down after the graceful shutdown that is in progress; null if there is none.</summary>
     private long? _downTimeAfterStop;
@@ -92,8 +93,8 @@ internal sealed partial class SimulatedServer
     /// <summary>Whether it belongs to a second cluster, and a server that its founders did not know has reached it since it started.</summary>
     public bool HasMetOlderHistory { get; set; }
 
-    /// <summary>The server itself; null while the process is down.</summary>
-    public RaftServer? Core { get; private set; }
+    /// <summary>The state of the server itself; null while the process is down.</summary>
+    public ProtocolView? Core => _core?.View;
 
     public StateMachine StateMachine { get; private set; } = null!;
 
@@ -156,7 +157,7 @@ internal sealed partial class SimulatedServer
         NewStateMachine();
         StateMachine.State.Configuration = state.Bootstrap ?? ClusterConfiguration.Empty;
         Process = ProcessState.Running;
-        Core = new RaftServer(Id, Members, state, Options, _random.NextULong(), Disk.Incarnation, _world.Histories.NewName(), Profile);
+        _core = new RaftServer(Id, Members, state, Options, _random.NextULong(), Disk.Incarnation, _world.Histories.NewName(), Profile);
         _world.Trace?.Note($"{Id} starts with entries from {Log.LastIncludedIndex + 1} to {Log.LastIndex}");
         History.Invariants.AfterStart(this);
         AskForPromises(onDisk, isNew);
@@ -211,7 +212,7 @@ internal sealed partial class SimulatedServer
         }
 
         Process = ProcessState.Stopped;
-        Core = null;
+        _core = null;
         IsAsking = false;
         EffectsUntilCrash = -1;
         _backlog.Clear();

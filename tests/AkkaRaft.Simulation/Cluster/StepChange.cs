@@ -34,7 +34,7 @@ internal sealed class StepChange
     /// <summary>Entries that the step overwrote or truncated.</summary>
     public IReadOnlyList<LogEntry> Removed => _removed;
 
-    public void Begin(RaftServer core, SimulatedLog log)
+    public void Begin(ProtocolView core, SimulatedLog log)
     {
         Configuration = log.Configuration;
         History = core.History;

@@ -21,6 +21,7 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
     private readonly Dictionary<RaftTimer, SetTimer> _timers = [];
     private readonly Dictionary<RequestId, Action<MapMessage?>> _calls = [];
     private GroupState _state = null!;
+    private RaftServer? _server;
     private GroupReporter _reporter = null!;
     private IReadOnlyList<ServerProblem> _problems = [];
     private (UnhealthyReasons Reasons, bool LacksVersion) _described;
@@ -34,7 +35,7 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
     public LocalReplica Local => local;
 
     /// <summary>Null while it is not running.</summary>
-    public RaftServer? Server { get; private set; }
+    public ProtocolView? Server => _server?.View;
 
     private int Group => local.Group;
 
@@ -66,7 +67,7 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
         _reporter = new GroupReporter();
         _lacksVersion = false;
         _awaitsTurn = false;
-        Server = new RaftServer(local.Id.Name, [], stored, options, world.Random.NextULong(), Incarnation, stateMachine: profile);
+        _server = new RaftServer(local.Id.Name, [], stored, options, world.Random.NextULong(), Incarnation, stateMachine: profile);
         Step(new Started(world.Now));
         if (local.Initial is { } initial)
         {
@@ -79,14 +80,14 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
     /// <summary>The server fails. Its supervisor may start it again.</summary>
     public void Stop()
     {
-        Server = null;
+        _server = null;
         node.Report(local, report: null);
     }
 
     /// <summary>The node stops it permanently.</summary>
     public void End()
     {
-        Server = null;
+        _server = null;
         _hasEnded = true;
     }
 
@@ -147,7 +148,7 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
             return;
         }
 
-        var effects = server.Step(input);
+        var effects = _server!.Step(input);
         Report(server);
         foreach (var effect in effects)
         {
@@ -158,7 +159,7 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
     private void Propose(RequestId request, Command command) =>
         Step(new Propose(world.Now, [new Proposal(request, command, Forwarded: true)]));
 
-    private void Report(RaftServer server)
+    private void Report(ProtocolView server)
     {
         if (_described != (server.UnhealthyReasons, _lacksVersion))
         {
@@ -174,7 +175,7 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
         }
     }
 
-    private void CarryOut(RaftServer server, RaftEffect effect)
+    private void CarryOut(ProtocolView server, RaftEffect effect)
     {
         switch (effect)
         {
@@ -234,7 +235,7 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
         Step(new Persisted(world.Now, persist.Sequence));
     }
 
-    private void Send(RaftServer server, RaftMessage message)
+    private void Send(ProtocolView server, RaftMessage message)
     {
         var history = server.History;
         Send(message.To, replica => replica.Step(new MessageReceived(world.Now, message) { History = history, Incarnation = Incarnation }));
@@ -324,7 +325,7 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
         Step(new Applied(world.Now, _state.Index) { State = new StateSummary { StateMachineVersion = _state.Rules } });
     }
 
-    private void Fire(RaftServer server, SetTimer timer)
+    private void Fire(ProtocolView server, SetTimer timer)
     {
         if (!ReferenceEquals(_timers[timer.Timer], timer))
         {
@@ -341,7 +342,7 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
         Step(new TimerElapsed(world.Now, timer.Timer));
     }
 
-    private void Later(RaftServer server, TimeSpan delay, Action action) => node.After(delay, () =>
+    private void Later(ProtocolView server, TimeSpan delay, Action action) => node.After(delay, () =>
     {
         if (Server == server)
         {

@@ -32,7 +32,7 @@ public sealed class RoleListTests
     [MemberData(nameof(Roles))]
     public void The_core_ignores_each_message_that_the_role_drops(RaftRole role)
     {
-        var dropped = MessagesIn(CoreAs(role).CurrentTerm)
+        var dropped = MessagesIn(CoreAs(role).View.CurrentTerm)
             .Where(message => !Lists(role, $"PeerMessage<{message.GetType().Name}>") && !PeerTransport.IsForEveryRole(message))
             .ToList();
 
@@ -94,8 +94,8 @@ public sealed class RoleListTests
         Assert.Equal(before, Describe(core));
 
         static string Describe(RaftServer core) =>
-            $"{core.Role} {core.CurrentTerm} {core.VotedFor} {core.Leader} {core.CommitIndex} {core.UnhealthyReasons}"
-            + $" {core.ElectionDeadline}";
+            $"{core.View.Role} {core.View.CurrentTerm} {core.View.VotedFor} {core.View.Leader} {core.View.CommitIndex} {core.View.UnhealthyReasons}"
+            + $" {core.View.ElectionDeadline}";
     }
 
     private static MessageReceived Received(RaftMessage message) => new(Later, message) { Incarnation = 1, History = History };
@@ -109,11 +109,11 @@ public sealed class RoleListTests
         Func<RaftInput>[] election =
         [
             () => new TimerElapsed(Later, RaftTimer.Election),
-            () => Received(new PreVoteReply(Peer, Self, core.CurrentTerm, core.CurrentTerm, Granted: true)),
-            () => Received(new RequestVoteReply(Peer, Self, core.CurrentTerm, Granted: true)),
+            () => Received(new PreVoteReply(Peer, Self, core.View.CurrentTerm, core.View.CurrentTerm, Granted: true)),
+            () => Received(new RequestVoteReply(Peer, Self, core.View.CurrentTerm, Granted: true)),
         ];
         core.Step(new Started(TimeSpan.Zero));
-        foreach (var next in election.TakeWhile(_ => core.Role != role))
+        foreach (var next in election.TakeWhile(_ => core.View.Role != role))
         {
             foreach (var write in core.Step(next()).OfType<Persist>().ToList())
             {
@@ -121,7 +121,7 @@ public sealed class RoleListTests
             }
         }
 
-        Assert.Equal(role, core.Role);
+        Assert.Equal(role, core.View.Role);
         return core;
     }
 }

@@ -19,7 +19,7 @@ internal sealed class ReportTransport(RaftSettings settings, ServerContext serve
     /// <summary>This server's latest digests.</summary>
     public List<StateDigest> Digests { get; } = [];
 
-    public IEnumerable<ServerId> OtherMembers => server.Configuration.Members.Where(member => member != server.Id);
+    public IEnumerable<ServerId> OtherMembers => server.Protocol.Configuration.Members.Where(member => member != server.Id);
 
     public IReadOnlyList<StateDigest> DigestsOf(ServerId member) => member == server.Id ? Digests : _received.GetValueOrDefault(member, []);
 
@@ -48,7 +48,7 @@ internal sealed class ReportTransport(RaftSettings settings, ServerContext serve
 
     public void AskForLeaderToken()
     {
-        if (stateMachines.Attached is null || server.Leader is not { } leader || _leaderTokenTerm == server.CurrentTerm)
+        if (stateMachines.Attached is null || server.Protocol.Leader is not { } leader || _leaderTokenTerm == server.CurrentTerm)
         {
             return;
         }
@@ -73,7 +73,7 @@ internal sealed class ReportTransport(RaftSettings settings, ServerContext serve
         }
 
         _received[report.From] = message.Digests;
-        if (report.From == server.Leader)
+        if (report.From == server.Protocol.Leader)
         {
             stateMachines.MemberTokens.OfLeader = message.Token;
             _leaderTokenTerm = server.CurrentTerm;

@@ -77,8 +77,8 @@ internal sealed class StateComparison(
     /// <summary>Compares the members' states at the latest index for which enough digests have arrived.</summary>
     public void Review(bool isOverdue)
     {
-        var members = server.Configuration.Members.ToList();
-        var voters = server.Configuration.Voters;
+        var members = server.Protocol.Configuration.Members.ToList();
+        var voters = server.Protocol.Configuration.Voters;
         for (var i = reports.Digests.Count - 1; i >= 0; i--)
         {
             var groups = GroupsAt(reports.Digests[i].Index);
@@ -117,9 +117,9 @@ internal sealed class StateComparison(
     /// </summary>
     private bool NeedsComparison()
     {
-        var applied = server.State;
+        var applied = server.Protocol.State;
         var isAfterSnapshot = server.SnapshotIndex > applied.LastCompared;
-        var isIntervalOver = server.Role == RaftRole.Leader && server.Now - _comparedAt >= Interval;
+        var isIntervalOver = server.Protocol.Role == RaftRole.Leader && server.Now - _comparedAt >= Interval;
         var isPossible = stateMachines.HasDigest && server.Protocol.IsStateCurrent && server.Protocol.FailedAt == LogIndex.Zero;
         var isDue = (isAfterSnapshot || isIntervalOver) && server.Now - _comparedAt >= Rest;
         return isDue && isPossible && applied.LastCommand > applied.LastCompared;
@@ -141,7 +141,7 @@ internal sealed class StateComparison(
 
     private List<List<ServerId>> GroupsAt(LogIndex index) =>
     [
-        .. server.Configuration.Members.Order().GroupBy(member => DigestOf(member, index))
+        .. server.Protocol.Configuration.Members.Order().GroupBy(member => DigestOf(member, index))
             .Where(group => group.Key is not null).Select(group => group.ToList()),
     ];
 

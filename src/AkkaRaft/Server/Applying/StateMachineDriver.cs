@@ -94,10 +94,10 @@ internal sealed class StateMachineDriver
         StateMachineFailure = _server.Failure,
         Divergence = _comparison.Divergence,
         BuildId = BuildIds.ToText(_stateMachines.BuildId),
-        StateMachineVersion = _server.State.StateMachineVersion,
+        StateMachineVersion = _server.Protocol.State.StateMachineVersion,
         LatestVersion = _stateMachines.LatestVersion,
-        PendingTimers = _server.State.Timers,
-        LastEventPosition = _server.State.LastEvent,
+        PendingTimers = _server.Protocol.State.Timers,
+        LastEventPosition = _server.Protocol.State.LastEvent,
         EventHandlers = EventHandlers.Statuses(),
     };
 
@@ -110,7 +110,7 @@ internal sealed class StateMachineDriver
     /// </summary>
     public void BeforeApplied(Applied applied)
     {
-        if (applied.State.StateMachineVersion > _server.State.StateMachineVersion)
+        if (applied.State.StateMachineVersion > _server.Protocol.State.StateMachineVersion)
         {
             _server.Logger.UsesVersion(_server.CurrentTerm, applied.State.StateMachineVersion);
         }
@@ -206,8 +206,8 @@ internal sealed class StateMachineDriver
 
     private void PublishGauges() => _server.Diagnostics.StateMachine = _server.Diagnostics.StateMachine with
     {
-        Sessions = _server.State.Sessions,
-        StateMachineVersion = _server.State.StateMachineVersion,
+        Sessions = _server.Protocol.State.Sessions,
+        StateMachineVersion = _server.Protocol.State.StateMachineVersion,
         FailedAt = _server.Protocol.AwaitsDecision ? LogIndex.Zero : _server.Protocol.FailedAt,
         DivergedAt = _comparison.Divergence?.FirstDifferent,
     };

@@ -13,7 +13,7 @@ internal sealed class EventHandlerTable(RaftSettings settings, ServerContext ser
     private readonly Dictionary<string, HandlerFailed> _failures = [];
     private readonly EventAges _ages = new(settings.MaxEventDelay);
 
-    public bool HasBacklog => server.State.Handlers.Count > 0 && server.State.Handlers.Any(handler => handler.Backlog > 0);
+    public bool HasBacklog => server.Protocol.State.Handlers is { Count: > 0 } handlers && handlers.Any(handler => handler.Backlog > 0);
 
     /// <summary>
     /// Notes the ages of the events while a handler has a backlog. Followers note them too, so that a new leader knows them.
@@ -22,7 +22,7 @@ internal sealed class EventHandlerTable(RaftSettings settings, ServerContext ser
     {
         if (HasBacklog)
         {
-            _ages.OnTick(server.Now, server.State.LastEvent);
+            _ages.OnTick(server.Now, server.Protocol.State.LastEvent);
         }
     }
 
@@ -37,7 +37,7 @@ internal sealed class EventHandlerTable(RaftSettings settings, ServerContext ser
         _failures[failed.Name] = failed;
     }
 
-    public IReadOnlyList<EventHandlerStatus> Statuses() => [.. server.State.Handlers.Select(StatusOf)];
+    public IReadOnlyList<EventHandlerStatus> Statuses() => [.. server.Protocol.State.Handlers.Select(StatusOf)];
 
     public IEnumerable<ServerProblem> Problems()
     {
@@ -47,7 +47,7 @@ internal sealed class EventHandlerTable(RaftSettings settings, ServerContext ser
             yield return new(ProblemKind.EventHandlerFails, string.Join("; ", failures));
         }
 
-        var lags = server.State.Handlers.Select(WhyLagging).OfType<string>().ToList();
+        var lags = server.Protocol.State.Handlers.Select(WhyLagging).OfType<string>().ToList();
         if (lags.Count > 0)
         {
             yield return new(ProblemKind.EventHandlerLags, string.Join("; ", lags));
@@ -68,7 +68,8 @@ internal sealed class EventHandlerTable(RaftSettings settings, ServerContext ser
     private EventHandlerStatus StatusOf(HandlerProgress handler)
     {
         var status = new EventHandlerStatus(handler.Name, handler.Position, handler.Backlog);
-        return server.Role == RaftRole.Leader && _failures.TryGetValue(handler.Name, out var failed) && failed.Position > handler.Position
+        var isLeader = server.Protocol.Role == RaftRole.Leader;
+        return isLeader && _failures.TryGetValue(handler.Name, out var failed) && failed.Position > handler.Position
             ? status with { FailedPosition = failed.Position, Error = CommandFailedException.ErrorOf(failed.Cause) }
             : status;
     }
@@ -79,7 +80,7 @@ internal sealed class EventHandlerTable(RaftSettings settings, ServerContext ser
     private string? WhyLagging(HandlerProgress handler)
     {
         var isFull = handler.BacklogBytes >= settings.MaxEventBacklogBytes;
-        if (server.Role != RaftRole.Leader || handler.Backlog == 0 || isFull || WhyNoProgress(StatusOf(handler)) is not null)
+        if (server.Protocol.Role != RaftRole.Leader || handler.Backlog == 0 || isFull || WhyNoProgress(StatusOf(handler)) is not null)
         {
             return null;
         }
@@ -105,7 +106,7 @@ internal sealed class EventHandlerTable(RaftSettings settings, ServerContext ser
                 + $" succeeds, or until you run {server.Commands.Quote($"handler skip {name} {handler.FailedPosition}")}";
         }
 
-        var isMissing = server.Role == RaftRole.Leader && settings.EventHandlers.All(own => own.Name != name);
+        var isMissing = server.Protocol.Role == RaftRole.Leader && settings.EventHandlers.All(own => own.Name != name);
         return isMissing
             ? $"{server.Id} has no event handler '{name}'. Deploy code with it, or run {server.Commands.Quote($"handler remove {name}")}"
             : null;

@@ -82,7 +82,7 @@ internal sealed class LogReader(RaftSettings settings, ServerContext server, Sta
         var command = (entry.Payload as SessionCommand)?.Command ?? entry.Payload as Command;
         if (entry.Payload is FireTimer && !stateMachines.FiredTimers.TryFind(entry.Index, out command))
         {
-            return entry.Index <= server.LastApplied ? _printer.Describe(entry) : null;
+            return entry.Index <= server.Protocol.LastApplied ? _printer.Describe(entry) : null;
         }
 
         return command is not null && EntityPayload.IsFor(command, entity)
@@ -117,7 +117,7 @@ internal sealed class LogReader(RaftSettings settings, ServerContext server, Sta
     private IEnumerable<LogEntry> EntriesFrom(LogIndex first)
     {
         var trimmed = server.Protocol.LastIncludedIndex;
-        foreach (var lost in server.State.Presumed.Where(each => each.IsLost && each.Index >= first && each.Index <= trimmed))
+        foreach (var lost in server.Protocol.State.Presumed.Where(each => each.IsLost && each.Index >= first && each.Index <= trimmed))
         {
             yield return new LogEntry(lost.Index, lost.Term, lost.Command);
         }

@@ -125,7 +125,7 @@ internal sealed class ProblemMonitor(
 
     private ServerProblem DescribeLag()
     {
-        var next = server.LastApplied.Next;
+        var next = server.Protocol.LastApplied.Next;
         if (stateMachine.Hangs)
         {
             return new(
@@ -156,7 +156,7 @@ internal sealed class ProblemMonitor(
             yield return new(ProblemKind.StatesDisagree, divergence.ToString());
         }
 
-        if (server.State.Presumed.Where(each => each.IsLost).Select(each => each.Index).ToList() is [var first, ..] losses)
+        if (server.Protocol.State.Presumed.Where(each => each.IsLost).Select(each => each.Index).ToList() is [var first, ..] losses)
         {
             var read = server.Commands.Quote($"log --from {first} --to {losses[^1]}");
             var accept = server.Commands.Quote($"skip {losses[^1]}");
@@ -201,8 +201,8 @@ internal sealed class ProblemMonitor(
                 $"the clock of {Id} is {lag.TotalMinutes:0} minutes behind the state machine's time. Check the clocks of all members");
         }
 
-        var unlisted = server.Configuration.Voters.Except(host.Settings.Members.Select(member => member.Id)).ToList();
-        if (unlisted.Count > 0 && !host.Settings.Join && server.Configuration.IsMember(Id))
+        var unlisted = server.Protocol.Configuration.Voters.Except(host.Settings.Members.Select(member => member.Id)).ToList();
+        if (unlisted.Count > 0 && !host.Settings.Join && server.Protocol.Configuration.IsMember(Id))
         {
             yield return new(
                 ProblemKind.StaleMemberList,

@@ -19,14 +19,14 @@ internal sealed class GroupReporter
     public IReadOnlyList<HandlerProgress> Handlers { get; set; } = [];
 
     /// <summary>Whether an election timeout would start a campaign now, so that the host must hear of it first.</summary>
-    public static bool WouldCampaign(RaftServer server, TimeSpan now) =>
+    public static bool WouldCampaign(ProtocolView server, TimeSpan now) =>
         !HasLeader(server) && now >= server.ElectionDeadline && server.Configuration.IsVoter(server.Id);
 
     /// <summary>Returns a new report, or null if nothing has changed. Call this after each step.</summary>
     /// <param name="server">The server.</param>
     /// <param name="problems">Its problems: the same instance for as long as they stay the same.</param>
     /// <param name="now">The time on a monotonic clock.</param>
-    public GroupReport? Next(RaftServer server, IReadOnlyList<ServerProblem> problems, TimeSpan now)
+    public GroupReport? Next(ProtocolView server, IReadOnlyList<ServerProblem> problems, TimeSpan now)
     {
         var leader = HasLeader(server) ? server.Leader : null;
         WatchLag(server, hasLeader: leader is not null, now);
@@ -59,13 +59,13 @@ internal sealed class GroupReporter
         return _reported;
     }
 
-    private static bool HasLeader(RaftServer server) => server.Role == RaftRole.Leader || server.ReliesOnLink;
+    private static bool HasLeader(ProtocolView server) => server.Role == RaftRole.Leader || server.ReliesOnLink;
 
     /// <summary>
     /// Decides whether the server counts as caught up. Under load, a follower is always a little behind. So it counts as caught up while it
     /// reaches each commit index soon after hearing of it, like a learner that is due for promotion (dissertation, section 4.2.1).
     /// </summary>
-    private void WatchLag(RaftServer server, bool hasLeader, TimeSpan now)
+    private void WatchLag(ProtocolView server, bool hasLeader, TimeSpan now)
     {
         if (!hasLeader || server.LeaderCommit is not { } leaderCommit)
         {

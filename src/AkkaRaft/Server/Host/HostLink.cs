@@ -44,7 +44,7 @@ internal sealed class HostLink(IServerHost host, ServerContext server)
     /// </summary>
     public bool Gathers(bool canWait)
     {
-        _isGathering = host.GathersProposals && canWait && server.Role == RaftRole.Leader && server.LastApplied < server.LastLogIndex;
+        _isGathering = host.GathersProposals && canWait && server.Protocol.Role == RaftRole.Leader && server.Protocol.LastApplied < server.Protocol.LastLogIndex;
         return _isGathering;
     }
 
@@ -64,7 +64,7 @@ internal sealed class HostLink(IServerHost host, ServerContext server)
         }
 
         // The handlers move with each event, so the host learns of them only here, about once a second.
-        var handlers = server.Role == RaftRole.Leader ? server.State.Handlers : [];
+        var handlers = server.Protocol.Role == RaftRole.Leader ? server.Protocol.State.Handlers : [];
         if (!handlers.SequenceEqual(_reporter.Handlers))
         {
             _reporter.Handlers = handlers;

@@ -90,7 +90,7 @@ internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
     /// </summary>
     public string? WhyTooFewVoters(ServerContext server, IPeerDirectory peers)
     {
-        var members = server.Configuration;
+        var members = server.Protocol.Configuration;
         var isAlone = !_hasAcceptedCommands && server.Protocol.IsRestored && members.Voters.Length == 1;
         if (isAlone && members.Promotable.Except(peers.Unresponsive()).Any())
         {

@@ -19,7 +19,7 @@ internal sealed class FrameSizes(RaftSettings settings, ServerContext server)
     {
         // Any sender can claim any name, so only members are recorded.
         var from = received.Message.From;
-        if (_ofMembers.GetValueOrDefault(from) != received.FrameBytes && server.Configuration.IsMember(from))
+        if (_ofMembers.GetValueOrDefault(from) != received.FrameBytes && server.Protocol.Configuration.IsMember(from))
         {
             _ofMembers[from] = received.FrameBytes;
         }
@@ -32,14 +32,14 @@ internal sealed class FrameSizes(RaftSettings settings, ServerContext server)
     public ServerProblem? Problem()
     {
         var sizes = _ofMembers
-            .Where(peer => peer.Value > 0 && server.Configuration.IsMember(peer.Key))
-            .Where(peer => server.Leader == server.Id || server.Leader == peer.Key)
+            .Where(peer => peer.Value > 0 && server.Protocol.Configuration.IsMember(peer.Key))
+            .Where(peer => server.Protocol.Leader == server.Id || server.Protocol.Leader == peer.Key)
             .Append(KeyValuePair.Create(server.Id, Own))
             .ToList();
 
         // Prefer the leader among equals, so that it and the follower report the same text.
-        var (small, smallBytes) = sizes.MinBy(size => (size.Value, size.Key != server.Leader));
-        var (large, largeBytes) = sizes.MaxBy(size => (size.Value, size.Key == server.Leader));
+        var (small, smallBytes) = sizes.MinBy(size => (size.Value, size.Key != server.Protocol.Leader));
+        var (large, largeBytes) = sizes.MaxBy(size => (size.Value, size.Key == server.Protocol.Leader));
         return smallBytes == largeBytes ? null : new ServerProblem(
             ProblemKind.FrameSizesDiffer,
             $"{SettingsChecks.FrameKey} is {smallBytes} bytes on {small}, but {largeBytes} bytes on {large}. {small} falls behind at the"

@@ -75,7 +75,7 @@ internal sealed class MessageFilter(RaftSettings settings, ServerContext server,
             return $"for {to}";
         }
 
-        var isPeer = from != to && (mayBeUnknownNode || server.Configuration.IsMember(from));
+        var isPeer = from != to && (mayBeUnknownNode || server.Protocol.Configuration.IsMember(from));
         return isPeer ? null : $"from {from}, which is not a peer";
     }
 }

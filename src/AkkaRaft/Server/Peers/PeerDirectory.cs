@@ -106,7 +106,7 @@ internal sealed class PeerDirectory(
     /// <summary>Whether this sender may be the server with this id. Only the address of a member is checked.</summary>
     public bool MatchesSender(ServerId id, IActorRef sender)
     {
-        if (PeerOf(id) is not { Address.HasGlobalScope: true } peer || !server.Configuration.IsMember(id))
+        if (PeerOf(id) is not { Address.HasGlobalScope: true } peer || !server.Protocol.Configuration.IsMember(id))
         {
             return true;
         }
@@ -148,27 +148,32 @@ internal sealed class PeerDirectory(
 
     /// <summary>Returns the members that do not respond. A follower returns none, because it does not contact all members.</summary>
     public IReadOnlyList<ServerId> Unresponsive() =>
-        server.Role == RaftRole.Follower ? [] : UnresponsiveSince(server.Now - (2 * settings.Protocol.ElectionTimeoutMax));
+        server.Protocol.Role == RaftRole.Follower ? [] : UnresponsiveSince(server.Now - (2 * settings.Protocol.ElectionTimeoutMax));
 
     public IReadOnlyList<ServerId> LostMembers() =>
-        server.Role == RaftRole.Leader && server.Now - server.RoleSince >= LostAfter ? UnresponsiveSince(server.Now - LostAfter) : [];
+        server.Protocol.Role == RaftRole.Leader && server.Now - server.RoleSince >= LostAfter
+            ? UnresponsiveSince(server.Now - LostAfter)
+            : [];
 
     public IReadOnlyList<RaftMember> Members() =>
-        [.. server.Configuration.Members.Select(member => new RaftMember(member, AddressOf(member) ?? ""))];
+        [.. server.Protocol.Configuration.Members.Select(member => new RaftMember(member, AddressOf(member) ?? ""))];
 
     private string? ConfiguredAddressOf(ServerId id) => settings.Members.FirstOrDefault(member => member.Id == id)?.Address;
 
     private string? LoggedAddressOf(ServerId id) =>
-        server.Configuration.Addresses.TryGetValue(id, out var logged) ? NodeAddress.WithProtocol(logged, Protocol) : null;
+        server.Protocol.Configuration.Addresses.TryGetValue(id, out var logged) ? NodeAddress.WithProtocol(logged, Protocol) : null;
 
     private IReadOnlyList<ServerId> UnresponsiveSince(TimeSpan time) =>
-        [.. server.Configuration.Members.Where(id => id != settings.ServerId && (PeerOf(id)?.LastContact ?? TimeSpan.MinValue) < time)];
+    [
+        .. server.Protocol.Configuration.Members
+            .Where(id => id != settings.ServerId && (PeerOf(id)?.LastContact ?? TimeSpan.MinValue) < time),
+    ];
 
     private Peer? PeerOf(ServerId id)
     {
-        if (!ReferenceEquals(server.Configuration, _known) || !ReferenceEquals(discovery?.Found, _found))
+        if (!ReferenceEquals(server.Protocol.Configuration, _known) || !ReferenceEquals(discovery?.Found, _found))
         {
-            _known = server.Configuration;
+            _known = server.Protocol.Configuration;
             _found = discovery?.Found;
             var members = Members().Concat(settings.Members).Where(member => member.Address.Length > 0);
             Relay.Of(context.System).SetPeers(server.Self, members.Select(member => member.ContactPath));
@@ -192,7 +197,7 @@ internal sealed class PeerDirectory(
 
     private Peer AddUnknownNode(ServerId id)
     {
-        var unknownNodes = _peers.Where(pair => !server.Configuration.IsMember(pair.Key)).ToList();
+        var unknownNodes = _peers.Where(pair => !server.Protocol.Configuration.IsMember(pair.Key)).ToList();
         if (unknownNodes.Count >= MaxUnknownNodes)
         {
             _peers.Remove(unknownNodes.MinBy(pair => pair.Value.LastContact).Key);

@@ -39,7 +39,7 @@ internal sealed class PeerTransport(RaftSettings settings, ServerContext server,
         {
             Incarnation = journal.Incarnation,
             Start = StartCheck.Start,
-            History = server.History,
+            History = server.Protocol.History,
             IsUnheard = directory.IsUnheard(message.To),
             FrameBytes = FrameSizes.Own,
             TraceParent = server.Diagnostics.Traces.TraceParentOf(message),
@@ -56,8 +56,8 @@ internal sealed class PeerTransport(RaftSettings settings, ServerContext server,
     public bool ConcernsEveryRole(PeerMessage received) =>
         IsForEveryRole(received.Message)
         || received.Message.Term != server.CurrentTerm
-        || received.History != server.History
-        || received.Incarnation != server.Configuration.Incarnations.GetValueOrDefault(received.Message.From);
+        || received.History != server.Protocol.History
+        || received.Incarnation != server.Protocol.Configuration.Incarnations.GetValueOrDefault(received.Message.From);
 
     /// <summary>Whether the protocol reads a message before it passes it to the role.</summary>
     public static bool IsForEveryRole(RaftMessage message) =>
@@ -78,7 +78,7 @@ internal sealed class PeerTransport(RaftSettings settings, ServerContext server,
     /// <summary>Tells the protocol if the connection to the leader has ended. That is a reason to start an election early.</summary>
     public IReadOnlyList<RaftInput> OnConnectionEnded(ConnectionEnded ended)
     {
-        if (server.Leader is not { } leader || leader == server.Id || !directory.RunsOnNode(leader, ended.Node))
+        if (server.Protocol.Leader is not { } leader || leader == server.Id || !directory.RunsOnNode(leader, ended.Node))
         {
             return [];
         }
@@ -169,7 +169,7 @@ internal sealed class PeerTransport(RaftSettings settings, ServerContext server,
         if (peerMessage.Message is RequestVote or RequestVoteReply && reception.Reply is StartAnnounced)
         {
             // Hold one message per member, and only one for all non-members, because a sender can claim any name.
-            _heldVotes.RemoveAll(held => held.Message.From == from || !server.Configuration.IsMember(held.Message.From));
+            _heldVotes.RemoveAll(held => held.Message.From == from || !server.Protocol.Configuration.IsMember(held.Message.From));
             _heldVotes.Add(peerMessage);
         }
         else if (_heldVotes.Find(held => held.Message.From == from) is { } vote && StartCheck.IsAnsweredBy([from]))

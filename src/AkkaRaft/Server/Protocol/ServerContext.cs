@@ -2,8 +2,6 @@ using System.Runtime.Serialization;
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
-using AkkaRaft.Core.Membership;
-using AkkaRaft.Core.Replicated;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Storage;
 using AkkaRaft.Tables;
@@ -18,7 +16,7 @@ internal sealed class ServerContext(IActorContext context, ServerId id, ITimerSc
 {
     private readonly IActorRef _supervisor = context.Parent;
     private readonly ITimeProvider _systemClock = context.System.Scheduler;
-    private RaftServer? _protocol;
+    private ProtocolView? _protocol;
 
     public ServerId Id { get; } = id;
 
@@ -42,28 +40,15 @@ internal sealed class ServerContext(IActorContext context, ServerId id, ITimerSc
     /// <summary>Whether the replay has ended, so that <see cref="Protocol"/> exists.</summary>
     public bool IsOpen => _protocol is not null;
 
-    public RaftServer Protocol => _protocol ?? throw new InvalidOperationException("The server has not read its journal yet.");
+    public ProtocolView Protocol => _protocol ?? throw new InvalidOperationException("The server has not read its journal yet.");
 
     /// <summary>The term for log lines during the replay.</summary>
     public Term ReplayedTerm { private get; set; }
 
+    /// <summary>The term for log lines and answers. Unlike the protocol's, it exists during the replay.</summary>
     public Term CurrentTerm => _protocol?.CurrentTerm ?? ReplayedTerm;
 
-    public RaftRole Role => Protocol.Role;
-
     public TimeSpan RoleSince { get; private set; }
-
-    public ServerId? Leader => Protocol.Leader;
-
-    public ClusterConfiguration Configuration => Protocol.Configuration;
-
-    public LogIndex LastLogIndex => Protocol.LastLogIndex;
-
-    public LogIndex CommitIndex => Protocol.CommitIndex;
-
-    public LogIndex LastApplied => Protocol.LastApplied;
-
-    public StateSummary State => Protocol.State;
 
     /// <summary>Why the state machine has halted, as clients see it; null if it has not.</summary>
     public StateMachineFailure? Failure => Protocol.Halt is { } halt ? StateMachineFailure.Of(halt, Commands) : null;
@@ -77,9 +62,7 @@ internal sealed class ServerContext(IActorContext context, ServerId id, ITimerSc
     /// </summary>
     public TimeSpan StateScanInterval => TimeSpan.FromSeconds((Protocol.Snapshot?.OwnBytes ?? 0) / (2 * 1024 * 1024));
 
-    public long History => Protocol.History;
-
-    public void Open(RaftServer protocol) => _protocol = protocol;
+    public void Open(ProtocolView protocol) => _protocol = protocol;
 
     public void OnRoleChanged(RoleChanged changed)
     {
@@ -121,4 +104,4 @@ internal sealed record ServerRefused(Exception Cause);
 internal sealed record ServerFailed(string Why, bool OfJournal, bool OfEngine = false);
 
 /// <summary>Runs a function on the protocol between two inputs, and replies with its result.</summary>
-internal sealed record ReadCore(Func<RaftServer, object> Read) : INoSerializationVerificationNeeded;
+internal sealed record ReadCore(Func<ProtocolView, object> Read) : INoSerializationVerificationNeeded;

@@ -53,7 +53,7 @@ internal sealed class AccessControl(
                 return null;
             case TransferRequest or ChangeMembersRequest or ProposeRequest { Entry: SkipEntry or ActivateVersion or HandlerChange }:
                 // Followers forward these.
-                if (server.Role != RaftRole.Leader)
+                if (server.Protocol.Role != RaftRole.Leader)
                 {
                     return null;
                 }
@@ -130,8 +130,8 @@ internal sealed class AccessControl(
         exposure.OnUsers(machine.HasUsers);
 
         // A leader that has applied the first entry of its term has everything that was committed before.
-        _hasCaughtUp |= server.Role == RaftRole.Leader && server.Protocol.IsStateCurrent;
-        if (_hasCaughtUp || server.Leader is null || pending.Queries > 0)
+        _hasCaughtUp |= server.Protocol.Role == RaftRole.Leader && server.Protocol.IsStateCurrent;
+        if (_hasCaughtUp || server.Protocol.Leader is null || pending.Queries > 0)
         {
             return [];
         }

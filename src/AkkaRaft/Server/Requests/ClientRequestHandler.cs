@@ -117,12 +117,12 @@ internal sealed class ClientRequestHandler(
         }
 
         var now = server.Now;
-        var isLeader = server.Role == RaftRole.Leader;
+        var isLeader = server.Protocol.Role == RaftRole.Leader;
         List<ActivityContext> traces = [];
         List<Proposal> proposals = new(_proposals.Count);
         foreach (var request in AdmitProposals(now))
         {
-            var index = server.LastLogIndex + (proposals.Count + 1);
+            var index = server.Protocol.LastLogIndex + (proposals.Count + 1);
             if (isLeader && TryReject(request, index))
             {
                 continue;
@@ -210,7 +210,7 @@ internal sealed class ClientRequestHandler(
     /// <summary>Submits a skip, an activation or a comparison. These go to the leader whether or not commands are forwarded.</summary>
     public IReadOnlyList<RaftInput> Decide(ProposeRequest request)
     {
-        if (server.Role == RaftRole.Leader)
+        if (server.Protocol.Role == RaftRole.Leader)
         {
             var id = Pending.Add(request);
             return request.Entry is CompareStates
@@ -220,13 +220,13 @@ internal sealed class ClientRequestHandler(
 
         // The server's own requests need no answer.
         var mayForward = !request.IsForwarded && (peers.Directory.CarriesAnswers || request.Client.IsNobody());
-        if (server.Leader is { } leader && mayForward)
+        if (server.Protocol.Leader is { } leader && mayForward)
         {
             Pending.Forward(request, leader);
         }
         else
         {
-            Pending.Reject(request, server.Leader is null ? RejectionReason.NoLeaderKnown : RejectionReason.NotLeader);
+            Pending.Reject(request, server.Protocol.Leader is null ? RejectionReason.NoLeaderKnown : RejectionReason.NotLeader);
         }
 
         Pending.Flush();
@@ -248,7 +248,7 @@ internal sealed class ClientRequestHandler(
     private IEnumerable<ProposeRequest> AdmitProposals(TimeSpan now)
     {
         // What this server will only forward or reject need not wait.
-        var queuesCommands = QueuesRequests && server.Role == RaftRole.Leader;
+        var queuesCommands = QueuesRequests && server.Protocol.Role == RaftRole.Leader;
         if (!queuesCommands)
         {
             _proposals.InsertRange(0, Admission.TakeCommands());
@@ -336,10 +336,10 @@ internal sealed class ClientRequestHandler(
                 RejectionReason.WrongCluster, $"its cluster is '{_settings.ClusterId}', but the client's is '{message.ClusterId}'");
         }
 
-        if (message.History != 0 && server.History != 0 && message.History != server.History)
+        if (message.History != 0 && server.Protocol.History != 0 && message.History != server.Protocol.History)
         {
             return Rejection.Of(
-                RejectionReason.OtherHistory, $"its history is {server.History:x}, but the client's is {message.History:x}");
+                RejectionReason.OtherHistory, $"its history is {server.Protocol.History:x}, but the client's is {message.History:x}");
         }
 
         return IsClosed ? Rejection.Of(RejectionReason.ShuttingDown) : null;
@@ -428,9 +428,9 @@ internal sealed class ClientRequestHandler(
     {
         // Clients must retry while a leader activates the latest version, or while a new leader finds out which version is active.
         var required = stateMachines.VersionFor(command);
-        var active = server.State.StateMachineVersion;
+        var active = server.Protocol.State.StateMachineVersion;
         var isActivating = server.Protocol.IsActivatingVersion;
-        var isNew = server.State.LastCommand == LogIndex.Zero && (isActivating || server.Now - server.RoleSince < ActivationTimeout);
+        var isNew = server.Protocol.State.LastCommand == LogIndex.Zero && (isActivating || server.Now - server.RoleSince < ActivationTimeout);
         var awaitsActivation = isNew && _settings.AutoActivateVersion && stateMachines.LatestVersion > active;
         if (awaitsActivation || (required > active && (isActivating || !server.Protocol.IsStateCurrent)))
         {

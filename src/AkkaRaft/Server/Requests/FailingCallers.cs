@@ -59,7 +59,7 @@ internal sealed class FailingCallers(ServerContext server)
             return null;
         }
 
-        if (server.Now >= debt.PaidAt && debt.LastAdmitted <= server.LastApplied)
+        if (server.Now >= debt.PaidAt && debt.LastAdmitted <= server.Protocol.LastApplied)
         {
             debt.LastAdmitted = index;
             return null;

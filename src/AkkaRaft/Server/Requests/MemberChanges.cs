@@ -35,7 +35,7 @@ internal sealed class MemberChanges(
         }
 
         RaftMember[] candidates = [.. request.Changes.Select(MemberChecks.Candidate).OfType<RaftMember>()];
-        if (candidates.Length == 0 || server.Role != RaftRole.Leader || host.MemberManager is not null)
+        if (candidates.Length == 0 || server.Protocol.Role != RaftRole.Leader || host.MemberManager is not null)
         {
             return [new ChangeMembers(server.Now, pending.Add(request), request.Changes, request.IsForwarded)];
         }
@@ -69,12 +69,12 @@ internal sealed class MemberChanges(
     /// <summary>Submits the next change that discovery calls for, if this server leads and no other change is in progress.</summary>
     public IReadOnlyList<RaftInput> OnReview(ReviewMembers review, IActorRef finder)
     {
-        if (server.Role != RaftRole.Leader || _probed is not null || pending.HasMemberChange)
+        if (server.Protocol.Role != RaftRole.Leader || _probed is not null || pending.HasMemberChange)
         {
             return [];
         }
 
-        var change = review.Found.ChangeTo(server.Configuration, review.Turn);
+        var change = review.Found.ChangeTo(server.Protocol.Configuration, review.Turn);
         return change is null ? [] : Submit(new ChangeMembersRequest([change]) { Id = review.Turn, Client = finder });
     }
 
@@ -82,7 +82,7 @@ internal sealed class MemberChanges(
     public IReadOnlyList<RaftInput> Probe()
     {
         var left = _deadline - server.Now;
-        if (_probed is null || left <= TimeSpan.Zero || server.Role != RaftRole.Leader)
+        if (_probed is null || left <= TimeSpan.Zero || server.Protocol.Role != RaftRole.Leader)
         {
             return Decide();
         }
@@ -119,10 +119,10 @@ internal sealed class MemberChanges(
         }
 
         _probed = null;
-        var version = Math.Max(server.State.StateMachineVersion, server.Protocol.UnappliedVersion);
+        var version = Math.Max(server.Protocol.State.StateMachineVersion, server.Protocol.UnappliedVersion);
         var refusals = request.Changes.Select(
             one => MemberChecks.WhyRefused(one, _answers.GetValueOrDefault(one.Id), host.Settings, server, version));
-        if (server.Role == RaftRole.Leader && refusals.OfType<string>().FirstOrDefault() is { } why)
+        if (server.Protocol.Role == RaftRole.Leader && refusals.OfType<string>().FirstOrDefault() is { } why)
         {
             var detail = DialResults.Append(why, DialResults.Of(context.System).Explain(_unanswered.Values.Select(each => each.Node)));
             Refuse(request, _unanswered.Count == 0 ? RejectionReason.InvalidChange : RejectionReason.MemberUnresponsive, detail);
@@ -135,7 +135,7 @@ internal sealed class MemberChanges(
         // A new member has no configured addresses for the others, so the log must contain them all.
         var missingAddresses =
             from member in request.Changes.Any(one => one is AddMember) ? KnownMembers : []
-            where !server.Configuration.Addresses.ContainsKey(member.Id) && request.Changes.All(one => one.Id != member.Id)
+            where !server.Protocol.Configuration.Addresses.ContainsKey(member.Id) && request.Changes.All(one => one.Id != member.Id)
             select new UpdateMember(member.Id, member.Address);
         return [new ChangeMembers(server.Now, pending.Add(request), [.. changes, .. missingAddresses], request.IsForwarded)];
     }

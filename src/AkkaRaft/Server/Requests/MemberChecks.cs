@@ -48,7 +48,7 @@ internal static class MemberChecks
             + " akka-raft.join = on. The data in that directory is not copied to this cluster";
         var id = change.Id;
         var address = Candidate(change)?.Address;
-        var recorded = leader.Configuration.Incarnations.GetValueOrDefault(id);
+        var recorded = leader.Protocol.Configuration.Incarnations.GetValueOrDefault(id);
         return status switch
         {
             _ when address is null => null,

@@ -65,7 +65,7 @@ internal sealed class PendingRequests(IServerHost host, ServerContext server, IP
     {
         if (Succeed(id, now: null) is { } request)
         {
-            Reply(request, new ResultAnswer(0, server.CommitIndex, null));
+            Reply(request, new ResultAnswer(0, server.Protocol.CommitIndex, null));
         }
     }
 
@@ -73,13 +73,13 @@ internal sealed class PendingRequests(IServerHost host, ServerContext server, IP
 
     /// <summary>Rejects a request that never reached the protocol.</summary>
     public void Reject(ClientRequest request, RejectionReason reason, string? detail = null) =>
-        Fail(request, new Rejection(server.CurrentTerm, server.Leader, reason) { Detail = detail });
+        Fail(request, new Rejection(server.CurrentTerm, server.Protocol.Leader, reason) { Detail = detail });
 
     public void Reject(ClientRequest request, Rejection rejection) => Reject(request, rejection.Reason, rejection.Detail);
 
     /// <summary>Rejects a request to reduce the load, so the client does not retry it.</summary>
     public void Shed(ClientRequest request, string why) =>
-        Fail(request, new Rejection(server.CurrentTerm, server.Leader, RejectionReason.Overloaded) { Detail = why }, isShed: true);
+        Fail(request, new Rejection(server.CurrentTerm, server.Protocol.Leader, RejectionReason.Overloaded) { Detail = why }, isShed: true);
 
     /// <summary>Tells a client which of its overdue requests it must send again.</summary>
     public void AnswerOverdue(IActorRef client, IReadOnlyList<long> ids) =>
@@ -112,12 +112,13 @@ internal sealed class PendingRequests(IServerHost host, ServerContext server, IP
     public void Flush()
     {
         var settings = host.Settings;
+        var history = server.Protocol.History;
         _replies.Term = server.CurrentTerm;
-        _replies.History = server.History;
+        _replies.History = history;
         _replies.Flush();
         foreach (var ((leader, client), requests) in _toForward)
         {
-            foreach (var message in ClientMessage.Split(requests, settings.Protocol.MaxBatchBytes, settings.ClusterId, server.History))
+            foreach (var message in ClientMessage.Split(requests, settings.Protocol.MaxBatchBytes, settings.ClusterId, history))
             {
                 directory.Tell(leader, message with { Forwarding = new Forwarding(settings.ClusterId, settings.ServerId, leader) }, client);
             }

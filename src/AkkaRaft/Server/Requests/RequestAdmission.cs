@@ -48,7 +48,7 @@ internal sealed class RequestAdmission
     /// <remarks>A former leader or an unhealthy server may still have the request, but its state machine may hang.</remarks>
     public bool WillAnswer(IActorRef client, long id) =>
         _held.TryGetValue(new RequestKey(client, id), out var request) && _server.Protocol is { Serves: true, Halt: null }
-        && (_server.Role == RaftRole.Leader || request is QueryRequest { Consistency.IsLocal: true });
+        && (_server.Protocol.Role == RaftRole.Leader || request is QueryRequest { Consistency.IsLocal: true });
 
     public void Enqueue(ClientRequest request, TimeSpan now)
     {

@@ -99,7 +99,7 @@ internal sealed class SnapshotCoordinator
     public IReadOnlyList<RaftInput> OnTick()
     {
         // A server whose damage is only in rows that nobody reads is still of use. The others may need its vote to fill an empty member.
-        var members = _server.Configuration;
+        var members = _server.Protocol.Configuration;
         if (_damage is not null && !members.Promotable.Any() && members.Voters.Count(voter => voter != _server.Id) >= 2)
         {
             var failure = new StorageEngineException(_damage);
@@ -160,7 +160,7 @@ internal sealed class SnapshotCoordinator
                 return [new SnapshotChunkStored(_server.Now, stored.Snapshot, stored.UpTo)];
             case SnapshotStored stored:
                 _server.Diagnostics.SnapshotReceived(stored.Snapshot, _server.Now);
-                _server.Logger.SnapshotReceived(_server.CurrentTerm, stored.Snapshot, _server.Leader);
+                _server.Logger.SnapshotReceived(_server.CurrentTerm, stored.Snapshot, _server.Protocol.Leader);
                 _server.Problems.Clear(ProblemKind.SnapshotsFail);
                 return [new SnapshotReceived(_server.Now, stored.Snapshot)];
             case SnapshotNotStored unstored:

@@ -77,6 +77,6 @@ public class GroupReporterTests
     private void Step(RaftInput input)
     {
         _server.Step(input);
-        _isCaughtUp = _reporter.Next(_server, [], Now)?.IsCaughtUp ?? _isCaughtUp;
+        _isCaughtUp = _reporter.Next(_server.View, [], Now)?.IsCaughtUp ?? _isCaughtUp;
     }
 }
