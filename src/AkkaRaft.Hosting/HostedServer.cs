@@ -89,13 +89,13 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
         async Task<IActorRef> StartServerAsync()
         {
             await new HostedData(options, system, settings, repair).FillIfAskedAsync(() => stateMachine(services)).ConfigureAwait(false);
-            var serverHost = new SingleServerHost(settings)
+            var setup = new ServerSetup(settings)
             {
                 Repair = repair,
                 StateMachines = servers.Listed,
-                WhenRefused = () => failure.TrySetResult(),
+                WhenRefused = (_, _) => failure.TrySetResult(),
             };
-            _raft = Raft.Start(system, NextStateMachine, serverHost, ActorName);
+            _raft = Raft.Start(system, NextStateMachine, setup, ActorName);
             return _raft;
         }
 

@@ -127,10 +127,10 @@ public sealed class Raft
     {
         var actorName = name ?? NamedSettings.ActorNameOf(settings.Name);
         var listed = new StateMachineList(settings.Name is { } own ? [new ListedStateMachine(own, $"/user/{actorName}")] : []);
-        var host = new SingleServerHost(settings) { StateMachines = listed };
+        var setup = new ServerSetup(settings) { StateMachines = listed };
         return ServerOf(system, settings.Name) is { } server
-            ? server.StartAsync(host, stateMachine, actorName).GetAwaiter().GetResult()
-            : Start(system, stateMachine, host, actorName);
+            ? server.StartAsync(setup, stateMachine, actorName).GetAwaiter().GetResult()
+            : Start(system, stateMachine, setup, actorName);
     }
 
     /// <summary>
@@ -259,9 +259,9 @@ public sealed class Raft
         }
     }
 
-    internal static IActorRef Start(ActorSystem system, Func<IStateMachine> stateMachine, SingleServerHost host, string name = "raft")
+    internal static IActorRef Start(ActorSystem system, Func<IStateMachine> stateMachine, ServerSetup setup, string name = "raft")
     {
-        var settings = host.Settings;
+        var settings = setup.Settings;
         Prepare(system);
         SettingsChecks.CheckStoredNames(settings);
         if (settings.Discovery == MemberDiscovery.Cluster)
@@ -270,7 +270,7 @@ public sealed class Raft
             var self = new RaftMember(settings.ServerId, RaftMember.AddressIn(((ExtendedActorSystem)system).Provider.DefaultAddress, path));
             settings = settings with { Members = [self, .. settings.Members.Where(member => member.Id != self.Id)] };
             var discovery = new ClusterDiscovery(settings, KnownServers.NodesOf(system, settings.DiscoveryRole), path);
-            host = host with { Settings = settings, Discovery = discovery };
+            setup = setup with { Settings = settings, Discovery = discovery };
             BoundAddresses.RequireReachableBySeeds(system);
         }
         else
@@ -281,14 +281,14 @@ public sealed class Raft
 
         Exposure.Of(system).Check();
         PluginChecks.CheckPackages(system, settings);
-        host = host with { Certificates = [.. CertificateInUse.OfRemoting(system), .. host.Certificates], Background = system.Tasks() };
+        setup = setup with { Certificates = [.. CertificateInUse.OfRemoting(system), .. setup.Certificates], Background = system.Tasks() };
 
         // Load the extension here: adding defaults to a system is not thread-safe, and several servers may start at once.
         Akka.Persistence.Persistence.Instance.Apply(system);
         var stateMachines = new StateMachineFactory(stateMachine, new PayloadCodec(system, settings.AllowJsonPayloads));
         stateMachines.Attached?.CheckSettings(system.Settings.Config);
         PrepareStateOnDisk(settings, stateMachines);
-        var supervisor = system.ActorOf(RaftSupervisor.PropsOf(host, stateMachines), name);
+        var supervisor = system.ActorOf(RaftSupervisor.PropsOf(setup, stateMachines), name);
         ClientPermissions.Of(system).Open(supervisor);
         return supervisor;
     }

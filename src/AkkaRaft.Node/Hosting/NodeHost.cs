@@ -81,7 +81,7 @@ internal sealed class NodeHost(NodeConfiguration file, NodeSettings node, TlsIde
         GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
         _dashboard = await NodeObserver.ConnectAsync(node.Config);
         _observer = _dashboard is null ? null : await NodeObserver.StartAsync(_dashboard, System, node.Server);
-        var host = new SingleServerHost(RaftSettings.From(System.Settings.Config))
+        var setup = new ServerSetup(RaftSettings.From(System.Settings.Config))
         {
             Repair = repair,
             Hooks = _observer?.Hooks ?? ServerHooks.None,
@@ -90,7 +90,7 @@ internal sealed class NodeHost(NodeConfiguration file, NodeSettings node, TlsIde
         Exposure.Of(System).Add(_etcd is null ? services.Listeners : [EtcdHost.Describe(_etcd), .. services.Listeners]);
         try
         {
-            return Raft.Start(System, () => new KeyValueStore(), host);
+            return Raft.Start(System, () => new KeyValueStore(), setup);
         }
         catch (RaftConfigurationException refusal)
         {

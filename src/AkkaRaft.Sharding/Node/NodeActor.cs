@@ -9,9 +9,9 @@ using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 using AkkaRaft.Security;
+using AkkaRaft.Server;
 using AkkaRaft.Server.Backups;
 using AkkaRaft.Server.Health;
-using AkkaRaft.Server.Host;
 using AkkaRaft.Server.Persistence;
 using AkkaRaft.Sharding.Client;
 using AkkaRaft.Sharding.Decisions;
@@ -524,10 +524,10 @@ internal sealed class NodeActor : LinkActor
                 _replicas.Delete(NodeSetup.StreamOf(group, number));
                 break;
             case NotifyReplica(var replica):
-                _replicas.Tell(replica, new HostChanged());
+                _replicas.Tell(replica, new NodeNews());
                 break;
             case WakeReplica(var replica, var input):
-                _replicas.Tell(replica, input);
+                _replicas.Tell(replica, new LeaderNews(input));
                 break;
             case ReturnTimeout(var replica) when _replicas.Of(replica) is { HeldBack: { } timeout }:
                 _replicas.Tell(replica, timeout);

@@ -17,11 +17,20 @@ using AkkaRaft.Storage;
 
 namespace AkkaRaft.Sharding.Replicas;
 
-/// <summary>The host of a replica's server. It joins that server to what the replicas of a node share.</summary>
-internal sealed class Replica(LocalReplica local, ReplicaServices node) : IServerHost
+/// <summary>Joins the server of a replica to what the replicas of a node share.</summary>
+internal sealed class Replica(LocalReplica local, ReplicaServices node) : IReplica
 {
     private readonly Dictionary<Recipient, ClientRef> _clients = [];
     private volatile IActorRef? _server;
+
+    // Only the server's actor uses the fields below. Attach resets them for each new actor.
+    private ServerContext _context = null!;
+    private GroupReporter _reporter = null!;
+    private IReadOnlyList<ServerProblem> _problems = [];
+    private bool _isGathering;
+
+    /// <summary>The timeout that the node will send back.</summary>
+    private ElectionTimeout? _awaited;
 
     public IActorRef Supervisor { get; set; } = ActorRefs.Nobody;
 
@@ -30,32 +39,12 @@ internal sealed class Replica(LocalReplica local, ReplicaServices node) : IServe
     /// <summary>The election timeout that the server is waiting to get back. Only the node's actor uses this.</summary>
     public ElectionTimeout? HeldBack { get; set; }
 
-    public RaftSettings Settings => field ??= GroupSettings.Of(node.Setup, local.Group, local.Id);
-
-    public ServerHooks Hooks => ServerHooks.None;
-
-    public TaskScheduler Background => node.Setup.Background;
-
-    public long? Incarnation => MemberSteps.IncarnationOf(local.Id.Node);
-
-    public ClusterConfiguration? Initial => local.Initial;
-
     public IReadOnlySet<ServerId> Linked => local.Linked;
 
-    public DataDirectory? Data => null;
+    public IActorRef Node => node.Actor;
 
-    /// <summary>A replica has no repair of its own. The replicas share one journal, so only their node can set it aside.</summary>
-    public DataRepair? Repair => null;
-
-    public MarkSlot Mark { get; } = new(() => node.Marks, local.Group - RegionGroup.Placement);
-
-    /// <summary>A replica needs no actor that finds addresses, because a member's name says which node it is on.</summary>
-    public Props? Finder => null;
-
-    public StateMachineList StateMachines => new([]);
-
-    /// <summary>The node's actor, which alone may change the members. The placement adds members only on nodes that are up.</summary>
-    public IActorRef? MemberManager => node.Actor;
+    /// <summary>A flood of entities must not hold up the placement.</summary>
+    public WorkBudget? Budget => local.Group == RegionGroup.Placement ? null : node.Budget;
 
     /// <summary>A group needs all its voters to activate a version.</summary>
     /// <remarks>
@@ -63,26 +52,25 @@ internal sealed class Replica(LocalReplica local, ReplicaServices node) : IServe
     /// </remarks>
     public int MinVotersForActivation => local.Placement.Replicas.Length;
 
-    /// <summary>Ordinary events are logged at the debug level. Those of a thousand groups would bury everything else.</summary>
-    public LogLevel RoutineLogLevel => LogLevel.DebugLevel;
-
-    public MetricSeries Metrics => node.Metrics;
-
-    /// <summary>A replica has no gauges of its own, because a time series per group would be too many.</summary>
-    public bool HasGaugesPerServer => false;
-
-    /// <summary>A replica lists no certificates. The node warns about them, or each group would repeat the warning.</summary>
-    public IReadOnlyList<ICertificateSource> Certificates => [];
-
-    public OverloadPeriod Overload => node.Overload;
-
-    /// <summary>A flood of entities must not hold up the placement.</summary>
-    public WorkBudget? Budget => local.Group == RegionGroup.Placement ? null : node.Budget;
-
-    public bool GathersProposals => true;
-
     public static string TooFewVoters(int voters) =>
         $"it has {voters} of its {PlacementMap.ReplicasPerGroup} voters, and waits until the other replicas have its data";
+
+    /// <summary>Returns the setup of the server. It has no directory, repair or certificates, because those belong to the node.</summary>
+    public ServerSetup SetupAt(Address address) => new(GroupSettings.Of(node.Setup, local.Group, local.Id))
+    {
+        Replica = this,
+        Incarnation = MemberSteps.IncarnationOf(local.Id.Node),
+        Background = node.Setup.Background,
+        Mark = new MarkSlot(() => node.Marks, local.Group - RegionGroup.Placement),
+        ClientFactory = () => new OwnClient(node.CreateClient(local.Group), local.Id.Name.Value),
+
+        // The events of a thousand groups would bury everything else.
+        RoutineLogLevel = LogLevel.DebugLevel,
+        Metrics = node.Metrics,
+        Commands = OperatorCommands.At($"{address}").ForGroup(node.Setup.Name, local.Group),
+        Overload = node.Overload,
+        WhenRefused = OnRefused,
+    };
 
     public string? PathOf(ServerId member) => node.Paths.Of(local.Group, ReplicaId.Of(member));
 
@@ -103,52 +91,120 @@ internal sealed class Replica(LocalReplica local, ReplicaServices node) : IServe
         return created;
     }
 
-    public OperatorCommands CommandsAt(Address address, ActorPath supervisor) =>
-        OperatorCommands.At($"{address}").ForGroup(node.Setup.Name, local.Group);
+    public void Send(ServerId member, object message) => node.Outbox.Add(NodeId.In(member.Value), local.Group, message);
 
-    public IPeerDirectory CreateDirectory(IActorContext context, ServerContext server) => new GroupDirectory(this, server);
+    // What the server's actor calls.
 
-    public (RaftClient Client, string Contact) CreateClient(ActorSystem system, IActorRef supervisor) =>
-        (node.CreateClient(local.Group), local.Id.Name.Value);
+    public IPeerDirectory Attach(ServerContext server)
+    {
+        _context = server;
+        _reporter = new GroupReporter();
+        _problems = [];
+        _isGathering = false;
+        _server = server.Self;
+        return new GroupDirectory(this, server);
+    }
+
+    public void Detach()
+    {
+        _server = null;
+        node.Actor.Tell(new ReplicaChanged(local, State: null), ActorRefs.NoSender);
+    }
+
+    public IReadOnlyList<RaftInput> OnStarted() =>
+        local.Initial is { } initial ? [new Bootstrap(_context.Now, initial), .. News()] : News();
+
+    public IReadOnlyList<RaftInput> Handle(IRegionNews message) => message is LeaderNews news ? [news.Input] : News();
+
+    /// <remarks>
+    /// If all groups campaigned at once, their votes would queue for longer than the timeout, and each round would start another.
+    /// </remarks>
+    public bool MustAwaitTurn(TimerTick tick)
+    {
+        if (tick is not ElectionTimeout timeout || ReferenceEquals(timeout, _awaited))
+        {
+            return false;
+        }
+
+        if (!GroupReporter.WouldCampaign(_context.Protocol, _context.Now))
+        {
+            return false;
+        }
+
+        _awaited = timeout;
+        node.Actor.Tell(new TurnWanted(local, timeout), ActorRefs.NoSender);
+        return true;
+    }
+
+    /// <remarks>
+    /// Each of many groups gets its commands one by one, and a round of replication costs about the same for one as for several. So a
+    /// leader waits while earlier entries are in progress. The wait ends when entries are applied, or at the next timer.
+    /// </remarks>
+    public bool Gathers(bool canWait)
+    {
+        _isGathering = canWait && _context.Protocol.LastApplied < _context.Protocol.LastLogIndex;
+        return _isGathering;
+    }
+
+    public bool EndGathering()
+    {
+        var wasGathering = _isGathering;
+        _isGathering = false;
+        return wasGathering && _context.Protocol.Role == RaftRole.Leader;
+    }
+
+    public bool MaySend(SendSnapshotChunk chunk) => node.Snapshots.TryUse(local.Group, chunk, node.Clock.HighResMonotonicClock);
 
     /// <summary>Returns why a seeded group of entities must wait for its other voters, or null.</summary>
     /// <remarks>The placement group goes on, because only a new placement can replace a node that fails to catch up.</remarks>
-    public string? WhyTooFewVoters(ServerContext server, IPeerDirectory peers)
+    public string? WhyTooFewVoters()
     {
-        var voters = server.Protocol.Configuration.Voters.Length;
+        var voters = _context.Protocol.Configuration.Voters.Length;
         var isBeingFilled = local is { Placement.Seed: not null, Group: not RegionGroup.Placement };
         return isBeingFilled && voters < local.Placement.Replicas.Length ? TooFewVoters(voters) : null;
     }
 
-    public IReadOnlyList<RaftInput> NewsFor(ServerContext server)
+    public void ReportIfChanged()
     {
-        // A change of the disk wakes a leader, so report only real ones.
-        var links = new LinksChanged(server.Now, Linked);
-        var isFull = node.IsDiskFull;
-        var wasFull = server.Protocol.UnhealthyReasons.HasFlag(UnhealthyReasons.DiskFull);
-        return isFull == wasFull ? [links] : [links, new DiskSpaceChanged(server.Now, isFull)];
-    }
-
-    public void Attach(IActorRef? server)
-    {
-        _server = server;
-        if (server is null)
+        if (_reporter.Next(_context.Protocol, _problems, _context.Now) is { } report)
         {
-            node.Actor.Tell(new ReplicaChanged(local, State: null), ActorRefs.NoSender);
+            node.Actor.Tell(new ReplicaChanged(local, report), ActorRefs.NoSender);
         }
     }
 
-    public void Send(ServerId member, object message) => node.Outbox.Add(NodeId.In(member.Value), local.Group, message);
+    public void ReportProblems(IReadOnlyList<ServerProblem> problems)
+    {
+        if (!problems.SequenceEqual(_problems))
+        {
+            _problems = problems;
+        }
 
-    public void Report(GroupReport report) => node.Actor.Tell(new ReplicaChanged(local, report), ActorRefs.NoSender);
+        // The handlers move with each event, so the node learns of them only here, about once a second.
+        var handlers = _context.Protocol.Role == RaftRole.Leader ? _context.Protocol.State.Handlers : [];
+        if (!handlers.SequenceEqual(_reporter.Handlers))
+        {
+            _reporter.Handlers = handlers;
+        }
 
-    public void OnRefused(RaftStatus status, Exception cause)
+        ReportIfChanged();
+    }
+
+    private IReadOnlyList<RaftInput> News()
+    {
+        // A change of the disk wakes a leader, so report only real ones.
+        var links = new LinksChanged(_context.Now, Linked);
+        var isFull = node.IsDiskFull;
+        var wasFull = _context.Protocol.UnhealthyReasons.HasFlag(UnhealthyReasons.DiskFull);
+        return isFull == wasFull ? [links] : [links, new DiskSpaceChanged(_context.Now, isFull)];
+    }
+
+    private void OnRefused(RaftStatus status, Exception cause)
     {
         node.Actor.Tell(new ReplicaRefused(local, status, IsDamaged: cause is DataDamagedException), ActorRefs.NoSender);
         var ban = cause switch
         {
-            { InnerException: OutdatedCopyException proof } => DirectoryBan.Outdated($"in {Settings.ClusterId}, {proof.Message}"),
-            InvariantViolationException { IsLostWrite: true } => DirectoryBan.HasLostWrites($"in {Settings.ClusterId}, {cause.Message}"),
+            { InnerException: OutdatedCopyException proof } => DirectoryBan.Outdated($"in {status.ClusterId}, {proof.Message}"),
+            InvariantViolationException { IsLostWrite: true } => DirectoryBan.HasLostWrites($"in {status.ClusterId}, {cause.Message}"),
             _ => null,
         };
         if (ban is not null)
@@ -156,22 +212,6 @@ internal sealed class Replica(LocalReplica local, ReplicaServices node) : IServe
             node.Actor.Tell(new BanDirectory(ban), ActorRefs.NoSender);
         }
     }
-
-    public void OnStopped()
-    {
-        // The node closes the file of the marks, once for all its replicas.
-    }
-
-    /// <summary>Always false. The node reports that it is downed, or each group would repeat the warning.</summary>
-    public bool IsDowned(ActorSystem system) => false;
-
-    public bool TryDefer(ElectionTimeout timeout)
-    {
-        node.Actor.Tell(new TurnWanted(local, timeout), ActorRefs.NoSender);
-        return true;
-    }
-
-    public bool MaySend(SendSnapshotChunk chunk) => node.Snapshots.TryUse(local.Group, chunk, node.Clock.HighResMonotonicClock);
 }
 
 /// <summary>What the replicas of a node share. Any thread may use it.</summary>
@@ -202,3 +242,9 @@ internal sealed record ReplicaRefused(LocalReplica Replica, RaftStatus Status, b
 internal sealed record BanDirectory(string Why) : IDeadLetterSuppression;
 
 internal sealed record TurnWanted(LocalReplica Replica, ElectionTimeout Timeout) : IDeadLetterSuppression;
+
+/// <summary>Tells a replica's server that the links or the disk of its node have changed.</summary>
+internal sealed record NodeNews : IRegionNews;
+
+/// <summary>Gives a replica's server a <see cref="LeaderGone"/> or a <see cref="LeaderMissed"/>.</summary>
+internal sealed record LeaderNews(RaftInput Input) : IRegionNews;

@@ -18,7 +18,7 @@ internal sealed class ReplicaActors(IActorContext context, NodeSetup setup, Repl
     private readonly Dictionary<LocalReplica, Replica> _running = [];
     private readonly BoundedLog _log = BoundedLog.For(context);
 
-    /// <summary>Returns a replica's host, or null if the replica has not been started yet, or has been stopped.</summary>
+    /// <summary>Returns a running replica, or null if it has not been started yet, or has been stopped.</summary>
     public Replica? Of(LocalReplica? replica) => replica is null ? null : _running.GetValueOrDefault(replica);
 
     public void Tell(LocalReplica replica, object message) => Of(replica)?.Server?.Tell(message, context.Self);
@@ -29,8 +29,9 @@ internal sealed class ReplicaActors(IActorContext context, NodeSetup setup, Repl
             ? new StateMachineFactory(() => new PlacementRegister(), setup.Codec)
             : new StateMachineFactory(setup.CreateEntities, setup.Codec);
         var replica = new Replica(local, services);
+        var address = ((ExtendedActorSystem)context.System).Provider.DefaultAddress;
         var name = ReplicaPaths.ActorNameOf(local.Group, local.Id);
-        replica.Supervisor = context.ActorOf(RaftSupervisor.PropsOf(replica, stateMachines), name);
+        replica.Supervisor = context.ActorOf(RaftSupervisor.PropsOf(replica.SetupAt(address), stateMachines), name);
         _running.Add(local, replica);
     }
 

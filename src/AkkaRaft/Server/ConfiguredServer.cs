@@ -37,13 +37,13 @@ internal sealed class ConfiguredServer
         return repair;
     }
 
-    public Task<IActorRef> StartAsync(SingleServerHost host, Func<IStateMachine> stateMachine, string actorName)
+    public Task<IActorRef> StartAsync(ServerSetup setup, Func<IStateMachine> stateMachine, string actorName)
     {
-        var repair = Lock(host.Settings, stateMachine());
-        SystemLifetime.StopAtShutdown(_system, host.Settings, () => _raft);
+        var repair = Lock(setup.Settings, stateMachine());
+        SystemLifetime.StopAtShutdown(_system, setup.Settings, () => _raft);
         return _sequence.RunAsync(repair, () =>
         {
-            _raft = Raft.Start(_system, stateMachine, host with { Repair = repair }, actorName);
+            _raft = Raft.Start(_system, stateMachine, setup with { Repair = repair }, actorName);
             return Task.FromResult(_raft);
         });
     }

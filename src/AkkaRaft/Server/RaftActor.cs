@@ -40,63 +40,64 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private readonly StatusReporter _status;            // Reports the server's status.
     private readonly LogReader _logReader;              // Shows the log to operators.
     private readonly LeadershipAnnouncer _leadership;   // Tells the application when this server gains or loses leadership.
-    private readonly HostLink _hostLink;                // Takes turns with the other servers of its host, and reports to it.
+    private readonly IReplica? _replica;                // In a region, takes turns with the node's other servers. Otherwise null.
     private readonly ServerStart _start;                // Prepares the protocol after the replay.
 
     private readonly RaftOptions _options;
-    private readonly IServerHost _host;
+    private readonly ServerSetup _setup;
     private RaftRole _behavior = RaftRole.Follower;
     private bool _isFinishing;
     private bool _isReadyToStop;
 
     public RaftActor(
-        IServerHost host, StateMachineFactory stateMachines, LeadershipFeed leadership, ServerAvailability availability,
+        ServerSetup setup, StateMachineFactory stateMachines, LeadershipFeed leadership, ServerAvailability availability,
         ServerFailed? lastFailure)
     {
-        var settings = host.Settings;
+        var settings = setup.Settings;
         PersistenceId = settings.PersistenceId;
         JournalPluginId = settings.JournalPluginId;
         SnapshotPluginId = settings.SnapshotPluginId;
         _options = settings.Protocol;
-        _host = host;
+        _setup = setup;
         _server = new ServerContext(Context, settings.ServerId, Timers)
         {
-            Scheduler = host.Hooks.SchedulerOf(Context.System),
-            Logger = new RaftServerLogger(BoundedLog.For(Context), settings, host.RoutineLogLevel),
-            Commands = host.CommandsAt(((ExtendedActorSystem)Context.System).Provider.DefaultAddress, Context.Parent.Path),
-            Diagnostics = new ServerDiagnostics(host.Metrics, _options.MaxWriteStall) { Certificates = host.Certificates },
+            Scheduler = setup.Hooks.SchedulerOf(Context.System),
+            Logger = new RaftServerLogger(BoundedLog.For(Context), settings, setup.RoutineLogLevel),
+            Commands = setup.CommandsAt(Context.System, Context.Parent),
+            Diagnostics = new ServerDiagnostics(setup.Metrics, _options.MaxWriteStall) { Certificates = setup.Certificates },
         };
         _protocolTimers = new ProtocolTimers(_server, _options);
-        _journal = new ServerJournal(settings, _server, stateMachines.StateFormat, host.Data)
+        _journal = new ServerJournal(settings, _server, stateMachines.StateFormat, setup.Data)
         {
-            Incarnation = host.Incarnation ?? host.Hooks.NewId(),
+            Incarnation = setup.Incarnation ?? setup.Hooks.NewId(),
         };
         _journal.OnRestarted(lastFailure);
-        _disk = new DiskMonitor(Context.System, settings, host.Data, _server);
+        _disk = new DiskMonitor(Context.System, settings, setup.Data, _server);
         _leadership = new LeadershipAnnouncer(_server, leadership);
 
-        host.Attach(Self);
-        _hostLink = new HostLink(host, _server);
-        var directory = host.CreateDirectory(Context, _server);
+        // In a region, the node's links carry the messages to peers.
+        _replica = setup.Replica;
+        var directory = _replica?.Attach(_server)
+            ?? new PeerDirectory(Context, settings, _server, setup.Discovery, setup.Hooks.Interceptor);
         _peers = new PeerTransport(settings, _server, directory, _journal);
 
         _reports = new ReportTransport(settings, _server, _peers, stateMachines);
-        _requests = new ClientRequestHandler(Context, host, _server, _peers, stateMachines);
+        _requests = new ClientRequestHandler(Context, setup, _server, _peers, stateMachines);
 
-        var props = StateMachineActor.PropsOf(host, stateMachines, _server.Diagnostics, availability, _server.Commands);
+        var props = StateMachineActor.PropsOf(setup, stateMachines, _server.Diagnostics, availability, _server.Commands);
         var machine = Context.ActorOf(props, "state-machine");
         Context.Watch(machine);
         _stateMachine = new StateMachineDriver(machine, settings, _server, directory, stateMachines, _reports, _requests);
-        _snapshots = new SnapshotCoordinator(Context, host, _server, _peers, machine);
-        _problems = new ProblemMonitor(host, _server, directory, _peers.FrameSizes, _stateMachine, availability, Context.System);
+        _snapshots = new SnapshotCoordinator(Context, setup, _server, _peers, machine);
+        _problems = new ProblemMonitor(setup, _server, directory, _peers.FrameSizes, _stateMachine, availability, Context.System);
         _status = new StatusReporter(
-            Context.System, host, _server, _journal, _disk, _peers, _stateMachine, _snapshots, _problems, lastFailure?.Why);
+            Context.System, setup, _server, _journal, _disk, _peers, _stateMachine, _snapshots, _problems, lastFailure?.Why);
         _logReader = new LogReader(settings, _server, stateMachines);
-        host.Hooks.Status?.Server = () => _server.IsOpen ? _status.Current() : null;
+        setup.Hooks.Status?.Server = () => _server.IsOpen ? _status.Current() : null;
 
         var replay = new JournalReplay(settings, _journal, _server);
         _start = new ServerStart(
-            Context, settings, host, _server, _journal, replay, _peers, stateMachines, machine, _snapshots.StoreActor);
+            Context, settings, setup, _server, _journal, replay, _peers, stateMachines, machine, _snapshots.StoreActor);
 
         Recover<JournalOwner>(owner => replay.Replay(LastSequenceNr, owner));
         Recover<RaftEvent>(record => replay.Replay(LastSequenceNr, record));
@@ -256,11 +257,8 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
                 break;
 
             // From a host that watches the links and the disk.
-            case HostChanged:
-                OnHostChanged();
-                break;
-            case LeaderGone or LeaderMissed:
-                Step((RaftInput)message);
+            case IRegionNews news:
+                OnRegionNews(news);
                 break;
 
             // Any other tick belongs to a former role.
@@ -320,22 +318,22 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private void OnTimer(TimerTick tick)
     {
         SubmitGathered();
-        if (_protocolTimers.Accept(tick) && !_hostLink.MustAwaitTurn(tick))
+        if (_protocolTimers.Accept(tick) && _replica?.MustAwaitTurn(tick) != true)
         {
             Step(new TimerElapsed(_server.Now, tick.Timer));
         }
     }
 
-    private void OnHostChanged()
+    private void OnRegionNews(IRegionNews message)
     {
-        Step(_host.NewsFor(_server));
+        Step(_replica!.Handle(message));
         _start.AskAgain();
     }
 
     private void OnClientMessage(ClientMessage message)
     {
         Step(_requests.Receive(message, Sender));
-        if (_requests.IsBatchComplete && !_hostLink.Gathers(_requests.CanWait))
+        if (_requests.IsBatchComplete && _replica?.Gathers(_requests.CanWait) != true)
         {
             SubmitBatch();
         }
@@ -346,7 +344,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     private void SubmitGathered()
     {
-        if (_hostLink.EndGathering())
+        if (_replica?.EndGathering() == true)
         {
             SubmitBatch();
         }
@@ -442,7 +440,8 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             Step(_snapshots.OnTick());
         }
 
-        _hostLink.OnProblems(_problems.LogChanges());
+        var problems = _problems.LogChanges();
+        _replica?.ReportProblems(problems);
         _stateMachine.EndRestIfNeeded();
     }
 
@@ -463,7 +462,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         {
             effects = _start.Protocol.Step(input, _server.UtcNow);
         }
-        catch (InvariantViolationException cause) when (cause.IsLostWrite && _host.Data is { } directory)
+        catch (InvariantViolationException cause) when (cause.IsLostWrite && _setup.Data is { } directory)
         {
             _server.Refuse(DirectoryBan.Impose(directory, DirectoryBan.HasLostWrites(cause.Message)));
             throw;
@@ -474,8 +473,8 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             throw;
         }
 
-        _host.Hooks.OnStep?.Invoke(input, effects);
-        _hostLink.ReportIfChanged();
+        _setup.Hooks.OnStep?.Invoke(input, effects);
+        _replica?.ReportIfChanged();
         _start.WriteHistoryOnce();
         _server.Logger.MembersIfChanged(_server.CurrentTerm, _server.Protocol.Configuration);
         for (var i = 0; i < effects.Count; i++)
@@ -552,7 +551,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
                 _start.OnJoined(joined);
                 break;
             case FormationChanged formation:
-                _server.Logger.Waits(_server.CurrentTerm, FormationText.Of(_server.Id, formation.Status, _host.Settings.Members));
+                _server.Logger.Waits(_server.CurrentTerm, FormationText.Of(_server.Id, formation.Status, _setup.Settings.Members));
                 break;
             case OtherHistoryFound found:
                 _server.Logger.OtherHistory(_server.CurrentTerm, found.Other, _server.Protocol.History);
@@ -671,7 +670,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     {
         Become(Follower);
         Step(new Started(_server.Now));
-        Step(_hostLink.OnStarted());
+        Step(_replica?.OnStarted() ?? []);
         _peers.Directory.WatchConnections();
         _start.OnStarted();
         _disk.Measure();
@@ -758,13 +757,13 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     protected override void PostStop()
     {
         // The state machine's actor has stopped by now, so its mark is final.
-        foreach (var report in _isFinishing ? _server.Protocol.LastReports(_host.Mark.Current) : [])
+        foreach (var report in _isFinishing ? _server.Protocol.LastReports(_setup.Mark.Current) : [])
         {
             _reports.Send(report);
         }
 
-        _host.Attach(server: null);
-        _host.Hooks.Status?.Server = null;
+        _replica?.Detach();
+        _setup.Hooks.Status?.Server = null;
         _protocolTimers.CancelAll();
         _leadership.End();
         _server.Diagnostics.Dispose();

@@ -35,7 +35,7 @@ namespace AkkaRaft.Server;
 internal sealed class RaftSupervisor : UntypedActor, IWithTimers
 #pragma warning restore CA1001
 {
-    private readonly IServerHost _host;
+    private readonly ServerSetup _setup;
     private readonly StateMachineFactory _stateMachines;
     private readonly RaftServerLogger _logger;
     private readonly LeadershipFeed _leadership;
@@ -70,25 +70,25 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
     private TimeSpan _startedAt;
     private TimeSpan _backoff;
 
-    public RaftSupervisor(IServerHost host, StateMachineFactory stateMachines, Props? eventHandlers)
+    public RaftSupervisor(ServerSetup setup, StateMachineFactory stateMachines, Props? eventHandlers)
     {
-        var settings = host.Settings;
-        _host = host;
+        var settings = setup.Settings;
+        _setup = setup;
         _settings = settings;
         _stateMachines = stateMachines;
-        _repair = host.Repair;
-        _logger = new RaftServerLogger(BoundedLog.For(Context), settings, host.RoutineLogLevel);
+        _repair = setup.Repair;
+        _logger = new RaftServerLogger(BoundedLog.For(Context), settings, setup.RoutineLogLevel);
         _leadership = new LeadershipFeed(Context.System.EventStream, settings.ClusterId, settings.ServerId);
-        _asks = new PendingAsks(settings, stateMachines.Codec, Context, Timers, host.Hooks.InterceptReply);
+        _asks = new PendingAsks(settings, stateMachines.Codec, Context, Timers, setup.Hooks.InterceptReply);
         _bareMessages = new BareMessages(settings.ServerId, _logger);
         _down = StatusWhileDown(HostHealth.Starting);
-        host.Hooks.Status?.Supervisor = () => _down;
+        setup.Hooks.Status?.Supervisor = () => _down;
         if (settings.KeepBackgroundGcAlive)
         {
             BackgroundGcKeeper.Start();
         }
 
-        if (host.Finder is { } finder)
+        if (setup.Discovery?.Finder is { } finder)
         {
             Context.ActorOf(finder, "discovery");
         }
@@ -100,7 +100,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
 
         if (settings.BackupDirectory.Length > 0)
         {
-            var source = new ServerBackups(host, Context.System, Self, stateMachines.MemberTokens);
+            var source = new ServerBackups(setup, Context.System, Self, stateMachines.MemberTokens);
             Context.ActorOf(BackupScheduler.PropsOf(settings, source), "backups");
         }
     }
@@ -109,12 +109,12 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
 
     private static TimeSpan Now => Context.System.Scheduler.HighResMonotonicClock;
 
-    public static Props PropsOf(IServerHost host, StateMachineFactory stateMachines)
+    public static Props PropsOf(ServerSetup setup, StateMachineFactory stateMachines)
     {
         // Check the handlers here, so that a mistake reaches the caller of Raft.Start.
-        var eventHandlers = EventHandlerHost.PropsOf(host, stateMachines);
-        return Props.Create(() => new RaftSupervisor(host, stateMachines, eventHandlers))
-            .WithDispatcher(host.Settings.Dispatcher).WithMailbox(GuardedMailbox.Id);
+        var eventHandlers = EventHandlerHost.PropsOf(setup, stateMachines);
+        return Props.Create(() => new RaftSupervisor(setup, stateMachines, eventHandlers))
+            .WithDispatcher(setup.Settings.Dispatcher).WithMailbox(GuardedMailbox.Id);
     }
 
     protected override SupervisorStrategy SupervisorStrategy() => BoundedLog.StopAndReport(_logger.Crashed);
@@ -136,13 +136,13 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
 
     protected override void PostStop()
     {
-        _host.Hooks.Status?.Supervisor = null;
+        _setup.Hooks.Status?.Supervisor = null;
         _repairing.Cancel();
         _repairing.Dispose();
         _leadership.EventHandlers = null;
         _leadership.End();
         _asks.End();
-        _host.OnStopped();
+        _setup.CloseMarks();
         base.PostStop();
     }
 
@@ -395,7 +395,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
 
             // From clients and the host.
             case ListStateMachines:
-                Sender.Tell(_host.StateMachines);
+                Sender.Tell(_setup.StateMachines);
                 break;
             case AwaitStarted when _startOutcome is null:
                 _awaitingStart.Add(Sender);
@@ -427,13 +427,13 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         }
     }
 
-    private Task<DiskMeasured>? MeasureDiskAsync() => DiskMonitor.MeasureAsync(Context.System, _settings, _host.Data, wasFull: true);
+    private Task<DiskMeasured>? MeasureDiskAsync() => DiskMonitor.MeasureAsync(Context.System, _settings, _setup.Data, wasFull: true);
 
     // The transitions.
 
     private void BecomeStarting()
     {
-        var props = Props.Create(() => new RaftActor(_host, _stateMachines, _leadership, _availability, _failure));
+        var props = Props.Create(() => new RaftActor(_setup, _stateMachines, _leadership, _availability, _failure));
         var server = Context.ActorOf(props.WithDispatcher(_settings.Dispatcher).WithMailbox(GuardedMailbox.Id), "server");
         Context.Watch(server);
         _startedAt = Now;
@@ -497,7 +497,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         _repairing.Cancel();
         _logger.Refused(cause);
         Announce(new ServerRefused(cause));
-        _host.OnRefused(_down, cause);
+        _setup.WhenRefused?.Invoke(_down, cause);
         Become(Refused);
     }
 
@@ -578,6 +578,12 @@ internal sealed record AwaitStarted;
 internal sealed record GetLeadershipFeed;
 
 internal sealed record StopGracefully;
+
+/// <summary>
+/// Tells a server that its host has begun to stop. The host's open requests may take long to end, and the host may be killed meanwhile. So
+/// a leader hands over now, and keeps serving those requests as a follower.
+/// </summary>
+internal sealed record HostIsStopping : IDeadLetterSuppression;
 
 internal sealed record ReadyToStop;
 

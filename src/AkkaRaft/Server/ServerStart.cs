@@ -28,7 +28,7 @@ namespace AkkaRaft.Server;
 internal sealed class ServerStart(
     IActorContext context,
     RaftSettings settings,
-    IServerHost host,
+    ServerSetup setup,
     ServerContext server,
     ServerJournal journal,
     JournalReplay replay,
@@ -55,7 +55,7 @@ internal sealed class ServerStart(
     public StartPhase OnReplayed(long lastSequenceNr)
     {
         replay.Complete(lastSequenceNr);
-        RefuseIfFails(() => host.Data?.OnReplayed(replay.LastRecord));
+        RefuseIfFails(() => setup.Data?.OnReplayed(replay.LastRecord));
         if (replay.State.Snapshot is { LinkedBytes: > 0 } && settings.StorageEngine is null)
         {
             server.Refuse(
@@ -108,7 +108,7 @@ internal sealed class ServerStart(
     public StartPhase AskForPromises()
     {
         // The journal has its first record now, and no peer has heard of this server yet.
-        RefuseIfFails(() => host.Data?.WriteIdentity());
+        RefuseIfFails(() => setup.Data?.WriteIdentity());
         context.Parent.Tell(new ServerStarted());
         if (peers.StartCheck.IsAnsweredBy(OtherVoters))
         {
@@ -201,7 +201,7 @@ internal sealed class ServerStart(
     public void WriteHistoryOnce()
     {
         var protocol = server.Protocol;
-        if (!_hasWrittenHistory && host.Data is { } directory && protocol.History != 0 && protocol.Configuration.Members.Any())
+        if (!_hasWrittenHistory && setup.Data is { } directory && protocol.History != 0 && protocol.Configuration.Members.Any())
         {
             _hasWrittenHistory = true;
             WriteInBackground(directory, protocol.History);
@@ -248,7 +248,7 @@ internal sealed class ServerStart(
             server.Refuse(ClusterBootstrap.JoinRefusal());
         }
 
-        if (state.IsEmpty && host.Data is { WasRepaired: true } directory)
+        if (state.IsEmpty && setup.Data is { WasRepaired: true } directory)
         {
             directory.Warn(
                 "waiting for the leader of its cluster after a repair. If you are restoring that cluster or forming a new one, stop this"
@@ -284,8 +284,8 @@ internal sealed class ServerStart(
         }
 
         var founders = FoundersFor(state);
-        RefuseIfFails(() => host.Mark.Open(journal.Incarnation, settings.PersistenceId, host.Hooks.NewId, hasLog: !state.IsEmpty));
-        var mark = host.Mark.Current;
+        RefuseIfFails(() => setup.Mark.Open(journal.Incarnation, settings.PersistenceId, setup.Hooks.NewId, hasLog: !state.IsEmpty));
+        var mark = setup.Mark.Current;
         stateMachine.Tell(new MarkOpened(mark));
         if (state.IsEmpty)
         {
@@ -301,11 +301,11 @@ internal sealed class ServerStart(
         var onDisk = new Promise(state.CurrentTerm, state.LastIndex);
 
         // A replica has the incarnation of its node. So an empty journal does not make it a newcomer: the node may be an old copy.
-        var isNew = state.IsEmpty && host.Incarnation is null;
+        var isNew = state.IsEmpty && setup.Incarnation is null;
         peers.StartCheck = new StartCheck(settings.ServerId, UnixMilliseconds(), onDisk, isNew);
         var founderIds = founders.Select(member => member.Id);
         Protocol = new RaftServer(
-            settings.ServerId, founderIds, state, options, host.Hooks.Seed(), journal.Incarnation, NewHistory(), ProfileWith(mark));
+            settings.ServerId, founderIds, state, options, setup.Hooks.Seed(), journal.Incarnation, NewHistory(), ProfileWith(mark));
         server.Open(Protocol.View);
 
         // The protocol has the entries now. A second reference would keep them in memory after a trim.
@@ -319,11 +319,13 @@ internal sealed class ServerStart(
     {
         BuildId = stateMachines.BuildId,
         Mark = mark,
-        ForgetsMark = host.Mark.IsVolatile,
+        ForgetsMark = setup.Mark.IsVolatile,
         FailsCommands = settings.OnException == OnException.FailCommand,
         LatestVersion = stateMachines.LatestVersion,
         ActivatesVersions = settings.AutoActivateVersion,
-        MinVotersForActivation = host.MinVotersForActivation,
+
+        // Outside a region, one is enough. After a restore, the other members are learners from the start, so they are asked.
+        MinVotersForActivation = setup.Replica?.MinVotersForActivation ?? 1,
         UsesTime = stateMachines.UsesContext,
         TimeEntryInterval = settings.TimeEntryInterval,
         EventHandlers = [.. settings.EventHandlers.Select(handler => handler.Name)],
@@ -344,7 +346,7 @@ internal sealed class ServerStart(
         }
     }
 
-    private long NewHistory() => HistoryStart.NewId(context.System.Scheduler.Now, host.Hooks.NewId());
+    private long NewHistory() => HistoryStart.NewId(context.System.Scheduler.Now, setup.Hooks.NewId());
 
     private long UnixMilliseconds() => context.System.Scheduler.Now.ToUnixTimeMilliseconds();
 }

@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.Data;
 using AkkaRaft.Server.Health;
-using AkkaRaft.Server.Host;
 
 namespace AkkaRaft.Server;
 

@@ -89,7 +89,7 @@ internal sealed class KilledNode(TestCluster cluster, LogIndex acknowledged) : I
     private async Task<LogIndex> LastIndexAsync(ActorSystem system)
     {
         var timeout = TimeSpan.FromSeconds(30);
-        var raft = Raft.Start(system, () => new KeyValueStore(), new SingleServerHost(_node.Server));
+        var raft = Raft.Start(system, () => new KeyValueStore(), new ServerSetup(_node.Server));
         await Raft.WhenStarted(raft).WaitAsync(timeout);
         var status = await Eventually.GetAsync("the server's status", async () =>
             (await raft.Ask<Raft.StatusReply>(new Raft.Status(), timeout)).Status is { DownReason: null } up ? up : null);

@@ -1,5 +1,5 @@
 using Akka.Actor;
-using AkkaRaft.Server.Host;
+using AkkaRaft.Server;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.Server;

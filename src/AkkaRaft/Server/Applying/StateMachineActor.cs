@@ -60,26 +60,26 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private long _lastEventBeforeEntry;
 
     public StateMachineActor(
-        IServerHost host, StateMachineFactory stateMachines, ServerDiagnostics diagnostics, ServerAvailability availability,
+        ServerSetup setup, StateMachineFactory stateMachines, ServerDiagnostics diagnostics, ServerAvailability availability,
         OperatorCommands commands)
     {
         var self = Self;
-        var settings = host.Settings;
-        _clock = host.Hooks.SchedulerOf(Context.System);
+        var settings = setup.Settings;
+        _clock = setup.Hooks.SchedulerOf(Context.System);
         _diagnostics = diagnostics;
-        _digests = new StateDigests(Context.Parent, host.Background);
-        _checks = new StateChecks(Context.Parent, host.Background);
-        _user = new UserStateMachine(settings, stateMachines, host.Hooks.Observer);
-        _mark = host.Mark;
+        _digests = new StateDigests(Context.Parent, setup.Background);
+        _checks = new StateChecks(Context.Parent, setup.Background);
+        _user = new UserStateMachine(settings, stateMachines, setup.Hooks.Observer);
+        _mark = setup.Mark;
         _applier = new Applier<Answer>(_user.State, this, mark: default);
         _replies = new ReplyBatcher(settings, Context.Parent);
         var backups = new BackupService(settings, _user, Context.System, Timers, () => self.Tell(new RunDueQueries(), self));
         _events = new EventFeed(settings, _user);
         _origins = stateMachines.EventOrigins;
-        var gate = new RequestGate(Context.System, host, stateMachines);
+        var gate = new RequestGate(Context.System, setup, stateMachines);
         _queries = new QueryRunner(
             settings, stateMachines, _user, backups, _events, _replies, _dueQueries, Context.System.Scheduler, Timers, gate);
-        _restorer = new SnapshotRestorer(settings, stateMachines, host.Background);
+        _restorer = new SnapshotRestorer(settings, stateMachines, setup.Background);
         _server = new LocalServer(Context.System, settings, Context.Parent.Path.Parent, () => (_replies.Term, _replies.History))
         {
             Availability = availability,
@@ -87,7 +87,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
             Commands = commands,
         };
         _user.Attach(_server);
-        host.Hooks.Status?.StateMachine = WithDigest;
+        setup.Hooks.Status?.StateMachine = WithDigest;
         Receive<MarkOpened>(opened => _applier = new Applier<Answer>(_user.State, this, opened.Mark));
         Receive<EntryBatch>(OnApply);
         Receive<ServeQueries>(serve => _applier.Read(new StateReader(() => Serve(serve), why => Refuse(serve, why))));
@@ -111,10 +111,10 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     bool IApplierShell<Answer>.IsBatchOverdue => _clock.HighResMonotonicClock - _batchStartedAt > MaxBatchTime;
 
     public static Props PropsOf(
-        IServerHost host, StateMachineFactory stateMachines, ServerDiagnostics diagnostics, ServerAvailability availability,
+        ServerSetup setup, StateMachineFactory stateMachines, ServerDiagnostics diagnostics, ServerAvailability availability,
         OperatorCommands commands) =>
-        Props.Create(() => new StateMachineActor(host, stateMachines, diagnostics, availability, commands))
-            .WithDispatcher(host.Settings.StateMachineDispatcher).WithMailbox(GuardedMailbox.Id);
+        Props.Create(() => new StateMachineActor(setup, stateMachines, diagnostics, availability, commands))
+            .WithDispatcher(setup.Settings.StateMachineDispatcher).WithMailbox(GuardedMailbox.Id);
 
     protected override void PostStop()
     {

@@ -6,9 +6,9 @@ using AkkaRaft.Server.Host;
 namespace AkkaRaft.Server.Backups;
 
 /// <summary>Takes backups of a single server, as a client would.</summary>
-internal sealed class ServerBackups(IServerHost host, ActorSystem system, IActorRef supervisor, MemberTokens tokens) : IBackupSource
+internal sealed class ServerBackups(ServerSetup setup, ActorSystem system, IActorRef supervisor, MemberTokens tokens) : IBackupSource
 {
-    public string Owner => host.Settings.ServerId.Value;
+    public string Owner => setup.Settings.ServerId.Value;
 
     public async Task<long> HistoryAsync()
     {
@@ -30,7 +30,7 @@ internal sealed class ServerBackups(IServerHost host, ActorSystem system, IActor
 
     private (RaftClient Client, string Contact) CreateClient()
     {
-        var (client, contact) = host.CreateClient(system, supervisor);
+        var (client, contact) = setup.CreateClient(system, supervisor);
         client.Token = tokens.Own;
         return (client, contact);
     }

@@ -19,22 +19,22 @@ internal sealed class EventHandlerHost : ReceiveActor
     private CancellationTokenSource? _term;
 
     public EventHandlerHost(
-        IServerHost host, MemberTokens tokens, IReadOnlyDictionary<string, Func<StoredEvent, CancellationToken, Task>> handlers)
+        ServerSetup setup, MemberTokens tokens, IReadOnlyDictionary<string, Func<StoredEvent, CancellationToken, Task>> handlers)
     {
         _handlers = handlers;
-        (_client, _contact) = host.CreateClient(Context.System, Context.Parent);
+        (_client, _contact) = setup.CreateClient(Context.System, Context.Parent);
         _client.Token = tokens.Own;
         Receive<LeadershipGained>(_ => Start());
         Receive<LeadershipLost>(_ => Stop());
     }
 
     /// <summary>Returns the props of the host, or null if the server has no handlers. It throws as <see cref="Bind"/> does.</summary>
-    public static Props? PropsOf(IServerHost host, StateMachineFactory stateMachines)
+    public static Props? PropsOf(ServerSetup setup, StateMachineFactory stateMachines)
     {
-        var handlers = Bind(host.Settings, stateMachines);
+        var handlers = Bind(setup.Settings, stateMachines);
         return handlers.Count == 0
             ? null
-            : Props.Create(() => new EventHandlerHost(host, stateMachines.MemberTokens, handlers)).WithMailbox(GuardedMailbox.Id);
+            : Props.Create(() => new EventHandlerHost(setup, stateMachines.MemberTokens, handlers)).WithMailbox(GuardedMailbox.Id);
     }
 
     /// <exception cref="RaftConfigurationException">Two handlers have one name, or the state machine cannot publish events.</exception>

@@ -16,7 +16,7 @@ namespace AkkaRaft.Server.Health;
 /// Lists the server's lasting problems, logs when each begins and ends, and sends clients away while the server is unhealthy.
 /// </summary>
 internal sealed class ProblemMonitor(
-    IServerHost host, ServerContext server, IPeerDirectory directory, FrameSizes frameSizes, StateMachineDriver stateMachine,
+    ServerSetup setup, ServerContext server, IPeerDirectory directory, FrameSizes frameSizes, StateMachineDriver stateMachine,
     ServerAvailability availability, ActorSystem system)
 {
     private const int MaxLossesListed = 20;
@@ -38,7 +38,7 @@ internal sealed class ProblemMonitor(
 
     private bool? _serves;
 
-    private ServerId Id => host.Settings.ServerId;
+    private ServerId Id => setup.Settings.ServerId;
 
     public IReadOnlyList<ServerProblem> Current() =>
         [.. Unhealthy(), .. Warnings(), .. stateMachine.EventHandlers.Problems(), .. server.Problems.All];
@@ -80,7 +80,7 @@ internal sealed class ProblemMonitor(
         var reasons = server.Protocol.UnhealthyReasons;
         if (reasons.HasFlag(UnhealthyReasons.JournalStalled))
         {
-            var limit = SettingsReader.ToText(host.Settings.Protocol.MaxWriteStall);
+            var limit = SettingsReader.ToText(setup.Settings.Protocol.MaxWriteStall);
             yield return new(
                 ProblemKind.JournalStalled,
                 $"the journal of {Id} has confirmed no write for {limit}. Check its disk or database, and the host's thread pool");
@@ -109,7 +109,7 @@ internal sealed class ProblemMonitor(
         if (reasons.HasFlag(UnhealthyReasons.Removed))
         {
             // Stopping a region's node would stop all its other replicas too.
-            var remedy = host.MemberManager is null ? "Stop it, and send its clients to a member" : "Its node deletes it after the move";
+            var remedy = setup.Replica is null ? "Stop it, and send its clients to a member" : "Its node deletes it after the move";
             yield return new(ProblemKind.Removed, $"{Id} was removed from the cluster. {remedy}");
         }
 
@@ -143,7 +143,7 @@ internal sealed class ProblemMonitor(
                 + " also be rebuilt");
         }
 
-        var limit = SettingsReader.ToText(host.Settings.Protocol.MaxApplyDelay);
+        var limit = SettingsReader.ToText(setup.Settings.Protocol.MaxApplyDelay);
         return new(
             ProblemKind.ApplyLagging,
             $"the state machine of {Id} is slow or blocked: entry {next} has waited for more than {limit} (akka-raft.max-apply-delay)");
@@ -173,23 +173,23 @@ internal sealed class ProblemMonitor(
             yield return problem;
         }
 
-        if (CertificateInUse.WhatExpires(host.Certificates, Id, system.Scheduler.Now) is { } expiry)
+        if (CertificateInUse.WhatExpires(setup.Certificates, Id, system.Scheduler.Now) is { } expiry)
         {
             yield return new(ProblemKind.CertificateExpires, expiry);
         }
 
-        if (CertificateInUse.WhatIsNotLoaded(host.Certificates, Id) is { } notLoaded)
+        if (CertificateInUse.WhatIsNotLoaded(setup.Certificates, Id) is { } notLoaded)
         {
             yield return new(ProblemKind.CertificateNotLoaded, notLoaded);
         }
 
-        // A region's node reports this once for all its replicas.
-        if (host.MemberManager is null && Exposure.Of(system).Problem is { } exposed)
+        // A region's node reports these once for all its replicas.
+        if (setup.Replica is null && Exposure.Of(system).Problem is { } exposed)
         {
             yield return exposed;
         }
 
-        if (host.IsDowned(system))
+        if (setup.Replica is null && DownedNode.Is(system))
         {
             yield return new(ProblemKind.Downed, DownedNode.Description);
         }
@@ -201,8 +201,8 @@ internal sealed class ProblemMonitor(
                 $"the clock of {Id} is {lag.TotalMinutes:0} minutes behind the state machine's time. Check the clocks of all members");
         }
 
-        var unlisted = server.Protocol.Configuration.Voters.Except(host.Settings.Members.Select(member => member.Id)).ToList();
-        if (unlisted.Count > 0 && !host.Settings.Join && server.Protocol.Configuration.IsMember(Id))
+        var unlisted = server.Protocol.Configuration.Voters.Except(setup.Settings.Members.Select(member => member.Id)).ToList();
+        if (unlisted.Count > 0 && !setup.Settings.Join && server.Protocol.Configuration.IsMember(Id))
         {
             yield return new(
                 ProblemKind.StaleMemberList,

@@ -15,7 +15,7 @@ namespace AkkaRaft.Server.Health;
 /// <summary>Collects the server's status from its parts, for clients and for the metrics.</summary>
 internal sealed class StatusReporter(
     ActorSystem system,
-    IServerHost host,
+    ServerSetup setup,
     ServerContext server,
     ServerJournal journal,
     DiskMonitor disk,
@@ -47,8 +47,8 @@ internal sealed class StatusReporter(
 
     public void PublishMetricsIfDue()
     {
-        // Checking for a listener first saves reading the clock in every step.
-        if (RaftMetrics.Term.Enabled && host.HasGaugesPerServer && server.Diagnostics.MustPublish(server.Now))
+        // Checking for a listener first saves reading the clock in every step. A region sums up the gauges of its many groups itself.
+        if (RaftMetrics.Term.Enabled && setup.Replica is null && server.Diagnostics.MustPublish(server.Now))
         {
             server.Diagnostics.Publish(server.Now, Current(), journal.PendingWrites, journal.Waited);
         }
@@ -65,8 +65,8 @@ internal sealed class StatusReporter(
         var protocol = server.Protocol;
         return new RaftStatus
         {
-            ClusterId = host.Settings.ClusterId,
-            Server = host.Settings.ServerId,
+            ClusterId = setup.Settings.ClusterId,
+            Server = setup.Settings.ServerId,
             Address = _address,
             Role = server.Protocol.Role,
             Term = server.CurrentTerm,
@@ -74,7 +74,7 @@ internal sealed class StatusReporter(
             CommitIndex = server.Protocol.CommitIndex,
             LastApplied = server.Protocol.LastApplied,
             Leader = server.Protocol.Leader,
-            Members = protocol.Formation is null ? peers.Directory.Members() : host.Settings.Members,
+            Members = protocol.Formation is null ? peers.Directory.Members() : setup.Settings.Members,
             UnresponsiveMembers = peers.Directory.Unresponsive(),
             LostMembers = peers.Directory.LostMembers(),
             ConnectionFailures = DialResults.Of(system).Explain(UnresponsiveNodes()),
@@ -102,7 +102,7 @@ internal sealed class StatusReporter(
             LongestLeaderContactGap = server.Protocol.Role == RaftRole.Leader ? TimeSpan.Zero : peers.LongestContactGap,
             IsDiskFull = protocol.UnhealthyReasons.HasFlag(UnhealthyReasons.DiskFull),
             FreeDiskBytes = disk.FreeBytes,
-            LastFailure = server.Now - _startedAt <= host.Settings.RestartBackoffMax ? lastFailure : null,
+            LastFailure = server.Now - _startedAt <= setup.Settings.RestartBackoffMax ? lastFailure : null,
             Progress = protocol.Progress,
             Incarnation = journal.Extent.HasOwner ? journal.Incarnation : 0,
             IsWaitingToJoin = !protocol.Configuration.Members.Any(),

@@ -23,14 +23,14 @@ namespace AkkaRaft.Server.Requests;
 /// that they share one write and one round of replication.
 /// </summary>
 internal sealed class ClientRequestHandler(
-    IActorContext context, IServerHost host, ServerContext server, PeerTransport peers, StateMachineFactory stateMachines)
+    IActorContext context, ServerSetup setup, ServerContext server, PeerTransport peers, StateMachineFactory stateMachines)
 {
     private const int SmallBatch = 8;
 
     /// <summary>How long the first commands of a new cluster wait for the activation of the latest version.</summary>
     private static readonly TimeSpan ActivationTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly RaftSettings _settings = host.Settings;
+    private readonly RaftSettings _settings = setup.Settings;
     private readonly List<ProposeRequest> _proposals = [];
     private readonly List<QueryRequest> _queries = [];
 
@@ -40,18 +40,19 @@ internal sealed class ClientRequestHandler(
     /// <summary>The highest index that the protocol has required for a query.</summary>
     private LogIndex _readIndex;
     private int _received;
+    private bool _hasAcceptedCommands;
 
-    public PendingRequests Pending { get; } = new(host, server, peers.Directory);
+    public PendingRequests Pending { get; } = new(setup, server, peers.Directory);
 
     public RequestAdmission Admission => Pending.Admission;
 
-    public MemberChanges Members => field ??= new(context, host, server, peers.Directory, Pending);
+    public MemberChanges Members => field ??= new(context, setup, server, peers.Directory, Pending);
 
     public AccessControl Access => field ??= new(
-        server, stateMachines, Pending, new RequestGate(context.System, host, stateMachines), Exposure.Of(context.System),
+        server, stateMachines, Pending, new RequestGate(context.System, setup, stateMachines), Exposure.Of(context.System),
         ClientPermissions.Of(context.System));
 
-    public EventHandlerTable EventHandlers { get; } = new(host.Settings, server);
+    public EventHandlerTable EventHandlers { get; } = new(setup.Settings, server);
 
     public FailingCallers FailingCallers { get; } = new(server);
 
@@ -306,7 +307,7 @@ internal sealed class ClientRequestHandler(
                 _proposals.Add(proposal);
                 return [];
             case ProposeRequest { Entry: OpenSession open } proposal:
-                _proposals.Add(proposal with { Entry = open with { Id = new SessionId(host.Hooks.NewId()) } });
+                _proposals.Add(proposal with { Entry = open with { Id = new SessionId(setup.Hooks.NewId()) } });
                 return [];
             case QueryRequest when _queries.Count + Pending.Queries >= _settings.Protocol.MaxPendingReads:
                 Pending.Reject(request, RejectionReason.Overloaded);
@@ -389,7 +390,7 @@ internal sealed class ClientRequestHandler(
             return null;
         }
 
-        if (host.WhyTooFewVoters(server, peers.Directory) is { } tooFew)
+        if (WhyTooFewVoters() is { } tooFew)
         {
             return Rejection.Of(RejectionReason.LeaderNotReady, tooFew);
         }
@@ -422,6 +423,30 @@ internal sealed class ClientRequestHandler(
             var why = $"checking {request.Decoded?.GetType()} failed: {cause.GetType()}: {FailureText.Of(cause)}";
             return Rejection.Of(RejectionReason.InvalidCommand, why);
         }
+    }
+
+    /// <summary>
+    /// Returns why a restored server must not accept commands yet, or null. Such a server is the only voter until another member has caught
+    /// up. It waits only for members that respond, because an operator may have formed the cluster without the others. Members that are
+    /// added later never hold it up.
+    /// </summary>
+    private string? WhyTooFewVoters()
+    {
+        // A region knows how many voters each group should have.
+        if (setup.Replica is { } replica)
+        {
+            return replica.WhyTooFewVoters();
+        }
+
+        var members = server.Protocol.Configuration;
+        var isAlone = !_hasAcceptedCommands && server.Protocol.IsRestored && members.Voters.Length == 1;
+        if (isAlone && members.Promotable.Except(peers.Directory.Unresponsive()).Any())
+        {
+            return "it has the only copy of the restored data, and the other members are still catching up";
+        }
+
+        _hasAcceptedCommands = true;
+        return null;
     }
 
     private Rejection? WhyVersionForbids(object command)

@@ -12,7 +12,7 @@ namespace AkkaRaft.Server.Requests;
 
 /// <summary>Handles membership changes. The leader asks each new member for its status before it appends the change.</summary>
 internal sealed class MemberChanges(
-    IActorContext context, IServerHost host, ServerContext server, IPeerDirectory directory, PendingRequests pending)
+    IActorContext context, ServerSetup setup, ServerContext server, IPeerDirectory directory, PendingRequests pending)
 {
     private readonly Dictionary<ServerId, RaftStatus> _answers = [];
     private readonly Dictionary<long, RaftMember> _unanswered = [];
@@ -28,14 +28,14 @@ internal sealed class MemberChanges(
 
     public IReadOnlyList<RaftInput> Submit(ChangeMembersRequest request)
     {
-        if (host.MemberManager is { } manager && !manager.Equals(request.Client))
+        if (setup.Replica is { } replica && !replica.Node.Equals(request.Client))
         {
             Refuse(request, RejectionReason.InvalidChange, WhyNotInRegion(server.Commands.RegionOverview!));
             return [];
         }
 
         RaftMember[] candidates = [.. request.Changes.Select(MemberChecks.Candidate).OfType<RaftMember>()];
-        if (candidates.Length == 0 || server.Protocol.Role != RaftRole.Leader || host.MemberManager is not null)
+        if (candidates.Length == 0 || server.Protocol.Role != RaftRole.Leader || setup.Replica is not null)
         {
             return [new ChangeMembers(server.Now, pending.Add(request), request.Changes, request.IsForwarded)];
         }
@@ -52,8 +52,8 @@ internal sealed class MemberChanges(
             return [];
         }
 
-        var isShorter = request.ProbeTime > TimeSpan.Zero && request.ProbeTime < host.Settings.MemberProbeTimeout;
-        _deadline = server.Now + (isShorter ? request.ProbeTime : host.Settings.MemberProbeTimeout);
+        var isShorter = request.ProbeTime > TimeSpan.Zero && request.ProbeTime < setup.Settings.MemberProbeTimeout;
+        _deadline = server.Now + (isShorter ? request.ProbeTime : setup.Settings.MemberProbeTimeout);
         _probed = request;
         _answers.Clear();
         _unanswered.Clear();
@@ -92,7 +92,7 @@ internal sealed class MemberChanges(
             context.ActorSelection(candidate.ContactPath).Tell(new GetStatus { Id = id }, server.Self);
         }
 
-        var interval = host.Settings.Protocol.ElectionTimeoutMax;
+        var interval = setup.Settings.Protocol.ElectionTimeoutMax;
         server.StartTimer(nameof(ProbeAgain), new ProbeAgain(), left < interval ? left : interval);
         return [];
     }
@@ -121,7 +121,7 @@ internal sealed class MemberChanges(
         _probed = null;
         var version = Math.Max(server.Protocol.State.StateMachineVersion, server.Protocol.UnappliedVersion);
         var refusals = request.Changes.Select(
-            one => MemberChecks.WhyRefused(one, _answers.GetValueOrDefault(one.Id), host.Settings, server, version));
+            one => MemberChecks.WhyRefused(one, _answers.GetValueOrDefault(one.Id), setup.Settings, server, version));
         if (server.Protocol.Role == RaftRole.Leader && refusals.OfType<string>().FirstOrDefault() is { } why)
         {
             var detail = DialResults.Append(why, DialResults.Of(context.System).Explain(_unanswered.Values.Select(each => each.Node)));

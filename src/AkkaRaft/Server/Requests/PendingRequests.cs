@@ -11,15 +11,15 @@ using AkkaRaft.Server.Protocol;
 namespace AkkaRaft.Server.Requests;
 
 /// <summary>Holds each request until the protocol decides its outcome. The state machine's actor sends the results.</summary>
-internal sealed class PendingRequests(IServerHost host, ServerContext server, IPeerDirectory directory)
+internal sealed class PendingRequests(ServerSetup setup, ServerContext server, IPeerDirectory directory)
 {
     private readonly Dictionary<RequestId, ClientRequest> _requests = [];
     private readonly Dictionary<RequestId, List<QueryRequest>> _reads = [];
     private readonly Dictionary<Route, List<ClientRequest>> _toForward = [];
-    private readonly ReplyBatcher _replies = new(host.Settings, server.Self);
+    private readonly ReplyBatcher _replies = new(setup.Settings, server.Self);
     private long _lastId;
 
-    public RequestAdmission Admission => field ??= new(host, server, this);
+    public RequestAdmission Admission => field ??= new(setup, server, this);
 
     public int Queries { get; private set; }
 
@@ -111,7 +111,7 @@ internal sealed class PendingRequests(IServerHost host, ServerContext server, IP
     /// <summary>Sends the replies and the requests to forward that have been collected.</summary>
     public void Flush()
     {
-        var settings = host.Settings;
+        var settings = setup.Settings;
         var history = server.Protocol.History;
         _replies.Term = server.CurrentTerm;
         _replies.History = history;

@@ -16,7 +16,7 @@ internal sealed class RequestAdmission
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
 
-    private readonly IServerHost _host;
+    private readonly ServerSetup _setup;
     private readonly ServerContext _server;
     private readonly PendingRequests _pending;
     private readonly AdmissionControl<ClientRequest> _control;
@@ -25,12 +25,13 @@ internal sealed class RequestAdmission
     private bool _isTickSet;
     private bool _hasReportedOverload;
 
-    public RequestAdmission(IServerHost host, ServerContext server, PendingRequests pending)
+    public RequestAdmission(ServerSetup setup, ServerContext server, PendingRequests pending)
     {
-        _host = host;
+        _setup = setup;
         _server = server;
         _pending = pending;
-        _control = new AdmissionControl<ClientRequest>(host.Settings.Protocol.MaxUnappliedBytes, CostClassOf, Shed, host.Budget);
+        _control = new AdmissionControl<ClientRequest>(
+            setup.Settings.Protocol.MaxUnappliedBytes, CostClassOf, Shed, setup.Replica?.Budget);
     }
 
     public bool HasWaiting => _control.HasWaiting;
@@ -52,7 +53,7 @@ internal sealed class RequestAdmission
 
     public void Enqueue(ClientRequest request, TimeSpan now)
     {
-        var timeLeft = request.Deadline is { } deadline ? deadline - now : _host.Settings.RequestTimeout;
+        var timeLeft = request.Deadline is { } deadline ? deadline - now : _setup.Settings.RequestTimeout;
         var isQuery = request is QueryRequest;
         var ticket = new Ticket<ClientRequest>(request)
         {
@@ -134,7 +135,7 @@ internal sealed class RequestAdmission
     public void OnRejected(int count)
     {
         _server.Diagnostics.Shed(count);
-        if (_host.Overload.Record(count, _server.Now))
+        if (_setup.Overload.Record(count, _server.Now))
         {
             _hasReportedOverload = true;
             _server.Logger.Overloaded(_server.CurrentTerm);
@@ -146,7 +147,7 @@ internal sealed class RequestAdmission
     {
         _isTickSet = false;
         _control.DropLate(_server.Now);
-        if (_hasReportedOverload && _host.Overload.TryEnd(_server.Now) is { } ended)
+        if (_hasReportedOverload && _setup.Overload.TryEnd(_server.Now) is { } ended)
         {
             _hasReportedOverload = false;
             _server.Logger.OverloadEnded(_server.CurrentTerm, ended.Rejected, ended.Duration);

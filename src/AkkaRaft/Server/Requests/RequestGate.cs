@@ -10,7 +10,7 @@ namespace AkkaRaft.Server.Requests;
 /// Asks the state machine whether a caller may send a request, and records each refusal and each administrative act. A state machine
 /// without users allows everything. Thread-safe.
 /// </summary>
-internal sealed class RequestGate(ActorSystem system, IServerHost host, StateMachineFactory stateMachines)
+internal sealed class RequestGate(ActorSystem system, ServerSetup setup, StateMachineFactory stateMachines)
 {
     private readonly AccessLog _log = AccessLog.OfRemoting(system);
 
@@ -32,12 +32,12 @@ internal sealed class RequestGate(ActorSystem system, IServerHost host, StateMac
         }
 
         // A region moves replicas and leaders all the time, and backs up each group. It records its operators' requests itself.
-        if (host.MemberManager is not null && request.Client.Path.Address.HasLocalScope)
+        if (setup.Replica is not null && request.Client.Path.Address.HasLocalScope)
         {
             return true;
         }
 
-        var subject = $"for {host.Settings.ClusterId} {details}";
+        var subject = $"for {setup.Settings.ClusterId} {details}";
         if (request is ServerRequest or QueryRequest)
         {
             _log.AdmittedPoll(caller, act, subject);

@@ -17,7 +17,8 @@ internal sealed class SnapshotCoordinator
     private readonly ServerContext _server;
     private readonly PeerTransport _peers;
     private readonly IActorRef _stateMachine;
-    private readonly IServerHost _host;
+    private readonly IReplica? _replica;
+    private readonly bool _hasRowsOnDisk;
 
     /// <summary>The snapshot that is being written. The writing thread sets it.</summary>
     private volatile DurableFile? _writing;
@@ -32,15 +33,17 @@ internal sealed class SnapshotCoordinator
     private string? _damage;
 
     public SnapshotCoordinator(
-        IActorContext context, IServerHost host, ServerContext server, PeerTransport peers, IActorRef stateMachine)
+        IActorContext context, ServerSetup setup, ServerContext server, PeerTransport peers, IActorRef stateMachine)
     {
         _server = server;
         _peers = peers;
         _stateMachine = stateMachine;
-        _host = host;
-        if (host.Settings.SnapshotDirectory.Length > 0)
+        _replica = setup.Replica;
+        _hasRowsOnDisk = setup.Settings.StorageEngine is not null;
+        if (setup.Settings.SnapshotDirectory.Length > 0)
         {
-            StoreActor = context.ActorOf(SnapshotStoreActor.PropsOf(host.Settings, host.Background, file => _writing = file), "snapshots");
+            var props = SnapshotStoreActor.PropsOf(setup.Settings, setup.Background, file => _writing = file);
+            StoreActor = context.ActorOf(props, "snapshots");
         }
     }
 
@@ -72,7 +75,8 @@ internal sealed class SnapshotCoordinator
 
     public void ReadChunk(SendSnapshotChunk chunk)
     {
-        if (_host.MaySend(chunk))
+        // The groups of a region take turns.
+        if (_replica?.MaySend(chunk) ?? true)
         {
             Ask(StoreActor!, chunk);
         }
@@ -84,7 +88,7 @@ internal sealed class SnapshotCoordinator
         {
             Ask(_server.Self, new SnapshotNotStored(chunk.Snapshot, "akka-raft.snapshot-directory is not set"));
         }
-        else if (chunk.Snapshot.LinkedBytes > 0 && _host.Settings.StorageEngine is null)
+        else if (chunk.Snapshot.LinkedBytes > 0 && !_hasRowsOnDisk)
         {
             Ask(_server.Self, new SnapshotNotStored(chunk.Snapshot, "the leader has its rows on disk. Call UseStateOnDisk on all members"));
         }
@@ -108,8 +112,7 @@ internal sealed class SnapshotCoordinator
         }
 
         // Each start would have to load all rows of a plain snapshot again. If this attempt fails, the next snapshot is due as usual.
-        var needsLinked = _host.Settings.StorageEngine is not null
-            && _server.Protocol.Snapshot is { LinkedBytes: 0 } plain && plain != _latestAtCapture;
+        var needsLinked = _hasRowsOnDisk && _server.Protocol.Snapshot is { LinkedBytes: 0 } plain && plain != _latestAtCapture;
         return needsLinked ? [new SnapshotRequested(_server.Now)] : [];
     }
 

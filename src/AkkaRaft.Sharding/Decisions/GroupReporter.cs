@@ -2,9 +2,9 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Replicated;
 
-namespace AkkaRaft.Server.Host;
+namespace AkkaRaft.Sharding.Decisions;
 
-/// <summary>Decides when a server's host gets a new <see cref="GroupReport"/>. It is pure, so the simulator runs it too.</summary>
+/// <summary>Decides when a replica's node gets a new <see cref="GroupReport"/>. It is pure, so the simulator runs it too.</summary>
 internal sealed class GroupReporter
 {
     private GroupReport? _reported;
@@ -18,7 +18,7 @@ internal sealed class GroupReporter
     /// <summary>The value for <see cref="GroupReport.Handlers"/>. Setting another instance causes a report.</summary>
     public IReadOnlyList<HandlerProgress> Handlers { get; set; } = [];
 
-    /// <summary>Whether an election timeout would start a campaign now, so that the host must hear of it first.</summary>
+    /// <summary>Whether an election timeout would start a campaign now, so that the node must hear of it first.</summary>
     public static bool WouldCampaign(ProtocolView server, TimeSpan now) =>
         !HasLeader(server) && now >= server.ElectionDeadline && server.Configuration.IsVoter(server.Id);
 

@@ -2,9 +2,9 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Replicated;
 
-namespace AkkaRaft.Server.Host;
+namespace AkkaRaft.Sharding.Decisions;
 
-/// <summary>What a server tells its host whenever any of it changes.</summary>
+/// <summary>What a replica tells its node whenever any of it changes.</summary>
 /// <param name="Role">Its role.</param>
 /// <param name="Term">Its term.</param>
 /// <param name="Leader">The leader, if that is this server or the link vouches for it; otherwise null.</param>

@@ -3,11 +3,11 @@ using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
-using AkkaRaft.Server.Host;
+using AkkaRaft.Sharding.Decisions;
 
-namespace AkkaRaft.Tests.Server.Host;
+namespace AkkaRaft.Sharding.Tests.Decisions;
 
-/// <summary>When a follower tells its host that it has caught up. Snapshot requests do not carry the leader's commit index.</summary>
+/// <summary>When a follower tells its node that it has caught up. Snapshot requests do not carry the leader's commit index.</summary>
 public class GroupReporterTests
 {
     private static readonly ServerId Leader = new("leader");
