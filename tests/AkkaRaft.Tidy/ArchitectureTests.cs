@@ -82,6 +82,14 @@ public sealed class ArchitectureTests
     }
 
     [Fact]
+    public void Only_the_behaviors_decide_what_a_role_does_with_a_request() => Findings.AssertNone((
+        from type in Code.Types
+        where type.Namespace?.FullName == "AkkaRaft.Server.Requests"
+        from call in type.Dependencies.OfType<MethodCallDependency>()
+        where call.Target.FullName == $"{Engine}.ProtocolView" && call.TargetMember.Name == "get_Role()"
+        select $"{type.FullName} asks for the role").Distinct());
+
+    [Fact]
     public void Only_the_supervisor_knows_the_actor()
     {
         var users =

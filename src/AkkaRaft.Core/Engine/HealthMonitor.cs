@@ -108,6 +108,9 @@ internal sealed class HealthMonitor(ServerState state)
         }
     }
 
+    /// <summary>Why clients must go to another server. Only an unhealthy server may ask.</summary>
+    public Rejection Refusal => Rejection.Of(IsRemoved ? RejectionReason.NotAMember : RejectionReason.Unhealthy, Describe());
+
     /// <summary>
     /// Whether the state machine lags only because the log lacks the decision about a failed command. That says nothing about this server.
     /// A successor would have to wait for the same former leaders.
@@ -153,8 +156,11 @@ internal sealed class HealthMonitor(ServerState state)
     }
 
     /// <summary>Tells a client to go to another server.</summary>
-    public void Refuse(RequestId request) =>
-        state.Reject(request, IsRemoved ? RejectionReason.NotAMember : RejectionReason.Unhealthy, Describe());
+    public void Refuse(RequestId request)
+    {
+        var refusal = Refusal;
+        state.Reject(request, refusal.Reason, refusal.Detail);
+    }
 
     private static UnhealthyReasons When(bool condition, UnhealthyReasons reason) => condition ? reason : UnhealthyReasons.None;
 

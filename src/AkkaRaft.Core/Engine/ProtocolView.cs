@@ -148,6 +148,11 @@ internal sealed class ProtocolView(
     public bool IsStateCurrent => state.Machine.IsCurrent;
 
     /// <summary>
+    /// Whether the state has all entries that earlier terms have committed. Only a leader knows that without asking another server.
+    /// </summary>
+    public bool HasAppliedEarlierTerms => Role == RaftRole.Leader && IsStateCurrent;
+
+    /// <summary>
     /// Whether this is a leader that may activate a newer version in a moment, so that commands which need it should wait.
     /// </summary>
     public bool IsActivatingVersion => server.Role is LeaderState { IsActivatingVersion: true };
@@ -192,6 +197,9 @@ internal sealed class ProtocolView(
 
     /// <summary>Whether a report comes from a member of this history. <see cref="ReportReceived"/> ignores any other.</summary>
     public bool Accepts(StateReport report) => state.Reports.Accepts(report);
+
+    /// <inheritdoc cref="ServerState.WhyNotForward" />
+    public Rejection? WhyNotForward(bool forwarded) => state.WhyNotForward(forwarded);
 
     /// <summary>Why a new cluster cannot be formed without some members (<see cref="FormCluster"/>), or null if it can.</summary>
     public string? WhyNotFormWithout(IReadOnlyList<ServerId> absent) => formation.WhyNotWithout(absent);

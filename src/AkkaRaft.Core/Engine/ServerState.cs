@@ -227,22 +227,30 @@ internal sealed class ServerState
 
     public void ForwardOrReject(RequestId request, bool forwarded)
     {
-        if (Health.IsRemoved || History.OlderHistory is not null)
+        if (WhyNotForward(forwarded) is { } rejection)
         {
-            Health.Refuse(request);
-        }
-        else if (Term.Leader is not { } leader)
-        {
-            Reject(request, Configuration.IsMember(Id) ? RejectionReason.NoLeaderKnown : RejectionReason.NotAMember);
-        }
-        else if (Options.ForwardToLeader && !forwarded)
-        {
-            Emit(new Forward(request, leader));
+            Reject(request, rejection.Reason, rejection.Detail);
         }
         else
         {
-            Reject(request, RejectionReason.NotLeader);
+            Emit(new Forward(request, Term.Leader!.Value));
         }
+    }
+
+    /// <summary>Returns why a request cannot be forwarded to the leader, or null. No request is forwarded twice.</summary>
+    public Rejection? WhyNotForward(bool forwarded)
+    {
+        if (Health.IsRemoved || History.OlderHistory is not null)
+        {
+            return Health.Refusal;
+        }
+
+        if (Term.Leader is null)
+        {
+            return Rejection.Of(Configuration.IsMember(Id) ? RejectionReason.NoLeaderKnown : RejectionReason.NotAMember);
+        }
+
+        return Options.ForwardToLeader && !forwarded ? null : Rejection.Of(RejectionReason.NotLeader);
     }
 
     public void Require(bool condition, [InterpolatedStringHandlerArgument("condition")] InvariantFacts facts)

@@ -35,7 +35,11 @@ internal sealed record GetStatus(bool WithDigest = false) : ServerRequest
     public bool IsUnheard { get; init; }
 }
 
-internal sealed record StatusAnswer(long Id, RaftStatus Status, string? Refusal = null) : IRaftWireMessage, IDeadLetterSuppression
+/// <summary>A message for a leader that checks or looks for new members. A server asks for another's status only for that.</summary>
+internal interface IMembershipMessage;
+
+internal sealed record StatusAnswer(long Id, RaftStatus Status, string? Refusal = null)
+    : IRaftWireMessage, IMembershipMessage, IDeadLetterSuppression
 {
     /// <summary>The answer to a <see cref="ReadLogRequest"/>. Null if the server cannot check the client's permission yet.</summary>
     public LogPage? Log { get; init; }

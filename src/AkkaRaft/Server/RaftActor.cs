@@ -10,6 +10,7 @@ using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
 using AkkaRaft.Rules;
+using AkkaRaft.Security;
 using AkkaRaft.Server.Applying;
 using AkkaRaft.Server.Health;
 using AkkaRaft.Server.Host;
@@ -33,12 +34,17 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private readonly DiskMonitor _disk;                 // Notices a full disk before the journal does.
     private readonly PeerTransport _peers;              // Sends messages to other servers, and checks theirs.
     private readonly ReportTransport _reports;          // Carries the members' reports on their state machines.
-    private readonly ClientRequestHandler _requests;    // Batches client requests, and holds them until the protocol decides.
+    private readonly RequestBatch _batch;               // Checks and collects the requests of clients.
+    private readonly LeaderWrites _writes;              // On a leader, admits and validates writes.
+    private readonly MemberChanges _members;            // On a leader, probes new members.
+    private readonly WriteForwarder _forwarder;         // In the other roles, sends writes or their clients to the leader.
+    private readonly ClientReads _reads;                // Takes queries through the protocol and the admission.
+    private readonly PendingRequests _pending;          // Holds requests until the protocol decides, and collects the replies.
     private readonly StateMachineDriver _stateMachine;  // Passes committed entries and queries to the user's code.
     private readonly SnapshotCoordinator _snapshots;    // Takes, sends and stores snapshots.
     private readonly ProblemMonitor _problems;          // Lists lasting problems, and sends clients away from an unhealthy server.
     private readonly StatusReporter _status;            // Reports the server's status.
-    private readonly LogReader _logReader;              // Shows the log to operators.
+    private readonly OperatorRequests _operator;        // Answers the requests for this particular server.
     private readonly LeadershipAnnouncer _leadership;   // Tells the application when this server gains or loses leadership.
     private readonly IReplica? _replica;                // In a region, takes turns with the node's other servers. Otherwise null.
     private readonly ServerStart _start;                // Prepares the protocol after the replay.
@@ -82,17 +88,26 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _peers = new PeerTransport(settings, _server, directory, _journal);
 
         _reports = new ReportTransport(settings, _server, _peers, stateMachines);
-        _requests = new ClientRequestHandler(Context, setup, _server, _peers, stateMachines);
+        _pending = new PendingRequests(setup, _server, directory);
+        var gate = new RequestGate(Context.System, setup, stateMachines);
+        var access = new AccessControl(
+            _server, stateMachines, _pending, gate, Exposure.Of(Context.System), ClientPermissions.Of(Context.System), _replica);
+        _reads = new ClientReads(settings, _server, _pending, access);
+        _batch = new RequestBatch(Context, settings, _server, _peers.Filter, _pending, access, _reads);
+        _members = new MemberChanges(Context, setup, _server, directory, _pending);
+        _writes = new LeaderWrites(setup, _server, directory, stateMachines, _pending, access, _members, _reads);
+        _forwarder = new WriteForwarder(_server, directory, _pending);
 
         var props = StateMachineActor.PropsOf(setup, stateMachines, _server.Diagnostics, availability, _server.Commands);
         var machine = Context.ActorOf(props, "state-machine");
         Context.Watch(machine);
-        _stateMachine = new StateMachineDriver(machine, settings, _server, directory, stateMachines, _reports, _requests);
+        _stateMachine = new StateMachineDriver(
+            machine, settings, _server, directory, stateMachines, _reports, _batch, access, _writes.FailingCallers);
         _snapshots = new SnapshotCoordinator(Context, setup, _server, _peers, machine);
         _problems = new ProblemMonitor(setup, _server, directory, _peers.FrameSizes, _stateMachine, availability, Context.System);
         _status = new StatusReporter(
             Context.System, setup, _server, _journal, _disk, _peers, _stateMachine, _snapshots, _problems, lastFailure?.Why);
-        _logReader = new LogReader(settings, _server, stateMachines);
+        _operator = new OperatorRequests(_server, access, _status, new LogReader(settings, _server, stateMachines), _snapshots);
         setup.Hooks.Status?.Server = () => _server.IsOpen ? _status.Current() : null;
 
         var replay = new JournalReplay(settings, _journal, _server);
@@ -112,7 +127,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    // The roles, as in figure 2 of the Raft paper.
+    // The roles. Each lists what it handles, and the protocol has the rules of the Raft paper's figure 2 for that.
 
     private void Follower()
     {
@@ -123,32 +138,24 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         Command<PeerMessage<TimeoutNow>>(OnPeerMessage);
         Command<PeerMessage<ReadIndexReply>>(OnPeerMessage);
         Command<ElectionTimeout>(OnTimer);
-        CommandAny(InEveryRole);
+        Command<ClientMessage>(ForwardWrites);
+        InEveryRole();
     }
 
     /// <summary>
-    /// The role in which the server asks whether it could win an election, without raising its term (dissertation, section 9.6).
+    /// A pre-candidate has this behavior too. It asks whether it could win, without raising its term (dissertation, section 9.6).
     /// </summary>
-    private void PreCandidate()
-    {
-        Command<PeerMessage<PreVoteReply>>(OnPeerMessage);
-        Command<PeerMessage<AppendEntries>>(OnPeerMessage);
-        Command<PeerMessage<InstallSnapshot>>(OnPeerMessage);
-        Command<PeerMessage<PreVote>>(OnPeerMessage);
-        Command<PeerMessage<RequestVote>>(OnPeerMessage);
-        Command<ElectionTimeout>(OnTimer);
-        CommandAny(InEveryRole);
-    }
-
     private void Candidate()
     {
+        Command<PeerMessage<PreVoteReply>>(OnPeerMessage);
         Command<PeerMessage<RequestVoteReply>>(OnPeerMessage);
         Command<PeerMessage<AppendEntries>>(OnPeerMessage);
         Command<PeerMessage<InstallSnapshot>>(OnPeerMessage);
         Command<PeerMessage<PreVote>>(OnPeerMessage);
         Command<PeerMessage<RequestVote>>(OnPeerMessage);
         Command<ElectionTimeout>(OnTimer);
-        CommandAny(InEveryRole);
+        Command<ClientMessage>(RejectWrites);
+        InEveryRole();
     }
 
     private void Leader()
@@ -158,131 +165,134 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         Command<PeerMessage<ReadIndexRequest>>(OnPeerMessage);
         Command<PeerMessage<PreVote>>(OnPeerMessage);
         Command<PeerMessage<RequestVote>>(OnPeerMessage);
+        Command<PeerMessage<AppendEntries>>(OnPeerMessage);     // In this term, these two would mean that there are two leaders.
+        Command<PeerMessage<InstallSnapshot>>(OnPeerMessage);   // The protocol then stops the server.
         Command<HeartbeatDue>(OnTimer);
         Command<CommitNoticeDue>(OnTimer);
-
-        // A leader uses this timeout to check that it still hears from a quorum.
-        Command<ElectionTimeout>(OnTimer);
-
-        // In this term, these would mean that there are two leaders. The protocol then stops the server.
-        Command<PeerMessage<AppendEntries>>(OnPeerMessage);
-        Command<PeerMessage<InstallSnapshot>>(OnPeerMessage);
-        CommandAny(InEveryRole);
+        Command<ElectionTimeout>(OnTimer);                      // A leader checks that it still hears from a quorum.
+        Command<ClientMessage>(AdmitWrites);
+        Command<IMembershipMessage>(message => Step(_members.Handle(message, Sender)));
+        Command<HostIsStopping>(_ => HandOver());
+        Command<PrepareToStop>(_ => SubmitAndStop());
+        InEveryRole();
     }
 
     /// <summary>Handles the messages for which the current role has no handler of its own.</summary>
-    /// <remarks>This is a switch, because <c>Become</c> builds each <c>Command</c> again. A node may hold hundreds of elections.</remarks>
-    private void InEveryRole(object message)
+    private void InEveryRole()
     {
-        switch (message)
+        Command<PeerMessage>(OnOtherPeerMessage);
+        Command<TimerTick>(OnOtherTimer);
+        Command<RaftInput>(OnStateMachineInput);
+        Command<IMonitorMessage>(OnMonitorMessage);
+        Command<IAdmissionMessage>(OnAdmissionMessage);
+        Command<ServerRequest>(request => Step(_operator.Handle(request, Sender)));
+        Command<ISnapshotOutcome>(outcome => Step(_snapshots.Handle(outcome)));
+        Command<IDiskMessage>(message => Step(_disk.Handle(message)));
+        Command<object>(OnDeletionMessage, message => message is DeletionDue or DeleteMessagesSuccess or DeleteMessagesFailure);
+        Command<ConnectionEnded>(ended => Step(_peers.OnConnectionEnded(ended)));
+        Command<IRegionNews>(OnRegionNews);
+        Command<IMembershipMessage>(_ => { });                  // Only a leader changes the members.
+        Command<StartCheckTimeout>(_ => _start.AskAgain());
+        Command<HostIsStopping>(_ => Step(new Draining(_server.Now)));
+        Command<PrepareToStop>(_ => BeginStop());
+        Command<ReadCore>(request => Sender.Tell(request.Read(_server.Protocol)));
+        Command<Terminated>(_ => ThrowStateMachineStopped());
+    }
+
+    // What each role does with clients. A batch stays open while more requests are in the mailbox, even if the role changes meanwhile.
+
+    private void ForwardWrites(ClientMessage message)
+    {
+        _batch.Add(message, Sender);
+        if (_batch.IsComplete)
         {
-            // From clients.
-            case ClientMessage requests:
-                OnClientMessage(requests);
-                break;
-            case AdmissionDue:
-                _requests.Admission.OnTick();
-                SubmitWaiting();
-                break;
-            case GetStatus request:
-                _status.OnGetStatus(request, Sender);
-                break;
-            case TakeSnapshotRequest request:
-                OnTakeSnapshot(request);
-                break;
-            case FormClusterRequest request:
-                OnFormCluster(request);
-                break;
-            case ReadLogRequest request:
-                OnReadLog(request);
-                break;
-            case SaltRequest request:
-                Sender.Tell(new StatusAnswer(request.Id, _status.Current()) { Salt = _requests.Access.SaltOf(request.User) });
-                break;
-
-            // From the state machine, the snapshot store and the journal.
-            case Applied applied:
-                OnApplied(applied);
-                break;
-            case QueriesServed served:
-                _requests.Admission.OnServed(served.Queries, _server.Now);
-                SubmitWaiting();
-                break;
-            case ApplyThrew or RebuildRequested:
-                OnStuck((RaftInput)message);
-                break;
-            case IMonitorMessage monitored:
-                OnMonitorMessage(monitored);
-                break;
-            case Terminated:
-                throw new InvalidOperationException("The state machine's actor has stopped.");
-            case ISnapshotOutcome outcome:
-                Step(_snapshots.OnOutcome(outcome));
-                break;
-            case DeleteMessagesSuccess:
-                _journal.OnDeleted();
-                break;
-            case DeleteMessagesFailure failure:
-                _journal.OnNotDeleted(failure);
-                break;
-            case DeletionDue due:
-                _journal.OnDeleting();
-                DeleteMessages(due.UpTo);
-                break;
-            case DiskMeasured disk:
-                Step(_disk.OnMeasured(disk));
-                break;
-            case MeasureDisk:
-                _disk.Measure();
-                break;
-
-            // From peers, and from servers that are about to become peers.
-            case PeerMessage received:
-                OnOtherPeerMessage(received);
-                break;
-            case ConnectionEnded ended:
-                Step(_peers.OnConnectionEnded(ended));
-                break;
-            case StatusAnswer answer:
-                Step(_requests.Members.OnStatus(answer));
-                break;
-            case ProbeAgain:
-                Step(_requests.Members.Probe());
-                break;
-            case ReviewMembers review:
-                Step(_requests.Members.OnReview(review, Sender));
-                break;
-            case StartCheckTimeout:
-                _start.AskAgain();
-                break;
-
-            // From a host that watches the links and the disk.
-            case IRegionNews news:
-                OnRegionNews(news);
-                break;
-
-            // Any other tick belongs to a former role.
-            case ReadsTimeout or DeadlineDue:
-                OnTimer((TimerTick)message);
-                break;
-            case TimerTick:
-                break;
-
-            // From the supervisor and the dashboard.
-            case HostIsStopping:
-                Step(new Draining(_server.Now));
-                HandOverIfLeader();
-                break;
-            case PrepareToStop:
-                BeginStop();
-                break;
-            case ReadCore request:
-                Sender.Tell(request.Read(_server.Protocol));
-                break;
-            default:
-                Unhandled(message);
-                break;
+            _forwarder.Forward(_batch.TakeWrites());
+            SubmitReads();
         }
+
+        AfterRequests();
+    }
+
+    private void RejectWrites(ClientMessage message)
+    {
+        _batch.Add(message, Sender);
+        if (_batch.IsComplete)
+        {
+            _forwarder.Reject(_batch.TakeWrites());
+            SubmitReads();
+        }
+
+        AfterRequests();
+    }
+
+    private void AdmitWrites(ClientMessage message)
+    {
+        _batch.Add(message, Sender);
+
+        // In a region, a leader may wait for more commands.
+        if (_batch.IsComplete && _replica?.Gathers(_batch.CanWait) != true)
+        {
+            SubmitBatch();
+        }
+
+        AfterRequests();
+    }
+
+    private void SubmitBatch()
+    {
+        Step(_writes.Add(_batch.TakeWrites()));
+        SubmitAdmitted();
+        SubmitReads();
+    }
+
+    /// <summary>Submits the batch for which a region's leader has awaited more commands.</summary>
+    private void SubmitGathered()
+    {
+        if (_replica?.EndGathering() == true)
+        {
+            SubmitBatch();
+            _pending.Flush();
+        }
+    }
+
+    /// <summary>Submits the requests that the admission now has room for. Only on a leader are there commands among them.</summary>
+    private void SubmitAdmitted()
+    {
+        if (_writes.TakeProposals() is { } batch)
+        {
+            _server.Diagnostics.Traces.Begin(batch.Traces, first: _server.Protocol.LastLogIndex.Next);
+            Step(batch.Input);
+            _server.Diagnostics.Traces.End(last: _server.Protocol.LastLogIndex);
+        }
+
+        ServeQueries();
+    }
+
+    private void SubmitWaiting()
+    {
+        if (_pending.Admission.HasWaiting)
+        {
+            SubmitAdmitted();
+            SubmitReads();
+        }
+
+        _pending.Flush();
+    }
+
+    private void SubmitReads() => Step(_reads.TakeReads());
+
+    private void ServeQueries()
+    {
+        if (_reads.TakeQueries() is { } queries)
+        {
+            _stateMachine.Queue.Tell(queries);
+        }
+    }
+
+    private void AfterRequests()
+    {
+        _pending.Flush();
+        _stateMachine.EndRestIfNeeded();
     }
 
     // From messages to inputs.
@@ -318,102 +328,32 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private void OnTimer(TimerTick tick)
     {
         SubmitGathered();
+
+        // In a region, the groups of a node take turns to campaign.
         if (_protocolTimers.Accept(tick) && _replica?.MustAwaitTurn(tick) != true)
         {
             Step(new TimerElapsed(_server.Now, tick.Timer));
         }
     }
 
-    private void OnRegionNews(IRegionNews message)
+    /// <summary>Handles the timers that all roles have. Any other tick belongs to a former role.</summary>
+    private void OnOtherTimer(TimerTick tick)
     {
-        Step(_replica!.Handle(message));
-        _start.AskAgain();
-    }
-
-    private void OnClientMessage(ClientMessage message)
-    {
-        Step(_requests.Receive(message, Sender));
-        if (_requests.IsBatchComplete && _replica?.Gathers(_requests.CanWait) != true)
+        if (tick is ReadsTimeout or DeadlineDue)
         {
-            SubmitBatch();
-        }
-
-        _requests.Pending.Flush();
-        _stateMachine.EndRestIfNeeded();
-    }
-
-    private void SubmitGathered()
-    {
-        if (_replica?.EndGathering() == true)
-        {
-            SubmitBatch();
+            OnTimer(tick);
         }
     }
 
-    /// <summary>Submits the requests that wait for their admission, if there is room for them now.</summary>
-    private void SubmitWaiting()
+    private void OnStateMachineInput(RaftInput input)
     {
-        if (_requests.Admission.HasWaiting)
+        if (input is Applied applied)
         {
-            SubmitBatch();
+            OnApplied(applied);
+            return;
         }
 
-        _requests.Pending.Flush();
-    }
-
-    private void SubmitBatch()
-    {
-        if (_requests.TakeProposals() is { } batch)
-        {
-            _server.Diagnostics.Traces.Begin(batch.Traces, first: _server.Protocol.LastLogIndex.Next);
-            Step(batch.Input);
-            _server.Diagnostics.Traces.End(last: _server.Protocol.LastLogIndex);
-        }
-
-        ServeQueries();
-        Step(_requests.TakeReads());
-    }
-
-    private void ServeQueries()
-    {
-        if (_requests.TakeQueries() is { } queries)
-        {
-            _stateMachine.Queue.Tell(queries);
-        }
-    }
-
-    private void OnTakeSnapshot(TakeSnapshotRequest request)
-    {
-        var rejection = _requests.Access.WhyDenied(request with { Client = Sender });
-        if (rejection is null && _snapshots.Lacks(request.Covering))
-        {
-            Step(new SnapshotRequested(_server.Now));
-        }
-
-        // A rejection without a detail is temporary, and the client asks again.
-        _status.Answer(request, Sender, rejection?.Detail);
-    }
-
-    private void OnReadLog(ReadLogRequest request)
-    {
-        var rejection = _requests.Access.WhyDenied(request with { Client = Sender });
-        _status.Answer(request, Sender, rejection?.Detail, rejection is null ? _logReader.Read(request) : null);
-    }
-
-    private void OnFormCluster(FormClusterRequest request)
-    {
-        var rejection = _requests.Access.WhyDenied(request with { Client = Sender });
-        var refusal = rejection?.Detail ?? _start.WhyNotForm(request.Absent);
-        if (refusal is null && _server.Protocol.Formation is not null)
-        {
-            Step(new FormCluster(_server.Now, request.Absent));
-        }
-
-        _status.Answer(request, Sender, refusal);
-    }
-
-    private void OnStuck(RaftInput input)
-    {
+        // The state machine has thrown, or waits for a rebuild.
         Step(input with { Now = _server.Now });
         _stateMachine.OnStuck();
     }
@@ -425,7 +365,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         Step(applied with { Now = _server.Now });
         Step(_stateMachine.AfterApplied());
         _leadership.AnnounceIfReady();
-        _requests.Admission.OnApplied(applied.UpTo, _server.Now);
+        _pending.Admission.OnApplied(applied.UpTo, _server.Now);
         SubmitGathered();
         SubmitWaiting();
     }
@@ -434,16 +374,31 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     /// <remarks>A tick arrives each second, so problems need no timer of their own.</remarks>
     private void OnMonitorMessage(IMonitorMessage message)
     {
-        Step(_stateMachine.OnMessage(message));
+        Step(_stateMachine.Handle(message));
         if (!_isFinishing)
         {
             Step(_snapshots.OnTick());
         }
 
         var problems = _problems.LogChanges();
-        _replica?.ReportProblems(problems);
+        _replica?.ReportProblems(problems);  // A region judges its node by all its replicas.
         _stateMachine.EndRestIfNeeded();
     }
+
+    private void OnAdmissionMessage(IAdmissionMessage message)
+    {
+        _pending.Admission.Handle(message);
+        SubmitWaiting();
+    }
+
+    /// <summary>Passes on what a region's node knows. A new link may lead to a peer that the start check still needs.</summary>
+    private void OnRegionNews(IRegionNews message)
+    {
+        Step(_replica!.Handle(message));
+        _start.AskAgain();
+    }
+
+    private static void ThrowStateMachineStopped() => throw new InvalidOperationException("The state machine's actor has stopped.");
 
     // From inputs to effects.
 
@@ -457,10 +412,25 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     private void Step(RaftInput input)
     {
-        IReadOnlyList<RaftEffect> effects;
+        var effects = StepProtocol(input);
+
+        // A region's node must know of a change before the peers do.
+        _replica?.ReportIfChanged();
+        for (var i = 0; i < effects.Count; i++)
+        {
+            CarryOut(effects[i]);
+        }
+
+        AfterStep();
+    }
+
+    private IReadOnlyList<RaftEffect> StepProtocol(RaftInput input)
+    {
         try
         {
-            effects = _start.Protocol.Step(input, _server.UtcNow);
+            var effects = _start.Protocol.Step(input, _server.UtcNow);
+            _setup.Hooks.OnStep?.Invoke(input, effects);
+            return effects;
         }
         catch (InvariantViolationException cause) when (cause.IsLostWrite && _setup.Data is { } directory)
         {
@@ -472,18 +442,15 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             _server.ReportFailure(cause.Message, cause);
             throw;
         }
+    }
 
-        _setup.Hooks.OnStep?.Invoke(input, effects);
-        _replica?.ReportIfChanged();
+    /// <summary>Lets the parts catch up with the protocol's state.</summary>
+    private void AfterStep()
+    {
+        // The effects only collect their replies, so that each client gets one message.
+        _pending.Flush();
         _start.WriteHistoryOnce();
         _server.Logger.MembersIfChanged(_server.CurrentTerm, _server.Protocol.Configuration);
-        for (var i = 0; i < effects.Count; i++)
-        {
-            CarryOut(effects[i]);
-        }
-
-        // The effects only collect their replies, so that each client gets one message.
-        _requests.Pending.Flush();
         _problems.UpdateAvailability();
         _stateMachine.EndRestIfNeeded();
         _status.PublishMetricsIfDue();
@@ -501,7 +468,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
                 _peers.Send(send.Message);
                 break;
             case Apply apply:
-                _stateMachine.Apply(apply.Entries, _requests.Pending.Commit(apply));
+                _stateMachine.Apply(apply.Entries, _pending.Commit(apply));
                 break;
             case ApplySkip or RetryEntry or RestoreSnapshot or RebuildState:
                 _stateMachine.Queue.Tell(effect);
@@ -516,17 +483,17 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
                 _stateMachine.OnHalted(halt);
                 break;
             case Serve serve:
-                _requests.OnReadAllowed(serve);
+                _reads.OnReadAllowed(serve);
                 ServeQueries();
                 break;
             case Reply reply:
-                _requests.Pending.Fail(reply.Request, reply.Failure);
+                _pending.Fail(reply.Request, reply.Failure);
                 break;
             case Done done:
-                _requests.Pending.Complete(done.Request);
+                _pending.Complete(done.Request);
                 break;
             case Forward forward:
-                _requests.Pending.Forward(forward.Request, forward.Leader);
+                _pending.Forward(forward.Request, forward.Leader);
                 break;
             case SetTimer timer:
                 _protocolTimers.Set(timer.Timer, timer.After);
@@ -569,16 +536,22 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _reports.AskForLeaderToken();
 
         // Become builds all handlers again. A follower that only learns of a new leader can keep its own.
-        if (_isFinishing || changed.Role == _behavior)
+        var behavior = changed.Role == RaftRole.PreCandidate ? RaftRole.Candidate : changed.Role;
+        if (_isFinishing || behavior == _behavior)
         {
             return;
         }
 
-        _behavior = changed.Role;
-        Become(changed.Role switch
+        // No input may enter among the effects of a step. So the next behavior gets a former leader's queued writes with its next batch.
+        if (_behavior == RaftRole.Leader)
+        {
+            _batch.PutBack(_writes.StepDown());
+        }
+
+        _behavior = behavior;
+        Become(behavior switch
         {
             RaftRole.Follower => Follower,
-            RaftRole.PreCandidate => PreCandidate,
             RaftRole.Candidate => Candidate,
             RaftRole.Leader => Leader,
             _ => throw new InvariantViolationException($"There is no role {changed.Role}."),
@@ -613,6 +586,24 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             _journal.OnTrimPointWritten(LastSequenceNr, record);
             ContinueStop();
         });
+    }
+
+    /// <summary>Deletes the trimmed records, a few at a time. Akka's answers to a deletion have no marker interface.</summary>
+    private void OnDeletionMessage(object message)
+    {
+        switch (message)
+        {
+            case DeletionDue due:
+                _journal.OnDeleting();
+                DeleteMessages(due.UpTo);
+                break;
+            case DeleteMessagesSuccess:
+                _journal.OnDeleted();
+                break;
+            case DeleteMessagesFailure failure:
+                _journal.OnNotDeleted(failure);
+                break;
+        }
     }
 
     // Starting.
@@ -670,7 +661,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     {
         Become(Follower);
         Step(new Started(_server.Now));
-        Step(_replica?.OnStarted() ?? []);
+        Step(_replica?.OnStarted() ?? []);  // A region chooses the first members itself.
         _peers.Directory.WatchConnections();
         _start.OnStarted();
         _disk.Measure();
@@ -685,29 +676,33 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     // Stopping.
 
-    /// <summary>Begins a transfer of leadership if this server leads.</summary>
+    /// <summary>Transfers the leadership, because the host has begun to stop.</summary>
     /// <remarks>
     /// The server tries only once, or hosts that stop together would pass the leadership around. The stop itself tries again.
     /// </remarks>
-    private void HandOverIfLeader()
+    private void HandOver()
     {
-        if (_server.Protocol.Role == RaftRole.Leader)
-        {
-            SubmitBatch();
-            Step(new TransferLeadership(_server.Now, Request: null, Target: null, Forwarded: true));
-        }
+        SubmitBatch();
+        Step(new Draining(_server.Now));
+        Step(new TransferLeadership(_server.Now, Request: null, Target: null, Forwarded: true));
+    }
+
+    private void SubmitAndStop()
+    {
+        SubmitBatch();
+        BeginStop();
     }
 
     private void BeginStop()
     {
-        if (_requests.IsClosed)
+        if (_batch.IsClosed)
         {
             return;
         }
 
         _server.Logger.StopsOnPurpose(_server.CurrentTerm);
-        SubmitBatch();
-        _requests.Close();
+        SubmitReads();
+        _batch.Close();
         Step(new Stopping(_server.Now));
     }
 
@@ -743,14 +738,13 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     /// <summary>Completes pending work before stopping. Write confirmations need no handler: Akka.Persistence processes them.</summary>
     private void Finishing()
     {
-        Command<Applied>(OnApplied);
-        Command<RaftInput>(OnStuck, input => input is ApplyThrew or RebuildRequested);
+        Command<RaftInput>(OnStateMachineInput);
         Command<PeerMessage>(OnPeerMessage);
         Command<ReportMessage>(OnMonitorMessage);
         Command<DeadlineDue>(OnTimer);
         Command<GetStatus>(request => _status.OnGetStatus(request, Sender));
         Command<ServerRequest>(request => _status.Answer(request, Sender, "it is stopping"));
-        Command<ClientMessage>(OnClientMessage);
+        Command<ClientMessage>(RejectWrites);
         CommandAny(_ => { });
     }
 
@@ -762,7 +756,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             _reports.Send(report);
         }
 
-        _replica?.Detach();
+        _replica?.Detach();  // A region's node stops sending to this actor.
         _setup.Hooks.Status?.Server = null;
         _protocolTimers.CancelAll();
         _leadership.End();

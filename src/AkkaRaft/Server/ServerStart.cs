@@ -177,17 +177,6 @@ internal sealed class ServerStart(
         }
     }
 
-    /// <summary>Returns why the cluster cannot be formed without these members. Returns null if it can, or already exists.</summary>
-    public string? WhyNotForm(IReadOnlyList<ServerId> absent)
-    {
-        if (server.Protocol.Formation is not null)
-        {
-            return server.Protocol.WhyNotFormWithout(absent);
-        }
-
-        return server.Protocol.Configuration.Members.Any() ? null : $"{settings.ServerId} is waiting to be added to a cluster";
-    }
-
     public void OnJoined(Joined joined)
     {
         server.Logger.Joined(server.CurrentTerm, joined.Configuration, joined.History);

@@ -23,7 +23,7 @@ public sealed class AccessTableTests
         // A server creates these itself, and refuses them from a client. The table tries commands among its actions.
         Type[] ofServers =
         [
-            typeof(OwnRequest), typeof(NoOp), typeof(ConfigurationChange), typeof(TimeEntry), typeof(FireTimer), typeof(SkippedPayload),
+            typeof(NoOp), typeof(ConfigurationChange), typeof(TimeEntry), typeof(FireTimer), typeof(SkippedPayload),
             typeof(CommandsLost), typeof(Command), typeof(SessionCommand),
         ];
         var requests = AccessTable.Requests.Select(row => row.Request).ToList();

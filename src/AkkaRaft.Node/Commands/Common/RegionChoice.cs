@@ -58,7 +58,7 @@ internal static class RegionChoice
                 throw WrongUse(
                     $"This command is for the key-value store, and a region has none. To look at an entity, use log {EntityOption}.");
             case RegionScope.Members:
-                throw new NodeException($"Nothing was changed: {MemberChanges.WhyNotInRegion(overview)}.", ExitCodes.Failure);
+                throw new NodeException($"Nothing was changed: {AccessControl.WhyNotInRegion(overview)}.", ExitCodes.Failure);
             case RegionScope.OneGroup when !hasGroup:
                 throw WrongUse($"This command works on one group. Pass {GroupOption} or {EntityOption}. {overview} shows the region.");
             case RegionScope.WholeRegion when hasGroup:

@@ -1,5 +1,4 @@
 using AkkaRaft.Core;
-using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
@@ -12,7 +11,7 @@ namespace AkkaRaft.Server.Applying;
 
 /// <summary>Requests <see cref="CompareStates"/> entries and compares the members' digests at those entries.</summary>
 internal sealed class StateComparison(
-    ServerContext server, StateMachineFactory stateMachines, ReportTransport reports, ClientRequestHandler requests,
+    ServerContext server, StateMachineFactory stateMachines, ReportTransport reports, RequestBatch batch,
     IPeerDirectory directory)
 {
     private const int KeptDigests = 8;
@@ -54,14 +53,13 @@ internal sealed class StateComparison(
         server.Problems.Report(ProblemKind.ComparisonFails, $"{server.Id} {failed.What}: {FailureText.Of(failed.Cause)}");
     }
 
-    public IReadOnlyList<RaftInput> OnTick()
+    public void OnTick()
     {
-        List<RaftInput> inputs = [];
         if (NeedsComparison() && server.Now >= _nextRequest)
         {
             // The digest of a large state may take longer than the retry interval.
             _nextRequest = server.Now + RetryInterval + Rest;
-            inputs.AddRange(requests.Decide(new ProposeRequest(CompareStates.Instance)));
+            batch.AddOwn(new ProposeRequest(CompareStates.Instance));
         }
 
         // Ask again for missing digests, because reports can be lost.
@@ -71,7 +69,6 @@ internal sealed class StateComparison(
         }
 
         Review(isOverdue: server.Now - _comparedAt >= RetryInterval);
-        return inputs;
     }
 
     /// <summary>Compares the members' states at the latest index for which enough digests have arrived.</summary>

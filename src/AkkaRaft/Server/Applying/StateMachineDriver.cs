@@ -41,16 +41,16 @@ internal sealed class StateMachineDriver
 
     public StateMachineDriver(
         IActorRef actor, RaftSettings settings, ServerContext server, IPeerDirectory directory, StateMachineFactory stateMachines,
-        ReportTransport reports, ClientRequestHandler requests)
+        ReportTransport reports, RequestBatch batch, AccessControl access, FailingCallers failingCallers)
     {
         _server = server;
         _stateMachines = stateMachines;
         _reports = reports;
         Queue = new StateMachineQueue(actor, BatchesInMailbox * settings.Protocol.MaxBatchEntries);
-        EventHandlers = requests.EventHandlers;
-        _comparison = new StateComparison(server, stateMachines, reports, requests, directory);
-        _access = requests.Access;
-        _failingCallers = requests.FailingCallers;
+        EventHandlers = new EventHandlerTable(settings, server);
+        _comparison = new StateComparison(server, stateMachines, reports, batch, directory);
+        _access = access;
+        _failingCallers = failingCallers;
         _hangs = new HangDetector(settings, server, reports, Queue);
     }
 
@@ -149,7 +149,7 @@ internal sealed class StateMachineDriver
         PublishGauges();
     }
 
-    public IReadOnlyList<RaftInput> OnMessage(IMonitorMessage message)
+    public IReadOnlyList<RaftInput> Handle(IMonitorMessage message)
     {
         List<RaftInput> inputs = [];
         switch (message)
@@ -186,7 +186,7 @@ internal sealed class StateMachineDriver
                 Start();
                 inputs.AddRange(_access.CatchUp());
                 _reports.AskForLeaderToken();
-                inputs.AddRange(_comparison.OnTick());
+                _comparison.OnTick();
                 _hangs.OnTick();
                 EventHandlers.OnTick();
                 break;

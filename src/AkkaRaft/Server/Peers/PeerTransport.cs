@@ -60,7 +60,7 @@ internal sealed class PeerTransport(RaftSettings settings, ServerContext server,
         || received.Incarnation != server.Protocol.Configuration.Incarnations.GetValueOrDefault(received.Message.From);
 
     /// <summary>Whether the protocol reads a message before it passes it to the role.</summary>
-    public static bool IsForEveryRole(RaftMessage message) =>
+    private static bool IsForEveryRole(RaftMessage message) =>
         message is JoinRequest or JoinReply or PreVoteReply { ReceiverWasRemoved: true };
 
     public MessageReceived InputFor(PeerMessage received)

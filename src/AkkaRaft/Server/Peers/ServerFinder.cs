@@ -117,4 +117,4 @@ internal sealed class ServerFinder(RaftSettings settings, IServerNodes nodes, st
 }
 
 /// <summary>Asks the local server, if it is the leader, to propose the discovered membership changes.</summary>
-internal sealed record ReviewMembers(FoundServers Found, int Turn);
+internal sealed record ReviewMembers(FoundServers Found, int Turn) : IMembershipMessage;

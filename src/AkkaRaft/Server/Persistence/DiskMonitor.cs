@@ -41,8 +41,14 @@ internal sealed class DiskMonitor(ActorSystem system, RaftSettings settings, Dat
 
     public void Measure() => MeasureAsync(system, settings, data, IsFull)?.PipeTo(server.Self);
 
-    public IReadOnlyList<RaftInput> OnMeasured(DiskMeasured disk)
+    public IReadOnlyList<RaftInput> Handle(IDiskMessage message)
     {
+        if (message is not DiskMeasured disk)
+        {
+            Measure();
+            return [];
+        }
+
         FreeBytes = disk.FreeBytes;
         server.StartTimer(nameof(MeasureDisk), new MeasureDisk(), Interval);
         server.Problems.OfDisk = [.. disk.Problems.Select(each => each with { Description = $"on {server.Id}, {each.Description}" })];
@@ -87,10 +93,13 @@ internal sealed class DiskMonitor(ActorSystem system, RaftSettings settings, Dat
     }
 }
 
-internal sealed record MeasureDisk;
+/// <summary>A message for <see cref="DiskMonitor"/>.</summary>
+internal interface IDiskMessage;
+
+internal sealed record MeasureDisk : IDiskMessage;
 
 /// <summary>The result of measuring the disk. <c>FreeBytes</c> is null if the measurement failed.</summary>
-internal sealed record DiskMeasured(long? FreeBytes, bool IsFull, string Details)
+internal sealed record DiskMeasured(long? FreeBytes, bool IsFull, string Details) : IDiskMessage
 {
     /// <summary>What <see cref="DataDirectory.Maintain"/> has found.</summary>
     public IReadOnlyList<ServerProblem> Problems { get; init; } = [];

@@ -5,6 +5,7 @@ using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
 using AkkaRaft.Rules;
 using AkkaRaft.Security;
+using AkkaRaft.Server.Host;
 using AkkaRaft.Server.Protocol;
 using AkkaRaft.Wire;
 
@@ -16,7 +17,7 @@ namespace AkkaRaft.Server.Requests;
 /// </summary>
 internal sealed class AccessControl(
     ServerContext server, StateMachineFactory stateMachines, PendingRequests pending, RequestGate gate, Exposure exposure,
-    ClientPermissions clientPermissions)
+    ClientPermissions clientPermissions, IReplica? replica)
 {
     /// <summary>Whether the state has been current once since the start. Until then, it may lack users and permissions.</summary>
     private bool _hasCaughtUp;
@@ -31,7 +32,11 @@ internal sealed class AccessControl(
     /// </summary>
     private bool KnowsUsers => !CanHaveUsers || server.Protocol.IsStateCurrent || HasHalted;
 
-    /// <summary>Returns why a request is denied, or null. Each kind of request must be listed here.</summary>
+    public static string WhyNotInRegion(string overview) =>
+        $"a region chooses the members of its groups itself. {overview} shows its nodes. To move all replicas off one, add --remove-node"
+        + " with its id, or call RaftRegion.RemoveNodeAsync";
+
+    /// <summary>Returns why any role denies a request, or null. Each kind of request must be listed here.</summary>
     public Rejection? WhyDenied(ClientRequest request)
     {
         if (clientPermissions.WhyDenied(request, request.Client) is { } why)
@@ -49,16 +54,15 @@ internal sealed class AccessControl(
                 // Queries and backups pass the gate where they run, in QueryRunner.
                 return null;
             case ProposeRequest { Entry: SessionCommand or Command or OpenSession or CloseSession }:
-                // These pass it in WhyNoWrite, once a leader has decoded them.
+                // These pass it in TryDenyWrite, once a leader has decoded them.
                 return null;
-            case TransferRequest or ChangeMembersRequest or ProposeRequest { Entry: SkipEntry or ActivateVersion or HandlerChange }:
-                // Followers forward these.
-                if (server.Protocol.Role != RaftRole.Leader)
-                {
-                    return null;
-                }
-
-                return KnowsUsers ? Check(request) : Rejection.Of(RejectionReason.LeaderNotReady);
+            case ChangeMembersRequest when replica is not null && !replica.Node.Equals(request.Client):
+                var detail = WhyNotInRegion(server.Commands.RegionOverview!);
+                server.Logger.RefusedMemberChange(server.CurrentTerm, detail);
+                return Rejection.Of(RejectionReason.InvalidChange, detail);
+            case var _ when IsAdministrative(request):
+                // These pass it in WhyLeaderDenies.
+                return null;
             case ProposeRequest { Entry: CompareStates }:
                 // Followers request comparisons too, and forward them without a token.
                 return request.IsForwarded && !RelayedCaller.IsOnlyReachedHere(request.Client) ? null : Check(request);
@@ -70,6 +74,17 @@ internal sealed class AccessControl(
             default:
                 return Rejection.Of(RejectionReason.InvalidCommand, "a client cannot propose this kind of entry");
         }
+    }
+
+    /// <summary>Returns why a leader denies an administrative write, or null. Other roles may lack the latest users.</summary>
+    public Rejection? WhyLeaderDenies(ClientRequest write)
+    {
+        if (!IsAdministrative(write))
+        {
+            return null;
+        }
+
+        return KnowsUsers ? Check(write) : Rejection.Of(RejectionReason.LeaderNotReady);
     }
 
     /// <summary>Keeps unauthorized writes out of a leader's log. The state machine checks again when it applies one.</summary>
@@ -128,9 +143,7 @@ internal sealed class AccessControl(
         }
 
         exposure.OnUsers(machine.HasUsers);
-
-        // A leader that has applied the first entry of its term has everything that was committed before.
-        _hasCaughtUp |= server.Protocol.Role == RaftRole.Leader && server.Protocol.IsStateCurrent;
+        _hasCaughtUp |= server.Protocol.HasAppliedEarlierTerms;
         if (_hasCaughtUp || server.Protocol.Leader is null || pending.Queries > 0)
         {
             return [];
@@ -157,6 +170,10 @@ internal sealed class AccessControl(
         var encoded = stateMachines.Codec.Encode(request.Decoded);
         return request.Entry is SessionCommand inSession ? inSession with { Command = encoded } : encoded;
     }
+
+    private static bool IsAdministrative(ClientRequest request) =>
+        request is TransferRequest or ChangeMembersRequest
+            or ProposeRequest { Entry: SkipEntry { Error: null } or ActivateVersion or HandlerChange };
 
     private Rejection? Check(ClientRequest request) =>
         gate.MayAdminister(request) ? null : Rejection.Of(RejectionReason.InvalidChange, IAttachedStateMachine.Denied);

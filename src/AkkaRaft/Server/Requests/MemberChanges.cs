@@ -10,7 +10,7 @@ using AkkaRaft.Server.Protocol;
 
 namespace AkkaRaft.Server.Requests;
 
-/// <summary>Handles membership changes. The leader asks each new member for its status before it appends the change.</summary>
+/// <summary>A leader's changes of members. It asks each new member for its status before it appends the change.</summary>
 internal sealed class MemberChanges(
     IActorContext context, ServerSetup setup, ServerContext server, IPeerDirectory directory, PendingRequests pending)
 {
@@ -22,20 +22,26 @@ internal sealed class MemberChanges(
 
     private List<RaftMember> KnownMembers => [.. directory.Members().Where(member => member.Address.Length > 0)];
 
-    public static string WhyNotInRegion(string overview) =>
-        $"a region chooses the members of its groups itself. {overview} shows its nodes. To move all replicas off one, add --remove-node"
-        + " with its id, or call RaftRegion.RemoveNodeAsync";
+    public IReadOnlyList<RaftInput> Handle(IMembershipMessage message, IActorRef sender) => message switch
+    {
+        StatusAnswer answer => OnStatus(answer),
+        ReviewMembers review => OnReview(review, sender),
+        _ => Probe(),
+    };
+
+    /// <summary>Stops asking the new members. Returns the change that was waiting for them, if any.</summary>
+    public IReadOnlyList<ClientRequest> Abandon()
+    {
+        var request = _probed;
+        _probed = null;
+        return request is null ? [] : [request];
+    }
 
     public IReadOnlyList<RaftInput> Submit(ChangeMembersRequest request)
     {
-        if (setup.Replica is { } replica && !replica.Node.Equals(request.Client))
-        {
-            Refuse(request, RejectionReason.InvalidChange, WhyNotInRegion(server.Commands.RegionOverview!));
-            return [];
-        }
-
+        // A region's node adds members only on nodes that are up, so it needs no probe.
         RaftMember[] candidates = [.. request.Changes.Select(MemberChecks.Candidate).OfType<RaftMember>()];
-        if (candidates.Length == 0 || server.Protocol.Role != RaftRole.Leader || setup.Replica is not null)
+        if (candidates.Length == 0 || setup.Replica is not null)
         {
             return [new ChangeMembers(server.Now, pending.Add(request), request.Changes, request.IsForwarded)];
         }
@@ -66,10 +72,10 @@ internal sealed class MemberChanges(
         return Probe();
     }
 
-    /// <summary>Submits the next change that discovery calls for, if this server leads and no other change is in progress.</summary>
-    public IReadOnlyList<RaftInput> OnReview(ReviewMembers review, IActorRef finder)
+    /// <summary>Submits the next change that discovery calls for, if no other change is in progress.</summary>
+    private IReadOnlyList<RaftInput> OnReview(ReviewMembers review, IActorRef finder)
     {
-        if (server.Protocol.Role != RaftRole.Leader || _probed is not null || pending.HasMemberChange)
+        if (_probed is not null || pending.HasMemberChange)
         {
             return [];
         }
@@ -79,10 +85,10 @@ internal sealed class MemberChanges(
     }
 
     /// <summary>Asks the new members for their status, and keeps asking, because a node that is still starting drops messages.</summary>
-    public IReadOnlyList<RaftInput> Probe()
+    private IReadOnlyList<RaftInput> Probe()
     {
         var left = _deadline - server.Now;
-        if (_probed is null || left <= TimeSpan.Zero || server.Protocol.Role != RaftRole.Leader)
+        if (_probed is null || left <= TimeSpan.Zero)
         {
             return Decide();
         }
@@ -98,7 +104,7 @@ internal sealed class MemberChanges(
     }
 
     /// <summary>Records a new member's status. Ignores the answer if the member is still persisting its data directory's id.</summary>
-    public IReadOnlyList<RaftInput> OnStatus(StatusAnswer answer)
+    private IReadOnlyList<RaftInput> OnStatus(StatusAnswer answer)
     {
         if (answer.Status is not { Incarnation: 0, DownReason: null } && _unanswered.Remove(answer.Id, out var candidate))
         {
@@ -122,7 +128,7 @@ internal sealed class MemberChanges(
         var version = Math.Max(server.Protocol.State.StateMachineVersion, server.Protocol.UnappliedVersion);
         var refusals = request.Changes.Select(
             one => MemberChecks.WhyRefused(one, _answers.GetValueOrDefault(one.Id), setup.Settings, server, version));
-        if (server.Protocol.Role == RaftRole.Leader && refusals.OfType<string>().FirstOrDefault() is { } why)
+        if (refusals.OfType<string>().FirstOrDefault() is { } why)
         {
             var detail = DialResults.Append(why, DialResults.Of(context.System).Explain(_unanswered.Values.Select(each => each.Node)));
             Refuse(request, _unanswered.Count == 0 ? RejectionReason.InvalidChange : RejectionReason.MemberUnresponsive, detail);
@@ -148,4 +154,4 @@ internal sealed class MemberChanges(
     }
 }
 
-internal sealed record ProbeAgain;
+internal sealed record ProbeAgain : IMembershipMessage;

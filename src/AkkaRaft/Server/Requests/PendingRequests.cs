@@ -136,12 +136,6 @@ internal sealed class PendingRequests(ServerSetup setup, ServerContext server, I
     private ClientRequest? Succeed(RequestId id, TimeSpan? now)
     {
         _requests.Remove(id, out var request);
-        if (request is OwnRequest own)
-        {
-            own.Ended(null);
-            return null;
-        }
-
         if (now - (request as ProposeRequest)?.SubmittedAt is { } took)
         {
             server.Diagnostics.Committed(took);
@@ -153,12 +147,6 @@ internal sealed class PendingRequests(ServerSetup setup, ServerContext server, I
 
     private void Fail(ClientRequest request, RequestFailure failure, bool isShed = false)
     {
-        if (request is OwnRequest own)
-        {
-            own.Ended(failure);
-            return;
-        }
-
         if (request is ProposeRequest or ChangeMembersRequest)
         {
             server.Diagnostics.Failed(failure);
@@ -190,6 +178,3 @@ internal sealed class PendingRequests(ServerSetup setup, ServerContext server, I
 
     private readonly record struct Route(ServerId Leader, IActorRef Client);
 }
-
-/// <summary>A request that the server makes itself. It is never forwarded. <c>Ended</c> receives null on success.</summary>
-internal sealed record OwnRequest(Action<RequestFailure?> Ended) : ClientRequest;

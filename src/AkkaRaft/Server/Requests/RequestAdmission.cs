@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Admission;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Messages;
 using AkkaRaft.Server.Host;
 using AkkaRaft.Server.Protocol;
@@ -36,6 +37,11 @@ internal sealed class RequestAdmission
 
     public bool HasWaiting => _control.HasWaiting;
 
+    /// <summary>Whether requests wait for their admission. If not, they go on at once, and most fail with the real reason.</summary>
+    public bool IsOpen => IsServing && _server.Protocol.StopPhase == StopPhase.None;
+
+    private bool IsServing => _server.Protocol is { Serves: true, Halt: null };
+
     /// <summary>Records that a command or a query has arrived.</summary>
     public void Hold(ClientRequest request)
     {
@@ -46,10 +52,20 @@ internal sealed class RequestAdmission
     }
 
     /// <summary>Whether a client should keep waiting for this server's answer.</summary>
-    /// <remarks>A former leader or an unhealthy server may still have the request, but its state machine may hang.</remarks>
-    public bool WillAnswer(IActorRef client, long id) =>
-        _held.TryGetValue(new RequestKey(client, id), out var request) && _server.Protocol is { Serves: true, Halt: null }
-        && (_server.Protocol.Role == RaftRole.Leader || request is QueryRequest { Consistency.IsLocal: true });
+    /// <remarks>An unhealthy server may still have the request, but its state machine may hang.</remarks>
+    public bool WillAnswer(IActorRef client, long id) => _held.ContainsKey(new RequestKey(client, id)) && IsServing;
+
+    /// <summary>Lets clients ask the next leader. This one may have stepped down because its state machine hangs.</summary>
+    public void OnSteppedDown()
+    {
+        foreach (var (key, request) in _held)
+        {
+            if (request is not QueryRequest { Consistency.IsLocal: true })
+            {
+                _held.Remove(key);
+            }
+        }
+    }
 
     public void Enqueue(ClientRequest request, TimeSpan now)
     {
@@ -112,9 +128,16 @@ internal sealed class RequestAdmission
         }
     }
 
-    public void OnServed(IReadOnlyList<QueryRequest> queries, TimeSpan now)
+    public void Handle(IAdmissionMessage message)
     {
-        foreach (var query in queries)
+        if (message is not QueriesServed served)
+        {
+            OnTick();
+            return;
+        }
+
+        var now = _server.Now;
+        foreach (var query in served.Queries)
         {
             OnEnded(query, now);
         }
@@ -143,7 +166,7 @@ internal sealed class RequestAdmission
         }
     }
 
-    public void OnTick()
+    private void OnTick()
     {
         _isTickSet = false;
         _control.DropLate(_server.Now);
@@ -186,8 +209,11 @@ internal sealed class RequestAdmission
     private readonly record struct CommittedCommand(ClientRequest Request, LogIndex Index);
 }
 
+/// <summary>A message after which the admission may have room for more requests.</summary>
+internal interface IAdmissionMessage : IDeadLetterSuppression;
+
 /// <summary>Tells the server to admit or drop its waiting requests.</summary>
-internal sealed record AdmissionDue : IDeadLetterSuppression;
+internal sealed record AdmissionDue : IAdmissionMessage;
 
 /// <summary>The state machine has answered these queries, or has told their clients that they wait.</summary>
-internal sealed record QueriesServed(IReadOnlyList<QueryRequest> Queries) : IDeadLetterSuppression;
+internal sealed record QueriesServed(IReadOnlyList<QueryRequest> Queries) : IAdmissionMessage;

@@ -124,7 +124,7 @@ internal sealed class SnapshotCoordinator
         }
     }
 
-    public IReadOnlyList<RaftInput> OnOutcome(ISnapshotOutcome outcome)
+    public IReadOnlyList<RaftInput> Handle(ISnapshotOutcome outcome)
     {
         Work--;
         switch (outcome)

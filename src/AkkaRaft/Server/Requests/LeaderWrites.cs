@@ -1,0 +1,296 @@
+using System.Diagnostics;
+using System.Runtime.Serialization;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Messages;
+using AkkaRaft.Rules;
+using AkkaRaft.Server.Events;
+using AkkaRaft.Server.Host;
+using AkkaRaft.Server.Peers;
+using AkkaRaft.Server.Protocol;
+using AkkaRaft.Wire;
+
+namespace AkkaRaft.Server.Requests;
+
+/// <summary>What a leader does with writes: it queues them, validates those that are admitted, and proposes the valid ones.</summary>
+internal sealed class LeaderWrites(
+    ServerSetup setup, ServerContext server, IPeerDirectory directory, StateMachineFactory stateMachines, PendingRequests pending,
+    AccessControl access, MemberChanges members, ClientReads reads)
+{
+    /// <summary>How long the first commands of a new cluster wait for the activation of the latest version.</summary>
+    private static readonly TimeSpan ActivationTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>The proposals that bypass the admission.</summary>
+    private readonly List<ProposeRequest> _unqueued = [];
+    private bool _hasAcceptedCommands;
+
+    public FailingCallers FailingCallers { get; } = new(server);
+
+    private RequestAdmission Admission => pending.Admission;
+
+    public static bool IsWrite(ClientRequest request) =>
+        IsProposal(request) || IsDecision(request) || request is TransferRequest or ChangeMembersRequest;
+
+    /// <summary>Whether a write shares a proposal with the other entries of its batch.</summary>
+    public static bool IsProposal(ClientRequest write) =>
+        write is ProposeRequest { Entry: SessionCommand or Command or OpenSession or CloseSession or HandlerChange };
+
+    /// <summary>Whether a write is a skip, an activation or a comparison.</summary>
+    public static bool IsDecision(ClientRequest write) =>
+        write is ProposeRequest { Entry: SkipEntry { Error: null } or ActivateVersion or CompareStates };
+
+    /// <summary>Queues the proposals for <see cref="TakeProposals"/>. Returns the inputs for the other writes, which do not wait.</summary>
+    public IReadOnlyList<RaftInput> Add(List<ClientRequest> writes)
+    {
+        var now = server.Now;
+        List<RaftInput> inputs = [];
+        foreach (var write in writes)
+        {
+            if (access.WhyLeaderDenies(write) is { } rejection)
+            {
+                pending.Reject(write, rejection);
+            }
+            else if (IsProposal(write))
+            {
+                Enqueue((ProposeRequest)write, now);
+            }
+            else
+            {
+                inputs.AddRange(InputsFor(write, now));
+            }
+        }
+
+        return inputs;
+    }
+
+    /// <summary>Validates the proposals that may go on now, and returns null if there are none.</summary>
+    /// <remarks>Commands and queries take turns in the admission, so this passes some queries on to <see cref="ClientReads"/>.</remarks>
+    public ProposalBatch? TakeProposals()
+    {
+        if (_unqueued.Count == 0 && !Admission.HasWaiting)
+        {
+            return null;
+        }
+
+        var now = server.Now;
+        List<ActivityContext> traces = [];
+        List<Proposal> proposals = [];
+        foreach (var request in Admitted(now))
+        {
+            var index = server.Protocol.LastLogIndex + (proposals.Count + 1);
+            if (TryReject(request, index))
+            {
+                continue;
+            }
+
+            if (StartReplicationSpan(request) is { } span)
+            {
+                request.Span = span;
+                traces.Add(span.Context);
+            }
+
+            request.SubmittedAt = now;
+            proposals.Add(new Proposal(pending.Add(request), access.EntryFor(request), request.IsForwarded));
+        }
+
+        return proposals.Count == 0 ? null : new ProposalBatch(new Propose(now, proposals), traces);
+    }
+
+    /// <summary>Returns the writes that have not reached the protocol, so that the next role can forward them.</summary>
+    public List<ClientRequest> StepDown()
+    {
+        List<ClientRequest> writes = [.. members.Abandon(), .. Admission.TakeCommands(), .. _unqueued];
+        _unqueued.Clear();
+        Admission.OnSteppedDown();
+        return writes;
+    }
+
+    private void Enqueue(ProposeRequest request, TimeSpan now)
+    {
+        if (request.Entry is OpenSession open)
+        {
+            _unqueued.Add(request with { Entry = open with { Id = new SessionId(setup.Hooks.NewId()) } });
+        }
+        else if (request.Payload is null || !Admission.IsOpen)
+        {
+            _unqueued.Add(request);
+        }
+        else
+        {
+            Admission.Enqueue(request, now);
+        }
+    }
+
+    private IReadOnlyList<RaftInput> InputsFor(ClientRequest write, TimeSpan now)
+    {
+        switch (write)
+        {
+            case ProposeRequest { Entry: CompareStates entry }:
+                return [new Propose(now, [new Proposal(pending.Add(write), entry, Forwarded: true)])];
+            case ProposeRequest decision:
+                return [new Decide(now, pending.Add(decision), decision.Entry)];
+            case TransferRequest transfer:
+                var id = pending.Add(transfer);
+                return [new TransferLeadership(now, id, transfer.Target, transfer.IsForwarded) { IsOptional = transfer.IsOptional }];
+            default:
+                return members.Submit((ChangeMembersRequest)write);
+        }
+    }
+
+    /// <summary>Returns the proposals that bypass the admission, and the commands that it admits.</summary>
+    /// <remarks>The result is lazy, so a command that the caller refuses makes room for the next one.</remarks>
+    private IEnumerable<ProposeRequest> Admitted(TimeSpan now)
+    {
+        var isOpen = Admission.IsOpen;
+        if (!isOpen)
+        {
+            _unqueued.InsertRange(0, Admission.TakeCommands());
+        }
+
+        foreach (var request in _unqueued)
+        {
+            yield return request;
+        }
+
+        _unqueued.Clear();
+        while (isOpen && Admission.Admit(now, onlyQuery: false) is { } admitted)
+        {
+            if (admitted is ProposeRequest command)
+            {
+                yield return command;
+            }
+            else
+            {
+                reads.OnAdmitted((QueryRequest)admitted);
+            }
+        }
+    }
+
+    private Activity? StartReplicationSpan(ProposeRequest request) => RaftTracing.Read(request.TraceParent) is { } parent
+        ? RaftTracing.Start("raft.replicate", ActivityKind.Server, parent, server.Diagnostics)
+        : null;
+
+    /// <summary>Answers a proposal that must stay out of the log, and returns whether it did.</summary>
+    private bool TryReject(ProposeRequest request, LogIndex index)
+    {
+        if (WhyRejected(request) is { } rejection)
+        {
+            pending.Reject(request, rejection);
+            return true;
+        }
+
+        if (access.TryDenyWrite(request))
+        {
+            return true;
+        }
+
+        if (FailingCallers.WhyHeldBack(request, index) is { } why)
+        {
+            pending.Shed(request, why);
+            return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>Keeps commands that cannot be applied out of the log. The protocol rejects those that are too large.</summary>
+    private Rejection? WhyRejected(ProposeRequest request)
+    {
+        if (server.Failure is { } failure)
+        {
+            return Rejection.Of(RejectionReason.StateMachineHalted, failure.ToString());
+        }
+
+        var command = request.Payload;
+        if (command is null || command.Data.Length > setup.Settings.Protocol.MaxCommandBytes)
+        {
+            return null;
+        }
+
+        if (WhyTooFewVoters() is { } tooFew)
+        {
+            return Rejection.Of(RejectionReason.LeaderNotReady, tooFew);
+        }
+
+        // A retry may only be asking for the result of a command that is already in the log.
+        if (server.Protocol.OverloadedHandler is { } handler && !request.IsFromHandler && request.RetriedIn == Term.Zero)
+        {
+            return Rejection.Of(RejectionReason.EventBacklog, EventHandlerTable.Describe(handler));
+        }
+
+        try
+        {
+            request.Decoded = stateMachines.Decode(command, isCommand: true);
+            return stateMachines.Accepts(request.Decoded).Reason is { } reason
+                ? Rejection.Of(RejectionReason.InvalidCommand, FailureText.Shortened(reason))
+                : WhyVersionForbids(request.Decoded);
+        }
+        catch (Exception cause) when (OutOfMemory.IsCauseOf(cause))
+        {
+            return Rejection.Of(RejectionReason.Overloaded, "the leader ran out of memory while reading the command");
+        }
+        catch (SerializationException cause)
+        {
+            var reason = cause is UnknownTypeException ? RejectionReason.InvalidCommand : RejectionReason.Unreadable;
+            return Rejection.Of(reason, FailureText.Of(cause));
+        }
+        catch (Exception cause)
+        {
+            // This runs in the leader's actor, which must not stop because of a user's mistake.
+            var why = $"checking {request.Decoded?.GetType()} failed: {cause.GetType()}: {FailureText.Of(cause)}";
+            return Rejection.Of(RejectionReason.InvalidCommand, why);
+        }
+    }
+
+    /// <summary>
+    /// Returns why a restored server must not accept commands yet, or null. Such a server is the only voter until another member has caught
+    /// up. It waits only for members that respond, because an operator may have formed the cluster without the others. Members that are
+    /// added later never hold it up.
+    /// </summary>
+    private string? WhyTooFewVoters()
+    {
+        // A region knows how many voters each group should have.
+        if (setup.Replica is { } replica)
+        {
+            return replica.WhyTooFewVoters();
+        }
+
+        var members = server.Protocol.Configuration;
+        var isAlone = !_hasAcceptedCommands && server.Protocol.IsRestored && members.Voters.Length == 1;
+        if (isAlone && members.Promotable.Except(directory.Unresponsive()).Any())
+        {
+            return "it has the only copy of the restored data, and the other members are still catching up";
+        }
+
+        _hasAcceptedCommands = true;
+        return null;
+    }
+
+    private Rejection? WhyVersionForbids(object command)
+    {
+        // Clients must retry while a leader activates the latest version, or while a new leader finds out which version is active.
+        var required = stateMachines.VersionFor(command);
+        var state = server.Protocol.State;
+        var active = state.StateMachineVersion;
+        var isActivating = server.Protocol.IsActivatingVersion;
+        var isNew = state.LastCommand == LogIndex.Zero && (isActivating || server.Now - server.RoleSince < ActivationTimeout);
+        var awaitsActivation = isNew && setup.Settings.AutoActivateVersion && stateMachines.LatestVersion > active;
+        if (awaitsActivation || (required > active && (isActivating || !server.Protocol.IsStateCurrent)))
+        {
+            return Rejection.Of(RejectionReason.LeaderNotReady);
+        }
+
+        if (required <= active)
+        {
+            return null;
+        }
+
+        var why = $"{command.GetType().Name} requires version {required} of the state machine, but version {active} is active";
+        return Rejection.Of(RejectionReason.InvalidCommand, why);
+    }
+}
+
+/// <summary>The proposals of one batch, and the traces of those that are sampled.</summary>
+internal readonly record struct ProposalBatch(Propose Input, IReadOnlyList<ActivityContext> Traces);
