@@ -68,7 +68,7 @@ public sealed class DisasterTests
     }
 
     [Fact]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-lost-disks")]
     public async Task A_survivor_becomes_a_new_cluster_once_data_loss_is_accepted()
     {
         await using var cluster = TestCluster.Start(overrides: "akka-raft { snapshot-entries = 20 }");

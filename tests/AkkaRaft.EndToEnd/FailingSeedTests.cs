@@ -9,7 +9,7 @@ namespace AkkaRaft.EndToEnd;
 public sealed partial class FailingSeedTests
 {
     [Fact]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-packages")]
     public async Task Exploring_finds_the_double_command_of_the_sample_and_the_guide_shows_its_diagram()
     {
         var sample = new Project("samples/MessageDrops", "CLIENT", "naive");
@@ -30,7 +30,7 @@ public sealed partial class FailingSeedTests
     }
 
     [Fact]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-packages")]
     public async Task Exploring_finds_the_money_that_a_forgetful_account_creates()
     {
         var explored = await new Project("samples/Accounts/Specs", "RECEIVER", "forgetful").TestAsync("--filter conserved");
@@ -74,7 +74,7 @@ public sealed partial class FailingSeedTests
     }
 
     [Fact]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-packages")]
     public async Task Passing_specs_that_crash_and_cut_off_servers_print_no_warning()
     {
         var output = await new Project("samples/MessageDrops", "CLIENT", "").TestAsync("--logger console;verbosity=detailed");

@@ -12,7 +12,7 @@ public sealed class PostgresTests
     private const string Sql = "akka.persistence.journal.sql";
 
     [FactWith(SystemPackage.PostgreSql)]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-postgresql")]
     public async Task Nodes_and_their_database_server_killed_under_load_lose_no_acknowledged_write()
     {
         await using var server = await PostgresServer.StartNewAsync();

@@ -129,7 +129,7 @@ public sealed class DamageTests
     }
 
     [Fact]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-repairs")]
     public async Task A_node_that_returns_empty_at_another_address_is_not_ready_until_the_replicas_are_rebuilt()
     {
         await using var cluster = new RegionCluster(groups: 2);
@@ -185,7 +185,7 @@ public sealed class DamageTests
     }
 
     [Theory]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-repairs")]
     [InlineData("sqlite", "raft.db", "file is not a database")]
     [InlineData("file-journal", "*.segment", "the checksum of its header is wrong")]
     public async Task An_inspection_reads_each_replica_and_finds_damage_in_each_kind_of_file(

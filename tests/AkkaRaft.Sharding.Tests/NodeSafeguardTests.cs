@@ -7,7 +7,7 @@ namespace AkkaRaft.Sharding.Tests;
 public sealed class NodeSafeguardTests
 {
     [Fact]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-repairs")]
     public async Task A_node_that_starts_from_an_old_copy_votes_in_no_group_and_stays_down()
     {
         await using var cluster = new RegionCluster();

@@ -26,7 +26,7 @@ public sealed class RegionSafeguardTests
     }
 
     [Fact]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-safeguards")]
     public async Task One_blocked_group_is_a_warning_and_leaves_its_nodes_ready()
     {
         using var gate = new ManualResetEventSlim();
@@ -67,7 +67,7 @@ public sealed class RegionSafeguardTests
     }
 
     [Fact]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-safeguards")]
     public async Task Scheduled_backups_are_limited_in_number_and_restore_the_region()
     {
         await using var cluster = new RegionCluster(groups: 2);

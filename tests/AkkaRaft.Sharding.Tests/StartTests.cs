@@ -9,7 +9,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.Sharding.Tests;
 
 /// <summary>A region is formed once, and a node refuses to start on data that it would harm.</summary>
-[Trait("Lane", "ci")]
+[Trait("Lane", "nightly-applications")]
 public sealed class StartTests
 {
     private const string PinnedDispatcher = "akka.persistence.dispatchers.default-plugin-dispatcher";

@@ -8,7 +8,7 @@ namespace AkkaRaft.EndToEnd.EtcdClients;
 public sealed class EtcdctlTests(ITestOutputHelper output)
 {
     [FactWith(SystemPackage.Etcd)]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-etcd")]
     public async Task Every_command_gives_the_output_and_exit_code_of_etcd_except_for_the_known_differences()
     {
         await using var cluster = await TestCluster.StartWithEtcdAsync(nodes: 3, NoElections);

@@ -33,7 +33,7 @@ public sealed class RunnerTests : IDisposable
     }
 
     [Theory]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-commands")]
     [InlineData("dotnet test")]
     [InlineData("test host")]
     public async Task Nothing_remains_of_a_runner_that_is_killed(string victim)
@@ -48,7 +48,7 @@ public sealed class RunnerTests : IDisposable
 
     /// <summary>One child is paused, one has an empty environment, and one has lost its parent and left the session.</summary>
     [Fact]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-commands")]
     public async Task A_runner_starts_children_and_hangs_if_told()
     {
         const string script = "(setsid sleep 600 & echo $!); env -i sleep 600 & echo $!; kill -STOP $$";

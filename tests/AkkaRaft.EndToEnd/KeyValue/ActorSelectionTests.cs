@@ -14,7 +14,7 @@ namespace AkkaRaft.EndToEnd.KeyValue;
 public sealed class ActorSelectionTests
 {
     [Fact]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-commands")]
     public async Task The_sample_continues_when_the_leader_is_killed()
     {
         await using var cluster = TestCluster.Start();

@@ -14,7 +14,7 @@ using Inbox = AkkaRaft.Persistence.Tests.Harness.Inbox;
 namespace AkkaRaft.Persistence.Tests.Plugins;
 
 /// <summary>The plugins in a host and in a plain actor system.</summary>
-[Trait("Lane", "ci")]
+[Trait("Lane", "nightly-persistence")]
 #pragma warning disable CA1001 // xunit calls DisposeAsync.
 public sealed class SetupTests : IAsyncLifetime
 #pragma warning restore CA1001

@@ -12,7 +12,7 @@ public class SearchTests
     public static TheoryData<string> Nightly => [.. SearchCases.Nightly.Select(each => each.Name)];
 
     [Theory]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-search")]
     [MemberData(nameof(Quick))]
     public void Each_state_of_a_quick_case_keeps_all_invariants(string name) => Search(name);
 

@@ -33,7 +33,7 @@ public class SeedTests
     }
 
     [Fact]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-simulator")]
     public void Seeds_reach_timers_events_and_failing_commands_together_with_other_faults()
     {
         var total = new Statistics();

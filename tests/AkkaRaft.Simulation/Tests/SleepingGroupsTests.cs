@@ -3,7 +3,7 @@ using AkkaRaft.Core;
 namespace AkkaRaft.Simulation;
 
 /// <summary>Sleeping groups recover from every fault without a request to wake them. Each test runs many seeds.</summary>
-[Trait("Lane", "ci")]
+[Trait("Lane", "nightly-simulator")]
 public class SleepingGroupsTests
 {
     private const double RecoverySeconds = 6;

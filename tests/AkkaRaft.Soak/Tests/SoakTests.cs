@@ -26,7 +26,7 @@ public sealed class SoakTests(ITestOutputHelper output)
     public Task Persistent_actors_pass_ten_minutes_on_a_fresh_seed() => PassesAsync(Fresh(SubjectKind.Persistence));
 
     [Fact]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-soak-store")]
     public Task The_store_is_linearizable_under_kills_pauses_and_broken_links() =>
         PassesAsync(new(SubjectKind.Store, Seed: 12), "pause kill isolate-leader half-open");
 

@@ -7,7 +7,7 @@ namespace AkkaRaft.Tests.Coordination;
 public sealed class SplitBrainTests
 {
     [Fact]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-network")]
     public async Task After_a_partition_one_half_survives_and_the_other_downs_itself()
     {
         // The Raft server is in neither half, and both reach it.

@@ -8,7 +8,7 @@ namespace AkkaRaft.Tests.Dispatch;
 /// User code that blocks threads. Akka.Persistence confirms writes through an actor on the default dispatcher, whichever dispatcher the
 /// journal uses. While it is blocked, only work that needs no write continues. That includes heartbeats, so the leader stays.
 /// </summary>
-[Trait("Lane", "ci")]
+[Trait("Lane", "nightly-hosts")]
 public sealed class BlockedDispatcherTests
 {
     /// <summary>Longer than the cluster's maximum election timeout, which is far longer than a heartbeat takes on a busy machine.</summary>

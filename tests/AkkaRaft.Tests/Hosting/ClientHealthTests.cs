@@ -8,7 +8,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace AkkaRaft.Tests.Hosting;
 
 /// <summary>The readiness of a host that is a client of other hosts.</summary>
-[Trait("Lane", "ci")]
+[Trait("Lane", "nightly-hosts")]
 #pragma warning disable CA1001 // xunit calls DisposeAsync.
 public sealed class ClientHealthTests : IAsyncLifetime
 #pragma warning restore CA1001

@@ -11,7 +11,7 @@ using AkkaRaft.Testing.Network;
 namespace AkkaRaft.Tests.Remote;
 
 /// <summary>Clients that know only a forwarded port. It leads to a follower, because only the first node may lead.</summary>
-[Trait("Lane", "ci")]
+[Trait("Lane", "nightly-network")]
 public sealed class ForwardedPortTests : IAsyncLifetime, IDisposable
 {
     private const string Operator = "client";

@@ -10,7 +10,7 @@ public sealed class HostActorsTests
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     [Fact]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-network")]
     public async Task A_stopped_server_costs_the_hosts_other_actors_no_message_and_no_Terminated()
     {
         await using var cluster = await RemoteCluster.StartAsync("akka-raft.election-timeout-max = 3s");

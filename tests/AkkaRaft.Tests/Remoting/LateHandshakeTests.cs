@@ -32,7 +32,7 @@ public sealed class LateHandshakeTests
     }
 
     [Fact]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-network")]
     public async Task A_link_that_broke_before_AkkaRaft_started_is_repaired()
     {
         await using var hosts = new TestHosts();

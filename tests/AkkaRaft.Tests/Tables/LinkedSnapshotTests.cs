@@ -5,7 +5,7 @@ using AkkaRaft.Tables;
 namespace AkkaRaft.Tests.Tables;
 
 /// <summary>The files of on-disk state, and what a server does if they have changed since it wrote them.</summary>
-[Trait("Lane", "ci")]
+[Trait("Lane", "nightly-tables")]
 public sealed class LinkedSnapshotTests : ShelfKit
 {
     private const int Rows = 2000;

@@ -11,7 +11,7 @@ public sealed class CapacityTests : OverloadKit
     public Task Three_times_the_capacity_does_not_bring_the_successes_to_zero() => FloodAsync("mixed", load: 3, clients: 1, costMs: 20);
 
     [Theory]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-overload")]
     [MemberData(nameof(Table))]
     public Task Slow_requests(string kind, double load, int clients) => FloodAsync(kind, load, clients, costMs: 50);
 

@@ -46,7 +46,7 @@ public sealed class ResendTests : OverloadKit
     }
 
     [Fact]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-overload")]
     public async Task Many_clients_on_one_narrow_link_do_not_replace_commands_that_are_still_on_their_way()
     {
         await AwaitLeader();

@@ -13,7 +13,7 @@ namespace AkkaRaft.Tests.Server.Peers;
 public sealed class ClusterDiscoveryTests
 {
     [Fact]
-    [Trait("Lane", "ci")]
+    [Trait("Lane", "nightly-membership")]
     public async Task Nodes_that_come_back_elsewhere_one_by_one_or_all_at_once_lose_no_acknowledged_write()
     {
         await using var cluster = new DiscoveryCluster();
