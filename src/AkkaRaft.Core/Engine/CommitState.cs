@@ -122,7 +122,8 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         }
     }
 
-    /// <summary>Passes the entries up to <see cref="ApplyLimit"/> to the state machine.</summary>
+    /// <summary>Passes the entries up to <see cref="ApplyLimit"/> to the state machine (Raft paper, figure 2).</summary>
+    /// <remarks>The state machine has its own thread. So <see cref="LastIssued"/> advances here, and lastApplied when it reports.</remarks>
     public void Issue(IProposers? proposers = null)
     {
         var end = ApplyLimit;

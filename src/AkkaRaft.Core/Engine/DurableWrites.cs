@@ -111,7 +111,7 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
     /// <remarks>
     /// A reply is a promise that must survive a crash. Suppose that s2 votes for s1, and restarts before the vote is on its disk. It could
     /// then vote for s3 in the same term, and both would lead. So a message waits for the term and the vote, and an acknowledgement also
-    /// waits for its entries.
+    /// waits for its entries. If too many messages wait, further ones are dropped, as the network could drop them.
     /// </remarks>
     public void SendWhenDurable(RaftMessage message, LogIndex acknowledged)
     {

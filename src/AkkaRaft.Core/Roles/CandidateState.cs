@@ -69,9 +69,9 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
     }
 
     /// <summary>
-    /// Yields to a rival pre-candidate that comes first in the order of succession. Otherwise two servers that time out within one round
+    /// Yields to a rival pre-candidate that comes first by <c>Precedes</c>. Otherwise two servers that time out within one round
     /// trip would both win the pre-vote, and then split the real vote. The rival sends its own request before it answers ours, so we yield
-    /// before we can count its pre-vote.
+    /// before we can count its pre-vote. If that request is lost, the vote may split, which only costs another election.
     /// </summary>
     protected override void OnPreVoteGranted(ServerId asking)
     {

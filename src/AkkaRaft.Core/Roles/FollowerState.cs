@@ -67,9 +67,9 @@ internal sealed class FollowerState(
         }
 
         FollowLeader(request.From);
-        LostWriteCheck.Check(State, request);                   // Not in the paper: a leader from an old copy of a disk.
-        State.Commits.NoteLeaderCommit(request.LeaderCommit);   // Not in the paper: how far this server lags.
-        BeginLogIfNew(request);                                 // Not in the paper: a new member's first configuration.
+        LostWriteCheck.Check(State, request);                   // Not in figure 2: a leader from an old copy of a disk.
+        State.Commits.NoteLeaderCommit(request.LeaderCommit);   // Not in figure 2: how far this server lags.
+        BeginLogIfNew(request);                                 // Not in figure 2: a new member's first configuration.
 
         // Rule 2: reject the request unless the log has the entry before the new ones.
         if (!State.Log.Matches(request.PrevLogIndex, request.PrevLogTerm))
@@ -78,7 +78,7 @@ internal sealed class FollowerState(
             return;
         }
 
-        // Not in the paper: backpressure. The leader sends the request again.
+        // Not in figure 2: backpressure. The leader sends the request again.
         if (!HasRoomFor(request))
         {
             return;
@@ -116,14 +116,16 @@ internal sealed class FollowerState(
         State.Append(held == 0 ? entries : [.. entries.Skip(held)]);
     }
 
-    /// <summary>Adopts the leader's commit index (rule 5), and passes the committed entries to the state machine.</summary>
+    /// <summary>Adopts the leader's commit index (rule 5), and applies the committed entries.</summary>
     /// <remarks>
     /// The log is known to match the leader's only up to the end of the request. Suppose that it has entry 5 from a former leader, and a
-    /// heartbeat after entry 4 says that the commit index is 5. That means another entry 5. So the commit index stops at entry 4.
+    /// heartbeat after entry 4 says that the commit index is 5. That may be another entry 5. So the commit index stops at entry 4.
     /// </remarks>
     private void AdvanceCommitIndex(AppendEntries request)
     {
         State.Commits.CommitTo(LogIndex.Min(request.LeaderCommit, LastCoveredBy(request)));
+
+        // Not in figure 2: a follower applies only what its leader has applied, because a command that throws there is skipped.
         State.Commits.LearnOutcomes(request.LeaderApplied);
         State.Commits.Issue();
     }
@@ -179,7 +181,7 @@ internal sealed class FollowerState(
     /// <summary>Whether the disk has space, and the entries that wait for a slow state machine leave enough memory.</summary>
     private bool HasRoomFor(AppendEntries request)
     {
-        // A halted follower keeps accepting entries while one of them may skip its failed entry.
+        // If a command has thrown here, one of the next entries may be the decision to skip it. Only that would shorten the backlog.
         var mayNeedSkip = State.Failures.FailedAt > request.LeaderApplied;
         var isFull = State.Writes.DiskIsFull || (State.Commits.Backlog.IsFull && !mayNeedSkip);
         return !isFull || LetsANewLeaderServe(request);
@@ -204,13 +206,14 @@ internal sealed class FollowerState(
         FollowLeader(install.From);
         LostWriteCheck.Check(State, install);
 
-        // A snapshot would be restored only after the backlog, so it would not help. But it takes a state machine past a failed entry.
+        // A snapshot would be restored only after the backlog, so it would not help. But it replaces a state machine that has halted.
         if (!State.Commits.Backlog.IsFull || State.Failures.Current is not null)
         {
             receiver.OnInstallSnapshot(install);
         }
     }
 
+    /// <summary>Not in figure 2: a cluster forms before its first election, and an unhealthy server lets the others go first.</summary>
     protected override void Campaign()
     {
         EndTransfer();
@@ -235,7 +238,7 @@ internal sealed class FollowerState(
 
     /// <summary>
     /// Schedules an early pre-vote when the leader's connection closes. If the leader is still alive, the other voters refuse
-    /// (dissertation, section 9.6). Delays follow the order of succession, to avoid split votes.
+    /// (dissertation, section 9.6). All followers agree on an order (<c>Precedes</c>), and take turns to avoid split votes.
     /// </summary>
     private void OnPeerDisconnected(ServerId peer)
     {
@@ -246,9 +249,9 @@ internal sealed class FollowerState(
         }
     }
 
-    /// <summary>If the peer is the live leader, stops refusing votes for its sake and returns true.</summary>
+    /// <summary>If the peer is the live leader, stops treating it as live, so that this server may vote, and returns true.</summary>
     /// <remarks>
-    /// This needs pre-vote, so that a false alarm does not disrupt a live leader. Lease reads rule it out, because they rely on every
+    /// This needs pre-vote, so that a false alarm does not disrupt a live leader. Lease reads must be off, because they rely on every
     /// server waiting for the whole election timeout (dissertation, section 6.4.1).
     /// </remarks>
     private bool TryDoubtLeader(ServerId peer)

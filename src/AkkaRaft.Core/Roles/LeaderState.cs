@@ -13,8 +13,8 @@ namespace AkkaRaft.Core.Roles;
 /// <summary>Accepts, replicates and commits commands (Raft paper, sections 5.3 and 5.4).</summary>
 /// <remarks>
 /// This class passes each input to its components, which emit effects, return entries or call <see cref="TryAppend"/>. Only this class
-/// appends and commits. It never steps down by itself: <see cref="RaftServer"/> checks <see cref="HasExpired"/> before each input, and
-/// <see cref="IsRemoved"/> after it.
+/// appends and commits. It never steps down by itself: <see cref="RaftServer"/> checks <see cref="HasExpired"/> and
+/// <see cref="MustYieldToStall"/> before each input, and <see cref="IsRemoved"/> after it.
 /// </remarks>
 internal sealed class LeaderState : RoleState, IOwnEntries
 {
@@ -59,8 +59,8 @@ internal sealed class LeaderState : RoleState, IOwnEntries
     public bool IsActivatingVersion => _decisions.IsActivating;
 
     /// <summary>
-    /// Whether this leader's removal is committed. It keeps leading until then (dissertation, section 4.2.2). A learner that was elected
-    /// leaves in the same way, once it has committed its no-op.
+    /// Whether this leader's removal is committed. It keeps leading until then (dissertation, section 4.2.2). In one rare case, a
+    /// learner must be elected (<c>NoteBlockedCandidate</c>). It leaves in the same way, once it has committed its no-op.
     /// </summary>
     public bool IsRemoved => _proposals.HasCommittedInItsTerm && !State.IsChangingMembers && !State.Configuration.IsVoter(State.Id);
 
@@ -71,12 +71,14 @@ internal sealed class LeaderState : RoleState, IOwnEntries
     public bool MustYieldToStall => State.Writes.HasStalled && !_transfers.AreAllFollowersWorse;
 
     /// <summary>
-    /// Whether this leader is being removed, and its successor may skip commands. The successor could not ask it about a command that
-    /// throws. So this leader takes no further commands, and applies its log before it completes the removal.
+    /// Whether this leader is being removed. Before its successor skips an inherited command that throws, it must ask this leader whether
+    /// that command succeeded here. It cannot ask a former member. So this leader takes no further commands, and applies its log first.
     /// </summary>
     private bool IsLeaving => State.Machine.Profile.FailsCommands && !State.Configuration.Voters.Contains(State.Id);
 
-    /// <summary>Appends a no-op to learn which entries are committed (Raft paper, sections 5.4.2 and 8).</summary>
+    /// <summary>
+    /// Appends a no-op to learn which entries are committed (Raft paper, sections 5.4.2 and 8). Sending it is the term's first heartbeat.
+    /// </summary>
     public void Begin()
     {
         State.Timer.SetDeadline(State.Now + State.Options.ElectionTimeoutMax);
@@ -184,6 +186,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
     }
 
     /// <summary>Advances a follower's nextIndex and matchIndex, or backs up and tries again (Raft paper, figure 2).</summary>
+    /// <remarks>The indexes are set in <see cref="Progress.Accepted"/> and <see cref="Progress.Probe"/>.</remarks>
     private void OnAppendEntriesReply(Progress peer, AppendEntriesReply reply)
     {
         peer.Contact.Record(reply.HeartbeatSequence, State.Now);
@@ -208,8 +211,8 @@ internal sealed class LeaderState : RoleState, IOwnEntries
     /// <summary>The commit rule (Raft paper, figure 2 and section 5.4.2). Returns whether the commit index has advanced.</summary>
     /// <remarks>
     /// A majority is not enough for an entry of an earlier term, because a later leader could still overwrite it. In figure 8, s1 copies
-    /// its entry of term 2 to a majority in term 4, and dies. s5 has an entry of term 3 at that index, so it wins the next election, and
-    /// replaces the entry everywhere. So a leader counts replicas only for an entry of its own term. Once a majority has that one, s5
+    /// its entry of term 2 to a majority in term 4, and dies. s5 has an entry of term 3 at that index, so it can win the next election,
+    /// and replace the entry everywhere. So a leader counts replicas only for an entry of its own term. Once a majority has that one, s5
     /// cannot win, and all earlier entries are committed with it.
     /// </remarks>
     private bool AdvanceCommitIndex()
@@ -302,9 +305,18 @@ internal sealed class LeaderState : RoleState, IOwnEntries
     public void OnRead(PendingRead read) =>
         _reads.OnRead(read, mayUseLease: _proposals.HasCommittedInItsTerm && !_transfers.HasSentTimeoutNow);
 
+    /// <summary>Sends an empty AppendEntries to each follower, so that none starts an election (Raft paper, figure 2).</summary>
     private void OnHeartbeatTimer()
     {
         State.Emit(new SetTimer(RaftTimer.Heartbeat, State.Options.HeartbeatInterval));
+        ReviewTransfersAndMembers();  // Not in figure 2.
+
+        // Each round of heartbeats also confirms the reads that wait, so LeaderReads begins it.
+        _reads.SendHeartbeats();
+    }
+
+    private void ReviewTransfersAndMembers()
+    {
         if (_transfers.GiveUpIfDue() is { Proposals.Count: > 0 } heldBack)
         {
             OnPropose(heldBack);
@@ -313,7 +325,6 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         AppendConfiguration(_membership.Readmission(), null);
         _transfers.BeginIfUnhealthy();
         _transfers.BeginIfAnotherIsPreferred();
-        _reads.SendHeartbeats();
     }
 
     private void OnInstallSnapshotReply(Progress peer, InstallSnapshotReply reply)

@@ -14,7 +14,7 @@ internal abstract class RoleState(ServerState state, RaftServer server)
     public virtual bool HasLiveLeader => State.Links.VouchForLeader
         || (State.Term.Leader is not null && State.Now - State.Term.LastLeaderContact < State.Options.ElectionTimeoutMin);
 
-    /// <summary>Whether the role has no timer running, and leaves it to the links to notice a failure.</summary>
+    /// <summary>In a region: whether the role has no timer running, and relies on the nodes' heartbeats to notice a failure.</summary>
     public virtual bool IsAsleep => false;
 
     protected bool MayCampaign =>
@@ -83,11 +83,11 @@ internal abstract class RoleState(ServerState state, RaftServer server)
         }
 
         // Rule 2: grant the vote if it is free or already the candidate's, and if the candidate's log is at least as up-to-date as ours.
-        // If this term already has a leader, no other candidate can win it, so the vote is no longer free.
+        // Not in figure 2: once a term has a leader, no other candidate can win it, so the vote is no longer free.
         var isFree = State.Term.VotedFor is null && State.Term.Leader is null;
         var granted = (isFree || State.Term.VotedFor == request.From)
             && IsUpToDate(request.LastLogIndex, request.LastLogTerm)
-            && State.MayVoteAs(request.ToIncarnation);  // Not in the paper: a server that has lost its disk must not vote.
+            && State.MayVoteAs(request.ToIncarnation);  // Not in figure 2: a server that has lost its disk must not vote.
         if (granted)
         {
             GrantVote(request.From);
@@ -99,9 +99,10 @@ internal abstract class RoleState(ServerState state, RaftServer server)
 
     /// <summary>The election restriction: a candidate's log must be at least as up-to-date as ours (Raft paper, section 5.4.1).</summary>
     /// <remarks>
-    /// A leader overwrites whatever differs from its own log, so it must already have every committed entry. Suppose that s1 and s2 have
-    /// committed entry 5, and s1 dies. If s2 voted for s3, whose log ends at entry 4, s3 would replace entry 5. So a voter refuses an older
-    /// log. Each majority of voters includes a server that has the entry, and so s3 cannot win.
+    /// A leader overwrites whatever differs from its own log, so it must already have every committed entry. Suppose that two of three
+    /// servers, s1 and s2, have committed entry 5, and s1 dies. If s2 voted for s3, whose log ends at entry 4, s3 would replace entry 5.
+    /// So a voter refuses an older log: one with an earlier last term, or with the same and fewer entries. Each majority includes a server
+    /// that has entry 5, and so s3 cannot win.
     /// </remarks>
     private bool IsUpToDate(LogIndex lastLogIndex, Term lastLogTerm) =>
         lastLogTerm > State.Log.LastTerm || (lastLogTerm == State.Log.LastTerm && lastLogIndex >= State.Log.LastIndex);
@@ -128,8 +129,8 @@ internal abstract class RoleState(ServerState state, RaftServer server)
     /// <summary>Whether to ignore a candidate, without adopting its term (dissertation, section 4.2.3).</summary>
     /// <remarks>
     /// A later term deposes the leader, even if its candidate cannot win. Suppose that s3 was removed, and gets no heartbeats. It would
-    /// start one election after another, and each would interrupt the cluster. So a server ignores candidates while it has a live leader,
-    /// unless that leader has asked for the election.
+    /// start one election after another, and each would interrupt the cluster. So with check-quorum, a server ignores candidates while it
+    /// has a live leader, unless that leader has asked for the election.
     /// </remarks>
     public bool IsDisruptive(RequestVote request) =>
         request.Term > State.CurrentTerm && !request.LeadershipTransfer && State.Options.CheckQuorum
@@ -206,7 +207,7 @@ internal abstract class RoleState(ServerState state, RaftServer server)
     /// </remarks>
     private void NoteBlockedCandidate(LogIndex lastLogIndex, Term lastLogTerm, long incarnation)
     {
-        // A leader sends its log to the candidate anyway, even if its quorum is late.
+        // A leader sends its log to the candidate anyway, even if it has not heard from a quorum lately.
         var hasLeader = HasLiveLeader || State.Term.Role == RaftRole.Leader;
         if (!hasLeader && State.MayVoteAs(incarnation) && !IsUpToDate(lastLogIndex, lastLogTerm))
         {

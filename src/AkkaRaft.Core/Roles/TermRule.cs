@@ -9,7 +9,7 @@ internal static class TermRule
     /// <summary>Adopts a later term, and returns whether the role should handle the message.</summary>
     public static bool Passes(RaftMessage message, RoleState role, ServerState state, RaftServer server)
     {
-        // Not in the paper: a pre-vote changes no term, and a disruptive candidate is ignored.
+        // Not in figure 2: a pre-vote changes no term, and a disruptive candidate is ignored.
         if (message is PreVote)
         {
             return true;

@@ -101,6 +101,7 @@ internal sealed class Replica(LocalReplica local, ReplicaServices node) : IRepli
         _reporter = new GroupReporter();
         _problems = [];
         _isGathering = false;
+        _awaited = null;
         _server = server.Self;
         return new GroupDirectory(this, server);
     }

@@ -37,7 +37,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private readonly RequestBatch _batch;               // Checks and collects the requests of clients.
     private readonly LeaderWrites _writes;              // On a leader, admits and validates writes.
     private readonly MemberChanges _members;            // On a leader, probes new members.
-    private readonly WriteForwarder _forwarder;         // In the other roles, sends writes or their clients to the leader.
+    private readonly WriteForwarder _forwarder;         // In the other roles, forwards or rejects writes.
     private readonly ClientReads _reads;                // Takes queries through the protocol and the admission.
     private readonly PendingRequests _pending;          // Holds requests until the protocol decides, and collects the replies.
     private readonly StateMachineDriver _stateMachine;  // Passes committed entries and queries to the user's code.
@@ -46,7 +46,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private readonly StatusReporter _status;            // Reports the server's status.
     private readonly OperatorRequests _operator;        // Answers the requests for this particular server.
     private readonly LeadershipAnnouncer _leadership;   // Tells the application when this server gains or loses leadership.
-    private readonly IReplica? _replica;                // In a region, takes turns with the node's other servers. Otherwise null.
+    private readonly IReplica? _replica;                // Null, unless this is one of the many servers on a region's node.
     private readonly ServerStart _start;                // Prepares the protocol after the replay.
 
     private readonly RaftOptions _options;
@@ -127,7 +127,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    // The roles. Each lists what it handles, and the protocol has the rules of the Raft paper's figure 2 for that.
+    // The roles. Each lists the messages that it handles. The rules for them, from the Raft paper's figure 2, are in AkkaRaft.Core/Roles.
 
     private void Follower()
     {
@@ -199,7 +199,8 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         Command<Terminated>(_ => ThrowStateMachineStopped());
     }
 
-    // What each role does with clients. A batch stays open while more requests are in the mailbox, even if the role changes meanwhile.
+    // What each role does with clients. Only writes differ: the protocol decides which reads need the leader. A batch stays open while
+    // more requests are in the mailbox, even if the role changes meanwhile.
 
     private void ForwardWrites(ClientMessage message)
     {
@@ -542,7 +543,8 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             return;
         }
 
-        // No input may enter among the effects of a step. So the next behavior gets a former leader's queued writes with its next batch.
+        // This runs among the effects of a step, and must not step the protocol again. So a former leader's queued writes go into the
+        // next batch, which the new behavior handles.
         if (_behavior == RaftRole.Leader)
         {
             _batch.PutBack(_writes.StepDown());
