@@ -139,6 +139,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         Command<PeerMessage<ReadIndexReply>>(OnPeerMessage);
         Command<ElectionTimeout>(OnTimer);
         Command<ClientMessage>(ForwardWrites);
+        Command<PrepareToStop>(_ => ForwardAndStop());
         InEveryRole();
     }
 
@@ -182,7 +183,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     {
         Command<PeerMessage>(OnOtherPeerMessage);
         Command<TimerTick>(OnOtherTimer);
-        Command<RaftInput>(OnStateMachineInput);
+        Command<RaftInput>(OnStateMachineInput, IsFromStateMachine);
         Command<IMonitorMessage>(OnMonitorMessage);
         Command<IAdmissionMessage>(OnAdmissionMessage);
         Command<ServerRequest>(request => Step(_operator.Handle(request, Sender)));
@@ -345,6 +346,9 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             OnTimer(tick);
         }
     }
+
+    /// <summary>Only these inputs arrive as messages. Any other would bypass the checks of the part that creates it.</summary>
+    private static bool IsFromStateMachine(RaftInput input) => input is Applied or ApplyThrew or RebuildRequested;
 
     private void OnStateMachineInput(RaftInput input)
     {
@@ -695,6 +699,12 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         BeginStop();
     }
 
+    private void ForwardAndStop()
+    {
+        _forwarder.Forward(_batch.TakeWrites());
+        BeginStop();
+    }
+
     private void BeginStop()
     {
         if (_batch.IsClosed)
@@ -740,7 +750,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     /// <summary>Completes pending work before stopping. Write confirmations need no handler: Akka.Persistence processes them.</summary>
     private void Finishing()
     {
-        Command<RaftInput>(OnStateMachineInput);
+        Command<RaftInput>(OnStateMachineInput, IsFromStateMachine);
         Command<PeerMessage>(OnPeerMessage);
         Command<ReportMessage>(OnMonitorMessage);
         Command<DeadlineDue>(OnTimer);

@@ -24,7 +24,6 @@ internal sealed class LeaderWrites(
 
     /// <summary>The proposals that bypass the admission.</summary>
     private readonly List<ProposeRequest> _unqueued = [];
-    private bool _hasAcceptedCommands;
 
     public FailingCallers FailingCallers { get; } = new(server);
 
@@ -258,13 +257,13 @@ internal sealed class LeaderWrites(
         }
 
         var members = server.Protocol.Configuration;
-        var isAlone = !_hasAcceptedCommands && server.Protocol.IsRestored && members.Voters.Length == 1;
+        var isAlone = !setup.HasAcceptedCommands && server.Protocol.IsRestored && members.Voters.Length == 1;
         if (isAlone && members.Promotable.Except(directory.Unresponsive()).Any())
         {
             return "it has the only copy of the restored data, and the other members are still catching up";
         }
 
-        _hasAcceptedCommands = true;
+        setup.HasAcceptedCommands = true;
         return null;
     }
 

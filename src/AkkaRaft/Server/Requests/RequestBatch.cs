@@ -23,7 +23,7 @@ internal sealed class RequestBatch(
 {
     private const int SmallBatch = 8;
 
-    /// <summary>How long the writes that no client has just sent wait in the batch. That is enough for a transfer of leadership.</summary>
+    /// <summary>How long returned writes wait for the batch's end. After a quick transfer, the next leader is known by then.</summary>
     private static readonly TimeSpan EndDelay = TimeSpan.FromMilliseconds(50);
 
     private List<ClientRequest> _writes = [];

@@ -24,15 +24,17 @@ public abstract class BehaviorKit() : RaftTestKit(stateMachine: () => new Number
 
     private protected ProposeRequest Command(object command) => new(new PayloadCodec(Sys, allowJson: false).Encode(command));
 
+    private protected void Tell(ServerId server, object message) => Sys.ActorSelection(ServerPath(server)).Tell(message, Caller);
+
     /// <summary>Puts one message with these requests into a server's mailbox, and returns their ids.</summary>
     private protected List<long> Send(ServerId server, params IEnumerable<ClientRequest> requests)
     {
         List<ClientRequest> numbered = [.. requests.Select(request => request with { Id = ++_lastId })];
-        Sys.ActorSelection(ServerPath(server)).Tell(new ClientMessage(numbered), Caller);
+        Tell(server, new ClientMessage(numbered));
         return numbered.ConvertAll(request => request.Id);
     }
 
-    /// <summary>Fills a server's mailbox so that a peer's message arrives in the middle of one batch.</summary>
+    /// <summary>Fills a server's mailbox so that another message arrives in the middle of one batch.</summary>
     private protected List<long> SendAround(ServerId server, ClientRequest[] before, Action deliver, ClientRequest[] after)
     {
         List<long> ids = [];

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Messages;
 using AkkaRaft.Server;
@@ -29,6 +30,18 @@ public sealed class BehaviorTests : BehaviorKit
         Assert.Equal([new(leader, RejectionReason.MemberUnresponsive)], outcomes);
     }
 
+    [Fact]
+    public async Task A_follower_forwards_its_open_batch_before_it_stops()
+    {
+        var leader = await AwaitLeader();
+        var follower = Servers.First(server => server != leader);
+
+        var outcomes = await OutcomesOf(SendAround(follower, [Command(1)], () => Tell(follower, new PrepareToStop()), [Command(2)]));
+
+        Assert.Equal([new(leader), new(follower, RejectionReason.ShuttingDown)], outcomes);
+        await Crash(follower);
+    }
+
     [Theory]
     [InlineData(RaftRole.PreCandidate)]
     [InlineData(RaftRole.Candidate)]
@@ -52,6 +65,18 @@ public sealed class BehaviorTests : BehaviorKit
 
         Assert.Equal([new(leader), new(leader, RejectionReason.InvalidCommand), new(leader)], outcomes);
         Assert.Equal([1, 2], Applied(leader).Select(applied => applied.Command));
+    }
+
+    [Fact]
+    public async Task A_leader_takes_no_input_of_its_protocol_from_an_ordinary_message()
+    {
+        var leader = await AwaitLeader();
+        await AwaitConvergence();
+
+        Tell(leader, new TransferLeadership(TimeSpan.Zero, Request: null, Target: null, Forwarded: true));
+        await Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Empty(Network.Captured<TimeoutNow>());
     }
 
     [Fact]
