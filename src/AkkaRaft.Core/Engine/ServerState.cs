@@ -6,7 +6,6 @@ using AkkaRaft.Core.Links;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
-using AkkaRaft.Core.Replicated;
 
 namespace AkkaRaft.Core.Engine;
 

@@ -5,7 +5,6 @@ using AkkaRaft.Core.Links;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
-using AkkaRaft.Core.Replicated;
 using AkkaRaft.Core.Snapshots;
 
 namespace AkkaRaft.Core.Roles;

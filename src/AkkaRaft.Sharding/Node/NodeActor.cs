@@ -19,7 +19,6 @@ using AkkaRaft.Sharding.Journal;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Replicas;
-using AkkaRaft.Sharding.Wire;
 using AkkaRaft.Storage;
 using AkkaRaft.Wire;
 using Proto = AkkaRaft.Sharding.Wire.Proto;

@@ -3,7 +3,6 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
-using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Rules;
 using AkkaRaft.Server.Backups;

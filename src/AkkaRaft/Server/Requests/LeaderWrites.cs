@@ -10,7 +10,6 @@ using AkkaRaft.Server.Events;
 using AkkaRaft.Server.Host;
 using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Protocol;
-using AkkaRaft.Wire;
 
 namespace AkkaRaft.Server.Requests;
 

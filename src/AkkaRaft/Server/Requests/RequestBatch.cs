@@ -2,7 +2,6 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
 using AkkaRaft.Security;
 using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Protocol;
@@ -80,7 +79,7 @@ internal sealed class RequestBatch(
         _writes.InsertRange(0, writes);
         if (IsClosed)
         {
-            RejectWrites();
+            RejectAsClosed();
         }
         else if (_writes.Count > 0)
         {
@@ -102,14 +101,14 @@ internal sealed class RequestBatch(
     public void Close()
     {
         IsClosed = true;
-        RejectWrites();
+        RejectAsClosed();
         foreach (var request in pending.Admission.TakeCommands().Concat<ClientRequest>(pending.Admission.TakeQueries()))
         {
             pending.Reject(request, RejectionReason.ShuttingDown);
         }
     }
 
-    private void RejectWrites() => TakeWrites().ForEach(write => pending.Reject(write, RejectionReason.ShuttingDown));
+    private void RejectAsClosed() => TakeWrites().ForEach(write => pending.Reject(write, RejectionReason.ShuttingDown));
 
     private void Add(ClientRequest request, ClientMessage message)
     {
