@@ -82,12 +82,18 @@ public sealed class ArchitectureTests
     }
 
     [Fact]
-    public void Only_the_behaviors_decide_what_a_role_does_with_a_request() => Findings.AssertNone((
-        from type in Code.Types
-        where type.Namespace?.FullName == "AkkaRaft.Server.Requests"
-        from call in type.Dependencies.OfType<MethodCallDependency>()
-        where call.Target.FullName == $"{Engine}.ProtocolView" && call.TargetMember.Name == "get_Role()"
-        select $"{type.FullName} asks for the role").Distinct());
+    public void Only_the_behaviors_decide_what_a_role_does_with_a_request()
+    {
+        var callers = (
+            from type in Code.Types
+            from call in type.Dependencies.OfType<MethodCallDependency>()
+            where call.Target.FullName == $"{Engine}.ProtocolView" && call.TargetMember.Name == "get_Role()"
+            select type.FullName).Distinct().ToList();
+
+        // The status reports the role. This shows that the search finds a caller.
+        Assert.Contains("AkkaRaft.Server.Health.StatusReporter", callers);
+        Findings.AssertNone(callers.Where(caller => caller.StartsWith("AkkaRaft.Server.Requests.", StringComparison.Ordinal)));
+    }
 
     [Fact]
     public void Only_the_supervisor_knows_the_actor()

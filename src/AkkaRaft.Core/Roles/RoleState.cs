@@ -94,6 +94,8 @@ internal abstract class RoleState(ServerState state, RaftServer server)
         }
 
         ReplyWhenDurable(request, granted);
+
+        // Not in figure 2: a learner that blocks an election must campaign itself.
         NoteBlockedCandidate(request.LastLogIndex, request.LastLogTerm, request.ToIncarnation);
     }
 
