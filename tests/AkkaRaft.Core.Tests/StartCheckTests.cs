@@ -32,11 +32,11 @@ public sealed class StartCheckTests
         for (var unknown = 0; unknown < 1000; unknown++)
         {
             var id = new ServerId($"unknown{unknown}");
-            check.Receive(new StartAcknowledged(id, A, new Term(3), 2, 0, default), Directory, 1);
+            check.Receive(new StartAcknowledged(id, A, new Term(3), 2, 1, default), Directory, 1);
             Assert.True(check.IsAnsweredBy([id]));
         }
 
-        check.Receive(new StartAcknowledged(B, A, new Term(3), 2, 0, default), Directory, 1);
+        check.Receive(new StartAcknowledged(B, A, new Term(3), 2, 1, default), Directory, 1);
         Assert.True(check.Receive(new RequestVote(B, A, new Term(4), new LogIndex(10), new Term(3), false), Directory, 1).IsInput);
     }
 
@@ -104,16 +104,16 @@ public sealed class StartCheckTests
     }
 
     [Fact]
-    public void Late_messages_from_before_a_restart_are_dropped_but_count_as_promises()
+    public void A_late_message_of_an_earlier_run_counts_as_its_promise_and_not_the_other_way_round()
     {
         var witness = Witness();
+        var check = StartOf(start: 2, term: 3, last: 12);
         Tell(witness, Acknowledges(term: 3, match: 10), start: 1);
-        Tell(witness, Acknowledges(term: 3, match: 11), start: 2);
+        Tell(witness, Acknowledges(term: 3, match: 20), start: 2);
+        Tell(witness, Acknowledges(term: 3, match: 12), start: 1);
+        Tell(witness, Acknowledges(term: 3, match: 21), start: 2);
 
-        var reception = witness.Receive(Acknowledges(term: 3, match: 12), Directory, 1);
-
-        Assert.False(reception.IsInput);
-        Assert.Equal((1L, 2L), reception.Reply is StartAcknowledged answer ? (answer.Start, answer.LatestStart) : default);
+        Assert.Equal(new Promise(new Term(3), new LogIndex(12)), Announce(check, witness).Promised);
     }
 
     [Fact]
@@ -125,40 +125,38 @@ public sealed class StartCheckTests
         var reception = check.Receive(request, Directory, 1);
 
         Assert.False(reception.IsInput);
-        Assert.Equal(new StartAnnounced(A, B, new Term(3), 2), reception.Reply);
+        Assert.Equal(new StartAnnounced(A, B, new Term(3), Round: 1), reception.Reply);
         check.Receive(Announce(check, Witness()), Directory, 1);
         Assert.True(check.Receive(request, Directory, 1).IsInput);
     }
 
     [Fact]
-    public void A_start_whose_clock_went_back_takes_a_later_name_and_asks_again()
+    public void A_late_witness_of_a_run_with_a_higher_id_does_not_turn_new_promises_into_evidence()
     {
-        var witness = Witness();
-        Tell(witness, Acknowledges(term: 3, match: 10), start: 100);
+        var late = new StartCheck(C, 1, default, isNew: true);
+        Tell(late, Acknowledges(term: 3, match: 10), start: 100);
         var check = StartOf(start: 50, term: 3, last: 10);
+        var witness = Witness();
+        check.Receive(Announce(check, witness), Directory, 1);
+        Tell(witness, Acknowledges(term: 3, match: 13), start: 50);
 
-        var again = check.Receive(Announce(check, witness), Directory, 1).Reply;
+        var reception = check.Receive(Announce(check, late, C), Directory, 1);
 
-        Assert.Equal(new StartAnnounced(A, B, new Term(3), 101), again);
-        Assert.Equal(101, check.Start);
-        Assert.Null(check.Receive(Announce(check, witness), Directory, 1).Proof);
-        Assert.True(check.IsAnsweredBy([B]));
+        Assert.Equal(new Reception(false), reception);
+        Assert.True(check.IsAnsweredBy([B, C]));
     }
 
-    [Theory]
-    [InlineData(long.MaxValue)]
-    [InlineData(long.MaxValue / 2)]
-    public void A_start_id_that_cannot_be_raised_is_ignored(long start)
+    [Fact]
+    public void An_old_copy_is_found_however_often_it_starts_and_whatever_its_ids()
     {
         var witness = Witness();
-        var check = StartOf(start: 2, term: 3, last: 10);
+        Tell(witness, Acknowledges(term: 3, match: 10), start: 50);
 
-        Assert.Equal(new Reception(false), check.Receive(new StartAcknowledged(B, A, new Term(3), 2, start, default), Directory, 1));
-        Assert.Equal(new Reception(false), witness.Receive(Acknowledges(term: 3, match: 10), Directory, start));
-
-        Assert.Equal(2, check.Start);
-        check.Receive(Announce(check, witness), Directory, 1);
-        Assert.True(check.IsAnsweredBy([B]));
+        foreach (var start in Enumerable.Range(45, 10).Except([50]))
+        {
+            var check = StartOf(start, term: 3, last: 9);
+            Assert.NotNull(check.Receive(Announce(check, witness), Directory, 1).Proof);
+        }
     }
 
     [Fact]
@@ -169,7 +167,7 @@ public sealed class StartCheckTests
         var check = new StartCheck(A, 2, default, isNew: true);
 
         Assert.True(check.IsAnsweredBy([B, C]));
-        var answer = (StartAcknowledged)witness.Receive(new StartAnnounced(A, B, default, 2), Directory + 1, 2).Reply!;
+        var answer = (StartAcknowledged)witness.Receive(new StartAnnounced(A, B, default, Round: 1), Directory + 1, 2).Reply!;
         Assert.Equal(default, answer.Promised);
     }
 
@@ -190,11 +188,19 @@ public sealed class StartCheckTests
     [Fact]
     public void Late_messages_from_a_lost_data_directory_are_dropped()
     {
-        var witness = Witness();
-        witness.Receive(Acknowledges(term: 3, match: 10), Directory + 1, start: 2);
+        var check = StartOf(start: 2, term: 3, last: 10);
+        var answerOfLost = Announce(check, Witness());
+        check.Receive(answerOfLost, Directory, 1);
+        var message = new AppendEntriesReply(B, A, new Term(3), 1, true, new LogIndex(10), LogIndex.Zero, LogIndex.Zero, Term.Zero);
 
-        Assert.False(witness.Receive(Acknowledges(term: 3, match: 10), Directory, start: 1).IsInput);
-        Assert.True(witness.Receive(Acknowledges(term: 3, match: 10), Directory + 1, start: 2).IsInput);
+        // The new directory is believed once it has answered.
+        var first = check.Receive(message, Directory + 1, 9);
+        Assert.False(first.IsInput);
+        check.Receive(Witness().Receive(first.Reply!, Directory, check.Start).Reply!, Directory + 1, 9);
+        check.Receive(answerOfLost, Directory, 1);
+
+        Assert.False(check.Receive(message, Directory, 1).IsInput);
+        Assert.True(check.Receive(message, Directory + 1, 9).IsInput);
     }
 
     private static StartCheck Witness() => new(B, 1, default, isNew: true);
@@ -208,6 +214,6 @@ public sealed class StartCheckTests
     private static void Tell(StartCheck witness, RaftMessage message, long start) =>
         Assert.True(witness.Receive(message, Directory, start).IsInput);
 
-    private static StartAcknowledged Announce(StartCheck check, StartCheck witness) =>
-        (StartAcknowledged)witness.Receive(check.AnnouncementsTo([B]).Single(), Directory, check.Start).Reply!;
+    private static StartAcknowledged Announce(StartCheck check, StartCheck witness, ServerId? to = null) =>
+        (StartAcknowledged)witness.Receive(check.AnnouncementsTo([to ?? B]).Single(), Directory, check.Start).Reply!;
 }

@@ -15,11 +15,11 @@ internal readonly record struct Reception(bool IsInput, RaftMessage? Reply = nul
 /// that peer's messages until it replies. The check sits between the network and <see cref="RaftServer"/>, and has no clock or I/O.
 /// </summary>
 /// <remarks>
-/// Replies must echo the server's start id, so a reply from before a restart cannot raise a false alarm. A rollback is detected
+/// Runs need no order: for a server that is still asking, every other run of its data directory is an earlier one. A rollback is detected
 /// only if a peer that remembers the lost promise replies. Peers forget promises when they restart.
 /// </remarks>
 /// <param name="id">The server.</param>
-/// <param name="start">An id that increases with each restart, such as a timestamp. It is raised if a peer saw a larger one.</param>
+/// <param name="start">A random number that identifies this run of the server.</param>
 /// <param name="onDisk">The term and the last index on the disk.</param>
 /// <param name="isNew">Whether the disk is empty. If so, the server asks its peers but does not wait for their replies.</param>
 internal sealed class StartCheck(ServerId id, long start, Promise onDisk, bool isNew)
@@ -27,15 +27,12 @@ internal sealed class StartCheck(ServerId id, long start, Promise onDisk, bool i
     /// <summary>How many peers are remembered. Limited because any process can claim to be a member.</summary>
     private const int MaxRemembered = 256;
 
-    /// <summary>The exclusive upper limit of start ids. It stops a peer's reply from pushing our own start id out of range.</summary>
-    private const long StartLimit = long.MaxValue / 2;
-
-    private readonly HashSet<ServerId> _answered = [];
-    private readonly Dictionary<ServerId, Remembered> _remembered = [];
+    private readonly Dictionary<ServerId, LastAnswer> _answers = [];
+    private readonly Dictionary<DataDirectoryId, Promises> _promises = [];
     private long _received;
 
     /// <summary>The start id, which every message from this server carries.</summary>
-    public long Start { get; private set; } = start;
+    public long Start => start;
 
     /// <summary>Whether all the given servers have replied.</summary>
     public bool IsAnsweredBy(IEnumerable<ServerId> servers) => servers.All(IsAnsweredBy);
@@ -45,42 +42,35 @@ internal sealed class StartCheck(ServerId id, long start, Promise onDisk, bool i
         servers.Where(server => !IsAnsweredBy(server)).Select(AnnouncementTo);
 
     /// <summary>Records the promise that a peer's message implies, and decides what to do with the message.</summary>
-    public Reception Receive(RaftMessage message, long incarnation, long start)
+    public Reception Receive(RaftMessage message, long incarnation, long senderStart)
     {
-        if (start >= StartLimit || message is StartAcknowledged { LatestStart: >= StartLimit - 1 })
+        var from = message.From;
+        var promises = PromisesOf(new DataDirectoryId(from, incarnation));
+        promises.Add(senderStart, Promise.Of(message));
+        switch (message)
         {
-            return new Reception(false);
+            case StartAnnounced question:
+                var promised = promises.OfRunsOtherThan(senderStart);
+                return new Reception(false, new StartAcknowledged(id, from, onDisk.Term, senderStart, question.Round, promised));
+            case StartAcknowledged answer:
+                return OnAcknowledged(answer, incarnation);
         }
 
-        var sender = Remember(message.From, incarnation, start);
-        if (start < sender.Start)
+        if (!_answers.TryGetValue(from, out var last))
         {
-            return new Reception(false, AcknowledgementTo(message.From, start, sender));
+            return new Reception(isNew, AnnouncementTo(from));
         }
 
-        sender.Promised = Promise.Max(sender.Promised, Promise.Of(message));
-        return message switch
-        {
-            StartAnnounced => new Reception(false, AcknowledgementTo(message.From, start, sender)),
-            StartAcknowledged answer => OnAcknowledged(answer),
-            _ when !_answered.Contains(message.From) => new Reception(isNew, AnnouncementTo(message.From)),
-            _ => new Reception(true),
-        };
+        // Either the peer has a new data directory, or this is a late message from its former one. A leader that believed a late message
+        // would demote a healthy member. So ask again: only the directory that runs now can answer.
+        return last.Incarnation == incarnation ? new Reception(true) : new Reception(false, AnnouncementTo(from));
     }
 
-    private Reception OnAcknowledged(StartAcknowledged answer)
+    private Reception OnAcknowledged(StartAcknowledged answer, long incarnation)
     {
-        if (answer.Start != Start)
+        if (answer.Start != start || answer.Round != NextRound(answer.From))
         {
             return new Reception(false);
-        }
-
-        if (answer.LatestStart > Start)
-        {
-            // The clock has gone backward since the last start. Raise our start id, or peers would ignore our messages as stale.
-            Start = answer.LatestStart + 1;
-            _answered.Clear();
-            return new Reception(false, AnnouncementTo(answer.From));
         }
 
         if (answer.Promised.CompareTo(onDisk) > 0)
@@ -88,13 +78,13 @@ internal sealed class StartCheck(ServerId id, long start, Promise onDisk, bool i
             return new Reception(false, Proof: WhatIsMissing(answer));
         }
 
-        if (_answered.Count == MaxRemembered)
+        if (_answers.Count == MaxRemembered)
         {
-            // Keep the set bounded. The peers that are dropped here will be asked again.
-            _answered.Clear();
+            // Keep the table bounded. The peers that are dropped here will be asked again.
+            _answers.Clear();
         }
 
-        _answered.Add(answer.From);
+        _answers[answer.From] = new LastAnswer(incarnation, answer.Round);
         return new Reception(false);
     }
 
@@ -103,53 +93,54 @@ internal sealed class StartCheck(ServerId id, long start, Promise onDisk, bool i
         + (answer.Promised.Index > LogIndex.Zero ? $"entry {answer.Promised.Index} in " : "") + $"term {answer.Promised.Term}"
         + $"; its journal ends at entry {onDisk.Index} in term {onDisk.Term}";
 
-    private StartAnnounced AnnouncementTo(ServerId server) => new(id, server, onDisk.Term, Start);
+    private StartAnnounced AnnouncementTo(ServerId server) => new(id, server, onDisk.Term, NextRound(server));
 
-    private bool IsAnsweredBy(ServerId server) => isNew || server == id || _answered.Contains(server);
+    private long NextRound(ServerId server) => _answers.GetValueOrDefault(server).Round + 1;
 
-    private StartAcknowledged AcknowledgementTo(ServerId server, long start, Remembered sender) =>
-        new(id, server, onDisk.Term, start, sender.Start, sender.Before);
+    private bool IsAnsweredBy(ServerId server) => isNew || server == id || _answers.ContainsKey(server);
 
-    private Remembered Remember(ServerId server, long incarnation, long start)
+    private Promises PromisesOf(DataDirectoryId sender)
     {
-        if (!_remembered.TryGetValue(server, out var known))
+        if (!_promises.TryGetValue(sender, out var promises))
         {
-            if (_remembered.Count == MaxRemembered)
+            if (_promises.Count == MaxRemembered)
             {
-                _remembered.Remove(_remembered.MinBy(other => other.Value.ReceivedAt).Key);
+                _promises.Remove(_promises.MinBy(other => other.Value.ReceivedAt).Key);
             }
 
-            known = new Remembered(incarnation, start);
-            _remembered.Add(server, known);
-        }
-        else if (known.Incarnation != incarnation && start > known.Start)
-        {
-            // The peer has a new data directory, which has promised nothing.
-            known = new Remembered(incarnation, start);
-            _remembered[server] = known;
-        }
-        else if (start > known.Start)
-        {
-            known.Start = start;
-            known.Before = known.Promised;
+            promises = new Promises();
+            _promises.Add(sender, promises);
         }
 
-        known.ReceivedAt = ++_received;
-        return known;
+        promises.ReceivedAt = ++_received;
+        return promises;
     }
 
-    /// <summary>What a peer with one data directory has promised.</summary>
-    private sealed class Remembered(long incarnation, long start)
+    private readonly record struct DataDirectoryId(ServerId Server, long Incarnation);
+
+    private readonly record struct LastAnswer(long Incarnation, long Round);
+
+    /// <summary>What the runs of one data directory have promised. It keeps the highest promise, and the highest of another run.</summary>
+    private sealed class Promises
     {
-        public long Incarnation => incarnation;
+        private long _runOfHighest;
+        private Promise _highest;
+        private Promise _highestOfOthers;
 
         public long ReceivedAt { get; set; }
 
-        public long Start { get; set; } = start;
+        public Promise OfRunsOtherThan(long run) => run == _runOfHighest ? _highestOfOthers : _highest;
 
-        public Promise Promised { get; set; }
+        public void Add(long run, Promise promise)
+        {
+            if (run != _runOfHighest)
+            {
+                var isHighest = promise.CompareTo(_highest) > 0;
+                _highestOfOthers = isHighest ? _highest : Promise.Max(_highestOfOthers, promise);
+                _runOfHighest = isHighest ? run : _runOfHighest;
+            }
 
-        /// <summary>The largest promise that the peer made before its latest restart.</summary>
-        public Promise Before { get; set; }
+            _highest = Promise.Max(_highest, promise);
+        }
     }
 }

@@ -7,17 +7,17 @@ namespace AkkaRaft.Core.Messages;
 /// <param name="From">The server that has started.</param>
 /// <param name="To">The peer.</param>
 /// <param name="Term">The term that was on the sender's disk.</param>
-/// <param name="Start">The start id, which increases with each start.</param>
-public sealed record StartAnnounced(ServerId From, ServerId To, Term Term, long Start) : RaftMessage(From, To, Term);
+/// <param name="Round">Counts from 1, and increases with each answer that the sender accepts from this peer.</param>
+public sealed record StartAnnounced(ServerId From, ServerId To, Term Term, long Round) : RaftMessage(From, To, Term);
 
-/// <summary>Answers a <see cref="StartAnnounced"/>, or any message with an outdated start id.</summary>
+/// <summary>Answers a <see cref="StartAnnounced"/>. It echoes the start id and the round, so that a late answer is ignored.</summary>
 /// <param name="From">The peer.</param>
 /// <param name="To">The server that has started.</param>
 /// <param name="Term">The term on the sender's disk when it started.</param>
-/// <param name="Start">The start id of the message being answered.</param>
-/// <param name="LatestStart">The highest start id that the sender has seen from the receiver.</param>
-/// <param name="Promised">The latest term and index that the receiver had reported as durable before that start.</param>
-public sealed record StartAcknowledged(ServerId From, ServerId To, Term Term, long Start, long LatestStart, Promise Promised)
+/// <param name="Start">Identifies the run of the receiver that has asked.</param>
+/// <param name="Round">The round of the question.</param>
+/// <param name="Promised">The latest term and index that the receiver's other runs have reported as durable.</param>
+public sealed record StartAcknowledged(ServerId From, ServerId To, Term Term, long Start, long Round, Promise Promised)
     : RaftMessage(From, To, Term);
 
 /// <summary>Says that the sender is not in a cluster yet, and asks whether the receiver is. See <see cref="ClusterFormation"/>.</summary>

@@ -291,7 +291,7 @@ internal sealed class ServerStart(
 
         // A replica has the incarnation of its node. So an empty journal does not make it a newcomer: the node may be an old copy.
         var isNew = state.IsEmpty && setup.Incarnation is null;
-        peers.StartCheck = new StartCheck(settings.ServerId, UnixMilliseconds(), onDisk, isNew);
+        peers.StartCheck = new StartCheck(settings.ServerId, setup.Hooks.NewId(), onDisk, isNew);
         var founderIds = founders.Select(member => member.Id);
         Protocol = new RaftServer(
             settings.ServerId, founderIds, state, options, setup.Hooks.Seed(), journal.Incarnation, NewHistory(), ProfileWith(mark));
@@ -336,8 +336,6 @@ internal sealed class ServerStart(
     }
 
     private long NewHistory() => HistoryStart.NewId(context.System.Scheduler.Now, setup.Hooks.NewId());
-
-    private long UnixMilliseconds() => context.System.Scheduler.Now.ToUnixTimeMilliseconds();
 }
 
 internal enum StartPhase

@@ -157,7 +157,7 @@ internal static partial class ProtoReader
             { JoinRequest: { } message } => Read(message, from, to, term),
             { JoinReply: { } message } => Read(message, from, to, term),
             { TimeoutNow: not null } => new TimeoutNow(from, to, term),
-            { StartAnnounced: not null } => new StartAnnounced(from, to, term, Number(received.Start)),
+            { StartAnnounced: { } message } => new StartAnnounced(from, to, term, Number(message.Round)),
             { StartAcknowledged: { } reply } => Read(reply, from, to, term, new(Term(reply.PromisedTerm), Index(reply.PromisedIndex))),
             _ => throw Unknown("A message"),
         };

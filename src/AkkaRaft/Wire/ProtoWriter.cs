@@ -132,7 +132,7 @@ internal static partial class ProtoWriter
             JoinRequest message => new() { JoinRequest = Write(message) },
             JoinReply message => new() { JoinReply = Write(message) },
             TimeoutNow => new() { TimeoutNow = new() },
-            StartAnnounced => new() { StartAnnounced = new() },
+            StartAnnounced message => new() { StartAnnounced = new() { Round = message.Round } },
             _ => throw NoSchema(sent.Message),
         };
         result.From = sent.Message.From.Value;

@@ -104,7 +104,7 @@ public sealed class WireSamples : IDisposable
         ["install-snapshot-reply"] = Peer(new InstallSnapshotReply(A, B, Term, Index, 70_000, Installed: true, 9)),
         ["read-index"] = Peer(new ReadIndexRequest(A, B, Term, 12)),
         ["read-index-reply"] = Peer(new ReadIndexReply(A, B, Term, 12, Index)),
-        ["start-announced"] = Peer(new StartAnnounced(A, B, Term, 20)),
+        ["start-announced"] = Peer(new StartAnnounced(A, B, Term, 21)),
         ["start-acknowledged"] = Peer(new StartAcknowledged(A, B, Term, 20, 21, new Promise(Earlier, Index))),
         ["join"] = Peer(new JoinRequest(A, B, Term, [A, B, C], [C], 5, Index)),
         ["join-reply"] = Peer(new JoinReply(A, B, Term, Members, Index)),

@@ -90,8 +90,8 @@ internal static class TraceText
         TimeoutNow now => $"TimeoutNow t{now.Term}",
         ReadIndexRequest request => $"ReadIndex t{request.Term} context {request.ReadContext}",
         ReadIndexReply reply => $"ReadIndexReply t{reply.Term} context {reply.ReadContext} index {reply.ReadIndex}",
-        StartAnnounced start => $"StartAnnounced t{start.Term} {start.Start}",
-        StartAcknowledged reply => $"StartAcknowledged t{reply.Term} {reply.Start} latest {reply.LatestStart} "
+        StartAnnounced start => $"StartAnnounced t{start.Term} round {start.Round}",
+        StartAcknowledged reply => $"StartAcknowledged t{reply.Term} {reply.Start} round {reply.Round} "
             + $"promised {reply.Promised.Term}:{reply.Promised.Index}",
         JoinRequest request =>
             $"Join? members {string.Join(" ", request.Members)} without {string.Join(" ", request.Absent)} "
