@@ -162,7 +162,7 @@ internal sealed class RaftServer
 
     internal void BecomeLeader()
     {
-        _state.Require(_state.Term.Role == RaftRole.Candidate, $"only a candidate can become leader");
+        _state.Require(Role is CandidateState, $"only a candidate can become leader");
         var hasOwnVote = _state.Term.VotedFor == _state.Id && _state.Writes.TermAndVoteAreDurable;
         _state.Require(hasOwnVote, $"cannot become leader before its own vote is durable");
         var leader = new LeaderState(_state, this, _snapshots, _lastHeartbeatSequence);
@@ -179,7 +179,8 @@ internal sealed class RaftServer
     {
         _state.Require(_state.Term.Role != RaftRole.Leader, $"a leader cannot campaign");
         _state.Require(_state.MayBeNeededAsLeader, $"a non-voter cannot campaign");
-        var candidate = new CandidateState(_state, this, isPreVote: role == RaftRole.PreCandidate);
+        var isPreVote = role == RaftRole.PreCandidate;
+        var candidate = new CandidateState(_state, this, isPreVote) { Votes = isPreVote && Role is CandidateState last ? last.Votes : [] };
         Role = candidate;
         _state.Term.Role = role;
         _state.Term.Leader = null;

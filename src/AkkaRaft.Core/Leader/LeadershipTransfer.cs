@@ -13,14 +13,24 @@ internal sealed class LeadershipTransfer(ServerState state, ServerId target, Req
 
     public Term Term { get; } = state.CurrentTerm;
 
-    public TimeSpan Deadline { get; } = state.Now + state.Options.ElectionTimeoutMax;
+    public TimeSpan Deadline { get; private set; } = state.Now + state.Options.ElectionTimeoutMax;
 
     /// <inheritdoc cref="TransferLeadership.IsOptional" />
     public bool IsOptional { get; init; }
 
-    public bool IsAsked { get; set; }
+    public bool IsAsked { get; private set; }
 
     public IReadOnlyList<Proposal> HeldBack => _heldBack;
+
+    /// <summary>
+    /// Gives the target another election timeout, because it must sync its term before it can ask for votes. If this leader appended
+    /// entries meanwhile, the target would depose it and then lose the election.
+    /// </summary>
+    public void OnAsked()
+    {
+        IsAsked = true;
+        Deadline = state.Now + state.Options.ElectionTimeoutMax;
+    }
 
     public void Answer()
     {

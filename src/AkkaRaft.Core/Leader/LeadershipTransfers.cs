@@ -94,7 +94,7 @@ internal sealed class LeadershipTransfers(
     {
         if (!transfer.IsAsked && transfer.Target == peer.Id && peer.MatchIndex == state.Log.LastIndex && !IsUnwanted(transfer))
         {
-            transfer.IsAsked = true;
+            transfer.OnAsked();
             AskToCampaign(peer.Id);
         }
     }

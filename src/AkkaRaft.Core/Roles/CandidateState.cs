@@ -10,7 +10,14 @@ namespace AkkaRaft.Core.Roles;
 /// </summary>
 internal sealed class CandidateState(ServerState state, RaftServer server, bool isPreVote) : RoleState(state, server)
 {
-    private readonly Dictionary<ServerId, bool> _votes = [];
+    private readonly Dictionary<ServerId, bool> _preVotes = [];
+    private readonly TimeSpan _startedAt = state.Now;
+
+    /// <summary>
+    /// The votes for this server in its current term. A pre-candidate takes them over from the election that has timed out, and keeps
+    /// counting. A voter must sync before it answers, and its disk may be far slower than this server's.
+    /// </summary>
+    public Dictionary<ServerId, bool> Votes { get; init; } = [];
 
     /// <summary>Resets the election timer, and sends RequestVote to all other voters (Raft paper, figure 2).</summary>
     public void RequestVotes(bool isTransfer)
@@ -28,7 +35,7 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
 
         if (isPreVote)
         {
-            Count(State.Id, granted: true);
+            CountPreVote(State.Id, granted: true);
         }
     }
 
@@ -37,30 +44,26 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
         switch (input)
         {
             case MessageReceived { Message: PreVoteReply reply } when isPreVote && reply.RequestTerm == State.CurrentTerm:
-                Count(reply.From, reply.Granted);
+                CountPreVote(reply.From, reply.Granted);
                 break;
-            case MessageReceived { Message: RequestVoteReply reply } when !isPreVote:
+            case MessageReceived { Message: RequestVoteReply reply } when Votes.ContainsKey(State.Id):
                 if (!reply.Granted && State.Timer.IsHurried)
                 {
                     // The vote may be split. The other replies are due by now, so a short timeout is enough for them.
                     State.Timer.AwaitOutcome();
                 }
 
-                Count(reply.From, reply.Granted);
+                CountVote(reply.From, reply.Granted);
                 break;
             case MessageReceived { Message: AppendEntries or InstallSnapshot } received when received.Message.Term == State.CurrentTerm:
                 // Another server has won this term.
                 Server.BecomeFollower(State.CurrentTerm, received.Message.From).Handle(input);
                 break;
-            case Persisted when !isPreVote && State.Writes.TermAndVoteAreDurable && !_votes.ContainsKey(State.Id):
+            case Persisted when !isPreVote && State.Writes.TermAndVoteAreDurable && !Votes.ContainsKey(State.Id):
                 // The vote requests were held until this write was durable, so the election timeout starts now.
                 AwaitOutcome();
-                Count(State.Id, granted: true);
-                break;
-            case TimerElapsed { Timer: RaftTimer.Election }
-                when !isPreVote && State.Now >= State.Timer.Deadline && !State.Writes.TermAndVoteAreDurable:
-                // The vote requests are still waiting for the disk. Starting another term would not help.
-                State.Timer.Reset();
+                AllowForSlowDisks(ownWrite: State.Now - _startedAt);
+                CountVote(State.Id, granted: true);
                 break;
             default:
                 base.Handle(input);
@@ -105,21 +108,44 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
         }
     }
 
-    /// <summary>Counts a vote, and becomes leader with a majority. A late rejection does not undo a granted vote.</summary>
-    private void Count(ServerId from, bool granted)
+    /// <summary>
+    /// Gives the voters as much time for their writes as this server has needed. Otherwise two candidates would grant each other's
+    /// pre-votes, and begin the next term while the deciding vote is still being written.
+    /// </summary>
+    private void AllowForSlowDisks(TimeSpan ownWrite) =>
+        State.Timer.Postpone(State.Timer.Deadline + (ownWrite < State.Options.MaxWriteStall ? ownWrite : State.Options.MaxWriteStall));
+
+    private void CountPreVote(ServerId from, bool granted)
     {
-        _votes[from] = granted || _votes.GetValueOrDefault(from);
-        switch (Quorum.Tally(State.Configuration, _votes))
+        switch (Count(_preVotes, from, granted))
         {
-            case VoteResult.Won when isPreVote:
-                Server.BecomeCandidate();
-                break;
             case VoteResult.Won:
-                Server.BecomeLeader();
+                Server.BecomeCandidate();
                 break;
             case VoteResult.Lost:
                 Server.BecomeFollower(State.CurrentTerm, null);
                 break;
         }
+    }
+
+    /// <summary>Counts a vote, and becomes leader with a majority (Raft paper, figure 2).</summary>
+    private void CountVote(ServerId from, bool granted)
+    {
+        switch (Count(Votes, from, granted))
+        {
+            case VoteResult.Won:
+                Server.BecomeLeader();
+                break;
+            case VoteResult.Lost when !isPreVote:
+                Server.BecomeFollower(State.CurrentTerm, null);
+                break;
+        }
+    }
+
+    /// <summary>Records an answer, and returns the result so far. A late rejection does not undo a granted vote.</summary>
+    private VoteResult Count(Dictionary<ServerId, bool> votes, ServerId from, bool granted)
+    {
+        votes[from] = granted || votes.GetValueOrDefault(from);
+        return Quorum.Tally(State.Configuration, votes);
     }
 }

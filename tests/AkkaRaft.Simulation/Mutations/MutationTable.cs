@@ -26,7 +26,7 @@ internal static class MutationTable
         CoreMutation.KeepLeadingWithoutQuorum => [new("Roles/LeaderState.cs", "!State.Options.CheckQuorum", "true")],
         CoreMutation.ChangeAtCommit =>
             [new("Engine/ServerState.cs", "Configuration => Configurations.Latest;", "Configuration => Configurations.At(SettledIndex);")],
-        CoreMutation.CountVoteTwice => [CountAsAnotherVoter(when: "granted && _votes.ContainsKey(from)")],
+        CoreMutation.CountVoteTwice => [CountAsAnotherVoter(when: "granted && votes.ContainsKey(from)")],
         CoreMutation.LearnerCountsOwnVote => [CountAsAnotherVoter(when: "State.Configuration.Learners.Contains(from)")],
         CoreMutation.DecideByOneMajority => [new("Membership/Quorum.cs", "return configuration.IsJoint ?", "return false ?")],
         CoreMutation.CountLearners =>
@@ -133,6 +133,6 @@ internal static class MutationTable
 
     private static SourceEdit CountAsAnotherVoter(string when) => new(
         "Roles/CandidateState.cs",
-        "_votes[from] =",
-        $"if ({when}) from = State.Configuration.Voters.FirstOrDefault(other => !_votes.ContainsKey(other), from); _votes[from] =");
+        "votes[from] =",
+        $"if ({when}) from = State.Configuration.Voters.FirstOrDefault(other => !votes.ContainsKey(other), from); votes[from] =");
 }

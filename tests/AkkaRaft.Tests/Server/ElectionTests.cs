@@ -30,9 +30,9 @@ public sealed class ElectionTests : RaftTestKit
     [Fact]
     public async Task Two_simultaneous_candidates_split_the_vote_and_one_eventually_wins()
     {
-        var slow = TimeSpan.FromMilliseconds(400);
-        var preVotes = Network.Delay<PreVote>(slow);
-        var votes = Network.Delay<RequestVote>(slow);
+        // A refused pre-vote would tell the second candidate of the first one's term.
+        var preVotes = Network.Drop<PreVoteReply>(when: reply => !reply.Granted);
+        var votes = Network.Drop<RequestVote>();
 
         await Await(
             () => Network.Captured<RequestVote>().GroupBy(vote => vote.Term).Any(
