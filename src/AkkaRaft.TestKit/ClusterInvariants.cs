@@ -18,7 +18,7 @@ internal sealed class ClusterInvariants
     public void Forget(ServerId server) => _last.Remove(server);
 
     /// <summary>Checks a server's status, its committed entries, and the commands that it has applied since the last call.</summary>
-    public void Check(RaftStatus status, JournalStore journal, IReadOnlyList<AppliedCommand> applied)
+    public void Check(RaftStatus status, JournalStore journal, LogIndex durableIndex, IReadOnlyList<AppliedCommand> applied)
     {
         if (status.DownReason is not null)
         {
@@ -28,7 +28,7 @@ internal sealed class ClusterInvariants
 
         CheckElectionSafety(status);
         CheckProgress(status);
-        CheckCommitted(status, journal);
+        CheckCommitted(status, journal, durableIndex);
         CheckStateMachineSafety(status.Server, applied);
         CompareStates(status);
         _last[status.Server] = status;
@@ -103,9 +103,10 @@ internal sealed class ClusterInvariants
         }
     }
 
-    private void CheckCommitted(RaftStatus status, JournalStore journal)
+    private void CheckCommitted(RaftStatus status, JournalStore journal, LogIndex durableIndex)
     {
-        foreach (var entry in journal.TakeUnchecked(upTo: status.CommitIndex))
+        // A follower commits before its own write ends. Until then, its journal may still have the entries that the write replaces.
+        foreach (var entry in journal.TakeUnchecked(upTo: LogIndex.Min(status.CommitIndex, durableIndex)))
         {
             var other = KeepFirst(_committed, entry.Index, new Seen<LogEntry>(entry, status.Server));
             if (other.Value != entry)

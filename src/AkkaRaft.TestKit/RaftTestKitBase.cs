@@ -587,7 +587,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
         var changed = _servers.Values.Where(server => server.TakeChange()).ToList();
         foreach (var server in changed)
         {
-            _invariants.Check(server.Status!, server.Journal, server.Record.TakeUnchecked());
+            _invariants.Check(server.Status!, server.Journal, server.DurableIndex, server.Record.TakeUnchecked());
         }
 
         if (changed.Count == 0)

@@ -41,6 +41,8 @@ internal sealed class TestServer
 
     public RaftStatus? Status { get; private set; }
 
+    public LogIndex DurableIndex => _sources.DurableIndex?.Invoke() ?? LogIndex.Zero;
+
     public string Address => SpecConfiguration.RelayAddress(Id);
 
     public int Starts { get; private set; }

@@ -36,6 +36,9 @@ internal sealed class ProtocolView(
     /// <summary>The time (as in RaftInput.Now) at which a leader next checks its quorum, or any other role starts an election.</summary>
     public TimeSpan ElectionDeadline => state.Timer.Deadline;
 
+    /// <summary>Index of the last entry that is on the disk. The disk may have later ones, which are being replaced.</summary>
+    public LogIndex DurableIndex => state.Writes.DurableIndex;
+
     /// <summary>Index of the last entry known to be committed. Never decreases.</summary>
     public LogIndex CommitIndex => state.Commits.CommitIndex;
 

@@ -109,6 +109,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             Context.System, setup, _server, _journal, _disk, _peers, _stateMachine, _snapshots, _problems, lastFailure?.Why);
         _operator = new OperatorRequests(_server, access, _status, new LogReader(settings, _server, stateMachines), _snapshots);
         setup.Hooks.Status?.Server = () => _server.IsOpen ? _status.Current() : null;
+        setup.Hooks.Status?.DurableIndex = () => _server.IsOpen ? _server.Protocol.DurableIndex : LogIndex.Zero;
 
         var replay = new JournalReplay(settings, _journal, _server);
         _start = new ServerStart(

@@ -43,6 +43,18 @@ public sealed class InvariantsTests : IDisposable
     }
 
     [Fact]
+    public void A_wrong_entry_is_found_only_once_its_server_counts_it_as_durable()
+    {
+        Check(Status(Node1, RaftRole.Follower, term: 2, commit: 2), Journal(1, 2));
+        var status = Status(Node2, RaftRole.Follower, term: 2, commit: 2);
+        var journal = Journal(1, 1);
+
+        _invariants.Check(status, journal, durableIndex: new LogIndex(1), applied: []);
+
+        AssertBroken("leader completeness", () => _invariants.Check(status, journal, durableIndex: new LogIndex(2), applied: []));
+    }
+
+    [Fact]
     public void A_committed_entry_that_its_server_overwrites_after_a_check_is_found()
     {
         var journal = Journal(1, 1);
@@ -103,5 +115,5 @@ public sealed class InvariantsTests : IDisposable
     }
 
     private void Check(RaftStatus status, JournalStore? journal = null, params AppliedCommand[] applied) =>
-        _invariants.Check(status, journal ?? Journal(1), applied);
+        _invariants.Check(status, journal ?? Journal(1), durableIndex: status.LastLogIndex, applied);
 }

@@ -1,3 +1,5 @@
+using AkkaRaft.Core;
+
 namespace AkkaRaft.Server.Host;
 
 /// <summary>
@@ -11,6 +13,9 @@ internal sealed class StatusSources
 
     /// <summary>Returns the status of a running server, or null during the replay.</summary>
     public Func<RaftStatus?>? Server { get; set; }
+
+    /// <summary>Returns how far the journal of the latest server has the same entries as its log.</summary>
+    public Func<LogIndex>? DurableIndex { get; set; }
 
     /// <summary>Adds a fresh digest of the state to a status.</summary>
     public Func<RaftStatus, RaftStatus>? StateMachine { get; set; }
