@@ -272,7 +272,11 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
         var absent = members.Except(participants).ToList();
         var incarnations = participants.Select(member => KeyValuePair.Create(
             member, member == state.Id ? identity.Incarnation : _confirmations.GetValueOrDefault(member).Incarnation));
-        return new(participants, [], absent, [], promotable: absent, incarnations) { History = identity.NewHistory };
+        return new(participants, [], absent, [], promotable: absent, incarnations)
+        {
+            History = identity.NewHistory,
+            Founders = [.. participants],
+        };
     }
 
     private bool HasConfirmed(JoinRequest request) => Agrees(request) && request.FounderIncarnation == identity.Incarnation;

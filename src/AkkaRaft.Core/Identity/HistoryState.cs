@@ -83,14 +83,18 @@ internal sealed class HistoryState(ServerState state, ServerIdentity identity, P
     public void ForgetIncarnations() => _incarnations.Clear();
 
     /// <summary>
-    /// Records a request from another history, which shows that this server is a member there. If that history is older and the sender is
-    /// not one of our members, our founders had an outdated list and never asked the sender. We are then a second cluster, and stop.
+    /// Records a request from another history, which shows that this server is a member there. If it has founded a later one without the
+    /// sender, it had an outdated list of members. It then belongs to a second cluster, and stops.
     /// </summary>
-    /// <remarks>A restored cluster never stops. An operator has chosen it, and a survivor of the old one must not undo that.</remarks>
+    /// <remarks>
+    /// A restored cluster never stops, and neither does a member that was added later. An operator has chosen those, and a survivor of the
+    /// old cluster must not undo that.
+    /// </remarks>
     public void NoteRequestFrom(HistoryFound other)
     {
         NoteOther(other);
-        if (other.History < Id && !IsNew && !IsRestored && !state.Configuration.IsMember(other.Member))
+        var isFounder = !IsRestored && state.Configuration.Founders.Contains(state.Id);
+        if (isFounder && other.History < Id && !state.Configuration.IsMember(other.Member))
         {
             OlderHistory ??= other;
         }

@@ -70,8 +70,8 @@ public sealed record ClusterConfiguration
     public ImmutableSortedDictionary<ServerId, long> Incarnations { get; }
 
     /// <summary>
-    /// Identifies the cluster's history: everything agreed since the cluster was formed, restored or recovered. Later histories have larger
-    /// ids.
+    /// Identifies the cluster's history: everything agreed since the cluster was formed, restored or recovered. It begins with the time at
+    /// which its first server started.
     /// </summary>
     public long History { get; init; }
 
@@ -79,6 +79,9 @@ public sealed record ClusterConfiguration
     /// Whether an operator began the history with restored or recovered data. Otherwise empty servers formed it by themselves.
     /// </summary>
     public bool IsRestored { get; init; }
+
+    /// <summary>The empty servers that have formed the cluster, sorted. It never changes, even if they are removed.</summary>
+    public ImmutableArray<ServerId> Founders { get; init; } = [];
 
     /// <summary>Whether this is a joint configuration, which needs a majority of both the old and the new voters.</summary>
     public bool IsJoint => OutgoingVoters.Length > 0;
@@ -104,7 +107,7 @@ public sealed record ClusterConfiguration
         other is not null && Voters.SequenceEqual(other.Voters) && OutgoingVoters.SequenceEqual(other.OutgoingVoters)
         && Learners.SequenceEqual(other.Learners) && Addresses.SequenceEqual(other.Addresses)
         && Promotable.SequenceEqual(other.Promotable) && Incarnations.SequenceEqual(other.Incarnations)
-        && History == other.History && IsRestored == other.IsRestored;
+        && History == other.History && IsRestored == other.IsRestored && Founders.SequenceEqual(other.Founders);
 
     /// <inheritdoc />
     public override int GetHashCode() => Members.Aggregate(Voters.Length, (hash, member) => HashCode.Combine(hash, member));

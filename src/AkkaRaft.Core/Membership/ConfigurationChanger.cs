@@ -117,5 +117,6 @@ internal static class ConfigurationChanger
         {
             History = source.History,
             IsRestored = source.IsRestored,
+            Founders = source.Founders,
         };
 }

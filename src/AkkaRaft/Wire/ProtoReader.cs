@@ -128,6 +128,7 @@ internal static partial class ProtoReader
     {
         History = Number(members.History),
         IsRestored = members.IsRestored,
+        Founders = [.. members.Founders.Select(Server)],
     };
 
     public static EntriesAppended Read(Proto.EntriesAppended record) => new(Read(record.Entries, record.FirstIndex));

@@ -119,7 +119,8 @@ internal sealed class ProblemMonitor(
                 ProblemKind.SecondCluster,
                 $"{Id} has stopped serving: its cluster was formed while an older one was unreachable, and {older.Member} lists it as a"
                 + $" member there. Move the data directory of {Id} aside, and start it with akka-raft.join = on. The writes that it has"
-                + " accepted since it formed are only in that directory");
+                + " accepted since it formed are only in that directory. If you no longer need the older cluster, stop its nodes instead,"
+                + $" and restart {Id}");
         }
     }
 
