@@ -143,6 +143,11 @@ internal sealed record RaftOptions
     /// </summary>
     public long SuccessionSeed { get; init; }
 
+    /// <summary>
+    /// How long one call may hold up a leader's state machine. By default that allows ten seconds, and replaces the leader within twelve.
+    /// </summary>
+    internal TimeSpan MaxCallTime => 3.5 * MaxApplyDelay;
+
     /// <summary>After this long, a state machine that has not finished an entry counts as hung.</summary>
     internal TimeSpan HangTimeout => 10 * MaxApplyDelay;
 

@@ -39,6 +39,55 @@ public class UnhealthyServerTests
         Assert.Equal(S3, sent[0].To);
     }
 
+    [Theory]
+    [InlineData(new[] { 10_000, 0, 0 }, null)]
+    [InlineData(new[] { 2_900, 100, 100, 100 }, null)]
+    [InlineData(new[] { 100, 100, 9_000, 100 }, null)]
+    [InlineData(new[] { 60_000 }, 10_500)]
+    [InlineData(new[] { 500, 500, 500, 500, 500, 500, 500, 500, 500 }, 3_500)]
+    public void A_leader_hands_over_for_a_hang_or_for_many_slow_calls_but_not_for_one(int[] callMilliseconds, int? handsOverAfter)
+    {
+        var scene = Scene.ReadyLeader();
+        var since = scene.Now;
+        var applied = scene.Server.LastApplied;
+        scene.Propose([.. callMilliseconds.Select((_, request) => (long)request)]);
+        scene.DiskCatchesUp();
+
+        foreach (var call in callMilliseconds)
+        {
+            if (HandsOverWithin(scene, call))
+            {
+                Assert.Equal(handsOverAfter, (int)(scene.Now - since).TotalMilliseconds);
+                return;
+            }
+
+            applied = applied.Next;
+            scene.Step(new Applied(scene.Now, applied));
+        }
+
+        Assert.Null(handsOverAfter);
+    }
+
+    /// <summary>The admission lets only one such command into the log at a time, so there is never a backlog.</summary>
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(3_000, false)]
+    public void A_leader_hands_over_if_one_call_after_another_is_slow_only_there(int pauseMilliseconds, bool handsOver)
+    {
+        var scene = Scene.ReadyLeader();
+        var hasHandedOver = false;
+        for (var request = 1; request <= 3 && !hasHandedOver; request++)
+        {
+            scene.Propose(request);
+            scene.DiskCatchesUp();
+            hasHandedOver = HandsOverWithin(scene, 4_000);
+            scene.Apply();
+            hasHandedOver |= HandsOverWithin(scene, pauseMilliseconds);
+        }
+
+        Assert.Equal(handsOver, hasHandedOver);
+    }
+
     [Fact]
     public void A_slow_leader_stays_if_its_followers_are_slow_too() =>
         Assert.Empty(HeartbeatWhileAnEntryWaits(HealthLevel.Degraded, HealthLevel.Unhealthy));
@@ -163,7 +212,7 @@ public class UnhealthyServerTests
         scene.Propose(1);
         scene.DiskCatchesUp();
         List<TimeoutNow> sent = [];
-        for (var end = scene.Now + (2 * Impatient.MaxApplyDelay); scene.Now < end;)
+        for (var end = scene.Now + (4 * Impatient.MaxApplyDelay); scene.Now < end;)
         {
             Report(scene, S2, s2);
             Report(scene, S3, s3);
@@ -172,6 +221,20 @@ public class UnhealthyServerTests
 
         Assert.Equal((RaftRole.Leader, UnhealthyReasons.ApplyLagging), (scene.Server.Role, scene.Server.UnhealthyReasons));
         return sent;
+    }
+
+    private static bool HandsOverWithin(Scene scene, int milliseconds)
+    {
+        for (var end = scene.Now + TimeSpan.FromMilliseconds(milliseconds); scene.Now < end;)
+        {
+            Report(scene, S2, HealthLevel.Healthy);
+            if (scene.HeartbeatTimeout().Sent<TimeoutNow>().Any())
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     private static void Report(Scene scene, ServerId follower, HealthLevel health) => scene.Receive(

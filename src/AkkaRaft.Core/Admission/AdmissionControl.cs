@@ -51,7 +51,7 @@ internal sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeO
     /// <param name="onlyQuery">Whether to return null if it is a command's turn.</param>
     public Ticket<T>? Admit(TimeSpan now, bool onlyQuery = false)
     {
-        if (!_pacer.HasRoom(now) || (_issued.TryPeek(out var oldest) && now - oldest.At > MaxDelay))
+        if (!_pacer.HasRoom(now) || OverdueSince(now) is not null)
         {
             return null;
         }
@@ -80,6 +80,9 @@ internal sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeO
         _leadOfCommands = Math.Clamp(lead, -MaxDelay.Ticks, MaxDelay.Ticks);
         return ticket;
     }
+
+    /// <summary>If a request that the state machine has been given pauses the admission, returns when that was. Otherwise null.</summary>
+    public TimeSpan? OverdueSince(TimeSpan now) => _issued.TryPeek(out var oldest) && now - oldest.At > MaxDelay ? oldest.At : null;
 
     /// <summary>Records that the state machine has been given an admitted query, or a committed command.</summary>
     public void OnIssued(Ticket<T> ticket, TimeSpan now) => _issued.Enqueue(new Issued(ticket, now));

@@ -12,8 +12,27 @@ internal sealed class ApplyBacklog(ServerState state)
     /// <summary>A commit index that the state machine has not reached yet, or null.</summary>
     private Round? _round;
 
-    /// <summary>How long the oldest batch has waited. It grows both when the state machine hangs and when it is too slow.</summary>
-    public TimeSpan Delay => _batches.TryPeek(out var oldest) ? state.Now - oldest.IssuedAt : TimeSpan.Zero;
+    /// <summary>When the state machine last reported progress.</summary>
+    private TimeSpan _progressAt;
+
+    /// <summary>The longest time between two reports while the oldest batch was waiting.</summary>
+    private Call _longestCall;
+
+    /// <summary>Since when each batch has waited too long, or null if the last one has not.</summary>
+    private TimeSpan? _lateSince;
+
+    /// <inheritdoc cref="RequestOverdue" />
+    public TimeSpan? OverdueSince { get; set; }
+
+    /// <summary>How long the oldest work has waited. It grows both when the state machine hangs and when it is too slow.</summary>
+    public TimeSpan Delay
+    {
+        get
+        {
+            var since = _batches.TryPeek(out var oldest) ? oldest.IssuedAt : state.Now;
+            return state.Now - (OverdueSince < since ? OverdueSince.Value : since);
+        }
+    }
 
     /// <summary>
     /// Whether a follower must stop accepting entries. The limits are twice the leader's. A follower that keeps pace with its leader
@@ -26,6 +45,21 @@ internal sealed class ApplyBacklog(ServerState state)
     /// <remarks>A follower gets its batches at the leader's pace. If both are slow, it has no backlog, but it is rarely idle.</remarks>
     public bool IsDegraded => 2 * Delay >= state.Options.MaxApplyDelay
         || (_round is { } round && 2 * round.Elapsed >= state.Options.MaxApplyDelay && 2 * round.Busy >= round.Elapsed);
+
+    /// <summary>Whether the delay would be within its limit without the longest call, and has not lasted too long for one call.</summary>
+    /// <remarks>A slow call and a hang look the same until the call ends, and slow calls are far more common.</remarks>
+    public bool IsExplainedByOneCall
+    {
+        get
+        {
+            var longest = CurrentCall > _longestCall.Duration ? CurrentCall : _longestCall.Duration;
+            var lateFor = _batches.Count > 0 && _lateSince is { } since ? state.Now - since : Delay;
+            return Delay - longest < state.Options.MaxApplyDelay && lateFor < state.Options.MaxCallTime;
+        }
+    }
+
+    /// <summary>How long entries have waited without any progress.</summary>
+    private TimeSpan CurrentCall => state.Now - _progressAt < Delay ? state.Now - _progressAt : Delay;
 
     /// <summary>Measures how much of the time the state machine works while committed entries wait. Call this before each input.</summary>
     public void Observe()
@@ -44,6 +78,12 @@ internal sealed class ApplyBacklog(ServerState state)
 
     public void Add(LogIndex last, long entries, long sizeBytes)
     {
+        // Slow calls with a pause between them are separate events.
+        if (_batches.Count == 0 && state.Now - _progressAt >= state.Options.MaxApplyDelay)
+        {
+            _lateSince = null;
+        }
+
         _batches.Enqueue(new Batch(last, entries, sizeBytes, state.Now));
         _entries += entries;
         _sizeBytes += sizeBytes;
@@ -51,13 +91,27 @@ internal sealed class ApplyBacklog(ServerState state)
 
     public void RemoveUpTo(LogIndex applied)
     {
+        if (CurrentCall > _longestCall.Duration)
+        {
+            _longestCall = new Call(CurrentCall, EndedAt: state.Now);
+        }
+
+        _progressAt = state.Now;
         while (_batches.TryPeek(out var oldest) && oldest.Last <= applied)
         {
+            _lateSince = state.Now - oldest.IssuedAt >= state.Options.MaxApplyDelay ? _lateSince ?? oldest.IssuedAt : null;
             _batches.Dequeue();
             _entries -= oldest.Entries;
             _sizeBytes -= oldest.SizeBytes;
         }
+
+        if (state.Now - Delay >= _longestCall.EndedAt)
+        {
+            _longestCall = default;
+        }
     }
+
+    private readonly record struct Call(TimeSpan Duration, TimeSpan EndedAt);
 
     private readonly record struct Round(LogIndex UpTo, TimeSpan Since, TimeSpan Elapsed = default, TimeSpan Busy = default);
 

@@ -154,6 +154,12 @@ internal sealed record DivergenceChanged(TimeSpan Now, bool HasDiverged) : RaftI
 /// </summary>
 internal sealed record FormCluster(TimeSpan Now, IReadOnlyList<ServerId> Absent) : RaftInput(Now);
 
+/// <summary>
+/// The state machine has had a request since this time, and has not answered it. Null ends that. No command is admitted meanwhile, so
+/// the protocol would not notice a query that hangs.
+/// </summary>
+internal sealed record RequestOverdue(TimeSpan Now, TimeSpan? Since) : RaftInput(Now);
+
 /// <summary>The host will stop once its open requests have ended. From now on, a leader does not prefer this server.</summary>
 internal sealed record Draining(TimeSpan Now) : RaftInput(Now);
 

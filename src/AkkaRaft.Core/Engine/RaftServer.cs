@@ -258,6 +258,9 @@ internal sealed class RaftServer
                 _state.Health.HasDiverged = changed.HasDiverged;
                 Role.Handle(input);
                 break;
+            case RequestOverdue overdue:
+                _state.Commits.Backlog.OverdueSince = overdue.Since;
+                break;
             case ApplyThrew failed:
                 _state.Failures.OnFailed(failed.Failure);
                 Role.Handle(input);

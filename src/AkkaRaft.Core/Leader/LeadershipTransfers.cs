@@ -168,16 +168,20 @@ internal sealed class LeadershipTransfers(
 
     private bool IsPreferred(Progress peer) => streak.IsLong || (peer.Contact.Priority > state.Options.Priority && !streak.IsInLog);
 
-    /// <summary>Whether this leader lags only because of a rebuild, or at an entry that its predecessor has not finished either.</summary>
+    /// <summary>
+    /// Whether this leader lags only because of one slow call, a rebuild, or an entry that its predecessor has not finished either.
+    /// </summary>
     /// <remarks>
     /// The followers look healthy because they wait. The leadership would go from one to the next, and each would start over.
     /// </remarks>
     private bool WouldAnyLeaderLag()
     {
+        var backlog = state.Commits.Backlog;
         var entry = state.Commits.LastApplied.Next;
         var isInherited = entry > state.Machine.LeaderApplied && entry < proposals.FirstOwnIndex;
-        var hangs = state.Commits.Backlog.Delay >= state.Options.HangTimeout;
-        return state.Health.Reasons == UnhealthyReasons.ApplyLagging && (state.Health.IsRebuilding || (isInherited && !hangs));
+        var hangs = backlog.Delay >= state.Options.HangTimeout;
+        return state.Health.Reasons == UnhealthyReasons.ApplyLagging
+            && (backlog.IsExplainedByOneCall || state.Health.IsRebuilding || (isInherited && !hangs));
     }
 
     private IEnumerable<Progress> RespondingVoters() => progress.Peers.Where(peer =>

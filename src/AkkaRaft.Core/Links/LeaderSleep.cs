@@ -21,7 +21,7 @@ internal sealed class LeaderSleep(
     /// changes the links, which checks this again.
     /// </summary>
     private bool IsSettled => state.Links.ReachQuorum && !state.IsChangingMembers && state.Health.IsHealthy
-        && state.Commits.LastApplied == state.Log.LastIndex
+        && state.Commits.LastApplied == state.Log.LastIndex && state.Commits.Backlog.OverdueSince is null
         && LinkedPeers.All(peer => peer.IsIdle && peer.MatchIndex == state.Log.LastIndex && !IsPromotable(peer));
 
     /// <summary>Whether every linked follower knows that it may apply the whole log.</summary>
@@ -39,7 +39,7 @@ internal sealed class LeaderSleep(
         }
 
         RefreshContact();
-        var needsFollowers = input is Propose or TransferLeadership or ChangeMembers or ApplyThrew or Stopping
+        var needsFollowers = input is Propose or TransferLeadership or ChangeMembers or ApplyThrew or Stopping or RequestOverdue
             or Read { Consistency: not (ReadConsistency.Local or ReadConsistency.AtIndex) }
             or MessageReceived { Message: ReadIndexRequest or AppendEntriesReply { Success: false } };
         if (needsFollowers)

@@ -40,6 +40,9 @@ internal abstract record ClientRequest
     /// <summary>How long the request has waited for its admission.</summary>
     public TimeSpan QueueDelay { get; set; }
 
+    /// <summary>Whether the state machine is working on this query. Its thread sets this, and the server's reads it.</summary>
+    public bool IsRunning { get; set; }
+
     /// <summary>How long the state machine has worked on the request, or null.</summary>
     public TimeSpan? Cost { get; set; }
 

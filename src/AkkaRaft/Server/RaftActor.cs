@@ -273,6 +273,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     private void SubmitWaiting()
     {
+        Step(_pending.Admission.ReportOverdue());
         if (_pending.Admission.HasWaiting)
         {
             SubmitAdmitted();

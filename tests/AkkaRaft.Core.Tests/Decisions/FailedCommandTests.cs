@@ -413,7 +413,7 @@ public class FailedCommandTests
     }
 
     [Theory]
-    [InlineData(false, 2)]
+    [InlineData(false, 9)]
     [InlineData(true, 29)]
     public void A_leader_does_not_hand_over_for_a_slow_rebuild_unless_it_hangs(bool needsRebuild, int staysForSeconds)
     {

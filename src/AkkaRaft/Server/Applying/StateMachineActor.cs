@@ -294,7 +294,9 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
                 continue;
             }
 
+            query.IsRunning = true;
             _queries.Serve(query);
+            query.IsRunning = false;
             query.Cost ??= _clock.HighResMonotonicClock - startedAt;
         }
 

@@ -147,7 +147,8 @@ internal sealed class ProblemMonitor(
         var limit = SettingsReader.ToText(setup.Settings.Protocol.MaxApplyDelay);
         return new(
             ProblemKind.ApplyLagging,
-            $"the state machine of {Id} is slow or blocked: entry {next} has waited for more than {limit} (akka-raft.max-apply-delay)");
+            $"the state machine of {Id} is slow or blocked: entry {next} or a query has waited for more than {limit}"
+            + " (akka-raft.max-apply-delay)");
     }
 
     private IEnumerable<ServerProblem> Warnings()

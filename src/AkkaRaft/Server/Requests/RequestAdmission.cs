@@ -23,6 +23,7 @@ internal sealed class RequestAdmission
     private readonly AdmissionControl<ClientRequest> _control;
     private readonly Dictionary<RequestKey, ClientRequest> _held = [];
     private readonly Queue<CommittedCommand> _committed = [];
+    private TimeSpan? _overdueSince;
     private bool _isTickSet;
     private bool _hasReportedOverload;
 
@@ -56,11 +57,19 @@ internal sealed class RequestAdmission
     public bool WillAnswer(IActorRef client, long id) => _held.ContainsKey(new RequestKey(client, id)) && IsServing;
 
     /// <summary>Lets clients ask the next leader. This one may have stepped down because its state machine hangs.</summary>
+    /// <remarks>A query that is holding it up fails instead. It would follow the leadership, and block each new leader in turn.</remarks>
     public void OnSteppedDown()
     {
+        var isHeldUp = _server.Protocol.UnhealthyReasons.HasFlag(UnhealthyReasons.ApplyLagging);
         foreach (var (key, request) in _held)
         {
-            if (request is not QueryRequest { Consistency.IsLocal: true })
+            if (isHeldUp && request.IsRunning)
+            {
+                var why = $"the query has blocked the state machine of {_server.Id}, which has given up its leadership."
+                    + " Make the query faster, or raise akka-raft.max-apply-delay";
+                _pending.Reply(request, new NoResultAnswer(0, _server.Protocol.LastApplied, why));
+            }
+            else if (request is not QueryRequest { Consistency.IsLocal: true })
             {
                 _held.Remove(key);
             }
@@ -141,6 +150,14 @@ internal sealed class RequestAdmission
         {
             OnEnded(query, now);
         }
+    }
+
+    /// <summary>Tells the protocol if the admission has begun or ceased to wait for an overdue request.</summary>
+    public IReadOnlyList<RaftInput> ReportOverdue()
+    {
+        var before = _overdueSince;
+        _overdueSince = HasWaiting || before is not null ? _control.OverdueSince(_server.Now) : null;
+        return _overdueSince == before ? [] : [new RequestOverdue(_server.Now, _overdueSince)];
     }
 
     /// <summary>Forgets a request that was answered or forwarded.</summary>

@@ -191,7 +191,7 @@ public sealed class DeploymentTests : AgendaKit
         HoldStateMachine(others[1]);
         Propose(leader, new Announce("slow"));
 
-        await Advance(TimeSpan.FromSeconds(30));
+        await Advance(TimeSpan.FromSeconds(38));
         Assert.Equal(others[1], await AwaitLeader());
 
         await Advance(TimeSpan.FromSeconds(5));

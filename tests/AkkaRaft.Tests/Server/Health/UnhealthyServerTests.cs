@@ -10,16 +10,17 @@ namespace AkkaRaft.Tests.Server.Health;
 public sealed class UnhealthyServerTests : LedgerKit
 {
     [Fact]
-    public async Task After_a_hung_Apply_on_the_leader_writes_resume_within_five_seconds()
+    public async Task After_a_hung_Apply_on_the_leader_writes_resume_within_twelve_seconds()
     {
         await Deposit(1);
         var leader = await AwaitLeader();
         HoldStateMachine(leader);
         var before = Elapsed;
 
-        Assert.Equal(2, await Deposit(1));
+        var client = CreateClient(settings => settings with { Timeout = TimeSpan.FromSeconds(15) }, AddressOf(leader));
+        Assert.Equal(2, await Await(client.ProposeAsync(new Deposit("a", 1))));
 
-        Assert.InRange(Elapsed - before, TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(5));
+        Assert.InRange(Elapsed - before, TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(12));
         Assert.NotEqual(leader, await AwaitLeader());
         Assert.Equal([ProblemKind.ApplyLagging], KindsOn(leader));
         ReleaseStateMachine(leader);
