@@ -26,6 +26,7 @@ internal sealed record CommandLine
           --seconds S          virtual seconds of faults in a run (60)
           --servers N          3, 4, 5 or 7 servers (drawn by the seed)
           --only-faults 1,7    of the run's faults only these (`none` for none)
+          --favor A,B          half of the faults are of these kinds, for example Restore,OtherDisk
           --mutation NAME      runs a copy of the core that has this deliberate bug
           --acts               timers, events and failing commands in each run (a third of the runs)
           --trace N            prints the last N steps in any case
@@ -92,6 +93,7 @@ internal sealed record CommandLine
                 "--seconds" => line with { Run = line.Run with { SafetyTime = (long)(Number(name, Value()) * Duration.Second) } },
                 "--servers" => line with { Run = line.Run with { Servers = Servers(Value()) } },
                 "--only-faults" => line with { Run = line.Run with { OnlyFaults = Faults(Value()) } },
+                "--favor" => line with { Run = line.Run with { Favored = [.. Value().Split(',').Select(ParseKind)] } },
                 "--mutation" => line with { Run = line.Run with { Mutation = ParseMutation<CoreMutation>(Value()) } },
                 "--trace" => line with { TraceLines = (int)Whole(name, Value()) },
                 "--timeline" => line with { Timeline = Value() },
@@ -130,6 +132,11 @@ internal sealed record CommandLine
 
     private static SortedSet<int> Faults(string value) =>
         value == "none" ? [] : [.. value.Split(',').Select(number => (int)Whole("--only-faults", number))];
+
+    private static FaultKind ParseKind(string value) =>
+        Enum.TryParse<FaultKind>(value, ignoreCase: true, out var kind)
+            ? kind
+            : throw new ArgumentException($"There is no fault '{value}'; there are {string.Join(", ", Enum.GetNames<FaultKind>())}.");
 
     private static T ParseMutation<T>(string value) where T : struct, Enum =>
         Enum.TryParse<T>(value, ignoreCase: true, out var fault)

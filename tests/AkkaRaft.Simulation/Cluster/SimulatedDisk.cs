@@ -66,6 +66,7 @@ internal sealed partial class SimulatedDisk(SimulationRandom random)
         copy._file.AddRange(_file.Take(_syncedRecords));
         copy._snapshots.AddRange(_snapshots);
         copy._syncedRecords = _syncedRecords;
+        copy.WasDamaged = WasDamaged;
         return copy;
     }
 

@@ -137,7 +137,8 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
 
     private void ScheduleStateMachine()
     {
-        var delay = (20 * Duration.Microsecond) + _random.Exponential((long)(MeanApplyTime * ApplySlowness));
+        var delay = (20 * Duration.Microsecond) + _random.Exponential((long)(MeanApplyTime * ApplySlowness)) + NextCallTime;
+        NextCallTime = 0;
         Schedule(EventKind.StateMachine, delay + (_forStateMachine.TryPeek(out var next) ? CostOf(next.Effect) : 0));
     }
 

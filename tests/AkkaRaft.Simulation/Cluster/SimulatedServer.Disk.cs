@@ -9,6 +9,9 @@ internal sealed partial class SimulatedServer
     private readonly List<(long Incarnation, SimulatedLog Log)> _lostLogs = [];
     private long _historyOnDisk;
 
+    /// <summary>How much longer than usual each sync takes, whichever disk it has.</summary>
+    public long ExtraSyncTime { get; set; }
+
     /// <summary>The id of its log's history; 0 if it has no log, or has restored data that has not started a history yet.</summary>
     public long HistoryName => DurableLog.Configuration.Voters.IsEmpty ? 0 : _historyOnDisk;
 
@@ -90,7 +93,7 @@ internal sealed partial class SimulatedServer
     {
         if (Disk.TryStartSync(_world.Now, out var doneAt))
         {
-            _world.Schedule(doneAt, new SimulatedEvent(EventKind.DiskSynced, Index, Life, null, _sync));
+            _world.Schedule(doneAt + ExtraSyncTime, new SimulatedEvent(EventKind.DiskSynced, Index, Life, null, _sync));
         }
     }
 

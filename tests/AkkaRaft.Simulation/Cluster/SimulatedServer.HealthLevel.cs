@@ -10,6 +10,9 @@ internal sealed partial class SimulatedServer
     /// <summary>The factor by which the state machine is slower than usual.</summary>
     public double ApplySlowness { get; set; } = 1;
 
+    /// <summary>How much longer than usual the state machine's next call takes.</summary>
+    public long NextCallTime { get; set; }
+
     /// <summary>Whether the state machine does nothing. A restart does not end that.</summary>
     public bool StateMachineHangs { get; private set; }
 

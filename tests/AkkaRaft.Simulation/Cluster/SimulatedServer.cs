@@ -140,6 +140,7 @@ internal sealed partial class SimulatedServer
         if (Disk.Recover(out var records) == Recovery.Corrupt || Recover(records) is not { } state)
         {
             Process = ProcessState.Refused;
+            History.Invariants.Innocents.OnRefusedAsCorrupt(this);
             _world.Trace?.Note($"{Id} refuses to start: its journal or a snapshot is corrupt");
             return;
         }
@@ -157,7 +158,8 @@ internal sealed partial class SimulatedServer
         NewStateMachine();
         StateMachine.State.Configuration = state.Bootstrap ?? ClusterConfiguration.Empty;
         Process = ProcessState.Running;
-        _core = new RaftServer(Id, Members, state, Options, _random.NextULong(), Disk.Incarnation, _world.Histories.NewName(), Profile);
+        var newHistory = _world.Histories.NewName(WallClock);
+        _core = new RaftServer(Id, Members, state, Options, _random.NextULong(), Disk.Incarnation, newHistory, Profile);
         _world.Trace?.Note($"{Id} starts with entries from {Log.LastIncludedIndex + 1} to {Log.LastIndex}");
         History.Invariants.AfterStart(this);
         AskForPromises(onDisk, isNew);

@@ -68,9 +68,11 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
     private void RequireService(long commitBefore, long settledFrom)
     {
         var since = Duration.Text(world.Now);
+        var deadline = world.Now + Bound;
         NoteProgress();
         var slowest = Slowest();
-        for (var tries = 1; !world.RunUntil(IsLive, world.Now + Bound); tries++)
+        RestartSecondCluster(settledFrom - TransferTime);
+        for (var tries = 1; !world.RunUntil(IsLive, deadline); tries++)
         {
             // A member that lags by thousands of entries gets more time, as long as it makes progress. Clients may have to wait for it only
             // until it has the entries that were committed at the healing.
@@ -82,6 +84,7 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
                 throw new InvariantBrokenException("Liveness", $"since {since} s not all healed servers serve: {Describe()}{Waiting()}");
             }
 
+            deadline = world.Now + Bound;
             foreach (var client in world.Clients.Where(HasBeenServed))
             {
                 // With the smallest batches a learner catches up only if clients leave it the time.
@@ -100,6 +103,31 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
         {
             NoteProgress();
             return world.Now >= settledFrom && world.Leader is { } leader && IsSettled(leader, commitBefore) && HaveServedAll();
+        }
+    }
+
+    /// <summary>
+    /// Follows the advice of a founder that has met an older cluster which is no longer needed: stop that one, and restart the founder. It
+    /// cannot resume by itself, because the silence of the older cluster proves nothing.
+    /// </summary>
+    private void RestartSecondCluster(long lastArrival)
+    {
+        var latest = world.Histories.Latest;
+        if (latest.Number == 0 || latest.Ledger.RestoredUpTo > 0)
+        {
+            return;
+        }
+
+        foreach (var older in world.Servers.Where(server => server.History.Number < latest.Number).Except(_healed))
+        {
+            older.Stop("its cluster is no longer needed", restartAfter: -1);
+            older.RestartAfter(-1);
+        }
+
+        world.RunUntil(lastArrival);
+        foreach (var stopped in _healed.Where(server => server.Core?.OlderHistory is not null))
+        {
+            stopped.Stop("an operator restarts it", restartAfter: 0);
         }
     }
 

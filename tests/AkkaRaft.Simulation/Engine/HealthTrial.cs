@@ -1,25 +1,77 @@
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// Tests a healed cluster with slow state machines. If all are equally slow, the leader must stay. If only the leader's hangs, another
-/// server must take over and serve the clients.
+/// Tests a healed cluster that is slow. After one slow call, or if all state machines are equally slow, the leader must stay. If only the
+/// leader's hangs, another server must take over and serve the clients. On slow disks, a leader must still be elected.
 /// </summary>
 internal sealed class HealthTrial(World world, IReadOnlyList<SimulatedServer> healed, SimulationRandom random)
 {
     /// <summary>Enough for several attempts to transfer leadership, and for clients to find the new leader.</summary>
     private const long Bound = 15 * Duration.Second;
 
+    /// <summary>How long one call may take without an election. With the default settings, that is ten seconds.</summary>
+    public static long LongestCall(SimulatedServer server) => server.Options.MaxApplyDelay.Ticks * 10 / 3;
+
     public void Run()
     {
         var leader = world.Leader!;
         var successors = healed.Where(server => server != leader && server.CanJoin && leader.Log.Configuration.IsVoter(server.Id)).ToList();
-        if (successors.Count == 0 || !random.Chance(0.5))
+        if (successors.Count == 0)
         {
             return;
         }
 
-        RequireStableLeader(leader);
-        RequireHandover(leader);
+        if (random.Chance(0.5))
+        {
+            RequireNoElectionAfterSlowCall(leader);
+            RequireStableLeader(leader);
+            RequireHandover(leader);
+        }
+        else if (world.Servers.All(server => server.Options is { PreVote: true, CheckQuorum: true }))
+        {
+            RequireElectionOnSlowDisks(leader);
+        }
+    }
+
+    private void RequireNoElectionAfterSlowCall(SimulatedServer leader)
+    {
+        var term = leader.Core!.CurrentTerm;
+        var time = random.Between(leader.Options.MaxApplyDelay.Ticks, LongestCall(leader) * 9 / 10);
+        foreach (var server in random.Chance(0.5) ? [leader] : healed)
+        {
+            server.NextCallTime = time;
+        }
+
+        world.RunUntil(() => leader.NextCallTime == 0, world.Now + Bound);
+        world.RunUntil(world.Now + (2 * time) + (2 * leader.Options.MaxApplyDelay.Ticks));
+        if (world.Leader != leader || leader.Core.CurrentTerm != term)
+        {
+            throw new InvariantBrokenException("Liveness", $"one call took {Duration.Text(time)} s, and {leader.Id} lost its leadership");
+        }
+    }
+
+    /// <summary>Without pre-vote, which a real server always has, each timeout would begin a new term and void the votes.</summary>
+    private void RequireElectionOnSlowDisks(SimulatedServer leader)
+    {
+        var term = leader.Core!.CurrentTerm;
+        var sync = (long)((0.4 + (0.4 * random.Fraction())) * leader.Options.MaxWriteStall.Ticks);
+        world.SlowAllDisks(sync);
+        if (random.Chance(0.5))
+        {
+            // The follower with the quick disk gets entries that the others lack, so that only it can win.
+            random.Pick(healed).ExtraSyncTime = 0;
+            world.RunUntil(world.Now + sync);
+        }
+
+        leader.Stop("it is killed while the disks are slow", restartAfter: random.Between(0, 2 * sync));
+
+        // An election takes two syncs, and the first commit another. That leaves room for several split votes.
+        if (!world.RunUntil(() => world.Ledger.LastCommittedIn > term, world.Now + (20 * sync)))
+        {
+            throw new InvariantBrokenException("Liveness", $"each sync takes {Duration.Text(sync)} s, and no leader follows term {term}");
+        }
+
+        world.SlowAllDisks(0);
     }
 
     private void RequireStableLeader(SimulatedServer leader)
@@ -70,7 +122,7 @@ internal sealed class HealthTrial(World world, IReadOnlyList<SimulatedServer> he
 
         // A hang in a rebuild takes ten delays to notice. The next leader waits as long if it throws at one of this leader's entries.
         var mayThrow = world.Acting is not null;
-        if (!world.RunUntil(HasRecovered, world.Now + ((mayThrow ? 21 : 1) * leader.Options.MaxApplyDelay.Ticks) + Bound))
+        if (!world.RunUntil(HasRecovered, world.Now + ((mayThrow ? 21 : 4) * leader.Options.MaxApplyDelay.Ticks) + Bound))
         {
             throw new InvariantBrokenException("Liveness", $"the state machine of {leader.Id} hangs, and no other server has taken over");
         }

@@ -29,8 +29,8 @@ internal sealed class Histories
     /// <summary>The subset of those commands whose effect is in a snapshot or in a delivered event.</summary>
     public HashSet<LogEntry> Shown { get; } = [];
 
-    /// <summary>A history id that is larger than all earlier ones.</summary>
-    public long NewName() => ++_lastName;
+    /// <summary>A new history id. As in a real server, it begins with the time of a wall clock, which may be wrong.</summary>
+    public long NewName(DateTime wallClock) => HistoryStart.NewId(wallClock, ++_lastName);
 
     /// <summary>The history with this id; null if there is none.</summary>
     public ClusterHistory? Named(long name) => _byName.GetValueOrDefault(name);
@@ -42,7 +42,9 @@ internal sealed class Histories
     {
         if (_byName.Count > 0)
         {
-            var isSecond = _world.Servers.Any(server => !initial.IsMember(server.Id) && Named(server.HistoryName) == Latest);
+            // A server that has only just formed its own cluster does not have that history on its disk yet.
+            var isSecond = _world.Servers.Any(server => !initial.IsMember(server.Id)
+                && (Named(server.HistoryName) == Latest || Named(server.Core?.History ?? 0) == Latest));
             Add(new ClusterHistory(_world, _all.Count, new Ledger()) { IsSecond = isSecond });
         }
 
@@ -62,6 +64,13 @@ internal sealed class Histories
         Add(new ClusterHistory(_world, _all.Count, new Ledger(former.Ledger, restored, _world.Now)));
         _byName.Add(name, Latest);
         _world.Statistics.Restorations++;
+    }
+
+    /// <summary>The operator has formed this cluster on purpose, and uses it from now on.</summary>
+    public void Choose(ClusterHistory history)
+    {
+        history.IsSecond = false;
+        Latest = history;
     }
 
     private void Add(ClusterHistory history)

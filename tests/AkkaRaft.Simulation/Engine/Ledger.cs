@@ -33,6 +33,9 @@ internal sealed class Ledger
     /// <summary>Entries up to here were restored.</summary>
     public long RestoredUpTo { get; }
 
+    /// <summary>The configuration with which the cluster was formed.</summary>
+    public ClusterConfiguration Initial => _configurations[0].Configuration;
+
     public long LastIndex => _entries.Count;
 
     /// <summary>For each skipped entry, the first decision to skip it.</summary>

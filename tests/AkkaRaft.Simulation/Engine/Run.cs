@@ -28,7 +28,7 @@ internal sealed class Run
     {
         _settings = settings;
         _random = new SimulationRandom(settings.Seed);
-        var planned = FaultPlan.Draw(_random.Fork(), settings.SafetyTime);
+        var planned = FaultPlan.Draw(_random.Fork(), settings.SafetyTime, settings.Favored);
         var drawnServers = _random.Pick([3, 3, 3, 3, 3, 4, 4, 5, 5, 5, 7]);
         var acts = ActsOf(settings);
         var mayGrow = settings is { Servers: null, Mutation: CoreMutation.None } && acts != CodeChanges.RollingUpgrade;

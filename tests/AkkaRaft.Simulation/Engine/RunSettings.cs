@@ -16,6 +16,9 @@ internal sealed record RunSettings
     /// <summary>The faults of the plan that happen, by number; null for all.</summary>
     public IReadOnlySet<int>? OnlyFaults { get; init; }
 
+    /// <summary>The kinds of which about half of the faults are. If empty, the seed alone chooses.</summary>
+    public IReadOnlyList<FaultKind> Favored { get; init; } = [];
+
     /// <summary>The bug that is deliberately injected into the core.</summary>
     public CoreMutation Mutation { get; init; }
 
@@ -31,6 +34,7 @@ internal sealed record RunSettings
             var command = $"dotnet run --project tests/AkkaRaft.Simulation -- --seed {Seed} --seconds {seconds}";
             command += Servers is { } servers ? $" --servers {servers}" : "";
             command += Acts ? " --acts" : "";
+            command += Favored.Count > 0 ? $" --favor {string.Join(',', Favored)}" : "";
             command += Mutation != CoreMutation.None ? $" --mutation {Mutation}" : "";
             return OnlyFaults is null
                 ? command

@@ -79,6 +79,15 @@ internal sealed class World
     /// <summary>What is committed in the latest history.</summary>
     public Ledger Ledger => Histories.Latest.Ledger;
 
+    /// <summary>Makes each sync of all disks take so much longer than usual.</summary>
+    public void SlowAllDisks(long by)
+    {
+        foreach (var server in Servers)
+        {
+            server.ExtraSyncTime = by;
+        }
+    }
+
     public Statistics Statistics { get; } = new();
 
     /// <summary>Null unless someone wants to read what happens.</summary>

@@ -107,6 +107,15 @@ internal enum FaultKind
 
     /// <summary>All processes do that at once.</summary>
     GracefulShutdownEverywhere,
+
+    /// <summary>A wall clock steps either way, and later back. Often the process restarts after a step.</summary>
+    ClockStep,
+
+    /// <summary>Each sync of every disk takes long, but less than the limit for a stalled journal.</summary>
+    SlowDisks,
+
+    /// <summary>One call of a state machine takes long: on one server like a query, or on all like a command.</summary>
+    SlowCall,
 }
 
 /// <summary>One fault of a run. Its target is drawn from its own random stream when it begins.</summary>

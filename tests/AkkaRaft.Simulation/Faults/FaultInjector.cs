@@ -42,6 +42,7 @@ internal sealed class FaultInjector
             server.EffectsUntilCrash = -1;
             server.Disk.NextSyncFails = false;
             server.NextSnapshotFails = false;
+            server.NextCallTime = 0;
         }
     }
 
@@ -128,8 +129,22 @@ internal sealed class FaultInjector
             case FaultKind.ClockDrift:
                 target.Clock.SetRate(_world.Now, DrawRate(random));
                 return () => target.Clock.SetRate(_world.Now, 1);
+            case FaultKind.ClockStep:
+                var step = random.Pick([-1, 1]) * random.Pick([Duration.Second, 60 * Duration.Second, 3600 * Duration.Second]);
+                StepClock(target, step, random);
+                return () => StepClock(target, -step, random);
             default:
                 return null;
+        }
+    }
+
+    private void StepClock(SimulatedServer server, long step, SimulationRandom random)
+    {
+        server.WallClockError += step;
+        _world.Statistics.ClockJumps++;
+        if (!_isOver && random.Chance(0.7))
+        {
+            server.Stop("it restarts after its wall clock has stepped", random.Between(Duration.Millisecond, 30 * Duration.Millisecond));
         }
     }
 
@@ -196,7 +211,7 @@ internal sealed class FaultInjector
         return isMild ? 1 - drift + (2 * drift * random.Fraction()) : 0.4 + (1.8 * random.Fraction());
     }
 
-    private static Action? BeginOnStateMachine(Fault fault, SimulatedServer target, SimulationRandom random)
+    private Action? BeginOnStateMachine(Fault fault, SimulatedServer target, SimulationRandom random)
     {
         switch (fault.Kind)
         {
@@ -206,6 +221,14 @@ internal sealed class FaultInjector
             case FaultKind.SlowApply:
                 target.ApplySlowness = 20 + (400 * random.Fraction());
                 return () => target.ApplySlowness = 1;
+            case FaultKind.SlowCall:
+                var time = random.Between(0, HealthTrial.LongestCall(target));
+                foreach (var server in random.Chance(0.5) ? [target] : _world.Servers)
+                {
+                    server.NextCallTime = Math.Min(time, fault.Length);
+                }
+
+                return null;
             case FaultKind.Divergence:
                 target.SetDiverged(true);
                 return () => target.SetDiverged(false);
@@ -221,6 +244,9 @@ internal sealed class FaultInjector
             case FaultKind.SlowDisk:
                 target.Disk.Slowness = 2 + (30 * random.Fraction());
                 return () => target.Disk.Slowness = 1;
+            case FaultKind.SlowDisks:
+                _world.SlowAllDisks((long)(0.8 * random.Fraction() * target.Options.MaxWriteStall.Ticks));
+                return () => _world.SlowAllDisks(0);
             case FaultKind.DiskStall:
                 target.Disk.StallUntil(_world.Now + fault.Length);
                 return null;

@@ -6,7 +6,7 @@ namespace AkkaRaft.Simulation;
 /// </summary>
 internal static class FaultPlan
 {
-    public static IReadOnlyList<Fault> Draw(SimulationRandom random, long until)
+    public static IReadOnlyList<Fault> Draw(SimulationRandom random, long until, IReadOnlyList<FaultKind> favored)
     {
         var kinds = DrawKinds(random);
         var meanPause = (long)(Duration.Millisecond * 150 * Math.Pow(20, random.Fraction()));
@@ -16,7 +16,8 @@ internal static class FaultPlan
         while (at < until)
         {
             var length = (5 * Duration.Millisecond) + random.Exponential(meanLength);
-            faults.Add(new Fault(faults.Count, random.Pick(kinds), at, length, random.NextULong()));
+            var kind = random.Pick(favored.Count > 0 && random.Chance(0.5) ? favored : kinds);
+            faults.Add(new Fault(faults.Count, kind, at, length, random.NextULong()));
             at += random.Exponential(meanPause);
         }
 

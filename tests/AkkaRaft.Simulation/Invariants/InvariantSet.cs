@@ -22,7 +22,7 @@ internal sealed class InvariantSet
         Once = new AppliesOnce { World = world, History = history };
         Sessions = new SessionLifetime { World = world, History = history };
         Reads = new ReadFreshness { World = world, History = history };
-        OlderDisks = new OnlyOlderDisksAreRefused { World = world, History = history };
+        Innocents = new InnocentServersRun { World = world, History = history };
         Acts = new ActsFollowTheLog { World = world, History = history };
         Events = new EventsArriveInOrder { World = world, History = history };
         Outcomes = new OutcomesStay { World = world, History = history };
@@ -59,7 +59,7 @@ internal sealed class InvariantSet
             Snapshots,
             Sessions,
             Reads,
-            OlderDisks,
+            Innocents,
             Acts,
             Events,
             Outcomes,
@@ -80,7 +80,7 @@ internal sealed class InvariantSet
 
     public ReadFreshness Reads { get; }
 
-    public OnlyOlderDisksAreRefused OlderDisks { get; }
+    public InnocentServersRun Innocents { get; }
 
     public ActsFollowTheLog Acts { get; }
 

@@ -4,8 +4,8 @@ using AkkaRaft.Core.Messages;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// Founders with an outdated list of members form a second cluster only if no other member reaches them for an election timeout. That
-/// cluster stops when one does.
+/// Founders with an outdated list of members form a second cluster only if no other member reaches them for an election timeout. Each
+/// founder of that cluster stops when one does.
 /// </summary>
 internal sealed class NoSecondCluster : Invariant
 {
@@ -56,7 +56,7 @@ internal sealed class NoSecondCluster : Invariant
         }
         else if (History.IsSecond && received.History < server.Change.History && server.Log.Configuration is { Voters.IsEmpty: false } members)
         {
-            server.HasMetOlderHistory |= !members.IsMember(sender);
+            server.HasMetOlderHistory |= !members.IsMember(sender) && Ledger.Initial.IsVoter(server.Id);
         }
     }
 }

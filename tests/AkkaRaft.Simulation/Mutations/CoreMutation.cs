@@ -111,6 +111,15 @@ internal enum CoreMutation
     /// <summary>A slow leader hands over to a follower that is almost as slow.</summary>
     HandOverToEquallySlow,
 
+    /// <summary>A leader takes one slow call for a hang.</summary>
+    HandOverAfterOneCall,
+
+    /// <summary>A candidate ignores the votes that arrive after its timeout.</summary>
+    DiscardLateVotes,
+
+    /// <summary>The start check holds the promises of a server's present run against the disk that it has started from.</summary>
+    HoldOwnRunAgainstDisk,
+
     /// <summary>A leader activates a new version without waiting for silent members.</summary>
     ActivateWithoutAll,
 

@@ -29,6 +29,7 @@ internal static class MutationCases
 
         // These need clocks that advance together, or delays with a length.
         LeaseWithoutBound or DoubtLeaderDespiteLease or UnhealthyFollowerTakesOver or HandOverToEquallySlow => null,
+        HandOverAfterOneCall or DiscardLateVotes or HoldOwnRunAgainstDisk => null,
 
         // No case has replicated timers, new rules on some servers, or an operator who repeats a skip.
         TimeGoesBack or FireTimerEarly or PeriodicTimerCatchesUp or SnapshotWithoutTimers => null,

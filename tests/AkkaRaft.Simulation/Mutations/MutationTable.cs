@@ -85,7 +85,12 @@ internal static class MutationTable
             new("Identity/HistoryChoice.cs", "if (other.Server == home)", "return other.History > Current; if (other.Server == home)"),
         ],
 
+        CoreMutation.HoldOwnRunAgainstDisk =>
+            [new("Identity/StartCheck.cs", "run == _runOfHighest ? _highestOfOthers : _highest", "_highest")],
+
         // Health
+        CoreMutation.HandOverAfterOneCall => [new("Leader/LeadershipTransfers.cs", "backlog.IsExplainedByOneCall || ", "")],
+        CoreMutation.DiscardLateVotes => [new("Engine/RaftServer.cs", "? last.Votes : []", "? [] : []")],
         CoreMutation.UnhealthyLeaderStays =>
             [new("Leader/LeadershipTransfers.cs", "state.Health.IsHealthy || Current is not null", "true")],
         CoreMutation.UnhealthyFollowerTakesOver =>

@@ -65,7 +65,7 @@ internal sealed class Stage
     {
         var incarnations = Servers.Select(each => KeyValuePair.Create(each.Id, each.Disk.Incarnation));
         var isFirst = _history == 0;
-        _history = isFirst ? World.Histories.NewName() : _history;
+        _history = isFirst ? World.Histories.NewName(DateTime.UnixEpoch) : _history;
         var initial = new ClusterConfiguration(Servers.Select(each => each.Id), [], [], [], [], incarnations) { History = _history };
         if (isFirst)
         {
