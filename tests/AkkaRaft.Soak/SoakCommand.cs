@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Runtime.InteropServices;
 using AkkaRaft.Soak.Faults;
 using AkkaRaft.Soak.Subjects;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.Soak;
 
@@ -57,6 +58,12 @@ internal static class SoakCommand
         if (Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any())
         {
             return $"{folder} is not empty. Pass another folder to --report.";
+        }
+
+        var slowsDisks = options.Faults.Count == 0 || SlowDisks.All.Any(fault => options.Faults.Contains(fault.Name));
+        if (slowsDisks && OperatingSystem.IsLinux() && SlowSyncs.WhyUnavailable() is { } obstacle)
+        {
+            return $"{obstacle} Or list other faults with --faults.";
         }
 
         return options switch

@@ -1,3 +1,4 @@
+using AkkaRaft.Soak.Load;
 using AkkaRaft.Soak.Nodes;
 using AkkaRaft.Soak.Subjects;
 
@@ -26,7 +27,7 @@ internal enum Impact
 internal sealed record Fault(string Name, Impact Impact, Func<Strike, Task> RunAsync);
 
 /// <summary>One occurrence of a fault: what it can use, and its own random generator.</summary>
-internal sealed record Strike(string Kind, Subject Subject, Random Random)
+internal sealed record Strike(string Kind, Subject Subject, Workload Workload, Random Random)
 {
     public Cluster Cluster => Subject.Cluster;
 

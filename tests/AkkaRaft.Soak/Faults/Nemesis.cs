@@ -7,7 +7,10 @@ namespace AkkaRaft.Soak.Faults;
 internal sealed class Nemesis
 {
     private static readonly Fault[] AllFaults =
-        [.. ProcessFaults.All, .. DiskFaults.All, .. MemberFaults.All, .. Deployments.All, .. Floods.All, .. LinkFaults.All];
+    [
+        .. ProcessFaults.All, .. DiskFaults.All, .. SlowDisks.All, .. MemberFaults.All, .. Deployments.All, .. Floods.All,
+        .. LinkFaults.All,
+    ];
 
     private readonly Subject _subject;
     private readonly Workload _workload;
@@ -63,7 +66,7 @@ internal sealed class Nemesis
 
         // Each fault has its own generator, so that what one draws does not depend on the timing of the other.
         Fault[] faults = [.. new[] { ofNodes, ofLinks }.OfType<Fault>()];
-        var strikes = Array.ConvertAll(faults, fault => new Strike(fault.Name, _subject, new Random(_random.Next())));
+        var strikes = Array.ConvertAll(faults, fault => new Strike(fault.Name, _subject, _workload, new Random(_random.Next())));
         await Task.WhenAll(faults.Zip(strikes, (fault, strike) => Task.Run(() => fault.RunAsync(strike))));
         if (needsHealth)
         {

@@ -17,7 +17,10 @@ internal sealed class Workload : IAsyncDisposable
     private readonly Subject _subject;
     private readonly Registers _registers;
     private readonly Background[] _clients;
+
+    /// <summary>The value of each client's last acknowledged write. Later requests have higher values.</summary>
     private readonly long[] _writes = new long[Clients];
+
     private long _lastValue;
 
     public Workload(Subject subject, Registers registers)
@@ -40,6 +43,17 @@ internal sealed class Workload : IAsyncDisposable
         });
     }
 
+    /// <summary>Waits until a write that begins after this call is acknowledged.</summary>
+    public Task AwaitNewWriteAsync()
+    {
+        var lastValue = Interlocked.Read(ref _lastValue);
+        return _subject.Cluster.UntilAsync("a new write", () =>
+        {
+            var hasSucceeded = Enumerable.Range(0, Clients).Any(client => Volatile.Read(ref _writes[client]) > lastValue);
+            return Task.FromResult(hasSucceeded ? null : "none was acknowledged");
+        });
+    }
+
     /// <summary>Waits for the requests that are in progress, and sends no others. It may be called again.</summary>
     public async ValueTask DisposeAsync() => await Task.WhenAll(_clients.Select(client => client.DisposeAsync().AsTask()));
 
@@ -54,7 +68,7 @@ internal sealed class Workload : IAsyncDisposable
             var reply = await SendAsync(name, register, request);
             if (reply.Outcome == Outcome.Answered && request.Kind == RequestKind.Write)
             {
-                Interlocked.Increment(ref _writes[client]);
+                Volatile.Write(ref _writes[client], request.Value);
             }
 
             await Task.Delay(reply.Outcome == Outcome.Answered ? LongestPause * random.NextDouble() : Backoff, stop);

@@ -24,6 +24,7 @@ internal sealed class Cluster : IDisposable
     private readonly string _folder;
     private volatile ImmutableList<SoakNode> _members = [];
     private volatile Build _build = Build.First;
+    private volatile bool _hasSlowDisks;
     private int _created;
 
     public Cluster(string name, SoakOptions options, RunLog log)
@@ -58,6 +59,13 @@ internal sealed class Cluster : IDisposable
 
     /// <summary>The node whose disk was damaged. Damage can stay unnoticed, so no other disk may fail until this one is replaced.</summary>
     public SoakNode? Damaged { get; set; }
+
+    /// <summary>Whether a fault delays the syncs of any node.</summary>
+    public bool HasSlowDisks
+    {
+        get => _hasSlowDisks;
+        set => _hasSlowDisks = value;
+    }
 
     public string FileOf(string name) => Path.Combine(_folder, name);
 

@@ -19,10 +19,13 @@ internal sealed partial class SoakNode(string name, string logFile, RunLog log) 
 
     private static readonly string[] Stops = [": stops: ", "restarting from its journal", "will not be restarted", "region has stopped"];
 
+    private static readonly string[] Quarantines = ["has quarantined this system", "Akka.Cluster has downed this node"];
+
     private readonly TextWriter _file = TextWriter.Synchronized(new StreamWriter(logFile) { AutoFlush = true });
     private volatile RunningProgram? _program;
     private volatile bool _mayStop;
     private volatile bool _mayHalt;
+    private volatile bool _mayBeQuarantined = true;
 
     public string Name => name;
 
@@ -47,6 +50,13 @@ internal sealed partial class SoakNode(string name, string logFile, RunLog log) 
     {
         get => _mayHalt;
         set => _mayHalt = value;
+    }
+
+    /// <summary>Whether the others may quarantine or down the node, as they can after a pause or a broken link.</summary>
+    public bool MayBeQuarantined
+    {
+        get => _mayBeQuarantined;
+        set => _mayBeQuarantined = value;
     }
 
     /// <summary>The terms in which a state machine has halted while <see cref="MayHalt"/> was set.</summary>
@@ -135,6 +145,11 @@ internal sealed partial class SoakNode(string name, string logFile, RunLog log) 
         Write(line);
         var halts = line.Contains("the state machine has halted", StringComparison.Ordinal);
         if (Array.Exists(Alarms, line.Contains) || (!MayStop && Array.Exists(Stops, line.Contains)) || (halts && !MayHalt && !MayStop))
+        {
+            log.Fail($"{name} logged: {line}");
+        }
+
+        if (!MayBeQuarantined && Array.Exists(Quarantines, line.Contains))
         {
             log.Fail($"{name} logged: {line}");
         }

@@ -49,6 +49,17 @@ internal sealed class RegionSubject(Cluster cluster) : Subject(cluster)
     public override async Task<SoakNode?> LeaderAsync() =>
         await StatusAsync() is { } status ? Cluster.Members.MaxBy(node => status.LeadersOn(IdOf(node) ?? "")) : null;
 
+    public override Task AwaitLeadersAsync() => Cluster.UntilAsync("a leader of each group", async () =>
+    {
+        if (await StatusAsync() is not { } status)
+        {
+            return "the proxy has no status";
+        }
+
+        var leaderless = status.Groups.Count(group => group.Leader is null);
+        return leaderless == 0 ? null : $"{leaderless} groups have none";
+    });
+
     public override Task<string> PlacementAsync() =>
         Task.FromResult(string.Join("; ", _status!.Groups.Select(group => string.Join(' ', group.Nodes.Order()))));
 

@@ -23,6 +23,9 @@ internal sealed class StoreSubject(Cluster cluster) : SingleGroupSubject(cluster
     /// <summary>Shorter than a pause, so that a paused leader gets new requests, which it must not answer from its old state.</summary>
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(2);
 
+    /// <summary>On slow disks, a write waits for the sync in progress, and then for its own.</summary>
+    private static readonly TimeSpan DeadlineOnSlowDisks = TimeSpan.FromSeconds(10);
+
     /// <summary>After this, the watch resumes on another member. So all members must have the same history.</summary>
     private static readonly TimeSpan WatchTime = TimeSpan.FromSeconds(3);
 
@@ -176,7 +179,7 @@ internal sealed class StoreSubject(Cluster cluster) : SingleGroupSubject(cluster
     private async Task<Content> CallAsync(Request request)
     {
         var kv = new KV.KVClient(AnyChannel());
-        var options = new CallOptions(deadline: DateTime.UtcNow + Deadline);
+        var options = new CallOptions(deadline: DateTime.UtcNow + (Cluster.HasSlowDisks ? DeadlineOnSlowDisks : Deadline));
         var key = ByteString.CopyFromUtf8(request.Key);
 
         // The store has no code that throws. A lease that does not exist fails a write at the same point, after it is in the log.

@@ -128,6 +128,9 @@ internal abstract class Subject(Cluster cluster) : IAsyncDisposable
     /// <summary>Returns the node that leads, or that leads the most groups. It is null if that cannot be found out quickly.</summary>
     public abstract Task<SoakNode?> LeaderAsync();
 
+    /// <summary>Waits until each group has a leader, if the subject has several. A write shows that only for its own group.</summary>
+    public virtual Task AwaitLeadersAsync() => Task.CompletedTask;
+
     /// <summary>Describes where the replicas are. A restart must not change that.</summary>
     public abstract Task<string> PlacementAsync();
 

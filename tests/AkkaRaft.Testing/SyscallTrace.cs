@@ -1,9 +1,8 @@
 using System.ComponentModel;
 using System.Globalization;
 using System.Text.RegularExpressions;
-using AkkaRaft.Testing;
 
-namespace AkkaRaft.EndToEnd.Harness;
+namespace AkkaRaft.Testing;
 
 /// <summary>A system call of a traced process.</summary>
 /// <param name="Name">Such as <c>fsync</c>.</param>
@@ -11,10 +10,10 @@ namespace AkkaRaft.EndToEnd.Harness;
 /// <param name="Text">The whole line.</param>
 /// <param name="Began">When it began.</param>
 /// <param name="Ended">When it returned.</param>
-internal sealed record Syscall(string Name, string File, string Text, DateTime Began, DateTime Ended);
+public sealed record Syscall(string Name, string File, string Text, DateTime Began, DateTime Ended);
 
 /// <summary>Uses strace to record a running process's writes and syncs, and to delay its syncs or make them fail.</summary>
-internal sealed partial class SyscallTrace : IAsyncDisposable
+public sealed partial class SyscallTrace : IAsyncDisposable
 {
     private readonly TemporaryFolder _folder = new();
     private readonly RunningProgram _strace;
@@ -32,7 +31,8 @@ internal sealed partial class SyscallTrace : IAsyncDisposable
         }
         catch (Win32Exception failure)
         {
-            throw new InvalidOperationException("This test looks at a node's system calls: install strace (Debian: apt-get install strace).", failure);
+            throw new InvalidOperationException(
+                "This test looks at a node's system calls: install strace (Debian: apt-get install strace).", failure);
         }
     }
 
