@@ -8,7 +8,8 @@ namespace AkkaRaft.Benchmarks.Load;
 /// </summary>
 internal sealed class SteadyRequests : IAsyncDisposable
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
+    private readonly TimeSpan _timeout;
     private readonly Func<CancellationToken, Task> _request;
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _lock = new();
@@ -18,8 +19,9 @@ internal sealed class SteadyRequests : IAsyncDisposable
     private long _done;
 
     /// <summary>Starts sending requests.</summary>
-    public SteadyRequests(TimeSpan interval, Func<CancellationToken, Task> request)
+    public SteadyRequests(TimeSpan interval, Func<CancellationToken, Task> request, TimeSpan? timeout = null)
     {
+        _timeout = timeout ?? DefaultTimeout;
         _request = request;
         _work = RunAsync(interval);
     }
@@ -76,7 +78,7 @@ internal sealed class SteadyRequests : IAsyncDisposable
     {
         var begun = Stopwatch.GetTimestamp();
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        deadline.CancelAfter(Timeout);
+        deadline.CancelAfter(_timeout);
         try
         {
             await _request(deadline.Token);
