@@ -30,6 +30,7 @@ internal static class BenchmarkCommands
             PersistenceCommand.Create(),
             RestartCommand.Create(),
             OverloadCommand.Create(),
+            SlowRequestCommand.Create(),
             FloodCommand.Create(),
             BackupCommand.Create(),
             LongLinksCommand.Create(),

@@ -1,13 +1,8 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Akka.Actor;
-using Akka.Hosting;
-using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.Benchmarks.Overload;
-using AkkaRaft.Hosting;
-using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace AkkaRaft.Benchmarks.Commands;
 
@@ -34,23 +29,11 @@ internal static class OverloadCommand
 
     private static async Task RunAsync(ParseResult parsed, CancellationToken cancellation)
     {
-        using var folder = new TemporaryFolder();
-        var tls = Certificates.Issue(folder.Path);
-        var ports = Ports.Free(ClusterSettings.Nodes).Select(port => $"{port}").ToList();
-        using var first = Worker.OfThisProgram([OverloadHostCommand.Name, "node1", folder.Path, .. ports]);
-        using var second = Worker.OfThisProgram([OverloadHostCommand.Name, "node2", folder.Path, .. ports]);
-        using var third = Worker.OfThisProgram([OverloadHostCommand.Name, "node3", folder.Path, .. ports]);
-
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddAkka("client", akka => akka
-            .WithActorRefProvider(ProviderSelection.Remote.Instance)
-            .AddHocon(Raft.ClientConfig, HoconAddMode.Append)
-            .AddHocon("akka { loglevel = OFF, stdout-loglevel = OFF }", HoconAddMode.Prepend)
-            .WithRaftTls(tls.Ca, tls.CertificateOf(Certificates.Client), tls.KeyOf(Certificates.Client)));
-        using var host = builder.Build();
-        await host.StartAsync(cancellation);
-        var system = host.Services.GetRequiredService<ActorSystem>();
-        var contacts = ports.ConvertAll(port => $"akka.ssl.tcp://app@{Certificates.Host}:{port}");
+        await using var cluster = new SleeperCluster();
+        cluster.StartNodes();
+        using var application = await cluster.StartApplicationAsync(cancellation);
+        var system = application.Services.GetRequiredService<ActorSystem>();
+        var contacts = cluster.Contacts;
         var clients = Enumerable.Range(0, parsed.GetRequiredValue(Clients).Max()).Select(_ => RaftClient.Create(system, contacts)).ToList();
 
         await clients[0].WhenReadyAsync(cancellation).WaitAsync(TimeSpan.FromMinutes(1), cancellation);

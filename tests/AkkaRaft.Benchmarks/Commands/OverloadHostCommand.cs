@@ -3,11 +3,12 @@ using Akka.Hosting;
 using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.Benchmarks.Overload;
 using AkkaRaft.Hosting;
+using AkkaRaft.Node.Connection;
 using Microsoft.Extensions.Hosting;
 
 namespace AkkaRaft.Benchmarks.Commands;
 
-/// <summary>The hidden command that runs one host of <c>overload</c>, with TLS and default settings, until its input ends.</summary>
+/// <summary>The hidden command that runs one host of a <see cref="SleeperCluster"/> until its input ends.</summary>
 internal static class OverloadHostCommand
 {
     public const string Name = "overload-host";
@@ -28,7 +29,7 @@ internal static class OverloadHostCommand
     {
         var tls = new Certificates(folder);
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddAkka("app", akka => akka
+        builder.Services.AddAkka(ContactPoint.SystemName, akka => akka
             .WithRaftTls(tls.Ca, tls.CertificateOf(node), tls.KeyOf(node), clientCaFile: tls.ClientCa)
             .WithRaft<Sleeper>(raft =>
             {

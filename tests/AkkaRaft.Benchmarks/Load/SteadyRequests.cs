@@ -9,6 +9,7 @@ namespace AkkaRaft.Benchmarks.Load;
 internal sealed class SteadyRequests : IAsyncDisposable
 {
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ShortestOutage = TimeSpan.FromMilliseconds(500);
     private readonly TimeSpan _timeout;
     private readonly Func<CancellationToken, Task> _request;
     private readonly CancellationTokenSource _stop = new();
@@ -17,6 +18,8 @@ internal sealed class SteadyRequests : IAsyncDisposable
     private (long Since, TaskCompletionSource<long> Answered)? _awaited;
     private long _failed;
     private long _done;
+    private long _lastSuccess = Stopwatch.GetTimestamp();
+    private TimeSpan _outage;
 
     /// <summary>Starts sending requests.</summary>
     public SteadyRequests(TimeSpan interval, Func<CancellationToken, Task> request, TimeSpan? timeout = null)
@@ -31,6 +34,18 @@ internal sealed class SteadyRequests : IAsyncDisposable
 
     /// <summary>How many requests have succeeded.</summary>
     public long Done => Interlocked.Read(ref _done);
+
+    /// <summary>The sum of all long gaps between two successes. A few successes between two leaders must not halve the figure.</summary>
+    public TimeSpan Outage
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _outage;
+            }
+        }
+    }
 
     /// <summary>Waits for the first success of a request that began at or after the given time.</summary>
     /// <param name="since">The time, from <see cref="Stopwatch.GetTimestamp"/>.</param>
@@ -89,10 +104,17 @@ internal sealed class SteadyRequests : IAsyncDisposable
             return;
         }
 
-        var now = Stopwatch.GetTimestamp();
         Interlocked.Increment(ref _done);
         lock (_lock)
         {
+            var now = Stopwatch.GetTimestamp();
+            var gap = Stopwatch.GetElapsedTime(_lastSuccess, now);
+            _lastSuccess = now;
+            if (gap >= ShortestOutage)
+            {
+                _outage += gap;
+            }
+
             if (_awaited is { } awaited && begun >= awaited.Since)
             {
                 awaited.Answered.TrySetResult(now);
