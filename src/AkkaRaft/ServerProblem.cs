@@ -33,7 +33,7 @@ public enum ProblemKind
     /// <summary>The free disk space is below <c>akka-raft.min-free-disk</c>.</summary>
     DiskFull,
 
-    /// <summary>A committed entry has waited for the state machine for <c>akka-raft.max-apply-delay</c>.</summary>
+    /// <summary>A committed entry or a query has waited for the state machine for <c>akka-raft.max-apply-delay</c>.</summary>
     ApplyLagging,
 
     /// <summary>

@@ -21,8 +21,15 @@ internal sealed class NodeDisk(NodeId id)
         return Replicas[(group, number)];
     }
 
-    public NodeDisk Copy() =>
-        new(id) { Map = Map, Written = Written, Replicas = Replicas.ToDictionary(pair => pair.Key, pair => pair.Value.Copy()) };
+    public bool IsCopy { get; private init; }
+
+    public NodeDisk Copy() => new(id)
+    {
+        Map = Map,
+        Written = Written,
+        Replicas = Replicas.ToDictionary(pair => pair.Key, pair => pair.Value.Copy()),
+        IsCopy = true,
+    };
 }
 
 /// <summary>The journal and the snapshots of one replica.</summary>

@@ -170,6 +170,7 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
         if (Peers.StartCheck.Proof is { } proof)
         {
             world.Note($"{Disk.Id} stops: {proof}");
+            world.Require(Disk.IsCopy, nameof(InnocentServersRun), $"{Disk.Id} stops, and its disk never went back: {proof}");
             Crash(closesConnections: true);
             return;
         }

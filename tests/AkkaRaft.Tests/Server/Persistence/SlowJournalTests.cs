@@ -103,6 +103,7 @@ public sealed class SlowJournalTests()
         await Await(() => balances.TrueForAll(balance => balance.IsAnswered), "the balances");
         Assert.All(balances, balance => Assert.Equal(1m, balance.Result));
         Assert.Single(Servers.Select(server => Status(server).Digest).Distinct());
+        Assert.All(Servers, server => Assert.Null(Status(server).Divergence));
         Assert.Contains(Servers, server => Status(server).SnapshotIndex > LogIndex.Zero);
     }
 
