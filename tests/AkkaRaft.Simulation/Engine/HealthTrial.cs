@@ -65,13 +65,16 @@ internal sealed class HealthTrial(World world, IReadOnlyList<SimulatedServer> he
 
         leader.Stop("it is killed while the disks are slow", restartAfter: random.Between(0, 2 * sync));
 
-        // An election takes two syncs, and the first commit another. That leaves room for several split votes.
-        if (!world.RunUntil(() => world.Ledger.LastCommittedIn > term, world.Now + (20 * sync)))
+        // An election takes two syncs, so this leaves room for several split votes. A commit would also depend on the size of the batches.
+        if (!world.RunUntil(HasSuccessor, world.Now + (20 * sync)))
         {
             throw new InvariantBrokenException("Liveness", $"each sync takes {Duration.Text(sync)} s, and no leader follows term {term}");
         }
 
         world.SlowAllDisks(0);
+
+        bool HasSuccessor() => world.Leader?.Core is { } next && next.CurrentTerm > term
+            && Majorities.Has(next.Configuration, id => world.Servers[world.IndexOf(id)].Core?.Leader == next.Id);
     }
 
     private void RequireStableLeader(SimulatedServer leader)

@@ -23,8 +23,10 @@ internal sealed class InnocentServersRun : Invariant
         }
 
         Require(Ledger.Initial.IsVoter(server.Id), server, $"it stops as a second cluster, which it has not founded");
+
+        // A wrong clock can make a later history look older. That must not stop the one that is in use.
         Require(
-            World.Histories.Named(older.History)!.Number < History.Number,
+            World.Histories.Named(older.History)!.Number < History.Number || History != World.Histories.Latest,
             server,
             $"it stops as a second cluster, and the history of {older.Member} has begun later than its own");
     }

@@ -1,5 +1,6 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Messages;
 using AkkaRaft.TestKit;
 using AkkaRaft.Tests.Diagnostics;
 using AkkaRaft.Tests.Server.Applying;
@@ -26,6 +27,23 @@ public sealed class UnhealthyServerTests : LedgerKit
         ReleaseStateMachine(leader);
         Assert.Equal(2, await BalanceOn(leader));
         Assert.Empty(KindsOn(leader));
+    }
+
+    [Fact]
+    public async Task A_leader_that_hangs_and_is_elected_again_hands_over_again_at_once()
+    {
+        await Deposit(1);
+        var hung = await AwaitLeader();
+        var term = Status(hung).Term;
+        var votes = Network.Drop<RequestVote>(when: request => request.From != hung);
+        HoldStateMachine(hung);
+        Propose(hung, new Deposit("a", 1));
+        await Await(() => Status(hung) is { Role: RaftRole.Leader } status && status.Term > term, "its election", TimeSpan.FromMinutes(1));
+
+        Network.Heal(votes);
+
+        await Await(() => Members.Any(other => other != hung && Status(other).Role == RaftRole.Leader), "another", TimeSpan.FromSeconds(3));
+        ReleaseStateMachine(hung);
     }
 
     [Fact]
