@@ -108,6 +108,9 @@ internal sealed class ProtocolView(
     /// <summary>Why the server is unhealthy and not ready to serve, as of the last input.</summary>
     public UnhealthyReasons UnhealthyReasons => state.Health.Reasons;
 
+    /// <inheritdoc cref="DurableWrites.Waited" />
+    public TimeSpan JournalWait => state.Writes.Waited;
+
     /// <summary>Whether the server answers from its own state. An unhealthy server does so only if no other could do better.</summary>
     public bool Serves => state.Health.Serves;
 

@@ -5,6 +5,9 @@ namespace AkkaRaft.Node.Connection;
 /// <summary>The state of a whole cluster in one sentence, derived from the reports of its nodes.</summary>
 internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term Term, int Voters, int Answering)
 {
+    /// <summary>Whether each node that answers says that its server is down.</summary>
+    public bool IsDown { get; private init; }
+
     public bool IsForming { get; private init; }
 
     /// <summary>The running members that keep the others waiting. They have <c>join = on</c>, or have repaired themselves.</summary>
@@ -28,7 +31,7 @@ internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term 
         var best = leader ?? up.MaxBy(status => (status.History != 0, status.Term));
         if (best is null)
         {
-            return new ClusterSummary(reports.Max(report => report.Status?.ClusterId), null, Term.Zero, 0, 0);
+            return new ClusterSummary(reports.Max(report => report.Status?.ClusterId), null, Term.Zero, 0, 0) { IsDown = true };
         }
 
         var voters = best.Members.Select(member => member.Id).Except(best.Learners).ToHashSet();
@@ -49,6 +52,7 @@ internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term 
         var rate = entriesPerSecond is { } known ? $" Entries committed per second: {known:0}." : "";
         var state = this switch
         {
+            { IsDown: true } => "the servers of all nodes that answer are down.",
             { Voters: 0 } => "no node is a member yet.",
             { IsForming: true, WaitingToBeAdded.Length: > 0 } =>
                 "not formed yet, because a member that is waiting to be added confirms no new cluster."

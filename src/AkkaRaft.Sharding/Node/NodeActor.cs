@@ -304,7 +304,10 @@ internal sealed class NodeActor : LinkActor
         if (_replicas.Of(local) is { } replica)
         {
             _core.OnRequest(local!);
-            (replica.Server ?? replica.Supervisor).Tell(message, replica.RefOf(client));
+
+            // The supervisor answers for a server that is waiting for its disk.
+            var receiver = message is GetStatus ? replica.Supervisor : replica.Server ?? replica.Supervisor;
+            receiver.Tell(message, replica.RefOf(client));
         }
         else if (message is ClientMessage requests)
         {

@@ -26,7 +26,7 @@ namespace AkkaRaft.Server;
 /// </summary>
 /// <remarks>
 /// <code>
-/// Starting ──▶ Running ──▶ BackingOff ──▶ (WaitingForDisk) ──▶ Starting
+/// Starting ──▶ Running ──▶ (Failing) ──▶ BackingOff ──▶ (WaitingForDisk) ──▶ Starting
 /// Starting ──▶ Closing ──▶ Repairing ──▶ Starting
 /// any phase ──▶ Refused, or Stopping
 /// </code>
@@ -170,6 +170,10 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
                 // The server's silence would look like a hang.
                 Sender.Tell(new StatusAnswer(0, _down));
                 break;
+            case GetStatus request when _down.DownReason != HostHealth.Starting:
+                // After a failure, the replay waits for as long as the disk does. Operators need the cause meanwhile.
+                Sender.Tell(new StatusAnswer(request.Id, _down));
+                break;
             default:
                 WithServer(server, message);
                 break;
@@ -193,9 +197,30 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
             case ReviewMembers or HostIsStopping:
                 server.Forward(message);
                 break;
+            case ServerFailed { OfJournal: true } failed:
+                _failure = failed;
+                _down = StatusWhileDown(WhyRestarting());
+                Become(Failing);
+                break;
             default:
                 WithServer(server, message);
                 break;
+        }
+    }
+
+    /// <summary>
+    /// The phase in which a server stops because its journal has failed. It answers nothing, and cannot end while its state machine or its
+    /// snapshots wait for the same disk.
+    /// </summary>
+    private void Failing(object message)
+    {
+        if (message is Terminated)
+        {
+            BecomeBackingOff();
+        }
+        else
+        {
+            WithoutServer(message);
         }
     }
 
@@ -443,7 +468,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
 
     private void BecomeBackingOff()
     {
-        var why = $"it failed and will be restarted from its journal{(_failure is null ? "" : $": {_failure.Why}")}";
+        var why = WhyRestarting();
         var max = _settings.RestartBackoffMax;
         var isRepeated = _backoff > TimeSpan.Zero && Now - _startedAt <= max;
         if (isRepeated)
@@ -527,6 +552,13 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         _down = StatusWhileDown(why);
         _availability.Refuse($"{_settings.ServerId} is down: {why}");
     }
+
+    private string WhyRestarting() => _failure switch
+    {
+        null => "it failed and will be restarted from its journal",
+        { OfJournal: true } => $"it failed and will be restarted from its journal: {_failure.Why}. Check its disk or database",
+        _ => $"it failed and will be restarted from its journal: {_failure.Why}",
+    };
 
     private RaftStatus StatusWhileDown(string why) => new()
     {

@@ -43,6 +43,15 @@ public sealed class StatusReportTests
     }
 
     [Fact]
+    public void A_cluster_whose_servers_are_all_down_does_not_look_like_a_new_one()
+    {
+        var report = Report("node1", RaftRole.Follower, term: 0);
+        var down = report with { Status = report.Status! with { DownReason = "a write to the journal failed" } };
+
+        Assert.Equal("Cluster test: the servers of all nodes that answer are down.", ClusterSummary.Of([down, Silent("node2")]).ToText());
+    }
+
+    [Fact]
     public void A_cluster_without_a_leader_says_so()
     {
         var summary = ClusterSummary.Of([Report("node1", RaftRole.Candidate, term: 4), Report("node2", RaftRole.Follower, term: 3)]);

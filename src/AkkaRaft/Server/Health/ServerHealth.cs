@@ -57,5 +57,5 @@ internal sealed class ServerHealth : HostHealth
     }
 }
 
-/// <summary>Requests a <see cref="StatusAnswer"/>. Unlike <see cref="GetStatus"/>, it does not wait for a replay to end.</summary>
+/// <summary>Requests a <see cref="StatusAnswer"/>. Unlike <see cref="GetStatus"/>, it does not wait for the first replay.</summary>
 internal sealed record GetHealth;

@@ -17,6 +17,9 @@ internal sealed class RequestAdmission
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>If the journal has confirmed nothing for this long, requests are waiting for the disk, and not for each other.</summary>
+    private static readonly TimeSpan MaxBusyJournalWait = TimeSpan.FromMilliseconds(500);
+
     private readonly ServerSetup _setup;
     private readonly ServerContext _server;
     private readonly PendingRequests _pending;
@@ -175,7 +178,7 @@ internal sealed class RequestAdmission
     public void OnRejected(int count)
     {
         _server.Diagnostics.Shed(count);
-        if (_setup.Overload.Record(count, _server.Now))
+        if (_server.Protocol.JournalWait < MaxBusyJournalWait && _setup.Overload.Record(count, _server.Now))
         {
             _hasReportedOverload = true;
             _server.Logger.Overloaded(_server.CurrentTerm);

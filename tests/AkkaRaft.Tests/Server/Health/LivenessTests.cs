@@ -1,3 +1,6 @@
+using Akka.Actor;
+using Akka.Persistence;
+using AkkaRaft.Messages;
 using AkkaRaft.Server.Health;
 using AkkaRaft.TestKit;
 
@@ -22,6 +25,14 @@ public sealed class LivenessTests() : RaftTestKit(servers: 1)
     }
 
     [Fact]
+    public Task A_server_whose_replay_waits_for_the_disk_after_a_failed_write_is_live_and_says_why() =>
+        AssertLiveWhileItWaitsFor<ReplayMessages>();
+
+    /// <summary>A server ends only after its state machine, which may be writing its mark to the same disk.</summary>
+    [Fact]
+    public Task A_server_that_cannot_end_after_a_failed_write_is_live_and_says_why() => AssertLiveWhileItWaitsFor<Terminated>();
+
+    [Fact]
     public async Task A_server_that_takes_long_to_start_is_live_but_not_ready()
     {
         // The start is not complete until the first record is durable. That stands in for a long replay.
@@ -33,5 +44,22 @@ public sealed class LivenessTests() : RaftTestKit(servers: 1)
 
         Assert.Null(Assert.Single(await health.LiveAsync()).Failure);
         Assert.Equal(ServerHealth.Starting, (await health.ReadyAsync())[0].Failure);
+    }
+
+    private async Task AssertLiveWhileItWaitsFor<TMessage>()
+    {
+        var server = await AwaitLeader();
+        var health = new ServerHealth();
+        health.Watch(RaftOf(server));
+        var network = Scheduler.HoldsBack!;
+        Scheduler.HoldsBack = delivery => delivery.Message is TMessage || network(delivery);
+
+        Journal(server).FailNext();
+        Propose(server, "lost");
+        await Advance(TimeSpan.FromSeconds(5));
+
+        RaftOf(server).Tell(new GetStatus(), TestActor);
+        Assert.Matches("a write to the journal failed: .* Check its disk", ExpectMsg<StatusAnswer>().Status.DownReason);
+        Assert.Null(Assert.Single(await health.LiveAsync()).Failure);
     }
 }

@@ -190,4 +190,23 @@ public sealed class FairnessTests() : OverloadKit($"akka-raft.cluster-id = {Clus
         Assert.Equal(rejected, measured.Sum("raft.queue.rejections"));
         Assert.InRange(measured.Of("raft.queue.delay").Average(each => each.Value), 0.1, 1);
     }
+
+    [Fact]
+    public async Task A_server_that_rejects_requests_because_its_journal_has_stalled_does_not_blame_the_load()
+    {
+        using var measured = new MeasurementLog(Cluster);
+        await AwaitLeader();
+        Sys.EventStream.Subscribe(TestActor, typeof(Akka.Event.Warning));
+        var client = CreateClient();
+        Offer(500, seconds: 14, _ => Start(client, 0));
+        await Advance(Seconds(1));
+
+        Servers.ToList().ForEach(server => Journal(server).Stall());
+        await Advance(Seconds(13));
+
+        Assert.NotEqual(0, measured.Sum("raft.queue.rejections"));
+        var warnings = ReceiveWhile(message => $"{message}", max: Seconds(0.1));
+        Assert.Contains(warnings, warning => warning.Contains("has confirmed no write"));
+        Assert.DoesNotContain(warnings, warning => warning.Contains("is overloaded"));
+    }
 }
