@@ -9,20 +9,8 @@ internal static class NodeRemoting
 {
     public const string Key = "event-loop";
 
-    private const string StateMachineOnLoop = "akka-raft.state-machine-dispatcher = \"akka.remote.default-remote-dispatcher\"";
-
-    /// <summary>Adds the event loop's default settings. The key-value state machine never blocks, so it runs on the loop too.</summary>
-    public static Config AddTo(Config file)
-    {
-        if (!SwitchReader.Of(file, $"akkaraft.{Key}", byDefault: true))
-        {
-            return file;
-        }
-
-        // On other systems than Linux, there is no loop and the configuration comes back unchanged.
-        var withLoop = file.WithEventLoop();
-        return ReferenceEquals(withLoop, file) ? file : withLoop.WithFallback(StateMachineOnLoop);
-    }
+    /// <summary>Adds the event loop's default settings. The state machine keeps its own thread, because it writes to a file.</summary>
+    public static Config AddTo(Config file) => SwitchReader.Of(file, $"akkaraft.{Key}", byDefault: true) ? file.WithEventLoop() : file;
 
     /// <summary>Refuses the settings of Akka.Remote that work in a host, but not with this program's clients or its event loop.</summary>
     public static void Check(Config config)

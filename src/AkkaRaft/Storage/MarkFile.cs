@@ -31,6 +31,7 @@ internal sealed class MarkFile : IDisposable
     /// <summary>The file's handle. It is kept because each use of <see cref="FileStream.SafeFileHandle"/> costs a system call.</summary>
     private readonly SafeFileHandle _handle;
     private volatile bool _isAbandoned;
+    private int _writers;
 
     /// <param name="directory">A directory that this process has locked.</param>
     /// <param name="boot">See <see cref="CurrentBoot"/>.</param>
@@ -58,6 +59,9 @@ internal sealed class MarkFile : IDisposable
 
     /// <summary>A random number that stays the same for as long as no write can have been lost.</summary>
     public long Epoch { get; }
+
+    /// <summary>Whether a write is in progress. It takes microseconds, unless the file system is frozen or hangs.</summary>
+    public bool IsWriting => Volatile.Read(ref _writers) > 0;
 
     /// <summary>Identifies this run of the operating system. It may change without a boot, which is safe.</summary>
     public static long CurrentBoot()
@@ -96,6 +100,7 @@ internal sealed class MarkFile : IDisposable
         }
 
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[ChecksumAt..], Crc32C.Of(bytes[..ChecksumAt]));
+        Interlocked.Increment(ref _writers);
         try
         {
             RandomAccess.Write(_handle, bytes, OffsetOf(slot));
@@ -104,6 +109,10 @@ internal sealed class MarkFile : IDisposable
         {
             // A server with a full disk must keep running, and reports that problem elsewhere.
             Abandon();
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _writers);
         }
     }
 

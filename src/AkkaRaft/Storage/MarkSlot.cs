@@ -24,6 +24,9 @@ internal sealed class MarkSlot(Func<MarkFile>? file = null, int slot = 0)
 
     public AppliedMark Current { get; private set; }
 
+    /// <summary>Whether any slot of the file is being written. The state machines of a region share their threads.</summary>
+    public bool WaitsForDisk => _file is { IsWriting: true };
+
     /// <summary>Returns the stored mark, or begins a new one if that belongs to other data.</summary>
     /// <param name="incarnation">The id of the server's data.</param>
     /// <param name="persistenceId">Its stream in the journal. A region's replicas have the incarnation of their node.</param>

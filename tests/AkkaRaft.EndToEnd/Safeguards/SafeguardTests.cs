@@ -379,6 +379,30 @@ public sealed class SafeguardTests
         Assert.Equal(["ann", "bob"], await nodes.ReadAsync(1));
     }
 
+    [TheoryWith(SystemPackage.Mount)]
+    [Trait("Lane", "nightly-safeguards")]
+    [MemberData(nameof(KindsAndJournals))]
+    public async Task A_node_with_a_frozen_file_system_is_live_and_its_status_names_the_disk(NodeKind kind, string journal)
+    {
+        await using var nodes = Of(kind);
+        await using var disk = new FreezableDisk(nodes.DirectoryOf(0));
+        nodes.Journal = journal;
+        await FillAsync(nodes);
+
+        await disk.FreezeAsync();
+        await nodes.AddAsync(1, "bob");
+
+        // Only SQLite has a circuit breaker, which fails the write.
+        await nodes.AwaitLogAsync(journal == HostCluster.Sqlite ? "a write to the journal failed" : "Check its disk");
+        await nodes.AwaitLiveAsync(0);
+        await Eventually.IsTrueAsync(
+            "a status that names the disk", async () => (await nodes.RunAsync("status", "--json")).Output.Contains("Check its disk"));
+
+        await disk.ThawAsync();
+        await nodes.AwaitReadyAsync(0);
+        Assert.Equal(["ann", "bob"], await nodes.ReadAsync(0));
+    }
+
     [Theory]
     [Trait("Lane", "ci")]
     [MemberData(nameof(Kinds))]

@@ -45,7 +45,7 @@ public sealed class NodeSettingsTests
         var config = NodeRemoting.AddTo(File(setting).Config);
 
         Assert.Equal(expected, config.HasPath("akka.remote.dot-netty.tcp.transport-class"));
-        Assert.Equal(expected, config.HasPath("akka-raft.state-machine-dispatcher"));
+        Assert.False(config.HasPath("akka-raft.state-machine-dispatcher"));
     }
 
     [Fact]

@@ -127,6 +127,15 @@ internal sealed class ProblemMonitor(
     private ServerProblem DescribeLag()
     {
         var next = server.Protocol.LastApplied.Next;
+
+        // This looks like a hang, but a restart would wait for the same disk.
+        if (setup.Mark.WaitsForDisk)
+        {
+            return new(
+                ProblemKind.ApplyLagging,
+                $"the state machine of {Id} is waiting for a write to its data directory. Check its disk");
+        }
+
         if (stateMachine.Hangs)
         {
             return new(
