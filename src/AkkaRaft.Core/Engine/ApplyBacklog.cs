@@ -29,8 +29,8 @@ internal sealed class ApplyBacklog(ServerState state)
     {
         get
         {
-            var since = _batches.TryPeek(out var oldest) ? oldest.IssuedAt : state.Now;
-            return state.Now - (OverdueSince < since ? OverdueSince.Value : since);
+            var since = _batches.TryPeek(out var oldest) ? oldest.IssuedAt : state.RunningTime;
+            return state.RunningTime - (OverdueSince < since ? OverdueSince.Value : since);
         }
     }
 
@@ -53,13 +53,13 @@ internal sealed class ApplyBacklog(ServerState state)
         get
         {
             var longest = CurrentCall > _longestCall.Duration ? CurrentCall : _longestCall.Duration;
-            var lateFor = _batches.Count > 0 && _lateSince is { } since ? state.Now - since : Delay;
+            var lateFor = _batches.Count > 0 && _lateSince is { } since ? state.RunningTime - since : Delay;
             return Delay - longest < state.Options.MaxApplyDelay && lateFor < state.Options.MaxCallTime;
         }
     }
 
     /// <summary>How long entries have waited without any progress.</summary>
-    private TimeSpan CurrentCall => state.Now - _progressAt < Delay ? state.Now - _progressAt : Delay;
+    private TimeSpan CurrentCall => state.RunningTime - _progressAt < Delay ? state.RunningTime - _progressAt : Delay;
 
     /// <summary>Measures how much of the time the state machine works while committed entries wait. Call this before each input.</summary>
     public void Observe()
@@ -67,11 +67,11 @@ internal sealed class ApplyBacklog(ServerState state)
         var commits = state.Commits;
         if (_round is not { } round || commits.LastApplied >= round.UpTo)
         {
-            _round = commits.LastApplied < commits.CommitIndex ? new Round(commits.CommitIndex, state.Now) : null;
+            _round = commits.LastApplied < commits.CommitIndex ? new Round(commits.CommitIndex, state.RunningTime) : null;
             return;
         }
 
-        var elapsed = state.Now - round.Since;
+        var elapsed = state.RunningTime - round.Since;
         var busy = _batches.Count > 0 ? elapsed - round.Elapsed : TimeSpan.Zero;
         _round = round with { Elapsed = elapsed, Busy = round.Busy + busy };
     }
@@ -79,12 +79,12 @@ internal sealed class ApplyBacklog(ServerState state)
     public void Add(LogIndex last, long entries, long sizeBytes)
     {
         // Slow calls with a pause between them are separate events.
-        if (_batches.Count == 0 && state.Now - _progressAt >= state.Options.MaxApplyDelay)
+        if (_batches.Count == 0 && state.RunningTime - _progressAt >= state.Options.MaxApplyDelay)
         {
             _lateSince = null;
         }
 
-        _batches.Enqueue(new Batch(last, entries, sizeBytes, state.Now));
+        _batches.Enqueue(new Batch(last, entries, sizeBytes, state.RunningTime));
         _entries += entries;
         _sizeBytes += sizeBytes;
     }
@@ -93,19 +93,19 @@ internal sealed class ApplyBacklog(ServerState state)
     {
         if (CurrentCall > _longestCall.Duration)
         {
-            _longestCall = new Call(CurrentCall, EndedAt: state.Now);
+            _longestCall = new Call(CurrentCall, EndedAt: state.RunningTime);
         }
 
-        _progressAt = state.Now;
+        _progressAt = state.RunningTime;
         while (_batches.TryPeek(out var oldest) && oldest.Last <= applied)
         {
-            _lateSince = state.Now - oldest.IssuedAt >= state.Options.MaxApplyDelay ? _lateSince ?? oldest.IssuedAt : null;
+            _lateSince = state.RunningTime - oldest.IssuedAt >= state.Options.MaxApplyDelay ? _lateSince ?? oldest.IssuedAt : null;
             _batches.Dequeue();
             _entries -= oldest.Entries;
             _sizeBytes -= oldest.SizeBytes;
         }
 
-        if (state.Now - Delay >= _longestCall.EndedAt)
+        if (state.RunningTime - Delay >= _longestCall.EndedAt)
         {
             _longestCall = default;
         }

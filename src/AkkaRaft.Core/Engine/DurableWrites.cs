@@ -30,7 +30,7 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
     public bool AreAllDurable => DurableSequence == _issuedSequence && _events.Count == 0 && !_termIsDirty;
 
     /// <summary>How long the journal has had writes and confirmed none.</summary>
-    public TimeSpan Waited => DurableSequence < _issuedSequence ? state.Now - _lastProgress : TimeSpan.Zero;
+    public TimeSpan Waited => DurableSequence < _issuedSequence ? state.RunningTime - _lastProgress : TimeSpan.Zero;
 
     public bool HasStalled => Waited >= state.Options.MaxWriteStall;
 
@@ -76,7 +76,7 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
         }
 
         DurableSequence = upTo;
-        _lastProgress = state.Now;
+        _lastProgress = state.RunningTime;
         var written = 0;
         while (written < _pending.Count && _pending[written].Sequence <= upTo)
         {
@@ -98,7 +98,7 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
         IReadOnlyList<RaftEvent> events = _termIsDirty ? [new TermAndVote(currentTerm, votedFor, history), .. _events] : [.. _events];
         if (_issuedSequence == DurableSequence)
         {
-            _lastProgress = state.Now;
+            _lastProgress = state.RunningTime;
         }
 
         _issuedSequence++;

@@ -67,10 +67,12 @@ internal sealed class RaftServer
     /// <summary>Processes one input and returns the effects to run, in order.</summary>
     /// <param name="input">The input.</param>
     /// <param name="utcNow">The server's wall clock. Only a state machine that uses the time needs it.</param>
+    /// <param name="pause">How much of the time since the last input the process was paused.</param>
     /// <exception cref="InvariantViolationException">The server's state violates the protocol. The server must be stopped.</exception>
-    public IReadOnlyList<RaftEffect> Step(RaftInput input, DateTime utcNow = default)
+    public IReadOnlyList<RaftEffect> Step(RaftInput input, DateTime utcNow = default, TimeSpan pause = default)
     {
         _state.Machine.UtcNow = utcNow;
+        _state.Paused += pause;
         var before = new Before(_state.CurrentTerm, _state.Term.VotedFor, _state.Commits.CommitIndex, _state.Commits.LastApplied);
         if (input.Now > _state.Now)
         {
@@ -259,7 +261,7 @@ internal sealed class RaftServer
                 Role.Handle(input);
                 break;
             case RequestOverdue overdue:
-                _state.Commits.Backlog.OverdueSince = overdue.Since;
+                _state.Commits.Backlog.OverdueSince = overdue.Since - _state.Paused;
                 break;
             case ApplyThrew failed:
                 _state.Failures.OnFailed(failed.Failure);

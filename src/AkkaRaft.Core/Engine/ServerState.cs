@@ -49,6 +49,12 @@ internal sealed class ServerState
 
     public TimeSpan Now { get; set; }
 
+    /// <summary>The sum of the pauses of the process.</summary>
+    public TimeSpan Paused { get; set; }
+
+    /// <summary>A clock that stands still while the process is paused. The journal and the state machine cannot work then either.</summary>
+    public TimeSpan RunningTime => Now - Paused;
+
     public TermState Term { get; }
 
     public Term CurrentTerm => Term.CurrentTerm;

@@ -20,13 +20,16 @@ internal sealed class NodeHealth(NodeContext node, ReplicaTable replicas, Placem
     private PlacementMap? _described;
     private bool _isCurrent;
     private TimeSpan? _avoidedUntil;
+    private TimeSpan _journalWait;
 
     /// <summary>When a new replica last made progress here.</summary>
     private TimeSpan? _receivedAt;
 
     public DiskSpace Disk { get; set; }
 
-    public bool JournalFails { get; set; }
+    public bool JournalFails { get; private set; }
+
+    public bool HasJournalStalled => _journalWait >= node.Protocol.MaxWriteStall;
 
     /// <summary>Whether the node's replicas can store new entries. They learn of a full disk a moment later than the node.</summary>
     public bool TakesEntries => Disk != DiskSpace.Full && !JournalFails;
@@ -39,6 +42,15 @@ internal sealed class NodeHealth(NodeContext node, ReplicaTable replicas, Placem
         { Disk: DiskSpace.Low } => NodeTrouble.LittleSpace,
         _ => node.Now < _avoidedUntil ? NodeTrouble.HadStuckReplica : NodeTrouble.None,
     };
+
+    /// <summary>Notes how long the journal's current write has taken. Call this once per heartbeat interval.</summary>
+    public void OnJournalChecked(TimeSpan waited, bool hasFailed)
+    {
+        // If the wait has grown by much more than one interval, this process was paused. That is not the disk's fault.
+        var longest = _journalWait + (2 * node.Protocol.HeartbeatInterval);
+        _journalWait = waited < longest ? waited : longest;
+        JournalFails = HasJournalStalled || hasFailed;
+    }
 
     public void OnReplicaChanged(LocalReplica replica)
     {

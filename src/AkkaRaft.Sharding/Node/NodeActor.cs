@@ -374,7 +374,8 @@ internal sealed class NodeActor : LinkActor
 
     private void OnJournalChecked(JournalChecked journal)
     {
-        var isStalled = journal.Waited >= _setup.Settings.Protocol.MaxWriteStall;
+        _core.Health.OnJournalChecked(journal.Waited, hasFailed: journal.Failure is not null);
+        var isStalled = _core.Health.HasJournalStalled;
         if (isStalled && !Peers.IsSilent)
         {
             Log.Warning(
@@ -383,7 +384,6 @@ internal sealed class NodeActor : LinkActor
         }
 
         Peers.IsSilent = isStalled;
-        _core.Health.JournalFails = isStalled || journal.Failure is not null;
         var stall = isStalled ? "the journal of this node has stalled" : null;
         _condition.Problems.Update(ProblemKind.JournalFails, journal.Failure ?? stall);
         _condition.Problems.Update(ProblemKind.JournalNotTrimmed, journal.TrimFailure);

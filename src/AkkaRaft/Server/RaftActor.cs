@@ -435,7 +435,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     {
         try
         {
-            var effects = _start.Protocol.Step(input, _server.UtcNow);
+            var effects = _start.Protocol.Step(input, _server.UtcNow, _protocolTimers.PauseBefore(input));
             _setup.Hooks.OnStep?.Invoke(input, effects);
             return effects;
         }

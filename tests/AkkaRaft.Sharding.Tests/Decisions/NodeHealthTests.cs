@@ -38,6 +38,22 @@ public sealed class NodeHealthTests
     }
 
     [Fact]
+    public void A_pause_of_the_process_is_no_stall_of_the_journal_but_a_write_that_keeps_waiting_is()
+    {
+        var protocol = new RaftOptions();
+
+        _core.Health.OnJournalChecked(waited: 2 * protocol.MaxWriteStall, hasFailed: false);
+        Assert.Equal(NodeTrouble.None, _core.Health.Trouble);
+
+        for (var since = TimeSpan.Zero; since < protocol.MaxWriteStall; since += protocol.HeartbeatInterval)
+        {
+            _core.Health.OnJournalChecked(waited: (2 * protocol.MaxWriteStall) + since, hasFailed: false);
+        }
+
+        Assert.Equal(NodeTrouble.JournalFails, _core.Health.Trouble);
+    }
+
+    [Fact]
     public void A_heartbeat_names_only_some_stuck_replicas_and_all_that_are_behind()
     {
         _peers.Time = Options.MoveTimeout;

@@ -9,6 +9,7 @@ internal sealed class ProtocolTimers(ServerContext server, RaftOptions options)
 {
     private readonly Dictionary<RaftTimer, RunningTimer> _running = [];
     private readonly PauseMonitor _pauses = new(server, options);
+    private TimeSpan _lastInputAt;
 
     public void Set(RaftTimer timer, TimeSpan after)
     {
@@ -41,6 +42,23 @@ internal sealed class ProtocolTimers(ServerContext server, RaftOptions options)
         }
 
         return isCurrent;
+    }
+
+    /// <summary>
+    /// Returns how long the process was paused before an input. Heartbeats and timers keep a server busy unless its group sleeps, so a long
+    /// gap between two inputs is a pause.
+    /// </summary>
+    public TimeSpan PauseBefore(RaftInput input)
+    {
+        var gap = input.Now - _lastInputAt;
+        if (gap > TimeSpan.Zero)
+        {
+            _lastInputAt = input.Now;
+        }
+
+        // The part that still counts must be too short to make the journal look slow.
+        var counted = options.MaxWriteStall / 3;
+        return gap > counted && !server.Protocol.IsAsleep ? gap - counted : TimeSpan.Zero;
     }
 
     public void OnRoleChanged() => _pauses.Restart();

@@ -2,6 +2,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.TestKit;
+using AkkaRaft.TestKit.Time;
 using AkkaRaft.Tests.Diagnostics;
 using AkkaRaft.Tests.Server.Applying;
 
@@ -118,6 +119,34 @@ public sealed class UnhealthyServerTests : LedgerKit
         await Await(() => KindsOn(frozen) is [], "the recovery");
     }
 
+    [Theory]
+    [InlineData(ProblemKind.JournalStalled)]
+    [InlineData(ProblemKind.ApplyLagging)]
+    public async Task A_pause_of_the_process_counts_against_neither_its_disk_nor_its_state_machine(ProblemKind kind)
+    {
+        await Deposit(1);
+        var paused = await FollowerAsync();
+        if (kind == ProblemKind.JournalStalled)
+        {
+            Journal(paused).Stall();
+        }
+        else
+        {
+            HoldStateMachine(paused);
+        }
+
+        await Deposit(1);
+        await Advance(TimeSpan.FromMilliseconds(200));
+
+        await Pause(paused, TimeSpan.FromSeconds(4));
+        await Advance(TimeSpan.FromMilliseconds(200));
+        Assert.Empty(KindsOn(paused));
+
+        await Await(() => KindsOn(paused).Contains(kind), "the problem", within: TimeSpan.FromSeconds(3));
+        Journal(paused).Resume();
+        ReleaseStateMachine(paused);
+    }
+
     [Fact]
     public async Task When_all_disks_freeze_the_leader_stays_even_if_its_own_thaws_last()
     {
@@ -192,6 +221,27 @@ public sealed class UnhealthyServerTests : LedgerKit
 
         await Advance(TimeSpan.FromMilliseconds(500));
         return request;
+    }
+
+    /// <summary>Holds back all messages to a server's actor for a while, including its timers.</summary>
+    private async Task Pause(ServerId server, TimeSpan length)
+    {
+        var path = RaftOf(server).Path / "server";
+        var network = Scheduler.HoldsBack!;
+        List<SeededDispatcher.Delivery> held = [];
+        Scheduler.HoldsBack = delivery =>
+        {
+            if (delivery.Receiver.Path != path)
+            {
+                return network(delivery);
+            }
+
+            held.Add(delivery);
+            return true;
+        };
+        await Advance(length);
+        Scheduler.HoldsBack = network;
+        held.ForEach(delivery => delivery.Deliver());
     }
 
     private ProblemKind[] KindsOn(ServerId server) => [.. Status(server).Problems.Select(problem => problem.Kind)];
