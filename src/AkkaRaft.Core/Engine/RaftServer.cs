@@ -72,11 +72,15 @@ internal sealed class RaftServer
     public IReadOnlyList<RaftEffect> Step(RaftInput input, DateTime utcNow = default, TimeSpan pause = default)
     {
         _state.Machine.UtcNow = utcNow;
-        _state.Paused += pause;
         var before = new Before(_state.CurrentTerm, _state.Term.VotedFor, _state.Commits.CommitIndex, _state.Commits.LastApplied);
         if (input.Now > _state.Now)
         {
             _state.Now = input.Now;
+        }
+
+        if (pause > TimeSpan.Zero)
+        {
+            _state.OnResumed(pause);
         }
 
         _state.Require(_started || input is Started, $"the first input must be Started, but was {input}");
@@ -261,7 +265,7 @@ internal sealed class RaftServer
                 Role.Handle(input);
                 break;
             case RequestOverdue overdue:
-                _state.Commits.Backlog.OverdueSince = overdue.Since - _state.Paused;
+                _state.Commits.Backlog.OverdueSince = overdue.Since is { } since ? _state.ToRunningTime(since) : null;
                 break;
             case ApplyThrew failed:
                 _state.Failures.OnFailed(failed.Failure);

@@ -13,6 +13,8 @@ namespace AkkaRaft.Core.Engine;
 internal sealed class ServerState
 {
     private List<RaftEffect>? _effects;
+    private TimeSpan _paused;
+    private TimeSpan _resumedAt;
 
     public ServerState(
         ServerIdentity identity, RaftOptions options, StateMachineProfile stateMachine, PersistentState persisted, SeededRandom random)
@@ -49,11 +51,8 @@ internal sealed class ServerState
 
     public TimeSpan Now { get; set; }
 
-    /// <summary>The sum of the pauses of the process.</summary>
-    public TimeSpan Paused { get; set; }
-
     /// <summary>A clock that stands still while the process is paused. The journal and the state machine cannot work then either.</summary>
-    public TimeSpan RunningTime => Now - Paused;
+    public TimeSpan RunningTime => Now - _paused;
 
     public TermState Term { get; }
 
@@ -131,6 +130,16 @@ internal sealed class ServerState
         { IsJoint: true } joint when joint.IsVoter(Id) && !joint.OutgoingVoters.Contains(Id) => MembershipStatus.Joining,
         var configuration => configuration.IsVoter(Id) ? MembershipStatus.Voter : MembershipStatus.Learner,
     };
+
+    /// <summary>Records that a pause of the process has just ended.</summary>
+    public void OnResumed(TimeSpan pause)
+    {
+        _paused += pause;
+        _resumedAt = Now;
+    }
+
+    /// <summary>Converts a time to <see cref="RunningTime"/>. A time before the end of the last pause counts as that end.</summary>
+    public TimeSpan ToRunningTime(TimeSpan time) => (time > _resumedAt ? time : _resumedAt) - _paused;
 
     /// <summary>Whether one server comes before another in the order of succession. All members have the same order.</summary>
     public bool Precedes(ServerId one, ServerId other) =>

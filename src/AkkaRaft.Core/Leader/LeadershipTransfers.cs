@@ -11,7 +11,7 @@ namespace AkkaRaft.Core.Leader;
 internal sealed class LeadershipTransfers(
     ServerState state, ProgressTracker progress, Replicator replicator, ProposalTracker proposals, FailureStreak streak)
 {
-    private readonly TimeSpan _electedAt = state.Now;
+    private readonly TimeSpan _electedAt = state.RunningTime;
     private TimeSpan _since = state.Now;
     private TimeSpan _nextAttemptIfUnhealthy;
 
@@ -181,7 +181,8 @@ internal sealed class LeadershipTransfers(
         var entry = state.Commits.LastApplied.Next;
 
         // A leader that hangs may be elected again. It has then begun the entry before this term.
-        var isInherited = entry > state.Machine.LeaderApplied && entry < proposals.FirstOwnIndex && state.Now - backlog.Delay >= _electedAt;
+        var beganInThisTerm = state.RunningTime - backlog.Delay >= _electedAt;
+        var isInherited = entry > state.Machine.LeaderApplied && entry < proposals.FirstOwnIndex && beganInThisTerm;
         var hangs = backlog.Delay >= state.Options.HangTimeout;
         return state.Health.Reasons == UnhealthyReasons.ApplyLagging
             && (backlog.IsExplainedByOneCall || state.Health.IsRebuilding || (isInherited && !hangs));

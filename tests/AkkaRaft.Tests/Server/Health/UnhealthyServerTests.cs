@@ -36,12 +36,13 @@ public sealed class UnhealthyServerTests : LedgerKit
         await Deposit(1);
         var hung = await AwaitLeader();
         var term = Status(hung).Term;
-        var votes = Network.Drop<RequestVote>(when: request => request.From != hung);
+        Network.Drop<PreVote>(when: request => request.From != hung);
+        Network.Drop<RequestVote>(when: request => request.From != hung);
         HoldStateMachine(hung);
         Propose(hung, new Deposit("a", 1));
         await Await(() => Status(hung) is { Role: RaftRole.Leader } status && status.Term > term, "its election", TimeSpan.FromMinutes(1));
 
-        Network.Heal(votes);
+        Network.Heal();
 
         await Await(() => Members.Any(other => other != hung && Status(other).Role == RaftRole.Leader), "another", TimeSpan.FromSeconds(3));
         ReleaseStateMachine(hung);
@@ -144,6 +145,26 @@ public sealed class UnhealthyServerTests : LedgerKit
 
         await Await(() => KindsOn(paused).Contains(kind), "the problem", within: TimeSpan.FromSeconds(3));
         Journal(paused).Resume();
+        ReleaseStateMachine(paused);
+    }
+
+    [Fact]
+    public async Task A_pause_of_the_process_does_not_count_against_a_query_that_was_running()
+    {
+        await Deposit(1);
+        var paused = await FollowerAsync();
+        await BalanceOn(paused);
+        HoldStateMachine(paused);
+        var patient = CreateClient(settings => settings with { Timeout = TimeSpan.FromSeconds(30) });
+        _ = patient.QueryAsync(new Balance("a"), Consistency.LinearizableLocal, AddressOf(paused));
+        await Advance(TimeSpan.FromMilliseconds(200));
+
+        await Pause(paused, TimeSpan.FromSeconds(4));
+        _ = patient.QueryAsync(new Balance("a"), Consistency.LinearizableLocal, AddressOf(paused));
+        await Advance(TimeSpan.FromMilliseconds(200));
+
+        Assert.Empty(KindsOn(paused));
+        await Await(() => KindsOn(paused) is [ProblemKind.ApplyLagging], "the problem", within: TimeSpan.FromSeconds(4));
         ReleaseStateMachine(paused);
     }
 
