@@ -99,7 +99,8 @@ public sealed class SlowJournalTests()
         }
 
         Assert.NotEmpty(acknowledged);
-        var balances = acknowledged.ConvertAll(account => Query(Servers[0], new Balance(account)));
+        var lastLeader = await AwaitLeader();
+        var balances = acknowledged.ConvertAll(account => Query(lastLeader, new Balance(account)));
         await Await(() => balances.TrueForAll(balance => balance.IsAnswered), "the balances");
         Assert.All(balances, balance => Assert.Equal(1m, balance.Result));
         Assert.Single(Servers.Select(server => Status(server).Digest).Distinct());
