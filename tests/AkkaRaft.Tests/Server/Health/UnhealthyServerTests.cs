@@ -1,6 +1,7 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Messages;
+using AkkaRaft.Server.Requests;
 using AkkaRaft.TestKit;
 using AkkaRaft.TestKit.Time;
 using AkkaRaft.Tests.Diagnostics;
@@ -154,7 +155,10 @@ public sealed class UnhealthyServerTests : LedgerKit
         await Deposit(1);
         var paused = await FollowerAsync();
         await BalanceOn(paused);
-        HoldStateMachine(paused);
+
+        // The queries never reach the state machine, so none of them ends.
+        var network = Scheduler.HoldsBack!;
+        Scheduler.HoldsBack = delivery => delivery.Message is ServeQueries || network(delivery);
         var patient = CreateClient(settings => settings with { Timeout = TimeSpan.FromSeconds(30) });
         _ = patient.QueryAsync(new Balance("a"), Consistency.LinearizableLocal, AddressOf(paused));
         await Advance(TimeSpan.FromMilliseconds(200));
@@ -165,7 +169,6 @@ public sealed class UnhealthyServerTests : LedgerKit
 
         Assert.Empty(KindsOn(paused));
         await Await(() => KindsOn(paused) is [ProblemKind.ApplyLagging], "the problem", within: TimeSpan.FromSeconds(4));
-        ReleaseStateMachine(paused);
     }
 
     [Fact]
