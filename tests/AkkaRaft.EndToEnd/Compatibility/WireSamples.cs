@@ -35,6 +35,7 @@ public sealed class WireSamples : IDisposable
         [A, B], [A], [C], [KeyValuePair.Create(A, "akka.tcp://app@127.0.0.1:1")], [C], [KeyValuePair.Create(A, 12L)])
     {
         History = 13,
+        Founders = [A, C],
     };
 
     private static readonly SnapshotMetadata Snapshot = new(Index, Earlier, Members, 70_000, new string('a', 64));

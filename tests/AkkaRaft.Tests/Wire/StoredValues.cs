@@ -48,12 +48,14 @@ internal static class StoredValues
         from incarnations in Positive.UpTo(members.Count)
         from history in Histories
         from isRestored in Flag
+        from hasFounders in Flag
         select new ClusterConfiguration(
             voters, outgoing, learners, members.Zip(addresses, KeyValuePair.Create), learners.Skip(1),
             members.Zip(incarnations, KeyValuePair.Create))
         {
             History = history,
             IsRestored = isRestored,
+            Founders = hasFounders ? [.. members.Order()] : [],
         };
 
     public static RaftSettings Settings => RaftSettings.From(ConfigurationFactory.ParseString(
