@@ -131,6 +131,21 @@ public class TransferTests
     }
 
     [Fact]
+    public void A_target_that_falls_silent_may_be_syncing_its_term_and_is_awaited_until_that_would_be_a_stall()
+    {
+        var scene = Scene.ReadyLeader();
+        var askedAt = scene.Now;
+        scene.Transfer(9, S3);
+
+        while (!scene.HeartbeatTimeout().OfType<Reply>().Any() && scene.Now - askedAt < 2 * Settings.MaxWriteStall)
+        {
+            scene.Accept(S2, 1);
+        }
+
+        Assert.Equal(Settings.MaxWriteStall, scene.Now - askedAt);
+    }
+
+    [Fact]
     public void What_waits_is_bounded_in_number()
     {
         var scene = Scene.ReadyLeader(options: Settings with { MaxUncommittedEntries = 2 });
@@ -333,6 +348,7 @@ public class TransferTests
         for (var heartbeat = 0; heartbeat < 4; heartbeat++)
         {
             scene.Accept(S2, scene.Server.LastLogIndex.Value);
+            scene.Accept(S3, 1);
             effects.AddRange(scene.HeartbeatTimeout());
         }
 

@@ -22,10 +22,7 @@ internal sealed class LeadershipTransfer(ServerState state, ServerId target, Req
 
     public IReadOnlyList<Proposal> HeldBack => _heldBack;
 
-    /// <summary>
-    /// Gives the target another election timeout, because it must sync its term before it can ask for votes. If this leader appended
-    /// entries meanwhile, the target would depose it and then lose the election.
-    /// </summary>
+    /// <summary>Gives the target another election timeout, because it must sync its term before it can ask for votes.</summary>
     public void OnAsked()
     {
         IsAsked = true;

@@ -81,7 +81,7 @@ internal sealed class LeadershipTransfers(
     /// <summary>Aborts the transfer if it has timed out or is unwanted, and returns the proposals that were held back during it.</summary>
     public Propose? GiveUpIfDue()
     {
-        if (Current is not { } transfer || (state.Now < transfer.Deadline && !IsUnwanted(transfer)))
+        if (Current is not { } transfer || (!HasTimedOut(transfer) && !IsUnwanted(transfer)))
         {
             return null;
         }
@@ -107,6 +107,14 @@ internal sealed class LeadershipTransfers(
             HasSentTimeoutNow = true;
             state.Post(new TimeoutNow(state.Id, id, state.CurrentTerm));
         }
+    }
+
+    private bool HasTimedOut(LeadershipTransfer transfer)
+    {
+        // A target answers nothing while it syncs its new term. New entries would make it lose the election that deposes this leader.
+        var silence = state.Now - progress.Of(transfer.Target)?.Contact.Last;
+        var mayBeSyncing = transfer.IsAsked && silence >= state.Options.ElectionTimeoutMin && silence < state.Options.MaxWriteStall;
+        return state.Now >= transfer.Deadline && !mayBeSyncing;
     }
 
     /// <summary>

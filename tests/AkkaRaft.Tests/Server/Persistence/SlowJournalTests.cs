@@ -67,6 +67,23 @@ public sealed class SlowJournalTests()
         Assert.Equal(term.Next, Status(await AwaitLeader(except: leader)).Term);
     }
 
+    [Seeds(3)]
+    public async Task A_transfer_reaches_a_target_whose_write_takes_longer_than_the_election_timeout()
+    {
+        var leader = await AwaitLeader();
+        await AwaitConvergence();
+        var term = Status(leader).Term;
+        var target = Servers.First(server => server != leader);
+        Journal(target).Delay(TimeSpan.FromSeconds(1.2));
+
+        var transfer = CreateClient().TransferLeadershipAsync(target);
+        await Await(() => Status(target).Role == RaftRole.Candidate, "the target to campaign");
+        Propose(leader, Right);
+
+        await Await(transfer);
+        Assert.Equal((RaftRole.Leader, term.Next), (Status(target).Role, Status(target).Term));
+    }
+
     [Seeds(100)]
     [Trait("Lane", "nightly-safeguards")]
     public async Task Slow_journals_with_partitions_crashes_and_snapshots_lose_nothing()
