@@ -9,6 +9,21 @@ namespace AkkaRaft.Core.Tests;
 /// <summary>Pre-vote (dissertation, section 9.6): a server asks whether it could win without incrementing its term.</summary>
 public class PreVoteTests
 {
+    [Fact]
+    public void A_voter_with_a_slow_disk_waits_for_a_whole_timeout_after_its_vote_is_durable()
+    {
+        var second = TimeSpan.FromSeconds(1);
+        var scene = Scene.Follower(options: Settings with { PreVote = true, ElectionTimeoutMin = second, ElectionTimeoutMax = second });
+        scene.Receive(new RequestVote(S2, S1, T(2), LogIndex.Zero, Term.Zero, LeadershipTransfer: true));
+        scene.Pass(990);
+        scene.DiskCatchesUp();
+
+        scene.Pass(20);
+        scene.Step(new TimerElapsed(scene.Now, RaftTimer.Election));
+
+        Assert.Equal((RaftRole.Follower, T(2)), (scene.Server.Role, scene.Server.CurrentTerm));
+    }
+
     /// <summary>Regression: two servers without data, one of them waiting to be added, elected a leader (simulation seed 162).</summary>
     [Fact]
     public void A_server_that_waits_to_be_added_votes_for_nobody()

@@ -214,8 +214,7 @@ internal sealed class RaftServer
                 OnMessage(received);
                 break;
             case Persisted persisted:
-                _state.Writes.NoteDurable(persisted.UpTo);
-                _snapshots.CompactIfRecorded();
+                OnPersisted(persisted.UpTo);
                 Role.Handle(input);
                 break;
             case Applied applied:
@@ -331,6 +330,19 @@ internal sealed class RaftServer
         if (_state.History.IsNew)
         {
             _state.History.BeginLog(initial, initial.History);
+        }
+    }
+
+    private void OnPersisted(long upTo)
+    {
+        var wasWritingVote = _state.IsWritingVote;
+        _state.Writes.NoteDurable(upTo);
+        _snapshots.CompactIfRecorded();
+
+        // The candidate gets this vote only now, and needs time to announce its victory.
+        if (wasWritingVote && !_state.IsWritingVote && _state.Term is { Role: RaftRole.Follower, Leader: null })
+        {
+            _state.Timer.Reset();
         }
     }
 

@@ -107,6 +107,9 @@ internal sealed class ServerState
     public bool MayBeNeededAsLeader =>
         Configurations.IsVoterSince(SettledIndex, Id) || (BlocksCandidate && Configuration.Learners.Contains(Id));
 
+    /// <summary>Whether this server's vote, for itself or for another, still waits for the disk. That election is not over yet.</summary>
+    public bool IsWritingVote => Term.VotedFor is not null && !Writes.TermAndVoteAreDurable;
+
     /// <summary>Whether this server has refused a candidate because of its older log, and has had no leader since.</summary>
     public bool BlocksCandidate { get; set; }
 

@@ -21,9 +21,6 @@ internal abstract class RoleState(ServerState state, RaftServer server)
         State.MayBeNeededAsLeader && !State.Writes.HasStalled && !State.HasStaleIncarnation && State.Options.Priority >= 0
         && State.History.OlderHistory is null;
 
-    /// <summary>Whether this server's vote, for itself or for another, still waits for the disk. That election is not over yet.</summary>
-    private bool IsWritingVote => State.Term.VotedFor is not null && !State.Writes.TermAndVoteAreDurable;
-
     public virtual void Handle(RaftInput input)
     {
         switch (input)
@@ -40,7 +37,7 @@ internal abstract class RoleState(ServerState state, RaftServer server)
             case TimerElapsed { Timer: RaftTimer.Election } when State.Now < State.Timer.Deadline:
                 State.Timer.SetDeadline(State.Timer.Deadline);
                 break;
-            case TimerElapsed { Timer: RaftTimer.Election } when IsWritingVote && State.Term.Leader is null:
+            case TimerElapsed { Timer: RaftTimer.Election } when State.IsWritingVote && State.Term.Leader is null:
                 State.Timer.Reset();
                 break;
             case TimerElapsed { Timer: RaftTimer.Election }:
@@ -183,7 +180,7 @@ internal abstract class RoleState(ServerState state, RaftServer server)
         var couldVote = request.Term >= State.CurrentTerm
             && IsUpToDate(request.LastLogIndex, request.LastLogTerm)
             && !State.Writes.HasStalled
-            && !IsWritingVote
+            && !State.IsWritingVote
             && State.MayVoteAs(request.ToIncarnation);
         var granted = couldVote && !HasLiveLeader && !State.MustHonorLease;
         State.Post(new PreVoteReply(State.Id, request.From, State.CurrentTerm, request.Term, granted)
