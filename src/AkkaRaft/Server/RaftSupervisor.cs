@@ -198,9 +198,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
                 server.Forward(message);
                 break;
             case ServerFailed { OfJournal: true } failed:
-                _failure = failed;
-                _down = StatusWhileDown(WhyRestarting());
-                Become(Failing);
+                BecomeFailing(failed);
                 break;
             default:
                 WithServer(server, message);
@@ -214,13 +212,22 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
     /// </summary>
     private void Failing(object message)
     {
-        if (message is Terminated)
+        switch (message)
         {
-            BecomeBackingOff();
-        }
-        else
-        {
-            WithoutServer(message);
+            case Terminated:
+                Timers.Cancel(nameof(StopOverdue));
+                BecomeBackingOff();
+                break;
+            case StopOverdue when _setup.Mark.WaitsForDisk:
+                // A new process would wait for the same disk.
+                break;
+            case StopOverdue:
+                SetDown($"it has failed and does not stop: {_failure?.Why}. Check its disk, take a stack dump, and restart the process");
+                CallForRestart();
+                break;
+            default:
+                WithoutServer(message);
+                break;
         }
     }
 
@@ -305,7 +312,8 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case ServerRefused or ServerStarted or Terminated or StartServer or MeasureDisk or DiskMeasured or Repaired or RepairFailed:
+            case ServerRefused or ServerStarted or Terminated or StartServer or StopOverdue:
+            case MeasureDisk or DiskMeasured or Repaired or RepairFailed:
                 // These are left over from the phase before. The first refusal names the cause.
                 break;
             default:
@@ -466,6 +474,14 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         Become(message => Starting(server, message));
     }
 
+    private void BecomeFailing(ServerFailed failure)
+    {
+        _failure = failure;
+        _down = StatusWhileDown(WhyRestarting());
+        Timers.StartPeriodicTimer(nameof(StopOverdue), new StopOverdue(), _settings.Protocol.HangTimeout);
+        Become(Failing);
+    }
+
     private void BecomeBackingOff()
     {
         var why = WhyRestarting();
@@ -515,8 +531,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         // A new process replays the journal, or repairs it. It would meet wrong settings, older code or damage at startup again.
         if (cause is InvariantViolationException or FileGoneException || (cause is DataDamagedException && _startOutcome is ServerStarted))
         {
-            var problem = new ServerProblem(ProblemKind.ServerDown, $"{_settings.ServerId} is down: {_down.DownReason}");
-            _down = _down with { Problems = [problem] };
+            CallForRestart();
         }
 
         _repairing.Cancel();
@@ -551,6 +566,13 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
     {
         _down = StatusWhileDown(why);
         _availability.Refuse($"{_settings.ServerId} is down: {why}");
+    }
+
+    /// <summary>Makes the liveness check fail.</summary>
+    private void CallForRestart()
+    {
+        var problem = new ServerProblem(ProblemKind.ServerDown, $"{_settings.ServerId} is down: {_down.DownReason}");
+        _down = _down with { Problems = [problem] };
     }
 
     private string WhyRestarting() => _failure switch
@@ -599,6 +621,8 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
     }
 
     private sealed record StartServer;
+
+    private sealed record StopOverdue;
 
     private sealed record Repaired : IDeadLetterSuppression;
 

@@ -33,6 +33,18 @@ public sealed class LivenessTests() : RaftTestKit(servers: 1)
     public Task A_server_that_cannot_end_after_a_failed_write_is_live_and_says_why() => AssertLiveWhileItWaitsFor<Terminated>();
 
     [Fact]
+    public async Task A_server_that_never_ends_after_a_failed_write_calls_for_a_restart()
+    {
+        await AssertLiveWhileItWaitsFor<Terminated>();
+        var health = new ServerHealth();
+        health.Watch(RaftOf(Servers[0]));
+
+        await Advance(TimeSpan.FromSeconds(30));
+
+        Assert.Contains("it has failed and does not stop", Assert.Single(await health.LiveAsync()).Failure);
+    }
+
+    [Fact]
     public async Task A_server_that_takes_long_to_start_is_live_but_not_ready()
     {
         // The start is not complete until the first record is durable. That stands in for a long replay.
