@@ -110,9 +110,9 @@ internal sealed class RequestQueue<T>(
 
     private bool IsLate(Ticket<T> ticket, TimeSpan now)
     {
-        // The last latency may be that of a stall or a failover. Only a standing one may take away most of a request's time.
+        // The last latency may be that of a stall or a failover. Only a standing one may take away a request's time.
         var time = (ticket.Deadline - ticket.ArrivedAt).Ticks;
-        var reserve = Math.Max(Math.Min(_window.Latency.Ticks, time / 3), Math.Min(_window.StandingLatency.Ticks, time * 4 / 5));
+        var reserve = Math.Min(_window.StandingLatency.Ticks, time * 4 / 5);
         return _limit.IsExceeded(now - ticket.ArrivedAt, now) || (ticket.Deadline - now).Ticks < reserve
             || isCanceled?.Invoke(ticket.Request) == true;
     }

@@ -29,7 +29,9 @@ public sealed class SlowCallTests : OverloadKit
         var successes = quick.Where(each => each.Ending == Ending.Succeeded).Select(each => each.EndedAt).Order().ToList();
         var longestGap = successes.Zip(successes.Skip(1), (earlier, later) => later - earlier).Max();
         Assert.InRange(longestGap, Seconds(seconds - 0.1), Seconds(seconds + 0.5));
-        AssertAllSucceed([slow, quick[^1]]);
+
+        // The quick commands have a timeout of 5 s.
+        AssertAllSucceed(seconds < 5 ? [slow, .. quick] : [slow, quick[^1]]);
         Assert.Equal((RaftRole.Leader, term), (Status(leader).Role, Status(leader).Term));
     }
 
