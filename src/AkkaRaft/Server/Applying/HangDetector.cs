@@ -9,15 +9,18 @@ namespace AkkaRaft.Server.Applying;
 /// </summary>
 internal sealed class HangDetector(RaftSettings settings, ServerContext server, ReportTransport reports, StateMachineQueue queue)
 {
-    private readonly TimeSpan _timeout = 10 * settings.Protocol.MaxApplyDelay;
     private TimeSpan _progressAt = server.Now;
 
+    /// <summary>
+    /// The last entry in the mailbox when the timeout elapsed, or null before that. Reports would always lag behind the entries that are
+    /// sent later.
+    /// </summary>
+    private LogIndex? _stoppedAt;
+
     public bool Hangs =>
-        HasStopped && reports.OtherMembers.Any(member => server.Protocol.ReportOf(member)?.LastApplied >= queue.LastSent);
+        _stoppedAt is { } index && reports.OtherMembers.Any(member => server.Protocol.ReportOf(member)?.LastApplied >= index);
 
-    private bool HasStopped => server.Now - _progressAt >= _timeout;
-
-    public void OnApplied() => _progressAt = server.Now;
+    public void OnApplied() => Restart();
 
     public void OnTick()
     {
@@ -26,11 +29,18 @@ internal sealed class HangDetector(RaftSettings settings, ServerContext server, 
             UnhealthyReasons.ApplyLagging | UnhealthyReasons.StateMachineHalted | UnhealthyReasons.Diverged);
         if (reasons != UnhealthyReasons.ApplyLagging || queue.IsRestoring || server.Protocol.AwaitsDecision)
         {
-            _progressAt = server.Now;
+            Restart();
         }
-        else if (HasStopped)
+        else if (server.Now - _progressAt >= settings.Protocol.HangTimeout)
         {
+            _stoppedAt ??= queue.LastSent;
             reports.AskAll();
         }
+    }
+
+    private void Restart()
+    {
+        _progressAt = server.Now;
+        _stoppedAt = null;
     }
 }
