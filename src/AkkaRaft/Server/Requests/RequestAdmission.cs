@@ -56,8 +56,12 @@ internal sealed class RequestAdmission
     }
 
     /// <summary>Whether a client should keep waiting for this server's answer.</summary>
-    /// <remarks>An unhealthy server may still have the request, but its state machine may hang.</remarks>
-    public bool WillAnswer(IActorRef client, long id) => _held.ContainsKey(new RequestKey(client, id)) && IsServing;
+    /// <remarks>
+    /// An unhealthy server may still have the request, but its state machine may hang. It keeps the query that is running, because that one
+    /// would block the next server too.
+    /// </remarks>
+    public bool WillAnswer(IActorRef client, long id) =>
+        _held.TryGetValue(new RequestKey(client, id), out var request) && (IsServing || request.IsRunning);
 
     /// <summary>Lets clients ask the next leader. This one may have stepped down because its state machine hangs.</summary>
     /// <remarks>A query that is holding it up fails instead. It would follow the leadership, and block each new leader in turn.</remarks>
