@@ -18,11 +18,11 @@ internal sealed class ApplyBacklog(ServerState state)
     /// <summary>The longest time between two reports while the oldest batch was waiting.</summary>
     private Call _longestCall;
 
-    /// <summary>Since when each batch has waited too long, or null if the last one has not.</summary>
-    private TimeSpan? _lateSince;
+    /// <summary>The latest series of batches that have waited too long, or null.</summary>
+    private Series? _late;
 
     /// <inheritdoc cref="RequestOverdue" />
-    public TimeSpan? OverdueSince { get; set; }
+    public TimeSpan? OverdueSince { get; private set; }
 
     /// <summary>How long the oldest work has waited. It grows both when the state machine hangs and when it is too slow.</summary>
     public TimeSpan Delay
@@ -53,8 +53,9 @@ internal sealed class ApplyBacklog(ServerState state)
         get
         {
             var longest = CurrentCall > _longestCall.Duration ? CurrentCall : _longestCall.Duration;
-            var lateFor = _batches.Count > 0 && _lateSince is { } since ? state.RunningTime - since : Delay;
-            return Delay - longest < state.Options.MaxApplyDelay && lateFor < state.Options.MaxCallTime;
+            var lateFor = _batches.TryPeek(out var oldest) ? state.RunningTime - StartOfSeries(oldest) : TimeSpan.Zero;
+            var limit = state.Options.MaxCallTime;
+            return Delay - longest < state.Options.MaxApplyDelay && Delay < limit && lateFor < limit;
         }
     }
 
@@ -76,14 +77,19 @@ internal sealed class ApplyBacklog(ServerState state)
         _round = round with { Elapsed = elapsed, Busy = round.Busy + busy };
     }
 
+    public void OnOverdue(TimeSpan? since)
+    {
+        OverdueSince = since is { } time ? state.ToRunningTime(time) : null;
+
+        // A request that is older than all batches is a query. Only the leader runs those, so they do not show that it is the slower one.
+        if (since is not null && (!_batches.TryPeek(out var oldest) || OverdueSince < oldest.IssuedAt))
+        {
+            _late = null;
+        }
+    }
+
     public void Add(LogIndex last, long entries, long sizeBytes)
     {
-        // Slow calls with a pause between them are separate events.
-        if (_batches.Count == 0 && state.RunningTime - _progressAt >= state.Options.MaxApplyDelay)
-        {
-            _lateSince = null;
-        }
-
         _batches.Enqueue(new Batch(last, entries, sizeBytes, state.RunningTime));
         _entries += entries;
         _sizeBytes += sizeBytes;
@@ -99,7 +105,11 @@ internal sealed class ApplyBacklog(ServerState state)
         _progressAt = state.RunningTime;
         while (_batches.TryPeek(out var oldest) && oldest.Last <= applied)
         {
-            _lateSince = state.RunningTime - oldest.IssuedAt >= state.Options.MaxApplyDelay ? _lateSince ?? oldest.IssuedAt : null;
+            if (state.RunningTime - oldest.IssuedAt >= state.Options.MaxApplyDelay)
+            {
+                _late = new Series(StartOfSeries(oldest), EndedAt: state.RunningTime);
+            }
+
             _batches.Dequeue();
             _entries -= oldest.Entries;
             _sizeBytes -= oldest.SizeBytes;
@@ -110,6 +120,14 @@ internal sealed class ApplyBacklog(ServerState state)
             _longestCall = default;
         }
     }
+
+    /// <summary>
+    /// Only a pause ends a series, and quick batches do not. The commands that have waited for their admission follow each slow one.
+    /// </summary>
+    private TimeSpan StartOfSeries(Batch batch) =>
+        _late is { } late && batch.IssuedAt - late.EndedAt < state.Options.MaxApplyDelay ? late.StartedAt : batch.IssuedAt;
+
+    private readonly record struct Series(TimeSpan StartedAt, TimeSpan EndedAt);
 
     private readonly record struct Call(TimeSpan Duration, TimeSpan EndedAt);
 

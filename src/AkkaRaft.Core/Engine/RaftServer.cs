@@ -264,7 +264,7 @@ internal sealed class RaftServer
                 Role.Handle(input);
                 break;
             case RequestOverdue overdue:
-                _state.Commits.Backlog.OverdueSince = overdue.Since is { } since ? _state.ToRunningTime(since) : null;
+                _state.Commits.Backlog.OnOverdue(overdue.Since);
                 break;
             case ApplyThrew failed:
                 _state.Failures.OnFailed(failed.Failure);

@@ -159,11 +159,12 @@ internal sealed class RequestAdmission
         }
     }
 
-    /// <summary>Tells the protocol if the admission has begun or ceased to wait for an overdue request.</summary>
+    /// <summary>Tells the protocol if others have begun or ceased to wait for an overdue request.</summary>
     public IReadOnlyList<RaftInput> ReportOverdue()
     {
         var before = _overdueSince;
-        _overdueSince = HasWaiting || before is not null ? _control.OverdueSince(_server.Now) : null;
+        var isAwaited = HasWaiting || _committed.Count > 0;
+        _overdueSince = isAwaited || before is not null ? _control.OverdueSince(_server.Now) : null;
         return _overdueSince == before ? [] : [new RequestOverdue(_server.Now, _overdueSince)];
     }
 

@@ -50,6 +50,78 @@ public sealed class UnhealthyServerTests : LedgerKit
     }
 
     [Fact]
+    public async Task A_leader_that_alone_is_slow_again_and_again_hands_over_despite_quick_commands_in_between()
+    {
+        await Deposit(1);
+        var slow = await AwaitLeader();
+
+        for (var call = 0; call < 3; call++)
+        {
+            Assert.Equal(RaftRole.Leader, Status(slow).Role);
+            await AwaitAnswer(Propose(slow, new Deposit("quick", 1)));
+            HoldStateMachine(slow);
+            Propose(slow, new Deposit("slow", 1));
+            await Advance(TimeSpan.FromSeconds(4));
+            ReleaseStateMachine(slow);
+        }
+
+        Assert.NotEqual(slow, await AwaitLeader());
+    }
+
+    [Fact]
+    public async Task A_local_query_that_blocks_a_follower_is_not_sent_to_other_servers()
+    {
+        await Deposit(1);
+        var blocked = await FollowerAsync();
+        await BalanceOn(blocked);
+        List<SeededDispatcher.Delivery> running = [];
+        var network = Scheduler.HoldsBack!;
+        Scheduler.HoldsBack = delivery =>
+        {
+            if (delivery.Message is not ServeQueries served)
+            {
+                return network(delivery);
+            }
+
+            served.Queries[0].IsRunning = true;
+            running.Add(delivery);
+            return true;
+        };
+        var patient = CreateClient(settings => settings with { Timeout = TimeSpan.FromSeconds(30) }, AddressOf(blocked));
+        var balance = patient.QueryAsync(new Balance("a"), Consistency.LinearizableLocal);
+        await Await(() => running.Count > 0, "the query to run");
+        HoldStateMachine(blocked);
+        Propose(await AwaitLeader(), new Deposit("b", 1));
+
+        await Advance(TimeSpan.FromSeconds(15));
+
+        Assert.Equal([ProblemKind.ApplyLagging], KindsOn(blocked));
+        Scheduler.HoldsBack = network;
+        Assert.Single(running).Deliver();
+        Assert.Equal(1, await Await(balance));
+        ReleaseStateMachine(blocked);
+    }
+
+    [Fact]
+    public async Task A_hang_stays_reported_while_the_others_go_on_writing()
+    {
+        await Deposit(1);
+        var hung = await FollowerAsync();
+        HoldStateMachine(hung);
+        await Deposit(1);
+        await Await(() => KindsOn(hung) is [ProblemKind.StateMachineHangs], "the verdict", TimeSpan.FromSeconds(40));
+
+        for (var write = 0; write < 30; write++)
+        {
+            await Deposit(1);
+            await Advance(TimeSpan.FromMilliseconds(100));
+            Assert.Equal([ProblemKind.StateMachineHangs], KindsOn(hung));
+        }
+
+        ReleaseStateMachine(hung);
+    }
+
+    [Fact]
     public async Task A_hang_is_logged_once_and_calls_for_a_restart_only_after_ten_times_the_delay()
     {
         await Deposit(1);

@@ -36,14 +36,14 @@ public sealed class SlowCallTests : OverloadKit
     }
 
     [Fact]
-    public async Task Two_slow_queries_in_a_row_cost_no_election()
+    public async Task Slow_queries_in_a_row_cost_no_election()
     {
         var leader = await AwaitLeader();
         var term = Status(leader).Term;
         var client = CreateClient();
-        Offer(perSecond: 20, seconds: 12, _ => Start(client, "quick"));
+        Offer(perSecond: 20, seconds: 24, _ => Start(client, "quick"));
 
-        for (var query = 0; query < 2; query++)
+        for (var query = 0; query < 5; query++)
         {
             var slow = Start(PatientClient, 4000, isQuery: true);
             await Await(() => slow.Ending == Ending.Succeeded, "the query", Seconds(10));
