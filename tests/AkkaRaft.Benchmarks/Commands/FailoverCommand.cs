@@ -32,7 +32,6 @@ internal static class FailoverCommand
     private const int RoundsOfCluster = 10;
     private const int LeastPauseMilliseconds = 500;
     private const int MostPauseMilliseconds = 1500;
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
 
     /// <summary>How long a round waits for a write. An attempt may take as long, so that no system fails for lack of patience.</summary>
     private static readonly TimeSpan Limit = StoreClient.Timeout;
@@ -41,13 +40,15 @@ internal static class FailoverCommand
     {
         var rounds = Measures.Number("--rounds", "How often each system's leader is killed.", 30, 1);
         var syncDelay = Measures.Number("--sync-delay", "The milliseconds that strace adds to each sync of each node.", 0, 0);
-        var command = new Command(Name, "Kills leaders: the time until the next acknowledged write.") { rounds, syncDelay };
+        var interval = Measures.Number("--interval", "The milliseconds between the starts of two writes.", 10, 1);
+        var command = new Command(Name, "Kills leaders: the time until the next acknowledged write.") { rounds, syncDelay, interval };
         var options = new SystemOptions().AddTo(command);
         command.SetAction((parsed, cancellation) => RunAsync(
             options.Systems(parsed),
             options.Settings(parsed) with { AllEtcdEndpoints = true },
             parsed.GetValue(rounds),
             TimeSpan.FromMilliseconds(parsed.GetValue(syncDelay)),
+            TimeSpan.FromMilliseconds(parsed.GetValue(interval)),
             options.Output(parsed),
             cancellation));
         return command;
@@ -58,6 +59,7 @@ internal static class FailoverCommand
         ClusterSettings settings,
         int rounds,
         TimeSpan syncDelay,
+        TimeSpan interval,
         ReportFolder output,
         CancellationToken cancellation)
     {
@@ -71,7 +73,7 @@ internal static class FailoverCommand
         {
             foreach (var system in done / RoundsOfCluster % 2 == 0 ? systems : systems.Reverse())
             {
-                await MeasureAsync(system, settings, Math.Min(RoundsOfCluster, rounds - done), syncDelay, all.Add, cancellation);
+                await MeasureAsync(system, settings, Math.Min(RoundsOfCluster, rounds - done), syncDelay, interval, all.Add, cancellation);
                 output.Write(Name, ReportOf(machine, syncDelay, systems, all));
             }
         }
@@ -116,6 +118,7 @@ internal static class FailoverCommand
         ClusterSettings settings,
         int rounds,
         TimeSpan syncDelay,
+        TimeSpan interval,
         Action<FailoverRound> add,
         CancellationToken cancellation)
     {
@@ -123,7 +126,7 @@ internal static class FailoverCommand
         await using var client = await cluster.ConnectAsync();
         var (keys, written) = (new KeySpace(1000, 256), 0);
         await using var writes = new SteadyRequests(
-            Interval, token => keys.SetAsync(client, Interlocked.Increment(ref written) % keys.Count, Random.Shared, token), Limit);
+            interval, token => keys.SetAsync(client, Interlocked.Increment(ref written) % keys.Count, Random.Shared, token), Limit);
         for (var round = 0; round < rounds; round++)
         {
             await cluster.WaitUntilAppliedAsync(cancellation);

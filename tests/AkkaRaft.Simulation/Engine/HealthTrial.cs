@@ -36,6 +36,9 @@ internal sealed class HealthTrial(World world, IReadOnlyList<SimulatedServer> he
     private void RequireNoElectionAfterSlowCall(SimulatedServer leader)
     {
         var term = leader.Core!.CurrentTerm;
+
+        // Without a pause, the call would continue the slow ones from before the healing.
+        world.RunUntil(world.Now + leader.Options.MaxApplyDelay.Ticks);
         var time = random.Between(leader.Options.MaxApplyDelay.Ticks, LongestCall(leader) * 9 / 10);
         foreach (var server in random.Chance(0.5) ? [leader] : healed)
         {

@@ -11,7 +11,8 @@ internal sealed class NoSecondCluster : Invariant
 {
     public override void AfterStep(SimulatedServer server, RaftInput input)
     {
-        if (input is MessageReceived received)
+        // A server that is finishing its graceful shutdown reads no more messages, and serves nobody.
+        if (input is MessageReceived received && server.Core is not { StopPhase: >= StopPhase.Finishing })
         {
             Note(server, received);
         }
