@@ -49,6 +49,11 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
         var names = string.Join(", ", _healed.Select(server => server.Id));
         world.Trace?.Note($"healed: {names}; prospect: {prospect}");
         var settledFrom = Math.Max(world.Now, world.Network.Links.Max(link => link.LastArrival)) + TransferTime;
+        if (prospect == Prospect.Forms && DoesFormerClusterReturn(settledFrom - TransferTime))
+        {
+            prospect = Prospect.Open;
+        }
+
         switch (prospect)
         {
             case Prospect.Serves or Prospect.Forms:
@@ -63,6 +68,16 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
                 world.RunUntil(settledFrom + Bound);
                 break;
         }
+    }
+
+    /// <summary>
+    /// Whether late messages of a former leader give an emptied member its data again. The others then rightly refuse to form a cluster.
+    /// </summary>
+    private bool DoesFormerClusterReturn(long lastArrival)
+    {
+        var former = world.Histories.All.Where(history => !history.Ledger.Initial.Voters.IsEmpty).ToList();
+        world.RunUntil(lastArrival);
+        return _healed.Exists(server => former.Exists(history => history == world.Histories.Named(server.Core?.History ?? 0)));
     }
 
     private void RequireService(long commitBefore, long settledFrom)

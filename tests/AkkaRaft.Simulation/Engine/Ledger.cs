@@ -28,6 +28,11 @@ internal sealed class Ledger
         }
 
         RestoredUpTo = LastIndex;
+        var thrown = former.Skips.Where(skip => HasThrown(former.EntryAt(skip.Value.Value)));
+        var skipped = thrown.Select(skip => skip.Key).Concat(former.SkippedInBackup);
+        SkippedInBackup = [.. skipped.Where(index => index <= restored.LastIncludedIndex)];
+
+        static bool HasThrown(LogEntry decision) => decision.Payload is SkipEntry { Error: not null, IsPresumed: false };
     }
 
     /// <summary>Entries up to here were restored.</summary>
@@ -40,6 +45,9 @@ internal sealed class Ledger
 
     /// <summary>For each skipped entry, the first decision to skip it.</summary>
     public Dictionary<long, LogIndex> Skips { get; } = [];
+
+    /// <summary>The entries that a restored snapshot has skipped. The backup may end before the decisions about them.</summary>
+    public HashSet<long> SkippedInBackup { get; } = [];
 
     /// <summary>The term in which the last entry was committed.</summary>
     public Term LastCommittedIn => _committedIn[^1];
