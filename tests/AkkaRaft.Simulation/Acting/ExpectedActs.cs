@@ -24,6 +24,7 @@ internal sealed class ExpectedActs
     private DateTime _now;
     private ulong _tally;
     private long? _handled;
+    private long _history;
 
     /// <summary>The entry of a timer that has failed, until the entry with the decision about it.</summary>
     private LogIndex? _undecidedTimer;
@@ -34,11 +35,12 @@ internal sealed class ExpectedActs
     public ExpectedActs(World world, Ledger ledger, Func<LogEntry, bool> isRefused)
     {
         _world = world;
+        _history = ledger.Initial.History;
         var lineage = 0UL;
         for (var index = 1; index <= ledger.LastIndex; index++)
         {
             var entry = ledger.EntryAt(index);
-            var isSkipped = ledger.Skips.ContainsKey(index);
+            var isSkipped = ledger.Skips.ContainsKey(index) || ledger.SkippedInBackup.Contains(index);
             lineage = isSkipped ? LineageWithout(lineage, index) : lineage;
             _now = entry.Time > _now ? entry.Time : _now;
             var wasRegistered = _handled is not null;
@@ -78,6 +80,11 @@ internal sealed class ExpectedActs
                 break;
             case SkipEntry decision when decision.Skipped == _undecidedTimer:
                 _undecidedTimer = null;
+                break;
+            case ConfigurationChange { Configuration.History: > 0 and var history } when history != _history:
+                // A restored cluster does not wait for a decision that its backup lacks.
+                _undecidedTimer = _history == 0 ? _undecidedTimer : null;
+                _history = history;
                 break;
             case HandlerChange { Action: HandlerAction.Register }:
                 _handled ??= Events.Count;

@@ -58,7 +58,7 @@ internal sealed class EventsArriveInOrder : Invariant
         foreach (var stored in _delivered)
         {
             var published = expected.Events.ElementAtOrDefault((int)stored.Position - 1);
-            Check(stored with { History = 0 } == published, $"the log has not published {stored}");
+            Check(stored with { History = 0 } == published, $"the log has not published {stored}, but {published}");
         }
 
         var upTo = expected.HandlerBeginsAfter;
