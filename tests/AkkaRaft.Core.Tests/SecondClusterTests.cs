@@ -61,6 +61,21 @@ public class SecondClusterTests
         Assert.Equal(expected == UnhealthyReasons.None, _scene.Server.Role == RaftRole.Leader);
     }
 
+    /// <summary>Regression: a wrong clock made the history of a removed founder look older (simulation seed 124300008082).</summary>
+    [Fact]
+    public void A_cluster_stops_only_for_a_server_that_it_has_left_out_when_it_formed()
+    {
+        var disk = Disk(Members(1) with { Founders = [S1, S2], History = New }, term: 1, vote: null, []);
+        disk.Replay(new TermAndVote(T(1), null, New));
+        var scene = new Scene(disk);
+
+        scene.Receive(new PreVote(S2, S1, T(3), I(9), T(3)), incarnation: 20, Older);
+        Assert.Null(scene.Server.OlderHistory);
+
+        scene.Receive(new PreVote(S3, S1, T(3), I(9), T(3)), incarnation: 30, Older);
+        Assert.Equal(S3, scene.Server.OlderHistory?.Member);
+    }
+
     private void PassTimeouts(int count)
     {
         for (var i = 0; i < count; i++)

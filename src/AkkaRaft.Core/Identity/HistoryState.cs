@@ -93,8 +93,12 @@ internal sealed class HistoryState(ServerState state, ServerIdentity identity, P
     public void NoteRequestFrom(HistoryFound other)
     {
         NoteOther(other);
-        var isFounder = !IsRestored && state.Configuration.Founders.Contains(state.Id);
-        if (isFounder && other.History < Id && !state.Configuration.IsMember(other.Member))
+        var configuration = state.Configuration;
+        var isFounder = !IsRestored && configuration.Founders.Contains(state.Id);
+
+        // A founder that was removed later was not left out. Only a wall clock would say that its history is the first.
+        var wasLeftOut = !configuration.IsMember(other.Member) && !configuration.Founders.Contains(other.Member);
+        if (isFounder && wasLeftOut && other.History < Id)
         {
             OlderHistory ??= other;
         }

@@ -57,7 +57,8 @@ internal sealed class NoSecondCluster : Invariant
         }
         else if (History.IsSecond && received.History < server.Change.History && server.Log.Configuration is { Voters.IsEmpty: false } members)
         {
-            server.HasMetOlderHistory |= !members.IsMember(sender) && Ledger.Initial.IsVoter(server.Id);
+            var wasLeftOut = !members.IsMember(sender) && !Ledger.Initial.IsVoter(sender);
+            server.HasMetOlderHistory |= wasLeftOut && Ledger.Initial.IsVoter(server.Id);
         }
     }
 }
