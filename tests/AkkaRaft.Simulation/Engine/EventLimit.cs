@@ -3,7 +3,11 @@ namespace AkkaRaft.Simulation;
 /// <summary>Ends a run whose cluster spins, so that virtual time barely advances. That is a finding too.</summary>
 internal sealed class EventLimit
 {
-    private const int MaxEventsInASecond = 500_000;
+    /// <summary>
+    /// Catching up can take more than half a million events. With the smallest limits, each entry has its own message, and a follower takes
+    /// only a hundred of each window.
+    /// </summary>
+    private const int MaxEventsInASecond = 3_000_000;
 
     private long _second;
     private int _events;
