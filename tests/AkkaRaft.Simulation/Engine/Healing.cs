@@ -58,8 +58,13 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
         {
             case Prospect.Serves or Prospect.Forms:
                 RequireService(prospect == Prospect.Serves ? world.Ledger.LastIndex : 0, settledFrom);
-                world.Acting?.RequireProgress();
-                new HealthTrial(world, _healed, random).Run();
+                if (!IsDisruptedByRemovedServer())
+                {
+                    RequireCalm();
+                    world.Acting?.RequireProgress();
+                    new HealthTrial(world, _healed, random).Run();
+                }
+
                 break;
             case Prospect.Stops:
                 RequireStandstill(settledFrom);
@@ -107,17 +112,27 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
             }
         }
 
+        bool IsLive()
+        {
+            NoteProgress();
+            return world.Now >= settledFrom && world.Leader is { } leader && IsSettled(leader, commitBefore) && HaveServedAll();
+        }
+    }
+
+    /// <summary>
+    /// Whether a healed server was removed afterwards, in a cluster without pre-vote or check-quorum. It then deposes each leader
+    /// (dissertation, section 4.2.3). A real server always has both.
+    /// </summary>
+    private bool IsDisruptedByRemovedServer() =>
+        !IsProtected && _healed.Exists(server => !world.Leader!.Log.Configuration.IsMember(server.Id));
+
+    private void RequireCalm()
+    {
         var term = world.Leader!.Core!.CurrentTerm;
         world.RunUntil(world.Now + CalmTime);
         if (world.Leader?.Core!.CurrentTerm != term)
         {
             throw new InvariantBrokenException("Liveness", $"healed servers have left the leader of term {term}: {Describe()}");
-        }
-
-        bool IsLive()
-        {
-            NoteProgress();
-            return world.Now >= settledFrom && world.Leader is { } leader && IsSettled(leader, commitBefore) && HaveServedAll();
         }
     }
 
