@@ -41,8 +41,8 @@ internal sealed class AnswersWhatWasAsked : Invariant
 
     private void Answer(SimulatedServer server, RaftMessage reply, long round)
     {
-        // A server without data answers the leader of any history.
-        var wasAsked = server.Core!.History == 0
+        // A server without data answers the leader of any history. On a slow disk, it may join another one before the answer is sent.
+        var wasAsked = server.Core!.History == 0 || server.DurableLog.LastIndex == 0
             ? World.Histories.All.Any(history => history.Invariants.Answers.WasAsked(reply, round))
             : WasAsked(reply, round);
         var asked = _asked.GetValueOrDefault(server.Id);
