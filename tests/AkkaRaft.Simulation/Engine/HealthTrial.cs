@@ -83,11 +83,27 @@ internal sealed class HealthTrial(World world, IReadOnlyList<SimulatedServer> he
     private void RequireStableLeader(SimulatedServer leader)
     {
         var term = leader.Core!.CurrentTerm;
-        var limit = leader.Options.MaxApplyDelay.Ticks;
 
         // A server that the administrator has added since the healing could take over too.
         var members = world.Servers.Where(server => leader.Log.Configuration.IsMember(server.Id)).Union(healed).ToList();
         var followers = members.FindAll(server => server != leader);
+
+        // A leader stays through one slow call anyway. Only a series shows whether it compares itself with its followers.
+        for (var call = 0; call < 3; call++)
+        {
+            StallAll(leader, followers);
+        }
+
+        world.RunUntil(world.Now + leader.Options.MaxApplyDelay.Ticks);
+        if (world.Leader != leader || leader.Core.CurrentTerm != term)
+        {
+            throw new InvariantBrokenException("Liveness", $"all state machines were about equally slow, and {leader.Id} lost its leadership");
+        }
+    }
+
+    private void StallAll(SimulatedServer leader, List<SimulatedServer> followers)
+    {
+        var limit = leader.Options.MaxApplyDelay.Ticks;
         foreach (var follower in followers)
         {
             follower.HangStateMachine();
@@ -108,11 +124,6 @@ internal sealed class HealthTrial(World world, IReadOnlyList<SimulatedServer> he
 
         world.RunUntil(world.Now + (limit * 4 / 10));
         leader.ReleaseStateMachine();
-        world.RunUntil(world.Now + limit);
-        if (world.Leader != leader || leader.Core.CurrentTerm != term)
-        {
-            throw new InvariantBrokenException("Liveness", $"all state machines were about equally slow, and {leader.Id} lost its leadership");
-        }
     }
 
     private void RequireHandover(SimulatedServer leader)
