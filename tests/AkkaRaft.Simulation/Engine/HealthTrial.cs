@@ -97,7 +97,7 @@ internal sealed class HealthTrial(World world, IReadOnlyList<SimulatedServer> he
         world.RunUntil(world.Now + leader.Options.MaxApplyDelay.Ticks);
         if (world.Leader != leader || leader.Core.CurrentTerm != term)
         {
-            throw new InvariantBrokenException("Liveness", $"all state machines were about equally slow, and {leader.Id} lost its leadership");
+            throw new InvariantBrokenException("Liveness", $"all state machines were equally slow, and {leader.Id} lost its leadership");
         }
     }
 

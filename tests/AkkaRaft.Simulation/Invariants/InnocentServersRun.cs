@@ -9,7 +9,8 @@ namespace AkkaRaft.Simulation;
 internal sealed class InnocentServersRun : Invariant
 {
     /// <summary>A server has found that others remember promises that its disk does not have.</summary>
-    public void OnProvedOlder(SimulatedServer server, string proof) => Require(server.IsOlder, server, $"{proof}, and its disk never went back");
+    public void OnProvedOlder(SimulatedServer server, string proof) =>
+        Require(server.IsOlder, server, $"{proof}, and its disk never went back");
 
     /// <summary>A server refuses to start from its journal or its snapshots.</summary>
     public void OnRefusedAsCorrupt(SimulatedServer server) =>

@@ -134,7 +134,7 @@ internal static class InnocentScenarios
         stage.End();
     }
 
-    /// <summary>An operator has formed a new cluster, and adds an emptied server. A survivor of that server's old cluster calls it.</summary>
+    /// <summary>An operator has formed a new cluster, and adds an emptied server. A survivor of its old cluster calls it.</summary>
     private static void AddedMemberIgnoresSurvivorOfItsFormerCluster(Script script)
     {
         var stage = script.Stage(2, spares: 1);
