@@ -171,8 +171,12 @@ internal sealed class PeerTransport(RaftSettings settings, ServerContext server,
             // Hold one message per member, and only one for all non-members, because a sender can claim any name.
             _heldVotes.RemoveAll(held => held.Message.From == from || !server.Protocol.Configuration.IsMember(held.Message.From));
             _heldVotes.Add(peerMessage);
+            return;
         }
-        else if (_heldVotes.Find(held => held.Message.From == from) is { } vote && StartCheck.IsAnsweredBy([from]))
+
+        // An answer must not release a late vote from a former data directory. That vote would cause the next question, forever.
+        var vote = _heldVotes.Find(held => held.Message.From == from && held.Incarnation == peerMessage.Incarnation);
+        if (vote is not null && StartCheck.IsAnsweredBy([from]))
         {
             server.Self.Tell(vote, sender);
             _heldVotes.Remove(vote);

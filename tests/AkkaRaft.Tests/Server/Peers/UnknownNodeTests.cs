@@ -40,6 +40,26 @@ public sealed class UnknownNodeTests : RaftTestKit
         ExpectNoMsg(0);
     }
 
+    [Fact]
+    public async Task A_late_vote_from_a_former_data_directory_causes_one_question_and_is_ignored()
+    {
+        var leader = await AwaitLeader();
+        var (receiver, sender) = (Servers.First(server => server != leader), Servers.Last(server => server != leader));
+        await AwaitConvergence();
+        var term = Status(receiver).Term;
+        var vote = new RequestVoteReply(sender, receiver, term.Next, Granted: false);
+        var late = PeerMessage.Of("spec", vote) with { Incarnation = Status(sender).Incarnation + 1 };
+
+        // This rule only counts. Its limit ends an endless exchange, in which virtual time would not advance.
+        var questions = 0;
+        Network.Drop<StartAnnounced>(when: _ => ++questions > 10);
+        Sys.ActorSelection(RaftOf(receiver).Path / "server").Tell(late);
+        await Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(1, questions);
+        Assert.Equal(term, Status(receiver).Term);
+    }
+
     [Theory]
     [InlineData(ProtocolVersion.Oldest - 1)]
     [InlineData(ProtocolVersion.Current + 1)]
@@ -48,7 +68,8 @@ public sealed class UnknownNodeTests : RaftTestKit
         var leader = await AwaitLeader();
         var follower = Servers.First(server => server != leader);
         var server = Sys.ActorSelection(RaftOf(follower).Path / "server");
-        var vote = PeerMessage.Of("spec", Vote(leader, follower, Status(leader).Term));
+        var status = Status(leader);
+        var vote = PeerMessage.Of("spec", Vote(leader, follower, status.Term)) with { Incarnation = status.Incarnation };
         server.Tell(vote);
         await Advance(TimeSpan.FromMilliseconds(1));
         Assert.Equal(0, Status(follower).DroppedMessages);
@@ -84,8 +105,9 @@ public sealed class UnknownNodeTests : RaftTestKit
         var (victim, other) = (Servers.First(server => server != leader), Servers.Last(server => server != leader));
         await AwaitConvergence();
         var secondLeader = new AppendEntries(other, victim, Status(leader).Term, LogIndex.Zero, Term.Zero, [], LogIndex.Zero, 1);
+        var message = PeerMessage.Of("spec", secondLeader) with { Incarnation = Status(other).Incarnation };
 
-        Sys.ActorSelection(RaftOf(victim).Path / "server").Tell(PeerMessage.Of("spec", secondLeader) with { Start = long.MaxValue / 4 });
+        Sys.ActorSelection(RaftOf(victim).Path / "server").Tell(message);
         await Await(() => Status(victim).DownReason is not null, "the server to stop");
         await Advance(TimeSpan.FromSeconds(10));
 
