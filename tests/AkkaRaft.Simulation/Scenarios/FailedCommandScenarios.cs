@@ -102,7 +102,7 @@ internal static class FailedCommandScenarios
 
         CommitWhileLeaderHangs(stage, leader);
 
-        var bound = leader.Options.HangTimeout.Ticks + Bound;
+        var bound = HandOverBound(leader) + leader.Options.HangTimeout.Ticks;
         stage.Await(() => stage.World.Ledger.Skips.Count == 1, bound, "a follower takes over, and skips the command");
         RequireNoTrace(stage);
         stage.End();
@@ -161,7 +161,7 @@ internal static class FailedCommandScenarios
         slow.HasSetting = true;
         slow.HangStateMachine();
         var index = Commit(stage, slow, Bug.WithoutSetting);
-        stage.Await(() => stage.World.Leader?.Core!.FailedAt == index, Bound, "the next leader throws");
+        stage.Await(() => stage.World.Leader?.Core!.FailedAt == index, HandOverBound(slow), "the next leader throws");
         stage.RunFor(2 * Bound);
         slow.ReleaseStateMachine();
         stage.Await(() => stage.Others(slow).All(server => server.Core!.Halt is not null), Bound, "the others halt");
@@ -191,7 +191,7 @@ internal static class FailedCommandScenarios
         former.HangStateMachine();
         Commit(stage, former, Bug.Everywhere);
         Commit(stage, former, Bug.Everywhere);
-        stage.Await(() => !former.IsLeader, Bound, "the leader hands over");
+        stage.Await(() => !former.IsLeader, HandOverBound(former), "the leader hands over");
         former.ReleaseStateMachine();
         stage.Await(() => stage.World.Ledger.Skips.Count == 2, Bound, "both commands are skipped");
         stage.AwaitCommonLeader();
@@ -324,6 +324,9 @@ internal static class FailedCommandScenarios
         follower.Stop("it gets a new build", restartAfter: Duration.Millisecond);
         stage.RunFor(100 * Duration.Millisecond);
     }
+
+    /// <summary>A leader whose state machine hangs first waits as long as one slow call may take.</summary>
+    private static long HandOverBound(SimulatedServer hung) => hung.Options.MaxCallTime.Ticks + Bound;
 
     /// <summary>Sends a command that throws, and holds the leader's state machine before it.</summary>
     private static ActingClient CommitWhileLeaderHangs(Stage stage, SimulatedServer leader, Bug bug = Bug.Everywhere)

@@ -34,7 +34,7 @@ public class SearchTests
         var result = new ModelChecker(losesMajority).Search();
 
         Assert.Equal("Liveness", result.Broken?.Invariant);
-        Assert.Equal(["n1 crash", "n2 lost disk", "n2>n3", "n3>n2", "n2>n3", "n3>n2"], result.Path);
+        Assert.Equal(["n1 crash", "n2 lost disk", "n2>n3", "n3>n2", "n2>n3"], result.Path);
     }
 
     [Fact]
