@@ -27,6 +27,20 @@ public sealed class AdmissionTests
     }
 
     [Fact]
+    public void On_slow_disks_a_window_opens_as_fast_as_on_quick_ones_and_keeps_64_KiB()
+    {
+        var queue = new RequestQueue<string>(long.MaxValue, At(500), Drop);
+        for (var i = 0; i < 1000; i++)
+        {
+            queue.TryAdd(new Ticket<string>("backlog") { Flow = 1, SizeBytes = 256, ArrivedAt = At(0), Deadline = At(30_000) });
+        }
+
+        var started = Enumerable.Range(0, 4).Select(round => RoundTrip(queue, At(3000 * round), milliseconds: 3000)).ToList();
+
+        Assert.Equal([32, 144, 256, 256], started);
+    }
+
+    [Fact]
     public void One_flow_gets_half_of_the_memory()
     {
         var queue = new RequestQueue<string>(capacityBytes: 1_000_000, At(500), Drop);
@@ -241,8 +255,8 @@ public sealed class AdmissionTests
     private static Ticket<string> TicketAt(string name, int now, int timeLeftMs) =>
         new(name) { Flow = 1, SizeBytes = 10, ArrivedAt = At(now), Deadline = At(now + timeLeftMs) };
 
-    /// <summary>Starts as many requests as fit, and completes them a millisecond later.</summary>
-    private static int RoundTrip(RequestQueue<string> queue, TimeSpan now)
+    /// <summary>Starts as many requests as fit, and completes them after that many milliseconds.</summary>
+    private static int RoundTrip(RequestQueue<string> queue, TimeSpan now, int milliseconds = 1)
     {
         List<Ticket<string>> started = [];
         while (queue.Next(now) is { } ticket)
@@ -251,7 +265,7 @@ public sealed class AdmissionTests
             started.Add(ticket);
         }
 
-        started.ForEach(ticket => ticket.Complete(now + At(1)));
+        started.ForEach(ticket => ticket.Complete(now + At(milliseconds)));
         return started.Count;
     }
 

@@ -91,7 +91,10 @@ internal sealed class Window<T>
 
         var recent = _delivered.Since(ticket.DeliveredBefore);
         _bytesPerAnswer = recent.AnswerBytes / recent.Requests;
-        _byteLimit = Math.Min((recent.RequestBytes + recent.AnswerBytes + SpareBytes) * Growth(roundTrip, TargetLatency), MaxBytes);
+
+        // A slow disk makes the round trip long too, and a smaller window would not shorten it. So the limit has a floor.
+        var fittingBytes = (recent.RequestBytes + recent.AnswerBytes + SpareBytes) * Growth(roundTrip, TargetLatency);
+        _byteLimit = Math.Clamp(fittingBytes, SpareBytes, MaxBytes);
         LimitRequests(ticket, now, queueDelay);
     }
 
@@ -99,8 +102,8 @@ internal sealed class Window<T>
     {
         var delivered = _delivered.Requests - ticket.DeliveredBefore.Requests;
 
-        // As in BBR, the window holds two round trips. So it can always double, and a slow disk still gets large batches.
-        var growth = Growth(Latency + queueDelay, (2 * Latency) + TargetQueueDelay);
+        // As in BBR, the window holds two round trips. So a slow disk still gets large batches.
+        var growth = Growth(queueDelay, Latency + TargetQueueDelay);
         _requestLimit = Math.Clamp((delivered + SpareRequests) * growth, MinRequests, MaxRequests);
         AnsweredAt = now;
     }
