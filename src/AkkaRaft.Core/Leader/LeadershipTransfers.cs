@@ -109,12 +109,18 @@ internal sealed class LeadershipTransfers(
         }
     }
 
-    private bool HasTimedOut(LeadershipTransfer transfer)
+    private bool HasTimedOut(LeadershipTransfer transfer) => state.Now >= transfer.Deadline && !TargetMayBeSyncing(transfer);
+
+    /// <summary>A target is silent while it syncs its new term. New entries would make it lose the election that it has started.</summary>
+    private bool TargetMayBeSyncing(LeadershipTransfer transfer)
     {
-        // A target answers nothing while it syncs its new term. New entries would make it lose the election that deposes this leader.
-        var silence = state.Now - progress.Of(transfer.Target)?.Contact.Last;
-        var mayBeSyncing = transfer.IsAsked && silence >= state.Options.ElectionTimeoutMin && silence < state.Options.MaxWriteStall;
-        return state.Now >= transfer.Deadline && !mayBeSyncing;
+        if (!transfer.IsAsked || progress.Of(transfer.Target) is not { } target)
+        {
+            return false;
+        }
+
+        var silence = state.Now - target.Contact.Last;
+        return silence >= state.Options.ElectionTimeoutMin && silence < state.Options.MaxWriteStall;
     }
 
     /// <summary>

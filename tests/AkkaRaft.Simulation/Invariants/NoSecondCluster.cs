@@ -11,7 +11,7 @@ internal sealed class NoSecondCluster : Invariant
 {
     public override void AfterStep(SimulatedServer server, RaftInput input)
     {
-        // A server that is finishing its graceful shutdown reads no more messages, and serves nobody.
+        // A server that is finishing its graceful shutdown ignores messages, and no longer serves clients.
         if (input is MessageReceived received && server.Core is not { StopPhase: >= StopPhase.Finishing })
         {
             Note(server, received);

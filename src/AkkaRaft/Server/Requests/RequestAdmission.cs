@@ -159,7 +159,7 @@ internal sealed class RequestAdmission
         }
     }
 
-    /// <summary>Tells the protocol if others have begun or ceased to wait for an overdue request.</summary>
+    /// <summary>Tells the protocol when other requests start or stop waiting for an overdue one.</summary>
     public IReadOnlyList<RaftInput> ReportOverdue()
     {
         var before = _overdueSince;
