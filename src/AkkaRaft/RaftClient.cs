@@ -26,6 +26,7 @@ public sealed class RaftClient : IDisposable
     private readonly RaftClientSettings _settings;
     private readonly PayloadCodec _codec;
     private readonly ICallRoute _route;
+    private readonly Patience _patience;
 
     internal RaftClient(ActorSystem system, RaftClientSettings settings, PayloadCodec codec, ICallRoute route)
     {
@@ -33,6 +34,7 @@ public sealed class RaftClient : IDisposable
         _settings = settings;
         _codec = codec;
         _route = route;
+        _patience = new Patience(system.Scheduler);
     }
 
     /// <summary>
@@ -358,12 +360,13 @@ public sealed class RaftClient : IDisposable
     internal Task<CallResult> CallAsync(Call call, CancellationToken cancellationToken)
     {
         call.Cancellation = cancellationToken;
+        call.Patience = _patience.Of(cancellationToken);
         if (!_route.TryAdd(call))
         {
             return Task.FromException<CallResult>(new ObjectDisposedException(typeof(RaftClient).FullName));
         }
 
-        return System.Resumed(call.Task).WaitAsync(cancellationToken);
+        return _patience.WaitAsync(System.Resumed(call.Task), cancellationToken);
     }
 
     private async Task<RaftStatus> StatusAsync(ServerRequest request, string contactPoint, CancellationToken cancellationToken)

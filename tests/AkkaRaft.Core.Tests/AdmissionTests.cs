@@ -29,7 +29,7 @@ public sealed class AdmissionTests
     [Fact]
     public void On_slow_disks_a_window_opens_as_fast_as_on_quick_ones_and_keeps_64_KiB()
     {
-        var queue = new RequestQueue<string>(long.MaxValue, At(500), Drop);
+        var queue = new RequestQueue<string>(long.MaxValue, Drop);
         for (var i = 0; i < 1000; i++)
         {
             queue.TryAdd(new Ticket<string>("backlog") { Flow = 1, SizeBytes = 256, ArrivedAt = At(0), Deadline = At(30_000) });
@@ -43,7 +43,7 @@ public sealed class AdmissionTests
     [Fact]
     public void One_flow_gets_half_of_the_memory()
     {
-        var queue = new RequestQueue<string>(capacityBytes: 1_000_000, At(500), Drop);
+        var queue = new RequestQueue<string>(capacityBytes: 1_000_000, Drop);
 
         var added = Enumerable.Range(0, 10).Count(_ => queue.TryAdd(TicketOf("flood", flow: 1, sizeBytes: 100_000)));
 
@@ -104,103 +104,116 @@ public sealed class AdmissionTests
         Assert.Equal(["waits"], _dropped);
     }
 
-    [Fact]
-    public void A_client_shortens_a_standing_queue_whose_excess_the_server_drops()
+    [Theory]
+    [InlineData(true, new[] { "second", "first", "old", "third" })]
+    [InlineData(false, new[] { "old", "first", "second", "third" })]
+    public void Each_dropped_request_lets_one_later_request_go_first(bool favorsNewest, string[] expected)
     {
-        var queue = new RequestQueue<string>(long.MaxValue, At(500), Drop);
+        var queue = new RequestQueue<string>(long.MaxValue, Drop, name => name == "canceled", favorsNewest);
+        queue.TryAdd(TicketAt("expired", now: 0, timeLeftMs: 100));
+        queue.TryAdd(TicketAt("canceled", now: 0, timeLeftMs: 5000));
+        queue.TryAdd(TicketAt("old", now: 0, timeLeftMs: 5000));
 
-        // Each request waits for two seconds. Once the queue has stopped growing, the server drops every fourth.
-        for (var now = 0; now < 9000; now += 50)
-        {
-            queue.TryAdd(TicketAt("flood", now, timeLeftMs: 5000));
-            if (now < 2000 || queue.Next(At(now)) is not { } next)
-            {
-                continue;
-            }
+        queue.DropLate(At(101));
+        Array.ForEach(["first", "second", "third"], name => queue.TryAdd(TicketAt(name, now: 101, timeLeftMs: 5000)));
 
-            queue.Start(next, At(now));
-            next.Release();
-            if (now > 5000 && now % 200 == 0)
-            {
-                queue.OnShed(next, At(now), queueDelay: At(1000));
-            }
-        }
-
-        Assert.InRange(queue.Count, 0, 10);
+        Assert.Equal(expected, StartAll(queue, At(101)));
     }
 
     [Fact]
-    public void A_few_drops_by_the_server_do_not_shorten_the_queue_of_callers_who_wait_for_their_answers()
+    public void The_same_holds_for_callers_who_each_have_a_flow_of_their_own()
     {
-        var queue = new RequestQueue<string>(long.MaxValue, At(500), Drop);
+        var queue = new RequestQueue<string>(long.MaxValue, Drop, name => name == "canceled");
+        queue.TryAdd(TicketOf("canceled", flow: 1));
+        queue.TryAdd(TicketOf("old", flow: 2));
 
-        // Sixty callers send again as soon as their request ends, so each waits for three seconds. The server drops four in a row.
-        for (var now = 0; now < 15_000; now += 50)
-        {
-            if (now >= 3000 && queue.Next(At(now)) is { } next)
-            {
-                queue.Start(next, At(now));
-                next.Release();
-                if (now is >= 8000 and < 8200)
-                {
-                    queue.OnShed(next, At(now), queueDelay: At(1000));
-                }
-            }
+        queue.DropLate(At(0));
+        queue.TryAdd(TicketOf("first", flow: 3));
+        queue.TryAdd(TicketOf("second", flow: 4));
 
-            queue.TryAdd(TicketAt("caller", now, timeLeftMs: 5000));
-        }
-
-        Assert.Empty(_dropped);
+        Assert.Equal(["first", "old", "second"], StartAll(queue, At(0)));
     }
 
     [Fact]
-    public void A_stall_drops_only_the_late_requests_of_callers_who_wait_for_their_answers()
+    public void A_queue_that_has_been_empty_keeps_the_order_again()
     {
-        var queue = new RequestQueue<string>(long.MaxValue, At(500), Drop);
+        var queue = QueueWith(count: 10, sizeBytes: 10);
+        queue.DropLate(At(5001));
 
-        // Eighty callers send again as soon as their request ends, so each waits for four seconds. Nothing starts from 8 s to 9.5 s.
-        for (var now = 0; now < 20_000; now += 50)
-        {
-            queue.DropLate(At(now));
-            if (now is (>= 4000 and < 8000) or >= 9500 && queue.Next(At(now)) is { } next)
-            {
-                queue.Start(next, At(now));
-                next.Complete(At(now));
-            }
+        Array.ForEach(["first", "second", "third"], name => queue.TryAdd(TicketAt(name, now: 5001, timeLeftMs: 5000)));
 
-            while (queue.Count < Math.Min(80, 1 + (now / 50)))
-            {
-                queue.TryAdd(TicketAt(now < 9500 ? "before" : "after", now, timeLeftMs: 4500));
-            }
-        }
-
-        Assert.Contains("before", _dropped);
-        Assert.DoesNotContain("after", _dropped);
+        Assert.Equal(["first", "second", "third"], StartAll(queue, At(5001)));
     }
 
     [Theory]
-    [InlineData(1100, false)]
-    [InlineData(1400, true)]
-    public void Requests_that_still_have_time_are_dropped_only_if_the_queue_is_clearly_above_its_target(int timeLeftMs, bool areDropped)
+    [InlineData(800, "giving up")]
+    [InlineData(900, "younger")]
+    [InlineData(1100, "younger")]
+    public void A_request_is_deferred_while_its_caller_is_expected_to_give_up_before_it_could_end(int now, string expected)
     {
-        var queue = new RequestQueue<string>(long.MaxValue, maxDelay: At(1000), Drop);
+        var queue = QueueWithLatency(100);
+        queue.TryAdd(GivingUpAt(1000, "giving up"));
+        queue.TryAdd(TicketOf("younger", flow: 1));
 
-        // Three requests arrive while two are served, so the queue grows until the hurried ones expire.
-        for (var now = 0; now < 10_000; now += 50)
+        Assert.Equal(expected, queue.Next(At(now))!.Request);
+    }
+
+    [Fact]
+    public void Deferred_requests_whose_callers_have_stayed_go_first_and_in_their_order()
+    {
+        var queue = QueueWithLatency(100);
+        queue.TryAdd(GivingUpAt(1000, "first"));
+        queue.TryAdd(GivingUpAt(1000, "second"));
+        queue.TryAdd(TicketOf("younger", flow: 1));
+        Assert.Equal("younger", queue.Next(At(1000))!.Request);
+
+        queue.DropLate(At(1200));
+
+        Assert.Equal(["first", "second", "younger"], StartAll(queue, At(1200)));
+    }
+
+    [Fact]
+    public void If_all_requests_are_deferred_the_newest_starts()
+    {
+        var queue = QueueWithLatency(100);
+        Array.ForEach(["first", "second", "third"], name => queue.TryAdd(GivingUpAt(1000, name)));
+
+        Assert.Equal(["third", "second", "first"], StartAll(queue, At(1000)));
+    }
+
+    [Fact]
+    public void Deferred_requests_count_against_the_memory_and_keep_their_flow_known()
+    {
+        var queue = new RequestQueue<string>(capacityBytes: 2000, Drop);
+        queue.TryAdd(GivingUpAt(0, "first"));
+        queue.TryAdd(GivingUpAt(0, "second"));
+        queue.TryAdd(TicketOf("other", flow: 2));
+        queue.Start(queue.Next(At(1))!, At(1));
+
+        Assert.False(queue.TryAdd(TicketAt("too much", now: 2000, timeLeftMs: 5000)));
+        Assert.Equal(["first", "second"], queue.TakeAll());
+    }
+
+    [Theory]
+    [InlineData(100, true, true)]
+    [InlineData(100, false, false)]
+    [InlineData(60, true, false)]
+    public void A_server_shortens_its_queue_only_after_a_drop_and_if_it_cannot_finish_the_work(int count, bool oneExpires, bool isShortened)
+    {
+        var control = new AdmissionControl<string>(long.MaxValue, typeOf: _ => 0, Drop);
+        control.Commands.TryAdd(TicketOf("teaches the cost", flow: 1));
+        control.OnEnded(control.Admit(At(0))!, At(50), At(50));
+        control.Commands.TryAdd(TicketAt("hurried", now: 0, timeLeftMs: oneExpires ? 1000 : 5000));
+        for (var i = 0; i < count; i++)
         {
-            queue.TryAdd(TicketAt("hurried", now, timeLeftMs));
-            if (now % 100 == 0)
-            {
-                queue.TryAdd(TicketAt("patient", now, timeLeftMs: 5000));
-            }
-
-            var next = queue.Next(At(now))!;
-            queue.Start(next, At(now));
-            next.Complete(At(now));
+            control.Commands.TryAdd(TicketOf("old", flow: 1));
         }
 
-        Assert.Contains("hurried", _dropped);
-        Assert.Equal(areDropped, _dropped.Contains("patient"));
+        control.Commands.TryAdd(TicketAt("young", now: 500, timeLeftMs: 4500));
+        control.DropLate(At(1100));
+
+        Assert.Equal(isShortened, _dropped.Contains("old"));
+        Assert.DoesNotContain("young", _dropped);
     }
 
     [Fact]
@@ -255,6 +268,21 @@ public sealed class AdmissionTests
     private static Ticket<string> TicketAt(string name, int now, int timeLeftMs) =>
         new(name) { Flow = 1, SizeBytes = 10, ArrivedAt = At(now), Deadline = At(now + timeLeftMs) };
 
+    private static Ticket<string> GivingUpAt(int milliseconds, string name) =>
+        new(name) { Flow = 1, SizeBytes = 10, ArrivedAt = At(0), Deadline = At(5000), GivesUpAt = At(milliseconds) };
+
+    private static List<string> StartAll(RequestQueue<string> queue, TimeSpan now)
+    {
+        List<string> started = [];
+        while (queue.Next(now) is { } ticket)
+        {
+            queue.Start(ticket, now);
+            started.Add(ticket.Request);
+        }
+
+        return started;
+    }
+
     /// <summary>Starts as many requests as fit, and completes them after that many milliseconds.</summary>
     private static int RoundTrip(RequestQueue<string> queue, TimeSpan now, int milliseconds = 1)
     {
@@ -271,7 +299,7 @@ public sealed class AdmissionTests
 
     private RequestQueue<string> QueueWith(int count, int sizeBytes)
     {
-        var queue = new RequestQueue<string>(long.MaxValue, At(500), Drop);
+        var queue = new RequestQueue<string>(long.MaxValue, Drop);
         for (var i = 0; i < count; i++)
         {
             queue.TryAdd(TicketOf("flood", flow: 1, sizeBytes));
@@ -280,11 +308,20 @@ public sealed class AdmissionTests
         return queue;
     }
 
+    /// <summary>Returns an empty queue whose last two round trips have taken this long.</summary>
+    private RequestQueue<string> QueueWithLatency(int milliseconds)
+    {
+        var queue = QueueWith(count: 40, sizeBytes: 10);
+        RoundTrip(queue, At(0), milliseconds);
+        RoundTrip(queue, At(milliseconds), milliseconds);
+        return queue;
+    }
+
     /// <summary>Returns groups on one thread. Each knows what its commands cost, and has more of them waiting.</summary>
     private List<AdmissionControl<string>> FloodedGroups(int count, int costMs)
     {
         var budget = new WorkBudget(threads: 1);
-        var groups = Enumerable.Range(0, count).Select(_ => new AdmissionControl<string>(long.MaxValue, _ => 0, Drop, budget)).ToList();
+        var groups = Enumerable.Range(0, count).Select(_ => new AdmissionControl<string>(long.MaxValue, _ => 0, Drop, null, budget)).ToList();
         foreach (var group in groups)
         {
             for (var i = 0; i < 20; i++)

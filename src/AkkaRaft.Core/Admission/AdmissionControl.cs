@@ -8,8 +8,10 @@ namespace AkkaRaft.Core.Admission;
 /// <param name="capacityBytes">The most memory for waiting commands, and again for waiting queries.</param>
 /// <param name="typeOf">Returns a hash of a request's type. Requests of one type are expected to cost about the same.</param>
 /// <param name="drop">Rejects a request that has waited for too long.</param>
+/// <param name="isCanceled">Whether a request's caller has given up.</param>
 /// <param name="budget">What the server shares with the other groups of its node, or null if it has its own thread.</param>
-internal sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeOf, Action<Ticket<T>> drop, WorkBudget? budget = null)
+internal sealed class AdmissionControl<T>(
+    long capacityBytes, Func<T, int> typeOf, Action<Ticket<T>> drop, Func<T, bool>? isCanceled = null, WorkBudget? budget = null)
 {
     /// <summary>
     /// How long a request may wait for the state machine before admission pauses. This covers what the pacer does not see: wrong
@@ -17,11 +19,8 @@ internal sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeO
     /// </summary>
     private static readonly TimeSpan MaxDelay = 3 * Pacer.Burst;
 
-    /// <summary>The longest wait under overload. The clients' windows keep the wait below this, unless there are very many.</summary>
+    /// <summary>The longest wait while a queue holds more work than it can finish.</summary>
     private static readonly TimeSpan MaxQueueDelay = TimeSpan.FromSeconds(1);
-
-    /// <summary>Lower than a client's. A server that noticed overload late would shed its clients' backlog after the flood.</summary>
-    private const int MinExcess = 1;
 
     /// <summary>This much work needs no budget. So quick requests are served while other groups are flooded.</summary>
     private static readonly TimeSpan Allowance = TimeSpan.FromMilliseconds(2);
@@ -38,10 +37,11 @@ internal sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeO
     private TimeSpan _admitted;
 
     /// <summary>A leader's commands. Their window also limits what waits for the disks and the followers.</summary>
-    public RequestQueue<T> Commands { get; } = new(capacityBytes, MaxQueueDelay, drop, minExcess: MinExcess);
+    /// <remarks>No request jumps the queue here. Its short wait would open its client's window to the whole flood.</remarks>
+    public RequestQueue<T> Commands { get; } = new(capacityBytes, drop, isCanceled, favorsNewest: false);
 
     /// <summary>The queries that the protocol has allowed. A later state meets their consistency level too.</summary>
-    public RequestQueue<T> Queries { get; } = new(capacityBytes, MaxQueueDelay, drop, minExcess: MinExcess);
+    public RequestQueue<T> Queries { get; } = new(capacityBytes, drop, isCanceled, favorsNewest: false);
 
     /// <summary>Whether any request waits. If so, call <see cref="DropLate"/> and <see cref="Admit"/> every 50 ms.</summary>
     public bool HasWaiting => Commands.Count + Queries.Count > 0;
@@ -116,8 +116,25 @@ internal sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeO
     /// <summary>Drops the requests that have waited for too long.</summary>
     public void DropLate(TimeSpan now)
     {
-        Commands.DropLate(now);
-        Queries.DropLate(now);
+        DropLateIn(Commands, now);
+        DropLateIn(Queries, now);
+    }
+
+    private void DropLateIn(RequestQueue<T> queue, TimeSpan now)
+    {
+        queue.DropLate(now);
+        if (!queue.HasDropped || queue.Count == 0)
+        {
+            return;
+        }
+
+        // The windows keep this queue short, unless even the smallest ones of all clients add up to too much. Such a backlog would
+        // outlast its flood by a whole timeout.
+        var work = queue.Waiting.Sum(ticket => _pacer.CostOf(typeOf(ticket.Request)).Ticks);
+        if (now.Ticks + work > queue.Waiting.Max(ticket => ticket.Deadline.Ticks))
+        {
+            queue.DropAll(ticket => now - ticket.ArrivedAt > MaxQueueDelay, now);
+        }
     }
 
     private bool TryClaimBudget(Ticket<T> ticket, TimeSpan now)

@@ -3,9 +3,6 @@ namespace AkkaRaft.Core.Admission;
 /// <summary>Divides a request's timeout between its client's queue and its server's. All times are monotonic.</summary>
 internal static class Deadlines
 {
-    /// <summary>The longest wait in a client under overload. With the wait at the server, a request then takes about a second.</summary>
-    public static readonly TimeSpan MaxClientDelay = TimeSpan.FromMilliseconds(500);
-
     /// <summary>The time that is left for the network, and for a wrong estimate. A late command would be indeterminate.</summary>
     private static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(400);
 

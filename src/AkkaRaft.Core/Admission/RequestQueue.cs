@@ -3,20 +3,23 @@ using System.Diagnostics.CodeAnalysis;
 namespace AkkaRaft.Core.Admission;
 
 /// <summary>
-/// Holds requests until a window has room for them, shares that room among their callers, and drops those that would be late. A dropped
-/// request has never started, so it is safe to retry. Clients and servers both use this queue. Not thread-safe.
+/// Holds requests until a window has room for them, and shares that room among their callers. Clients and servers both use this queue. Not
+/// thread-safe.
 /// </summary>
+/// <remarks>
+/// A request waits for its turn until it is canceled, or can no longer end before its deadline. It is then dropped, and is safe to retry.
+/// While its caller is expected to give up before it could end, it is deferred: the others pass it until that moment is over.
+/// </remarks>
 /// <typeparam name="T">The shell's type for a request.</typeparam>
 /// <param name="capacityBytes">The most memory for waiting requests. One flow gets half of it.</param>
-/// <param name="maxDelay">The longest wait under overload. In a burst, a request may wait until its deadline.</param>
 /// <param name="drop">Rejects a request. It must not use this queue.</param>
 /// <param name="isCanceled">Whether a request's caller has given up, or null if callers cannot.</param>
-/// <param name="minExcess">
-/// See <see cref="DelayLimit"/>. The default is for clients: among many slow ones, some always have an excess of one by chance.
+/// <param name="favorsNewest">
+/// Whether each dropped request lets a later one go first. A flood is then served without the wait. The later one only takes the turn that
+/// has become free, so a queue that fits into its deadlines again stops dropping.
 /// </param>
 [SuppressMessage("Naming", "CA1711", Justification = "It is a queue, although not a collection.")]
-internal sealed class RequestQueue<T>(
-    long capacityBytes, TimeSpan maxDelay, Action<Ticket<T>> drop, Func<T, bool>? isCanceled = null, int minExcess = 2)
+internal sealed class RequestQueue<T>(long capacityBytes, Action<Ticket<T>> drop, Func<T, bool>? isCanceled = null, bool favorsNewest = true)
 {
     /// <summary>For the flows' shares, one tick of 100 ns counts as this many bytes. That is a link of 100 MB/s.</summary>
     private const int BytesPerTick = 10;
@@ -24,17 +27,20 @@ internal sealed class RequestQueue<T>(
     /// <summary>For the flows' shares, each request costs this much in addition to its bytes and its work.</summary>
     private static readonly TimeSpan BaseCost = TimeSpan.FromMicroseconds(20);
 
-    private readonly FairQueue<T> _queue = new(capacityBytes);
-    private readonly Window<T> _window = new();
-    private readonly DelayLimit _limit = new(maxDelay, minExcess);
-    private readonly StallDetector _stall = new();
-    private long _starts;
+    /// <summary>How late the news of a cancellation may be. A client tells its server every 100 ms.</summary>
+    private static readonly TimeSpan CancellationDelay = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>The waiting requests, plus all that were ever rejected here or dropped by a server. Only its change matters.</summary>
-    private long _unserved;
+    private readonly FairQueue<T> _queue = new(capacityBytes, favorsNewest);
+    private readonly Window<T> _window = new();
 
     /// <summary>The number of waiting requests.</summary>
     public int Count => _queue.Count;
+
+    /// <summary>The waiting requests. Those of one flow are in order.</summary>
+    public IEnumerable<Ticket<T>> Waiting => _queue.Tickets;
+
+    /// <summary>Whether a request has been dropped since the queue was last empty.</summary>
+    public bool HasDropped { get; private set; }
 
     /// <summary>When a server last served or dropped a request, or null.</summary>
     public TimeSpan? AnsweredAt => _window.AnsweredAt;
@@ -42,26 +48,23 @@ internal sealed class RequestQueue<T>(
     /// <summary>Adds a request. Returns false if its flow has used its share of the memory.</summary>
     public bool TryAdd(Ticket<T> ticket)
     {
-        _limit.OnArrived();
-        _stall.OnArrived(waiting: Count, inProgress: _window.Count, ticket.ArrivedAt);
-        _unserved++;
-        ticket.UnservedAtArrival = _unserved;
-        ticket.StartsBefore = _starts;
+        HasDropped &= Count > 0;
         return _queue.TryEnqueue(ticket);
     }
 
-    /// <summary>Returns the request that may start now, or null. It drops the late requests before it.</summary>
+    /// <summary>Returns the request that may start now, or null. It drops or defers the requests before it.</summary>
     public Ticket<T>? Next(TimeSpan now)
     {
         while (_window.HasRoom && _queue.Peek() is { } ticket)
         {
-            if (!IsLate(ticket, now))
+            if (IsLate(ticket, now))
+            {
+                Drop(ticket, now);
+            }
+            else if (!IsGivingUp(ticket, now) || !_queue.TryDefer(ticket))
             {
                 return ticket;
             }
-
-            _queue.Skip();
-            Drop(ticket, now);
         }
 
         return null;
@@ -73,56 +76,53 @@ internal sealed class RequestQueue<T>(
         ticket.Waited = now - ticket.ArrivedAt;
         _queue.Dequeue(charge: (BaseCost + ticket.ExpectedCost).Ticks + (ticket.SizeBytes / BytesPerTick));
         _window.Start(ticket, now);
-        _limit.OnStarted(now);
-        _starts++;
-        _unserved--;
     }
 
-    /// <summary>Shrinks the window, because the server has dropped a request. Release the ticket when that request ends.</summary>
-    /// <param name="ticket">The request.</param>
-    /// <param name="now">Monotonic time.</param>
-    /// <param name="queueDelay">How long it has waited in its server's queue.</param>
-    public void OnShed(Ticket<T> ticket, TimeSpan now, TimeSpan queueDelay)
-    {
-        ticket.Window?.LimitRequests(ticket, now, queueDelay);
-
-        // A server that drops the excess keeps this queue at one length. So growth shows only if its drops are counted too.
-        _unserved++;
-        _stall.OnDropped(ticket.ArrivedAt, now);
-        var hasGrown = _unserved > ticket.UnservedAtArrival && !_stall.Explains(ticket.ArrivedAt);
-        _limit.OnShed(ticket.Waited, hasGrown, now);
-    }
-
-    /// <summary>Drops the late requests of all flows. Call this several times a second while any request waits.</summary>
+    /// <summary>
+    /// Drops the late requests of all flows, and resumes those whose callers have stayed. Call this several times a second while any waits.
+    /// </summary>
     public void DropLate(TimeSpan now)
     {
-        foreach (var ticket in _queue.RemoveAll(ticket => IsLate(ticket, now)))
+        DropAll(ticket => IsLate(ticket, now), now);
+        foreach (var ticket in _queue.Deferred.Where(ticket => !IsGivingUp(ticket, now)).Reverse())
         {
-            Drop(ticket, now);
+            _queue.Resume(ticket);
         }
     }
 
-    /// <summary>Removes and returns all waiting requests. Those of one flow are in order.</summary>
-    public IEnumerable<T> TakeAll() => Count == 0 ? [] : _queue.RemoveAll(_ => true).Select(ticket => ticket.Request);
+    /// <summary>Drops the matching requests.</summary>
+    public void DropAll(Func<Ticket<T>, bool> matches, TimeSpan now) => Waiting.Where(matches).ToList().ForEach(ticket => Drop(ticket, now));
 
-    /// <summary>Whether more requests wait now than have started since this one arrived.</summary>
-    private bool HasGrownSince(Ticket<T> ticket) => Count > _starts - ticket.StartsBefore;
+    /// <summary>Removes and returns all waiting requests. Those of one flow are in order.</summary>
+    public IEnumerable<T> TakeAll()
+    {
+        if (Count == 0)
+        {
+            return [];
+        }
+
+        var tickets = Waiting.ToList();
+        tickets.ForEach(_queue.Drop);
+        return tickets.Select(ticket => ticket.Request);
+    }
 
     private bool IsLate(Ticket<T> ticket, TimeSpan now)
     {
         // The last latency may be that of a stall or a failover. Only a standing one may take away a request's time.
         var time = (ticket.Deadline - ticket.ArrivedAt).Ticks;
         var reserve = Math.Min(_window.StandingLatency.Ticks, time * 4 / 5);
-        return _limit.IsExceeded(now - ticket.ArrivedAt, now) || (ticket.Deadline - now).Ticks < reserve
-            || isCanceled?.Invoke(ticket.Request) == true;
+        return (ticket.Deadline - now).Ticks < reserve || isCanceled?.Invoke(ticket.Request) == true;
     }
+
+    /// <summary>Latencies vary. Without a margin, every second request that starts at the last moment would be wasted.</summary>
+    private bool IsGivingUp(Ticket<T> ticket, TimeSpan now) =>
+        ticket.GivesUpAt is { } at && now > at - (1.5 * _window.StandingLatency) && now < at + CancellationDelay;
 
     private void Drop(Ticket<T> ticket, TimeSpan now)
     {
+        _queue.Drop(ticket);
+        HasDropped = true;
         ticket.Waited = now - ticket.ArrivedAt;
-        _stall.OnDropped(ticket.ArrivedAt, now);
-        var hasGrown = HasGrownSince(ticket) && !_stall.Explains(ticket.ArrivedAt);
-        _limit.OnDropped(ticket.Waited, hasGrown, now);
         drop(ticket);
     }
 }

@@ -7,7 +7,7 @@ internal sealed class Ticket<T>(T request)
     /// <summary>The request.</summary>
     public T Request => request;
 
-    /// <summary>A hash of the caller. The requests of one flow keep their order, and each flow gets an equal share.</summary>
+    /// <summary>A hash of the caller. Each flow gets an equal share.</summary>
     public required int Flow { get; init; }
 
     /// <summary>The size of the serialized request.</summary>
@@ -18,6 +18,9 @@ internal sealed class Ticket<T>(T request)
 
     /// <summary>When the request should have ended. It is dropped unless it can start early enough for that.</summary>
     public required TimeSpan Deadline { get; init; }
+
+    /// <summary>When the request's caller is expected to cancel it, or null.</summary>
+    public TimeSpan? GivesUpAt { get; init; }
 
     /// <summary>How long the request was queued. It is set when the request starts or is dropped.</summary>
     public TimeSpan Waited { get; internal set; }
@@ -31,11 +34,8 @@ internal sealed class Ticket<T>(T request)
     /// <summary>What the window had delivered when the request started.</summary>
     internal Delivered DeliveredBefore { get; set; }
 
-    /// <summary>How many requests of its queue had started when it arrived.</summary>
-    internal long StartsBefore { get; set; }
-
-    /// <summary>Its queue's count of unserved requests when it arrived, itself included.</summary>
-    internal long UnservedAtArrival { get; set; }
+    /// <summary>The request's place while it waits.</summary>
+    internal LinkedListNode<Ticket<T>>? Place { get; set; }
 
     /// <summary>The window's latency when the request started.</summary>
     internal TimeSpan LatencyBefore { get; set; }
@@ -52,6 +52,9 @@ internal sealed class Ticket<T>(T request)
     /// <param name="queueDelay">How long it has waited in its server's queue.</param>
     public void Complete(TimeSpan now, int answerBytes = 0, TimeSpan queueDelay = default) =>
         Window?.Complete(this, now, answerBytes, queueDelay);
+
+    /// <summary>Shrinks the window, because the server has dropped the request. Release the ticket when the request ends.</summary>
+    public void OnShed(TimeSpan now, TimeSpan queueDelay) => Window?.LimitRequests(this, now, queueDelay);
 
     /// <summary>Frees the request's room in its window. If an answer still comes, call <see cref="Complete"/> too.</summary>
     public void Release() => Window?.Release(this);

@@ -38,14 +38,18 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, Secret 
 
     public LocalClient Store => Member.Store;
 
-    public Caller Caller => new(Token, Flow: EtcdConnection.Of(Http)!.GetHashCode(), TimeLeft, IsUrgent);
+    public Caller Caller => new(Token, Flow: EtcdConnection.Of(Http)!.GetHashCode(), TimeLeft, IsUrgent, Cancellation);
+
+    /// <summary>Whether the call may write after its caller has left. A lock or a campaign must still delete its key.</summary>
+    private bool OutlivesCaller => Ended.CanBeCanceled;
+
+    private CancellationToken Cancellation => OutlivesCaller ? default : Http.RequestAborted;
 
     private TimeSpan TimeLeft
     {
         get
         {
-            // A lock or a campaign must still delete its key after its deadline.
-            var deadline = Ended.CanBeCanceled ? null : Http.Features.Get<IServerCallContextFeature>()?.ServerCallContext.Deadline;
+            var deadline = OutlivesCaller ? null : Http.Features.Get<IServerCallContextFeature>()?.ServerCallContext.Deadline;
             var left = deadline - DateTime.UtcNow ?? LocalClient.Timeout;
             return TimeSpan.FromTicks(Math.Clamp(left.Ticks, MinTimeLeft.Ticks, LocalClient.Timeout.Ticks));
         }

@@ -83,7 +83,7 @@ internal sealed class LocalClient : IDisposable
     public async ValueTask<StoreResponse> WriteAsync(IMessage command, Caller caller)
     {
         var request = new StoreRequest(command, caller.Token) { Flow = caller.Flow, Timeout = caller.Timeout, IsUrgent = caller.IsUrgent };
-        var committed = await RaftClient.ProposeAsync<StoreResponse>(request).ConfigureAwait(false);
+        var committed = await RaftClient.ProposeAsync<StoreResponse>(request, caller.Cancellation).ConfigureAwait(false);
         lock (_gate)
         {
             _lastWrittenIndex = Math.Max(_lastWrittenIndex, committed.Index.Value);
@@ -333,7 +333,9 @@ internal sealed class LocalClient : IDisposable
 /// <param name="Flow">A hash of their connection. Under overload, each gets an equal share.</param>
 /// <param name="Timeout">How long they still wait.</param>
 /// <param name="IsUrgent">Whether their write passes the others.</param>
-internal readonly record struct Caller(Secret Token, int Flow, TimeSpan Timeout, bool IsUrgent = false);
+/// <param name="Cancellation">Canceled when they leave.</param>
+internal readonly record struct Caller(
+    Secret Token, int Flow, TimeSpan Timeout, bool IsUrgent = false, CancellationToken Cancellation = default);
 
 /// <summary>A hash of the keys and values at some revision, with the store's newest and oldest revisions.</summary>
 internal sealed record KeysHash(uint Hash, long Revision, long CompactedRevision);

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using AkkaRaft.Client;
 using AkkaRaft.Core.Admission;
 
 namespace AkkaRaft.KeyValue.Client;
@@ -20,26 +21,29 @@ internal sealed class ScanQueue(int maxRunning, ITimeProvider clock, Action onRe
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _gate = new();
+    private readonly Patience _patience = new(clock);
     private int _running;
     private TimeSpan _sweptAt;
 
-    private RequestQueue<TaskCompletionSource<bool>> Queue => field ??= new(CapacityBytes, Deadlines.MaxClientDelay, Reject);
+    private RequestQueue<Scan> Queue => field ??= new(CapacityBytes, Reject, scan => scan.Cancellation.IsCancellationRequested);
 
-    /// <summary>Runs a read on the thread pool when it is its turn. Returns null if it cannot start in time.</summary>
+    /// <summary>Runs a read on the thread pool when it is its turn. Returns null if it cannot start in time, or is canceled.</summary>
     /// <remarks>An exception would make a rejection cost about as much as a read.</remarks>
     public async Task<T?> RunAsync<T>(Caller caller, int requestBytes, Func<T> read)
         where T : class
     {
         var now = clock.HighResMonotonicClock;
-        var ticket = new Ticket<TaskCompletionSource<bool>>(new(TaskCreationOptions.RunContinuationsAsynchronously))
+        using var learning = caller.Cancellation.Register(() => _patience.OnCanceled(askedAt: now));
+        var ticket = new Ticket<Scan>(new Scan(caller.Cancellation))
         {
             Flow = caller.Flow,
             SizeBytes = CallBytes + requestBytes,
             ArrivedAt = now,
             Deadline = Deadlines.AtServer(now, caller.Timeout),
+            GivesUpAt = now + _patience.Of(caller.Cancellation),
         };
         Enqueue(ticket);
-        if (!await ticket.Request.Task.ConfigureAwait(false))
+        if (!await ticket.Request.MayRun.Task.ConfigureAwait(false))
         {
             return null;
         }
@@ -56,7 +60,7 @@ internal sealed class ScanQueue(int maxRunning, ITimeProvider clock, Action onRe
         }
     }
 
-    private void Enqueue(Ticket<TaskCompletionSource<bool>> ticket)
+    private void Enqueue(Ticket<Scan> ticket)
     {
         using var scope = _gate.EnterScope();
 
@@ -75,7 +79,7 @@ internal sealed class ScanQueue(int maxRunning, ITimeProvider clock, Action onRe
         StartWaiting();
     }
 
-    private void OnEnded(Ticket<TaskCompletionSource<bool>> ticket)
+    private void OnEnded(Ticket<Scan> ticket)
     {
         using var scope = _gate.EnterScope();
         _running--;
@@ -90,13 +94,22 @@ internal sealed class ScanQueue(int maxRunning, ITimeProvider clock, Action onRe
         {
             _running++;
             Queue.Start(ticket, now);
-            ticket.Request.SetResult(true);
+            ticket.Request.MayRun.SetResult(true);
         }
     }
 
-    private void Reject(Ticket<TaskCompletionSource<bool>> ticket)
+    private void Reject(Ticket<Scan> ticket)
     {
-        onRejected();
-        ticket.Request.SetResult(false);
+        if (!ticket.Request.Cancellation.IsCancellationRequested)
+        {
+            onRejected();
+        }
+
+        ticket.Request.MayRun.SetResult(false);
+    }
+
+    private sealed record Scan(CancellationToken Cancellation)
+    {
+        public TaskCompletionSource<bool> MayRun { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

@@ -36,6 +36,12 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
     /// <summary>The caller's token. It is set before the actor gets the call.</summary>
     public CancellationToken Cancellation { get; set; }
 
+    /// <summary>How long the caller is expected to wait before it cancels, or null. It is set together with the token.</summary>
+    public TimeSpan? Patience { get; set; }
+
+    /// <summary>Whether the server has been told that the call is canceled.</summary>
+    public bool IsCancellationSent { get; set; }
+
     /// <summary>Replaces the client's timeout for this call.</summary>
     public TimeSpan? Timeout { get; init; }
 

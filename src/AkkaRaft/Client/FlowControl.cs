@@ -33,11 +33,18 @@ internal sealed class FlowControl<T>(long capacityBytes, Action<Ticket<T>> drop,
         }
     }
 
-    public static Ticket<T> TicketFor(T owner, ClientRequest request, int flow, TimeSpan now, TimeSpan timeout) =>
-        new(owner) { Flow = flow, SizeBytes = request.SizeBytes(), ArrivedAt = now, Deadline = Deadlines.InClient(now, timeout) };
+    public static Ticket<T> TicketFor(T owner, ClientRequest request, int flow, TimeSpan now, TimeSpan timeout, TimeSpan? patience) =>
+        new(owner)
+        {
+            Flow = flow,
+            SizeBytes = request.SizeBytes(),
+            ArrivedAt = now,
+            Deadline = Deadlines.InClient(now, timeout),
+            GivesUpAt = now + patience,
+        };
 
     /// <summary>Resizes a request's window. A rejection for another reason than load says nothing about the capacity.</summary>
-    public static void OnAnswer(RequestQueue<T>? queue, Ticket<T>? ticket, Answer answer, TimeSpan now)
+    public static void OnAnswer(Ticket<T>? ticket, Answer answer, TimeSpan now)
     {
         if (answer is ResultAnswer or NoResultAnswer or WaitingAnswer)
         {
@@ -45,7 +52,7 @@ internal sealed class FlowControl<T>(long capacityBytes, Action<Ticket<T>> drop,
         }
         else if (answer is FailureAnswer { IsShed: true })
         {
-            queue?.OnShed(ticket!, now, answer.QueueDelay);
+            ticket?.OnShed(now, answer.QueueDelay);
         }
     }
 
@@ -64,7 +71,7 @@ internal sealed class FlowControl<T>(long capacityBytes, Action<Ticket<T>> drop,
             return _queues[MaxWindows - 1];
         }
 
-        queue = new RequestQueue<T>(capacityBytes, Deadlines.MaxClientDelay, drop, isCanceled);
+        queue = new RequestQueue<T>(capacityBytes, drop, isCanceled);
         _byKind.Add(kind, queue);
         _queues.Add(queue);
         return queue;

@@ -52,9 +52,13 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     /// <summary>The callers hold these requests in memory anyway, so only <c>max-pending-requests</c> limits them.</summary>
     private FlowControl<Call> Queued => field ??= new(capacityBytes: long.MaxValue, OnDropped, call => call.IsCanceled);
 
-    /// <summary>Returns the messages that ask a server whether it has these calls.</summary>
+    /// <summary>Returns the messages that ask a server whether it has these calls, and tell it which of them are canceled.</summary>
     public static IEnumerable<ClientMessage> ChecksOf(IEnumerable<Call> overdue) =>
-        overdue.Select(call => call.Id).Chunk(MaxOverduePerMessage).Select(ids => new ClientMessage { Overdue = ids });
+        overdue.Chunk(MaxOverduePerMessage).Select(calls => new ClientMessage
+        {
+            Overdue = [.. calls.Select(call => call.Id)],
+            Canceled = [.. calls.Where(call => call.IsCancellationSent).Select(call => call.Id)],
+        });
 
     public void Add(Call call)
     {
@@ -89,7 +93,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         }
 
         // This queue has no limit on bytes, so it takes every call.
-        call.Ticket = FlowControl<Call>.TicketFor(call, call.Request, call.Flow, call.AskedAt, call.Deadline - call.AskedAt);
+        call.Ticket = FlowControl<Call>.TicketFor(call, call.Request, call.Flow, call.AskedAt, call.Deadline - call.AskedAt, call.Patience);
         call.Queue.TryAdd(call.Ticket);
         StartQueued(call.AskedAt);
     }
@@ -182,13 +186,19 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
 
     /// <summary>
     /// Returns the commands and queries whose server should be asked whether it has them: Akka.Remote can lose a message on a working
-    /// connection. Other overdue calls are no larger than that question, so they are prepared to be sent again.
+    /// connection. Other overdue calls are no larger than that question, so they are prepared to be sent again. A canceled call is
+    /// overdue at once, so that its server can drop it.
     /// </summary>
     public List<Call> TakeOverdue(TimeSpan now)
     {
         Abandon(call => call.Payload is null && IsOverdue(call, now));
-        var overdue = Sent.Values.Where(call => IsOverdue(call, now)).ToList();
-        overdue.ForEach(call => call.CheckedAt = now);
+        var overdue = Sent.Values.Where(call => IsOverdue(call, now) || IsNewlyCanceled(call)).ToList();
+        foreach (var call in overdue)
+        {
+            call.CheckedAt = now;
+            call.IsCancellationSent = call.IsCanceled;
+        }
+
         return overdue;
     }
 
@@ -199,7 +209,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
             return;
         }
 
-        FlowControl<Call>.OnAnswer(call.Queue, call.Ticket, answer, now);
+        FlowControl<Call>.OnAnswer(call.Ticket, answer, now);
         if (call.IsLate)
         {
             call.Ticket!.Release();
@@ -365,26 +375,31 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         }
     }
 
-    private ClientRequest RequestOf(Call call, TimeSpan now) => call.Request switch
+    private ClientRequest RequestOf(Call call, TimeSpan now)
     {
-        ProposeRequest { Entry: Command command } proposal when call.InSession is var (session, sequence) => proposal with
+        var request = call.Request with
         {
             Id = call.Id,
             MaxAnswerBytes = settings.MaxAnswerBytes,
-            TimeLeft = TimeLeft(call, now),
-            Entry = new SessionCommand(session.Id, sequence, session.Acknowledged, command),
-            RetriedIn = call.MayBeInLog ? call.Attempt.Term : Term.Zero,
-        },
+            TimeLeft = ClientRequest.TimeUntil(call.Deadline, now),
+            GivesUpEarlyBy = call.Ticket?.GivesUpAt is { } at && at < call.Deadline ? call.Deadline - at : TimeSpan.Zero,
+        };
+        return request switch
+        {
+            ProposeRequest { Entry: Command command } proposal when call.InSession is var (session, sequence) => proposal with
+            {
+                Entry = new SessionCommand(session.Id, sequence, session.Acknowledged, command),
+                RetriedIn = call.MayBeInLog ? call.Attempt.Term : Term.Zero,
+            },
+            QueryRequest query when call.WaitingSince is { } since => query with { Waited = now - since },
 
-        QueryRequest query when call.WaitingSince is { } since =>
-            query with { Id = call.Id, MaxAnswerBytes = settings.MaxAnswerBytes, TimeLeft = TimeLeft(call, now), Waited = now - since },
+            // Reserve a tenth of the remaining time for the answer to arrive.
+            ChangeMembersRequest change when call.Deadline > now => change with { ProbeTime = (call.Deadline - now) * 0.9 },
+            _ => request,
+        };
+    }
 
-        // Reserve a tenth of the remaining time for the answer to arrive.
-        ChangeMembersRequest change when call.Deadline > now => change with { Id = call.Id, ProbeTime = (call.Deadline - now) * 0.9 },
-        var request => request with { Id = call.Id, MaxAnswerBytes = settings.MaxAnswerBytes, TimeLeft = TimeLeft(call, now) },
-    };
-
-    private static TimeSpan TimeLeft(Call call, TimeSpan now) => ClientRequest.TimeUntil(call.Deadline, now);
+    private static bool IsNewlyCanceled(Call call) => call is { IsCanceled: true, IsCancellationSent: false, Payload: not null };
 
     /// <summary>Whether a call has gone unanswered for too long. The time grows with each attempt, to spare a slow server.</summary>
     private bool IsOverdue(Call call, TimeSpan now)

@@ -17,6 +17,9 @@ internal sealed record ClientMessage(params IReadOnlyList<ClientRequest> Request
     /// <summary>The ids of unanswered requests. The server sends a <see cref="LostAnswer"/> for each that it lacks.</summary>
     public IReadOnlyList<long> Overdue { get; init; } = [];
 
+    /// <summary>The ids of requests whose callers have left. The server drops those that still wait for their admission.</summary>
+    public IReadOnlyList<long> Canceled { get; init; } = [];
+
     /// <summary>How many requests the client has rejected for overload since its last report. The server only counts them.</summary>
     public int Shed { get; init; }
 

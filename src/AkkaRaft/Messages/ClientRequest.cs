@@ -26,13 +26,19 @@ internal abstract record ClientRequest
     /// <summary>How long the client still waits, like gRPC's timeout; 0 if it has not said. Clocks differ, so this is a duration.</summary>
     public TimeSpan TimeLeft { get; init; }
 
+    /// <summary>How long before the end of <see cref="TimeLeft"/> the caller is expected to cancel; 0 if it is not.</summary>
+    public TimeSpan GivesUpEarlyBy { get; init; }
+
     /// <summary>
     /// Whether the request passes its client's other requests, and is retried under overload, as with the renewal of a lease.
     /// </summary>
     public bool IsUrgent { get; init; }
 
-    /// <summary>The end of <see cref="TimeLeft"/> on the receiving server's clock. That server sets the next three too.</summary>
+    /// <summary>The end of <see cref="TimeLeft"/> on the receiving server's clock. That server sets the next four too.</summary>
     public TimeSpan? Deadline { get; init; }
+
+    /// <summary>Whether the client has reported that the caller has left.</summary>
+    public bool IsCanceled { get; set; }
 
     /// <summary>The place of an admitted request, until it ends.</summary>
     public Ticket<ClientRequest>? Ticket { get; set; }
@@ -64,8 +70,8 @@ internal abstract record ClientRequest
     /// <summary>An upper estimate of the serialized size. The constants cover ids, tags and lengths.</summary>
     public int SizeBytes() => this switch
     {
-        ProposeRequest proposal => 82 + Token.Length + proposal.Entry.SizeBytes + (proposal.TraceParent?.Length ?? 0),
-        QueryRequest query => 102 + Token.Length + (query.Query?.SizeBytes ?? 0),
+        ProposeRequest proposal => 92 + Token.Length + proposal.Entry.SizeBytes + (proposal.TraceParent?.Length ?? 0),
+        QueryRequest query => 112 + Token.Length + (query.Query?.SizeBytes ?? 0),
         _ => 4096,
     };
 }

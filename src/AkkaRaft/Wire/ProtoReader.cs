@@ -70,6 +70,7 @@ internal static partial class ProtoReader
         History = Number(message.History),
         Forwarding = message.Forwarding is { } route ? Read(route) : null,
         Overdue = [.. message.Overdue],
+        Canceled = [.. message.Canceled],
         Shed = message.Shed,
     };
 
@@ -203,6 +204,7 @@ internal static partial class ProtoReader
             MaxAnswerBytes = request.MaxAnswerBytes,
             Token = request.Token,
             TimeLeft = Time(request.TimeLeft),
+            GivesUpEarlyBy = Time(request.GivesUpEarlyBy),
             IsUrgent = request.IsUrgent,
         };
     }

@@ -51,6 +51,20 @@ public sealed class ScanQueueTests : ITimeProvider
     }
 
     [Fact]
+    public async Task A_read_whose_caller_has_left_does_not_run_and_is_no_overload()
+    {
+        using var connection = new CancellationTokenSource();
+        var left = ReadAsync(Flooder with { Cancellation = connection.Token });
+        var patient = ReadAsync(Flooder);
+
+        await connection.CancelAsync();
+        _first.SetResult("");
+
+        Assert.Null(await left);
+        Assert.Equal(("1", 0), (await patient, _rejections));
+    }
+
+    [Fact]
     public async Task A_connection_has_at_most_128_MiB_of_reads_waiting()
     {
         var flood = Enumerable.Range(0, 40).Select(_ => ReadAsync(Flooder, requestBytes: 4 << 20)).ToList();

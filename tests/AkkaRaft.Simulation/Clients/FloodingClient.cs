@@ -11,7 +11,7 @@ internal sealed class FloodingClient(World world, int number, long cost, bool is
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     private readonly RequestQueue<FloodCall> _queue =
-        new(long.MaxValue, Deadlines.MaxClientDelay, drop: ticket => ticket.Request.IsRejected = true);
+        new(long.MaxValue, drop: ticket => ticket.Request.IsRejected = true);
 
     private readonly List<Ticket<FloodCall>> _sent = [];
     private SimulatedServer? _leader;
@@ -69,7 +69,7 @@ internal sealed class FloodingClient(World world, int number, long cost, bool is
         }
         else if (answer.Failure is Rejection { Reason: RejectionReason.Overloaded })
         {
-            _queue.OnShed(ticket, Now, queueDelay);
+            ticket.OnShed(Now, queueDelay);
         }
 
         ticket.Request.IsRejected = answer.Failure is Rejection;

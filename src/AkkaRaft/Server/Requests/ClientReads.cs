@@ -31,6 +31,7 @@ internal sealed class ClientReads(RaftSettings settings, ServerContext server, P
             return;
         }
 
+        query = access.Guard(query);
         Admission.Hold(query);
         if (_queries.Count + pending.Queries >= settings.Protocol.MaxPendingReads)
         {
@@ -38,7 +39,7 @@ internal sealed class ClientReads(RaftSettings settings, ServerContext server, P
             return;
         }
 
-        _queries.Add(access.Guard(query));
+        _queries.Add(query);
     }
 
     /// <summary>Returns one read for each kind of batched query.</summary>

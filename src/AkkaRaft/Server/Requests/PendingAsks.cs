@@ -82,7 +82,7 @@ internal sealed class PendingAsks(
         {
             if (_pending.TryGetValue(answer.Id, out var ask))
             {
-                FlowControl<PendingAsk>.OnAnswer(ask.Queue, ask.Ticket, answer, Now);
+                FlowControl<PendingAsk>.OnAnswer(ask.Ticket, answer, Now);
                 OnAnswer(answer, ask, new RequestDiagnostics(answers.Server, answers.Term, answers.Server, [], Now - ask.AskedAt));
             }
         }
@@ -171,9 +171,8 @@ internal sealed class PendingAsks(
         // Each Ask has a temporary actor of its own, so its caller is its actor system.
         var sender = ask.Asker.Path;
         var flow = sender.Parent?.Name == "temp" ? sender.Address.GetHashCode() : ask.Asker.GetHashCode();
-        ask.Ticket = FlowControl<PendingAsk>.TicketFor(ask, ask.Request, flow, ask.AskedAt, settings.RequestTimeout);
-        ask.Queue = Queued.QueueOf(ask.Request, server: null);
-        if (!ask.Queue.TryAdd(ask.Ticket))
+        ask.Ticket = FlowControl<PendingAsk>.TicketFor(ask, ask.Request, flow, ask.AskedAt, settings.RequestTimeout, patience: null);
+        if (!Queued.QueueOf(ask.Request, server: null).TryAdd(ask.Ticket))
         {
             Shed(ask, "too many of this sender's requests are waiting");
             return;
@@ -328,8 +327,6 @@ internal sealed class PendingAsks(
         public required long? CorrelationId { get; init; }
 
         public TimeSpan Deadline { get; set; }
-
-        public RequestQueue<PendingAsk>? Queue { get; set; }
 
         public Ticket<PendingAsk>? Ticket { get; set; }
 

@@ -36,7 +36,7 @@ internal sealed class RequestAdmission
         _server = server;
         _pending = pending;
         _control = new AdmissionControl<ClientRequest>(
-            setup.Settings.Protocol.MaxUnappliedBytes, CostClassOf, Shed, setup.Replica?.Budget);
+            setup.Settings.Protocol.MaxUnappliedBytes, CostClassOf, Shed, request => request.IsCanceled, setup.Replica?.Budget);
     }
 
     public bool HasWaiting => _control.HasWaiting;
@@ -52,6 +52,15 @@ internal sealed class RequestAdmission
         if (request.Payload is not null)
         {
             _held[new RequestKey(request.Client, request.Id)] = request;
+        }
+    }
+
+    /// <summary>Marks requests whose callers have left. One that has been admitted goes on.</summary>
+    public void Cancel(IActorRef client, IReadOnlyList<long> ids)
+    {
+        foreach (var id in ids)
+        {
+            _held.GetValueOrDefault(new RequestKey(client, id))?.IsCanceled = true;
         }
     }
 
@@ -94,6 +103,7 @@ internal sealed class RequestAdmission
             SizeBytes = request.SizeBytes(),
             ArrivedAt = now,
             Deadline = Deadlines.AtServer(now, timeLeft),
+            GivesUpAt = request.GivesUpEarlyBy > TimeSpan.Zero ? request.Deadline - request.GivesUpEarlyBy : null,
         };
         if (!(isQuery ? _control.Queries : _control.Commands).TryAdd(ticket))
         {
@@ -221,7 +231,13 @@ internal sealed class RequestAdmission
     {
         ticket.Request.QueueDelay = ticket.Waited;
         _server.Diagnostics.Queued(ticket.Waited);
-        OnRejected(1);
+
+        // A caller may leave for any reason, so that alone is no overload.
+        if (!ticket.Request.IsCanceled)
+        {
+            OnRejected(1);
+        }
+
         _pending.Shed(ticket.Request, $"the request has waited in its queue for {ticket.Waited.TotalMilliseconds:0} ms");
     }
 

@@ -58,6 +58,7 @@ internal sealed class RequestBatch(
             Add(received, message);
         }
 
+        pending.Admission.Cancel(client, message.Canceled);
         if (message.Overdue.Count > 0)
         {
             pending.AnswerOverdue(client, message.Overdue);

@@ -41,11 +41,15 @@ public abstract class OverloadKit : RaftTestKit
         Pending,
         Succeeded,
         Rejected,
+        Canceled,
         Unknown,
     }
 
     /// <summary>How many queries have reached a state machine.</summary>
     protected int QueriesRun { get; private set; }
+
+    /// <summary>How many times longer than usual the state machines take from now on.</summary>
+    protected int Slowdown { get; set; } = 1;
 
     protected override bool ComparesStates => false;
 
@@ -65,7 +69,7 @@ public abstract class OverloadKit : RaftTestKit
         var outcome = new Outcome(Elapsed, isQuery);
         call.Ended = () => outcome.End(Elapsed, call.Task.Exception?.InnerException switch
         {
-            null when !call.IsCanceled => Ending.Succeeded,
+            null => call.IsCanceled ? Ending.Canceled : Ending.Succeeded,
             ProposalRejectedException or QueryFailedException { Reason: not null } => Ending.Rejected,
             _ => Ending.Unknown,
         });
@@ -73,13 +77,28 @@ public abstract class OverloadKit : RaftTestKit
         return outcome;
     }
 
-    /// <summary>Starts requests at a fixed rate, whether or not earlier ones have ended. The list fills as time passes.</summary>
-    protected List<Outcome> Offer(double perSecond, double seconds, Func<int, Outcome> start)
+    protected CancellationToken CancelAfter(double seconds)
+    {
+        var timeout = new CancellationTokenSource();
+        Sys.Scheduler.Advanced.ScheduleOnce(Seconds(seconds), timeout.Cancel);
+        return timeout.Token;
+    }
+
+    /// <summary>Starts requests whether or not earlier ones have ended. The list fills as time passes.</summary>
+    /// <remarks>They arrive at a fixed rate, or as a Poisson process if <paramref name="random"/> is given.</remarks>
+    protected List<Outcome> Offer(double perSecond, double seconds, Func<int, Outcome> start, Random? random = null)
     {
         List<Outcome> outcomes = [];
+        var count = 0;
+        var next = 0.5 / perSecond;
         for (var at = Step; at <= Seconds(seconds); at += Step)
         {
-            var due = (int)Math.Round(at.TotalSeconds * perSecond);
+            for (; next <= at.TotalSeconds; count++)
+            {
+                next += (random is null ? 1 : -Math.Log(1 - random.NextDouble())) / perSecond;
+            }
+
+            var due = count;
             Sys.Scheduler.Advanced.ScheduleOnce(at, () =>
             {
                 while (outcomes.Count < due)
@@ -131,7 +150,7 @@ public abstract class OverloadKit : RaftTestKit
 
     private TimeSpan CostOf(Command? payload) => (payload is null ? null : _codec.Decode(payload)) switch
     {
-        int milliseconds => TimeSpan.FromMilliseconds(milliseconds),
+        int milliseconds => TimeSpan.FromMilliseconds(Slowdown * milliseconds),
         string text => TimeSpan.FromMilliseconds(text.Count(character => character == '#')),
         _ => TimeSpan.Zero,
     };
@@ -142,10 +161,14 @@ public abstract class OverloadKit : RaftTestKit
 
         public TimeSpan EndedAt { get; private set; }
 
+        /// <summary>Runs when the call has ended.</summary>
+        public Action? Then { get; set; }
+
         public void End(TimeSpan now, Ending ending)
         {
             EndedAt = now;
             Ending = ending;
+            Then?.Invoke();
         }
     }
 
