@@ -16,12 +16,14 @@ internal static class FloodCommand
     private static readonly Option<double> Seconds = Measures.Number("--seconds", "The length of a flood.", 16.0, 1);
     private static readonly Option<int> Connections = Measures.Number("--connections", "The connections of the flood.", 4, 1);
     private static readonly Option<int> Keys = Measures.Number("--keys", "How many keys each request scans.", 50_000, 1);
+    private static readonly Option<double> Deadline = Measures.Number("--deadline", "The seconds of the flood's gRPC deadline.", 5.0, 0.1);
+    private static readonly Option<double> Patience = Measures.Number("--patience", "The seconds until callers cancel; 0 for never.", 0.0, 0);
 
     public static Command Create()
     {
         var command = new Command("flood", "Offers the store and etcd more than their capacities.")
         {
-            Kinds, Loads, Seconds, Connections, Keys,
+            Kinds, Loads, Seconds, Connections, Keys, Deadline, Patience,
         };
         var options = new SystemOptions().AddTo(command);
         command.SetAction((parsed, cancellation) => RunAsync(parsed, options, cancellation));
@@ -31,7 +33,7 @@ internal static class FloodCommand
     private static async Task RunAsync(ParseResult parsed, SystemOptions options, CancellationToken cancellation)
     {
         Console.WriteLine($"| System | Requests | {FloodResult.Header} | Elections | Lease | Peak memory |");
-        Console.WriteLine("| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | --- | ---: |");
+        Console.WriteLine("| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | --- | ---: |");
         var rows =
             from kind in parsed.GetRequiredValue(Kinds)
             from load in parsed.GetRequiredValue(Loads)
@@ -49,7 +51,8 @@ internal static class FloodCommand
             var term = await cluster.TermAsync(cancellation);
             var lease = await client.GrantLeaseAsync();
 
-            var flood = loop.FloodAsync(capacity, load, parsed.GetValue(Seconds), cancellation);
+            client.DeadlineSeconds = parsed.GetValue(Deadline);
+            var flood = loop.FloodAsync(capacity, load, parsed.GetValue(Seconds), new Manners(parsed.GetValue(Patience)), cancellation);
             var leaseFate = await client.KeepLeaseAsync(lease, until: flood) ? "kept" : "lost";
             var result = await flood;
 

@@ -18,7 +18,10 @@ internal sealed class ScanningClient(IReadOnlyList<string> urls, int connections
     private readonly GrpcChannel[] _channels = [.. Enumerable.Range(0, connections).Select(number => Connect(urls[number % urls.Count]))];
     private readonly GrpcChannel _quiet = Connect(urls[0]);
 
-    private static DateTime Deadline => DateTime.UtcNow.AddSeconds(5);
+    /// <summary>The gRPC deadline of the scans.</summary>
+    public double DeadlineSeconds { get; set; } = 5;
+
+    private DateTime Deadline => DateTime.UtcNow.AddSeconds(DeadlineSeconds);
 
     private KV.KVClient AnyClient => new(_channels[Random.Shared.Next(connections)]);
 
@@ -30,12 +33,12 @@ internal sealed class ScanningClient(IReadOnlyList<string> urls, int connections
         }
     }
 
-    public Task ScanAsync() => AnyClient.RangeAsync(Scan, deadline: Deadline).ResponseAsync;
+    public Task ScanAsync(CancellationToken token) => AnyClient.RangeAsync(Scan, deadline: Deadline, cancellationToken: token).ResponseAsync;
 
-    public Task ScanAndPutAsync()
+    public Task ScanAndPutAsync(CancellationToken token)
     {
         var transaction = new TxnRequest { Success = { new RequestOp { RequestRange = Scan }, Put(Random.Shared.Next(keys)) } };
-        return AnyClient.TxnAsync(transaction, deadline: Deadline).ResponseAsync;
+        return AnyClient.TxnAsync(transaction, deadline: Deadline, cancellationToken: token).ResponseAsync;
     }
 
     public async Task<long> GrantLeaseAsync() => (await new Lease.LeaseClient(_quiet).LeaseGrantAsync(new() { TTL = LeaseSeconds })).ID;

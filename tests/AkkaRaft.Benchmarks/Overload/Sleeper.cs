@@ -7,7 +7,8 @@ namespace AkkaRaft.Benchmarks.Overload;
 internal abstract record SleeperRequest;
 
 /// <summary>A command or a query that takes this long.</summary>
-internal sealed record Sleep(int Milliseconds) : SleeperRequest, IReturns<long>;
+/// <remarks>It takes twice as long until <see cref="Environment.TickCount64"/> reaches <c>SlowUntil</c>.</remarks>
+internal sealed record Sleep(int Milliseconds, long SlowUntil = 0) : SleeperRequest, IReturns<long>;
 
 /// <summary>A command that never returns in one process, and is quick in all others.</summary>
 internal sealed record Hang(int ProcessId) : SleeperRequest, IReturns<long>;
@@ -29,6 +30,7 @@ internal sealed class Sleeper() : StateMachine<long, SleeperRequest, SleeperRequ
 
     private static int MillisecondsOf(SleeperRequest request) => request switch
     {
+        Sleep sleep when Environment.TickCount64 < sleep.SlowUntil => 2 * sleep.Milliseconds,
         Sleep sleep => sleep.Milliseconds,
         Hang hang when hang.ProcessId == Environment.ProcessId => Timeout.Infinite,
         _ => 0,
