@@ -26,7 +26,10 @@ public sealed class RaftClient : IDisposable
     private readonly RaftClientSettings _settings;
     private readonly PayloadCodec _codec;
     private readonly ICallRoute _route;
-    private readonly Patience _patience;
+
+    // These are separate, so that a canceled query cannot change the order of commands.
+    private readonly Patience _commandPatience;
+    private readonly Patience _queryPatience;
 
     internal RaftClient(ActorSystem system, RaftClientSettings settings, PayloadCodec codec, ICallRoute route)
     {
@@ -34,7 +37,8 @@ public sealed class RaftClient : IDisposable
         _settings = settings;
         _codec = codec;
         _route = route;
-        _patience = new Patience(system.Scheduler);
+        _commandPatience = new Patience(system.Scheduler);
+        _queryPatience = new Patience(system.Scheduler);
     }
 
     /// <summary>
@@ -156,7 +160,9 @@ public sealed class RaftClient : IDisposable
     /// <summary>Proposes a command and waits until it is committed and applied. With sessions, it is applied exactly once.</summary>
     /// <typeparam name="T">The result type; nullable if the state machine can return null.</typeparam>
     /// <param name="command">The command. Its type must be listed with <c>[JsonDerivedType]</c> or have an Akka serializer.</param>
-    /// <param name="cancellationToken">Cancels the wait. The command may still be committed.</param>
+    /// <param name="cancellationToken">
+    /// Cancels the wait, and drops the command if it is still queued. Otherwise it may still be committed, even after later commands.
+    /// </param>
     /// <exception cref="ProposalRejectedException">The command did not enter the log.</exception>
     /// <exception cref="ProposalIndeterminateException">
     /// The command may or may not be committed: the request timed out, the session expired between attempts, or the leader was lost while
@@ -359,14 +365,15 @@ public sealed class RaftClient : IDisposable
 
     internal Task<CallResult> CallAsync(Call call, CancellationToken cancellationToken)
     {
+        var patience = call.IsCommand ? _commandPatience : _queryPatience;
         call.Cancellation = cancellationToken;
-        call.Patience = _patience.Of(cancellationToken);
+        call.Patience = patience;
         if (!_route.TryAdd(call))
         {
             return Task.FromException<CallResult>(new ObjectDisposedException(typeof(RaftClient).FullName));
         }
 
-        return _patience.WaitAsync(System.Resumed(call.Task), cancellationToken);
+        return patience.WaitAsync(System.Resumed(call.Task), cancellationToken);
     }
 
     private async Task<RaftStatus> StatusAsync(ServerRequest request, string contactPoint, CancellationToken cancellationToken)

@@ -29,10 +29,10 @@ public sealed class AdmissionTests
     [Fact]
     public void On_slow_disks_a_window_opens_as_fast_as_on_quick_ones_and_keeps_64_KiB()
     {
-        var queue = new RequestQueue<string>(long.MaxValue, Drop);
+        var queue = new RequestQueue<Request>(long.MaxValue, Drop);
         for (var i = 0; i < 1000; i++)
         {
-            queue.TryAdd(new Ticket<string>("backlog") { Flow = 1, SizeBytes = 256, ArrivedAt = At(0), Deadline = At(30_000) });
+            queue.TryAdd(new Ticket<Request>(new("backlog")) { Flow = 1, SizeBytes = 256, ArrivedAt = At(0), Deadline = At(30_000) });
         }
 
         var started = Enumerable.Range(0, 4).Select(round => RoundTrip(queue, At(3000 * round), milliseconds: 3000)).ToList();
@@ -43,7 +43,7 @@ public sealed class AdmissionTests
     [Fact]
     public void One_flow_gets_half_of_the_memory()
     {
-        var queue = new RequestQueue<string>(capacityBytes: 1_000_000, Drop);
+        var queue = new RequestQueue<Request>(capacityBytes: 1_000_000, Drop);
 
         var added = Enumerable.Range(0, 10).Count(_ => queue.TryAdd(TicketOf("flood", flow: 1, sizeBytes: 100_000)));
 
@@ -55,13 +55,13 @@ public sealed class AdmissionTests
     public void A_late_request_is_dropped_although_an_earlier_one_of_its_flow_has_time()
     {
         var queue = QueueWith(count: 1, sizeBytes: 10);
-        queue.TryAdd(new("hurried") { Flow = 1, SizeBytes = 10, ArrivedAt = At(0), Deadline = At(100) });
+        queue.TryAdd(new(new("hurried")) { Flow = 1, SizeBytes = 10, ArrivedAt = At(0), Deadline = At(100) });
         queue.TryAdd(TicketOf("last", flow: 1));
 
         queue.DropLate(At(101));
 
         Assert.Equal(["hurried"], _dropped);
-        Assert.Equal(["flood", "last"], queue.TakeAll());
+        Assert.Equal(["flood", "last"], queue.TakeAll().Select(request => request.Name));
     }
 
     [Fact]
@@ -72,7 +72,7 @@ public sealed class AdmissionTests
 
         queue.TryAdd(TicketOf("quiet", flow: 2));
 
-        Assert.Equal("quiet", queue.Next(At(1))!.Request);
+        Assert.Equal("quiet", queue.Next(At(1))!.Request.Name);
     }
 
     [Fact]
@@ -87,13 +87,13 @@ public sealed class AdmissionTests
 
         queue.TryAdd(TicketOf("known", flow: 1));
 
-        Assert.Equal("known", queue.Next(At(1))!.Request);
+        Assert.Equal("known", queue.Next(At(1))!.Request.Name);
     }
 
     [Fact]
     public void Admission_pauses_while_the_state_machine_hangs_and_the_waiting_requests_are_dropped()
     {
-        var control = new AdmissionControl<string>(long.MaxValue, typeOf: _ => 0, Drop);
+        var control = new AdmissionControl<Request>(long.MaxValue, typeOf: _ => 0, Drop);
         control.Commands.TryAdd(TicketOf("hangs", flow: 1));
         control.Commands.TryAdd(TicketOf("waits", flow: 1));
         control.OnIssued(control.Admit(At(0))!, At(0));
@@ -109,7 +109,7 @@ public sealed class AdmissionTests
     [InlineData(false, new[] { "old", "first", "second", "third" })]
     public void Each_dropped_request_lets_one_later_request_go_first(bool favorsNewest, string[] expected)
     {
-        var queue = new RequestQueue<string>(long.MaxValue, Drop, name => name == "canceled", favorsNewest);
+        var queue = new RequestQueue<Request>(long.MaxValue, Drop, favorsNewest);
         queue.TryAdd(TicketAt("expired", now: 0, timeLeftMs: 100));
         queue.TryAdd(TicketAt("canceled", now: 0, timeLeftMs: 5000));
         queue.TryAdd(TicketAt("old", now: 0, timeLeftMs: 5000));
@@ -123,7 +123,7 @@ public sealed class AdmissionTests
     [Fact]
     public void The_same_holds_for_callers_who_each_have_a_flow_of_their_own()
     {
-        var queue = new RequestQueue<string>(long.MaxValue, Drop, name => name == "canceled");
+        var queue = new RequestQueue<Request>(long.MaxValue, Drop);
         queue.TryAdd(TicketOf("canceled", flow: 1));
         queue.TryAdd(TicketOf("old", flow: 2));
 
@@ -155,7 +155,7 @@ public sealed class AdmissionTests
         queue.TryAdd(GivingUpAt(1000, "giving up"));
         queue.TryAdd(TicketOf("younger", flow: 1));
 
-        Assert.Equal(expected, queue.Next(At(now))!.Request);
+        Assert.Equal(expected, queue.Next(At(now))!.Request.Name);
     }
 
     [Fact]
@@ -165,7 +165,7 @@ public sealed class AdmissionTests
         queue.TryAdd(GivingUpAt(1000, "first"));
         queue.TryAdd(GivingUpAt(1000, "second"));
         queue.TryAdd(TicketOf("younger", flow: 1));
-        Assert.Equal("younger", queue.Next(At(1000))!.Request);
+        Assert.Equal("younger", queue.Next(At(1000))!.Request.Name);
 
         queue.DropLate(At(1200));
 
@@ -184,14 +184,14 @@ public sealed class AdmissionTests
     [Fact]
     public void Deferred_requests_count_against_the_memory_and_keep_their_flow_known()
     {
-        var queue = new RequestQueue<string>(capacityBytes: 2000, Drop);
+        var queue = new RequestQueue<Request>(capacityBytes: 2000, Drop);
         queue.TryAdd(GivingUpAt(0, "first"));
         queue.TryAdd(GivingUpAt(0, "second"));
         queue.TryAdd(TicketOf("other", flow: 2));
         queue.Start(queue.Next(At(1))!, At(1));
 
         Assert.False(queue.TryAdd(TicketAt("too much", now: 2000, timeLeftMs: 5000)));
-        Assert.Equal(["first", "second"], queue.TakeAll());
+        Assert.Equal(["first", "second"], queue.TakeAll().Select(request => request.Name));
     }
 
     [Theory]
@@ -200,7 +200,7 @@ public sealed class AdmissionTests
     [InlineData(60, true, false)]
     public void A_server_shortens_its_queue_only_after_a_drop_and_if_it_cannot_finish_the_work(int count, bool oneExpires, bool isShortened)
     {
-        var control = new AdmissionControl<string>(long.MaxValue, typeOf: _ => 0, Drop);
+        var control = new AdmissionControl<Request>(long.MaxValue, typeOf: _ => 0, Drop);
         control.Commands.TryAdd(TicketOf("teaches the cost", flow: 1));
         control.OnEnded(control.Admit(At(0))!, At(50), At(50));
         control.Commands.TryAdd(TicketAt("hurried", now: 0, timeLeftMs: oneExpires ? 1000 : 5000));
@@ -262,31 +262,31 @@ public sealed class AdmissionTests
 
     private static TimeSpan At(int milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
 
-    private static Ticket<string> TicketOf(string name, int flow, int sizeBytes = 10) =>
-        new(name) { Flow = flow, SizeBytes = sizeBytes, ArrivedAt = At(0), Deadline = At(5000) };
+    private static Ticket<Request> TicketOf(string name, int flow, int sizeBytes = 10) =>
+        new(new(name)) { Flow = flow, SizeBytes = sizeBytes, ArrivedAt = At(0), Deadline = At(5000) };
 
-    private static Ticket<string> TicketAt(string name, int now, int timeLeftMs) =>
-        new(name) { Flow = 1, SizeBytes = 10, ArrivedAt = At(now), Deadline = At(now + timeLeftMs) };
+    private static Ticket<Request> TicketAt(string name, int now, int timeLeftMs) =>
+        new(new(name)) { Flow = 1, SizeBytes = 10, ArrivedAt = At(now), Deadline = At(now + timeLeftMs) };
 
-    private static Ticket<string> GivingUpAt(int milliseconds, string name) =>
-        new(name) { Flow = 1, SizeBytes = 10, ArrivedAt = At(0), Deadline = At(5000), GivesUpAt = At(milliseconds) };
+    private static Ticket<Request> GivingUpAt(int milliseconds, string name) =>
+        new(new(name, At(milliseconds))) { Flow = 1, SizeBytes = 10, ArrivedAt = At(0), Deadline = At(5000) };
 
-    private static List<string> StartAll(RequestQueue<string> queue, TimeSpan now)
+    private static List<string> StartAll(RequestQueue<Request> queue, TimeSpan now)
     {
         List<string> started = [];
         while (queue.Next(now) is { } ticket)
         {
             queue.Start(ticket, now);
-            started.Add(ticket.Request);
+            started.Add(ticket.Request.Name);
         }
 
         return started;
     }
 
     /// <summary>Starts as many requests as fit, and completes them after that many milliseconds.</summary>
-    private static int RoundTrip(RequestQueue<string> queue, TimeSpan now, int milliseconds = 1)
+    private static int RoundTrip(RequestQueue<Request> queue, TimeSpan now, int milliseconds = 1)
     {
-        List<Ticket<string>> started = [];
+        List<Ticket<Request>> started = [];
         while (queue.Next(now) is { } ticket)
         {
             queue.Start(ticket, now);
@@ -297,9 +297,9 @@ public sealed class AdmissionTests
         return started.Count;
     }
 
-    private RequestQueue<string> QueueWith(int count, int sizeBytes)
+    private RequestQueue<Request> QueueWith(int count, int sizeBytes)
     {
-        var queue = new RequestQueue<string>(long.MaxValue, Drop);
+        var queue = new RequestQueue<Request>(long.MaxValue, Drop);
         for (var i = 0; i < count; i++)
         {
             queue.TryAdd(TicketOf("flood", flow: 1, sizeBytes));
@@ -309,7 +309,7 @@ public sealed class AdmissionTests
     }
 
     /// <summary>Returns an empty queue whose last two round trips have taken this long.</summary>
-    private RequestQueue<string> QueueWithLatency(int milliseconds)
+    private RequestQueue<Request> QueueWithLatency(int milliseconds)
     {
         var queue = QueueWith(count: 40, sizeBytes: 10);
         RoundTrip(queue, At(0), milliseconds);
@@ -318,10 +318,10 @@ public sealed class AdmissionTests
     }
 
     /// <summary>Returns groups on one thread. Each knows what its commands cost, and has more of them waiting.</summary>
-    private List<AdmissionControl<string>> FloodedGroups(int count, int costMs)
+    private List<AdmissionControl<Request>> FloodedGroups(int count, int costMs)
     {
         var budget = new WorkBudget(threads: 1);
-        var groups = Enumerable.Range(0, count).Select(_ => new AdmissionControl<string>(long.MaxValue, _ => 0, Drop, null, budget)).ToList();
+        var groups = Enumerable.Range(0, count).Select(_ => new AdmissionControl<Request>(long.MaxValue, _ => 0, Drop, budget)).ToList();
         foreach (var group in groups)
         {
             for (var i = 0; i < 20; i++)
@@ -335,5 +335,10 @@ public sealed class AdmissionTests
         return groups;
     }
 
-    private void Drop(Ticket<string> ticket) => _dropped.Add(ticket.Request);
+    private void Drop(Ticket<Request> ticket) => _dropped.Add(ticket.Request.Name);
+
+    private sealed record Request(string Name, TimeSpan? GivesUpAt = null) : ICaller
+    {
+        public bool IsCanceled => Name == "canceled";
+    }
 }

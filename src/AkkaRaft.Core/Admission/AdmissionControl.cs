@@ -8,10 +8,8 @@ namespace AkkaRaft.Core.Admission;
 /// <param name="capacityBytes">The most memory for waiting commands, and again for waiting queries.</param>
 /// <param name="typeOf">Returns a hash of a request's type. Requests of one type are expected to cost about the same.</param>
 /// <param name="drop">Rejects a request that has waited for too long.</param>
-/// <param name="isCanceled">Whether a request's caller has given up.</param>
 /// <param name="budget">What the server shares with the other groups of its node, or null if it has its own thread.</param>
-internal sealed class AdmissionControl<T>(
-    long capacityBytes, Func<T, int> typeOf, Action<Ticket<T>> drop, Func<T, bool>? isCanceled = null, WorkBudget? budget = null)
+internal sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeOf, Action<Ticket<T>> drop, WorkBudget? budget = null)
 {
     /// <summary>
     /// How long a request may wait for the state machine before admission pauses. This covers what the pacer does not see: wrong
@@ -38,10 +36,10 @@ internal sealed class AdmissionControl<T>(
 
     /// <summary>A leader's commands. Their window also limits what waits for the disks and the followers.</summary>
     /// <remarks>No request jumps the queue here. Its short wait would open its client's window to the whole flood.</remarks>
-    public RequestQueue<T> Commands { get; } = new(capacityBytes, drop, isCanceled, favorsNewest: false);
+    public RequestQueue<T> Commands { get; } = new(capacityBytes, drop, favorsNewest: false);
 
     /// <summary>The queries that the protocol has allowed. A later state meets their consistency level too.</summary>
-    public RequestQueue<T> Queries { get; } = new(capacityBytes, drop, isCanceled, favorsNewest: false);
+    public RequestQueue<T> Queries { get; } = new(capacityBytes, drop, favorsNewest: false);
 
     /// <summary>Whether any request waits. If so, call <see cref="DropLate"/> and <see cref="Admit"/> every 50 ms.</summary>
     public bool HasWaiting => Commands.Count + Queries.Count > 0;

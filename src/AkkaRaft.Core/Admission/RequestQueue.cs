@@ -13,13 +13,12 @@ namespace AkkaRaft.Core.Admission;
 /// <typeparam name="T">The shell's type for a request.</typeparam>
 /// <param name="capacityBytes">The most memory for waiting requests. One flow gets half of it.</param>
 /// <param name="drop">Rejects a request. It must not use this queue.</param>
-/// <param name="isCanceled">Whether a request's caller has given up, or null if callers cannot.</param>
 /// <param name="favorsNewest">
 /// Whether each dropped request lets a later one go first. A flood is then served without the wait. The later one only takes the turn that
 /// has become free, so a queue that fits into its deadlines again stops dropping.
 /// </param>
 [SuppressMessage("Naming", "CA1711", Justification = "It is a queue, although not a collection.")]
-internal sealed class RequestQueue<T>(long capacityBytes, Action<Ticket<T>> drop, Func<T, bool>? isCanceled = null, bool favorsNewest = true)
+internal sealed class RequestQueue<T>(long capacityBytes, Action<Ticket<T>> drop, bool favorsNewest = true)
 {
     /// <summary>For the flows' shares, one tick of 100 ns counts as this many bytes. That is a link of 100 MB/s.</summary>
     private const int BytesPerTick = 10;
@@ -111,12 +110,12 @@ internal sealed class RequestQueue<T>(long capacityBytes, Action<Ticket<T>> drop
         // The last latency may be that of a stall or a failover. Only a standing one may take away a request's time.
         var time = (ticket.Deadline - ticket.ArrivedAt).Ticks;
         var reserve = Math.Min(_window.StandingLatency.Ticks, time * 4 / 5);
-        return (ticket.Deadline - now).Ticks < reserve || isCanceled?.Invoke(ticket.Request) == true;
+        return (ticket.Deadline - now).Ticks < reserve || ticket.Caller is { IsCanceled: true };
     }
 
     /// <summary>Latencies vary. Without a margin, every second request that starts at the last moment would be wasted.</summary>
     private bool IsGivingUp(Ticket<T> ticket, TimeSpan now) =>
-        ticket.GivesUpAt is { } at && now > at - (1.5 * _window.StandingLatency) && now < at + CancellationDelay;
+        ticket.Caller?.GivesUpAt is { } at && now > at - (1.5 * _window.StandingLatency) && now < at + CancellationDelay;
 
     private void Drop(Ticket<T> ticket, TimeSpan now)
     {

@@ -19,8 +19,8 @@ internal sealed class Ticket<T>(T request)
     /// <summary>When the request should have ended. It is dropped unless it can start early enough for that.</summary>
     public required TimeSpan Deadline { get; init; }
 
-    /// <summary>When the request's caller is expected to cancel it, or null.</summary>
-    public TimeSpan? GivesUpAt { get; init; }
+    /// <summary>The caller, if it can cancel the request.</summary>
+    public ICaller? Caller => request as ICaller;
 
     /// <summary>How long the request was queued. It is set when the request starts or is dropped.</summary>
     public TimeSpan Waited { get; internal set; }

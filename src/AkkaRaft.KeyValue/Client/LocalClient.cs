@@ -335,7 +335,11 @@ internal sealed class LocalClient : IDisposable
 /// <param name="IsUrgent">Whether their write passes the others.</param>
 /// <param name="Cancellation">Canceled when they leave.</param>
 internal readonly record struct Caller(
-    Secret Token, int Flow, TimeSpan Timeout, bool IsUrgent = false, CancellationToken Cancellation = default);
+    Secret Token, int Flow, TimeSpan Timeout, bool IsUrgent = false, CancellationToken Cancellation = default)
+{
+    /// <summary>If set, a large read keeps its turn until then. Otherwise results would pile up faster than they are formatted.</summary>
+    public Task? WhenFormatted { get; init; }
+}
 
 /// <summary>A hash of the keys and values at some revision, with the store's newest and oldest revisions.</summary>
 internal sealed record KeysHash(uint Hash, long Revision, long CompactedRevision);

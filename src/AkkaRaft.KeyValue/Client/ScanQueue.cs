@@ -25,7 +25,7 @@ internal sealed class ScanQueue(int maxRunning, ITimeProvider clock, Action onRe
     private int _running;
     private TimeSpan _sweptAt;
 
-    private RequestQueue<Scan> Queue => field ??= new(CapacityBytes, Reject, scan => scan.Cancellation.IsCancellationRequested);
+    private RequestQueue<Scan> Queue => field ??= new(CapacityBytes, Reject);
 
     /// <summary>Runs a read on the thread pool when it is its turn. Returns null if it cannot start in time, or is canceled.</summary>
     /// <remarks>An exception would make a rejection cost about as much as a read.</remarks>
@@ -33,15 +33,14 @@ internal sealed class ScanQueue(int maxRunning, ITimeProvider clock, Action onRe
         where T : class
     {
         var now = clock.HighResMonotonicClock;
-        using var learning = caller.Cancellation.Register(() => _patience.OnCanceled(askedAt: now));
-        var ticket = new Ticket<Scan>(new Scan(caller.Cancellation))
+        var ticket = new Ticket<Scan>(new Scan(now, _patience, caller.Cancellation))
         {
             Flow = caller.Flow,
             SizeBytes = CallBytes + requestBytes,
             ArrivedAt = now,
             Deadline = Deadlines.AtServer(now, caller.Timeout),
-            GivesUpAt = now + _patience.Of(caller.Cancellation),
         };
+        using var learning = caller.Cancellation.Register(() => _patience.OnCanceled(askedAt: now));
         Enqueue(ticket);
         if (!await ticket.Request.MayRun.Task.ConfigureAwait(false))
         {
@@ -56,7 +55,7 @@ internal sealed class ScanQueue(int maxRunning, ITimeProvider clock, Action onRe
         }
         finally
         {
-            OnEnded(ticket);
+            _ = EndAsync(ticket, after: caller.WhenFormatted ?? Task.CompletedTask);
         }
     }
 
@@ -79,8 +78,9 @@ internal sealed class ScanQueue(int maxRunning, ITimeProvider clock, Action onRe
         StartWaiting();
     }
 
-    private void OnEnded(Ticket<Scan> ticket)
+    private async Task EndAsync(Ticket<Scan> ticket, Task after)
     {
+        await after.ConfigureAwait(false);
         using var scope = _gate.EnterScope();
         _running--;
         ticket.Complete(clock.HighResMonotonicClock);
@@ -100,7 +100,7 @@ internal sealed class ScanQueue(int maxRunning, ITimeProvider clock, Action onRe
 
     private void Reject(Ticket<Scan> ticket)
     {
-        if (!ticket.Request.Cancellation.IsCancellationRequested)
+        if (!ticket.Request.IsCanceled)
         {
             onRejected();
         }
@@ -108,8 +108,12 @@ internal sealed class ScanQueue(int maxRunning, ITimeProvider clock, Action onRe
         ticket.Request.MayRun.SetResult(false);
     }
 
-    private sealed record Scan(CancellationToken Cancellation)
+    private sealed record Scan(TimeSpan AskedAt, Patience Patience, CancellationToken Cancellation) : ICaller
     {
+        public bool IsCanceled => Cancellation.IsCancellationRequested;
+
+        public TimeSpan? GivesUpAt => AskedAt + Patience.Of(Cancellation);
+
         public TaskCompletionSource<bool> MayRun { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

@@ -8,7 +8,7 @@ using AkkaRaft.Wire;
 namespace AkkaRaft.Client;
 
 /// <summary>A request and its attempts. Only the client's actor modifies it.</summary>
-internal sealed class Call(ClientRequest request, string? contactPath = null)
+internal sealed class Call(ClientRequest request, string? contactPath = null) : ICaller
 {
     private readonly TaskCompletionSource<CallResult> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -36,8 +36,8 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
     /// <summary>The caller's token. It is set before the actor gets the call.</summary>
     public CancellationToken Cancellation { get; set; }
 
-    /// <summary>How long the caller is expected to wait before it cancels, or null. It is set together with the token.</summary>
-    public TimeSpan? Patience { get; set; }
+    /// <summary>What the client knows of callers like this one. It is set together with the token.</summary>
+    public Patience? Patience { get; set; }
 
     /// <summary>Whether the server has been told that the call is canceled.</summary>
     public bool IsCancellationSent { get; set; }
@@ -99,6 +99,8 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
     /// client notices a dead server only by its unanswered calls.
     /// </summary>
     public bool IsCanceled => Cancellation.IsCancellationRequested;
+
+    public TimeSpan? GivesUpAt => AskedAt + Patience?.Of(Cancellation);
 
     /// <summary>The user's command or query, or null for any other request.</summary>
     public Command? Payload => request.Payload;

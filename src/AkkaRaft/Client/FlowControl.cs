@@ -9,8 +9,7 @@ namespace AkkaRaft.Client;
 /// </summary>
 /// <param name="capacityBytes">The most memory for the requests that wait for one window.</param>
 /// <param name="drop">Rejects a request that was never sent.</param>
-/// <param name="isCanceled">Whether a request's caller has given up.</param>
-internal sealed class FlowControl<T>(long capacityBytes, Action<Ticket<T>> drop, Func<T, bool>? isCanceled = null)
+internal sealed class FlowControl<T>(long capacityBytes, Action<Ticket<T>> drop)
 {
     /// <summary>Remote actors choose the names of the types, so further ones share a window.</summary>
     private const int MaxWindows = 256;
@@ -33,15 +32,8 @@ internal sealed class FlowControl<T>(long capacityBytes, Action<Ticket<T>> drop,
         }
     }
 
-    public static Ticket<T> TicketFor(T owner, ClientRequest request, int flow, TimeSpan now, TimeSpan timeout, TimeSpan? patience) =>
-        new(owner)
-        {
-            Flow = flow,
-            SizeBytes = request.SizeBytes(),
-            ArrivedAt = now,
-            Deadline = Deadlines.InClient(now, timeout),
-            GivesUpAt = now + patience,
-        };
+    public static Ticket<T> TicketFor(T owner, ClientRequest request, int flow, TimeSpan now, TimeSpan timeout) =>
+        new(owner) { Flow = flow, SizeBytes = request.SizeBytes(), ArrivedAt = now, Deadline = Deadlines.InClient(now, timeout) };
 
     /// <summary>Resizes a request's window. A rejection for another reason than load says nothing about the capacity.</summary>
     public static void OnAnswer(Ticket<T>? ticket, Answer answer, TimeSpan now)
@@ -71,7 +63,7 @@ internal sealed class FlowControl<T>(long capacityBytes, Action<Ticket<T>> drop,
             return _queues[MaxWindows - 1];
         }
 
-        queue = new RequestQueue<T>(capacityBytes, drop, isCanceled);
+        queue = new RequestQueue<T>(capacityBytes, drop);
         _byKind.Add(kind, queue);
         _queues.Add(queue);
         return queue;

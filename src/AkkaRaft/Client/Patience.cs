@@ -11,7 +11,7 @@ internal sealed class Patience(ITimeProvider clock)
 
     private volatile Cancellation? _last;
 
-    /// <summary>Returns how long a new call with this token is expected to wait, or null if it should stay until its timeout.</summary>
+    /// <summary>Returns how long a call with this token is expected to wait, or null if it should stay until its timeout.</summary>
     public TimeSpan? Of(CancellationToken token) =>
         token.CanBeCanceled && _last is { } last && clock.HighResMonotonicClock - last.At < Lifetime ? last.Waited : null;
 
@@ -19,7 +19,9 @@ internal sealed class Patience(ITimeProvider clock)
     public Task<T> WaitAsync<T>(Task<T> call, CancellationToken token)
     {
         var waiting = call.WaitAsync(token);
-        if (token.CanBeCanceled)
+
+        // A caller who had left before the call says nothing about how long callers wait.
+        if (token.CanBeCanceled && !waiting.IsCompleted)
         {
             var askedAt = clock.HighResMonotonicClock;
             const TaskContinuationOptions options = TaskContinuationOptions.OnlyOnCanceled | TaskContinuationOptions.ExecuteSynchronously;

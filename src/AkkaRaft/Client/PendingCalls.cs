@@ -50,7 +50,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     public Secret LastToken { get; private set; }
 
     /// <summary>The callers hold these requests in memory anyway, so only <c>max-pending-requests</c> limits them.</summary>
-    private FlowControl<Call> Queued => field ??= new(capacityBytes: long.MaxValue, OnDropped, call => call.IsCanceled);
+    private FlowControl<Call> Queued => field ??= new(capacityBytes: long.MaxValue, OnDropped);
 
     /// <summary>Returns the messages that ask a server whether it has these calls, and tell it which of them are canceled.</summary>
     public static IEnumerable<ClientMessage> ChecksOf(IEnumerable<Call> overdue) =>
@@ -93,7 +93,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         }
 
         // This queue has no limit on bytes, so it takes every call.
-        call.Ticket = FlowControl<Call>.TicketFor(call, call.Request, call.Flow, call.AskedAt, call.Deadline - call.AskedAt, call.Patience);
+        call.Ticket = FlowControl<Call>.TicketFor(call, call.Request, call.Flow, call.AskedAt, call.Deadline - call.AskedAt);
         call.Queue.TryAdd(call.Ticket);
         StartQueued(call.AskedAt);
     }
@@ -382,7 +382,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
             Id = call.Id,
             MaxAnswerBytes = settings.MaxAnswerBytes,
             TimeLeft = ClientRequest.TimeUntil(call.Deadline, now),
-            GivesUpEarlyBy = call.Ticket?.GivesUpAt is { } at && at < call.Deadline ? call.Deadline - at : TimeSpan.Zero,
+            GivesUpEarlyBy = call.GivesUpAt is { } at && at < call.Deadline ? call.Deadline - at : TimeSpan.Zero,
         };
         return request switch
         {

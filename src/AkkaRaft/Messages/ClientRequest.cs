@@ -8,7 +8,7 @@ using AkkaRaft.Core.Membership;
 namespace AkkaRaft.Messages;
 
 /// <summary>What a client asks of a server. The answer carries the same <c>Id</c>.</summary>
-internal abstract record ClientRequest
+internal abstract record ClientRequest : ICaller
 {
     public long Id { get; init; }
 
@@ -51,6 +51,8 @@ internal abstract record ClientRequest
 
     /// <summary>How long the state machine has worked on the request, or null.</summary>
     public TimeSpan? Cost { get; set; }
+
+    public TimeSpan? GivesUpAt => GivesUpEarlyBy > TimeSpan.Zero ? Deadline - GivesUpEarlyBy : null;
 
     /// <summary>The user's command or query, or null for any other request. Only requests that have one wait in queues.</summary>
     public Command? Payload => this switch

@@ -171,7 +171,7 @@ internal sealed class PendingAsks(
         // Each Ask has a temporary actor of its own, so its caller is its actor system.
         var sender = ask.Asker.Path;
         var flow = sender.Parent?.Name == "temp" ? sender.Address.GetHashCode() : ask.Asker.GetHashCode();
-        ask.Ticket = FlowControl<PendingAsk>.TicketFor(ask, ask.Request, flow, ask.AskedAt, settings.RequestTimeout, patience: null);
+        ask.Ticket = FlowControl<PendingAsk>.TicketFor(ask, ask.Request, flow, ask.AskedAt, settings.RequestTimeout);
         if (!Queued.QueueOf(ask.Request, server: null).TryAdd(ask.Ticket))
         {
             Shed(ask, "too many of this sender's requests are waiting");

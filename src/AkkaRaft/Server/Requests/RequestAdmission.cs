@@ -36,7 +36,7 @@ internal sealed class RequestAdmission
         _server = server;
         _pending = pending;
         _control = new AdmissionControl<ClientRequest>(
-            setup.Settings.Protocol.MaxUnappliedBytes, CostClassOf, Shed, request => request.IsCanceled, setup.Replica?.Budget);
+            setup.Settings.Protocol.MaxUnappliedBytes, CostClassOf, Shed, setup.Replica?.Budget);
     }
 
     public bool HasWaiting => _control.HasWaiting;
@@ -103,7 +103,6 @@ internal sealed class RequestAdmission
             SizeBytes = request.SizeBytes(),
             ArrivedAt = now,
             Deadline = Deadlines.AtServer(now, timeLeft),
-            GivesUpAt = request.GivesUpEarlyBy > TimeSpan.Zero ? request.Deadline - request.GivesUpEarlyBy : null,
         };
         if (!(isQuery ? _control.Queries : _control.Commands).TryAdd(ticket))
         {

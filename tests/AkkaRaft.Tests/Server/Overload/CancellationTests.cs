@@ -65,7 +65,7 @@ public sealed class CancellationTests() : OverloadKit($"akka-raft.cluster-id = {
         await AwaitLeader();
         var client = CreateClient();
         using var stopping = new CancellationTokenSource();
-        Start(client, "wait", isQuery: true, CancelAfter(patience));
+        Start(client, new string('#', 1800), isQuery: false, CancelAfter(patience));
         await Advance(Seconds(2));
 
         var burst = Enumerable.Range(0, 80).Select(_ => Start(client, 50, isQuery: false, stopping.Token)).ToList();
@@ -75,21 +75,24 @@ public sealed class CancellationTests() : OverloadKit($"akka-raft.cluster-id = {
     }
 
     [Theory]
-    [InlineData(false, 1)]
-    [InlineData(true, 6)]
-    public async Task Commands_keep_their_order_without_a_token_or_five_seconds_after_a_cancellation(bool hasToken, int pause)
+    [InlineData("the commands have no token")]
+    [InlineData("five seconds have passed")]
+    [InlineData("it was a query")]
+    [InlineData("it came before its call")]
+    public async Task A_cancellation_does_not_change_the_order_of_later_commands_if(string reason)
     {
         var leader = await AwaitLeader();
         var client = CreateClient();
         using var stopping = new CancellationTokenSource();
-        Start(client, "wait", isQuery: true, CancelAfter(0.5));
-        await Advance(Seconds(pause));
+        var token = reason == "the commands have no token" ? default : stopping.Token;
+        Start(client, 800, isQuery: reason == "it was a query", reason == "it came before its call" ? new(true) : CancelAfter(0.5));
+        await Advance(Seconds(reason == "five seconds have passed" ? 6 : 1));
 
         var commands = Enumerable.Range(0, 100).Select(number => $"{number:000}{new string('#', 20)}").ToList();
-        commands.ForEach(command => Start(client, command, isQuery: false, hasToken ? stopping.Token : default));
+        commands.ForEach(command => Start(client, command, isQuery: false, token));
         await Advance(Seconds(3));
 
-        Assert.Equal(commands, Applied(leader).Select(each => each.Command));
+        Assert.Equal(commands, Applied(leader).Select(each => each.Command).OfType<string>());
     }
 
     [Fact]
