@@ -38,7 +38,10 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, Secret 
 
     public LocalClient Store => Member.Store;
 
-    public Caller Caller => new(Token, Flow: EtcdConnection.Of(Http)!.GetHashCode(), TimeLeft, IsUrgent, Cancellation);
+    public Caller Caller => new(Token, Flow: EtcdConnection.Of(Http)!.GetHashCode(), TimeLeft, IsUrgent, Cancellation)
+    {
+        WhenFormatted = Http.Features.Get<ResponseFormatting>()?.Task,
+    };
 
     /// <summary>Whether the call may write after its caller has left. A lock or a campaign must still delete its key.</summary>
     private bool OutlivesCaller => Ended.CanBeCanceled;
@@ -103,3 +106,6 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, Secret 
         return new StoreResponse(error, Revision: 0);
     }
 }
+
+/// <summary>A feature of a JSON call. Its task ends when the response has been formatted, or the call has ended.</summary>
+internal sealed class ResponseFormatting() : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -21,20 +21,17 @@ namespace AkkaRaft.Etcd.Transport;
 /// <summary>etcd's JSON gateway. ASP.NET Core's transcoding lacks bidirectional streams and etcd's error format.</summary>
 internal static class JsonGateway
 {
-    // A nested transaction takes three levels, so the deepest one exceeds the default of 64.
-    private const int MaxResponseDepth = 128;
-
-    // Base64 and field names make a JSON request larger than its Protobuf message.
-    private const long JsonBytesPerMessageByte = 2;
+    // Base64 and field names make a JSON document larger than its Protobuf message.
+    private const int JsonBytesPerMessageByte = 2;
+    private const int SmallDocumentBytes = 256;
 
     // From this size on, formatting a message takes far longer than handing it to another thread.
     private const int LargeResponseBytes = 64 * 1024;
 
-    // Formatting this much takes seconds.
+    // A scan keeps its turn until it is formatted, but the read of one large value has none.
     private const int MaxQueuedBytes = 32 * 1024 * 1024;
 
     private static readonly FairWorker LargeResponses = new("etcd-json");
-    private static readonly JsonFormatter Formatter = new(JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true));
     private static long _queuedBytes;
 
     public static void Map(IEndpointRouteBuilder endpoints, EtcdServer server, MethodTable table)
@@ -124,7 +121,7 @@ internal static class JsonGateway
         // JsonRequests limits each document instead.
         http.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize = null;
         var type = bound.Descriptor.InputType;
-        var requests = JsonRequests.ReadAllAsync(http.Request.Body, type, JsonBytesPerMessageByte * server.Options.MaxMessageBytes);
+        var requests = JsonRequests.ReadAllAsync(http.Request.Body, type, (long)JsonBytesPerMessageByte * server.Options.MaxMessageBytes);
         return bound.Method is StreamMethod stream
             ? ServeStreamAsync(server, stream, requests, http)
             : ServeUnaryAsync(server, (UnaryMethod)bound.Method, requests, type, http);
@@ -136,6 +133,8 @@ internal static class JsonGateway
     private static async Task ServeUnaryAsync(
         EtcdServer server, UnaryMethod method, IAsyncEnumerable<IMessage> requests, MessageDescriptor type, HttpContext http)
     {
+        var formatting = new ResponseFormatting();
+        http.Features.Set(formatting);
         try
         {
             // An empty body stands for an empty request.
@@ -149,6 +148,10 @@ internal static class JsonGateway
             var text = error.Status.Detail;
             var body = new JsonObject { ["error"] = text, ["message"] = text, ["code"] = (int)error.StatusCode };
             await WriteAsync(http, body, HttpStatusOf(error.StatusCode));
+        }
+        finally
+        {
+            formatting.TrySetResult();
         }
     }
 
@@ -204,8 +207,22 @@ internal static class JsonGateway
                 return Task.CompletedTask;
             }
 
-            var json = ToJson(response);
-            return WriteAsync(http, isStream ? new() { ["result"] = json } : json, isStream: isStream);
+            var expectedBytes = SmallDocumentBytes + (JsonBytesPerMessageByte * Math.Min(size, MaxQueuedBytes));
+            return WriteAsync(http, Format, Status200OK, isStream, expectedBytes);
+        }
+
+        void Format(Utf8JsonWriter writer)
+        {
+            if (!isStream)
+            {
+                writer.WriteMessage(response);
+                return;
+            }
+
+            writer.WriteStartObject();
+            writer.WritePropertyName("result");
+            writer.WriteMessage(response);
+            writer.WriteEndObject();
         }
     }
 
@@ -221,16 +238,16 @@ internal static class JsonGateway
         _ => Status500InternalServerError,
     };
 
-    private static JsonObject ToJson(IMessage message) =>
-        JsonNode.Parse(Formatter.Format(message), null, new() { MaxDepth = MaxResponseDepth })!.AsObject();
+    private static Task WriteAsync(HttpContext http, JsonObject document, int status = Status200OK, bool isStream = false) =>
+        WriteAsync(http, writer => document.WriteTo(writer), status, isStream, SmallDocumentBytes);
 
     /// <summary>Writes a document as one chunk, because some clients parse each chunk of a stream separately.</summary>
-    private static async Task WriteAsync(HttpContext http, JsonObject document, int status = Status200OK, bool isStream = false)
+    private static async Task WriteAsync(HttpContext http, Action<Utf8JsonWriter> format, int status, bool isStream, int expectedBytes)
     {
-        var bytes = new ArrayBufferWriter<byte>();
+        var bytes = new ArrayBufferWriter<byte>(expectedBytes);
         using (var writer = new Utf8JsonWriter(bytes, new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
         {
-            document.WriteTo(writer);
+            format(writer);
         }
 
         if (isStream)
@@ -238,6 +255,8 @@ internal static class JsonGateway
             bytes.Write("\n"u8);
         }
 
+        // A caller who reads slowly must not keep other reads waiting.
+        http.Features.Get<ResponseFormatting>()?.TrySetResult();
         var response = http.Response;
         if (!response.HasStarted)
         {
