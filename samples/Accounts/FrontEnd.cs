@@ -33,12 +33,13 @@ internal static class FrontEnd
         var app = builder.Build();
         app.MapRaftDashboard();
         var api = app.MapGroup("/accounts").AddEndpointFilter(ExplainFailuresAsync);
-        api.MapGet("/", async (RaftRegion accounts) => (await accounts.ListAsync()).Ids);
-        api.MapGet("/{name}", (RaftRegion accounts, string name) => accounts.QueryAsync(name, new Balance()));
-        api.MapPost("/{name}/deposit", (RaftRegion accounts, string name, decimal amount) =>
-            accounts.ProposeAsync(name, new Deposit(amount)));
-        api.MapPost("/{name}/transfer", (RaftRegion accounts, string name, string to, decimal amount) =>
-            accounts.ProposeAsync(name, new Transfer(to, amount)));
+        api.MapGet("/", async (RaftRegion accounts, CancellationToken token) => (await accounts.ListAsync(cancellationToken: token)).Ids);
+        api.MapGet("/{name}", (RaftRegion accounts, string name, CancellationToken token) =>
+            accounts.QueryAsync(name, new Balance(), token));
+        api.MapPost("/{name}/deposit", (RaftRegion accounts, string name, decimal amount, CancellationToken token) =>
+            accounts.ProposeAsync(name, new Deposit(amount), token));
+        api.MapPost("/{name}/transfer", (RaftRegion accounts, string name, string to, decimal amount, CancellationToken token) =>
+            accounts.ProposeAsync(name, new Transfer(to, amount), token));
 
         var url = $"http://127.0.0.1:{bank.FirstPort - 1}";
         app.Urls.Add(url);

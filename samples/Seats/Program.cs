@@ -21,10 +21,11 @@ builder.Services.AddRaftClient().AddProblemDetails().AddAkka("seats", akka => ak
 var app = builder.Build();
 var raft = app.Services.GetRequiredService<RaftClient>();
 app.UseExceptionHandler(new ExceptionHandlerOptions { StatusCodeSelector = StatusOf });
-app.MapGet("/seats", () => raft.QueryAsync(new Reservations()));
-app.MapPost("/seats/{seat}/hold", (string seat, string guest, int seconds = 600) => TryAsync(new Hold(seat, guest) { Seconds = seconds }));
-app.MapPost("/seats/{seat}/book", (string seat, string guest) => TryAsync(new Book(seat, guest)));
-app.MapPost("/seats/{seat}/release", (string seat) => TryAsync(new Release(seat)));
+app.MapGet("/seats", (CancellationToken token) => raft.QueryAsync(new Reservations(), token));
+app.MapPost("/seats/{seat}/hold", (string seat, string guest, CancellationToken token, int seconds = 600) =>
+    TryAsync(new Hold(seat, guest) { Seconds = seconds }, token));
+app.MapPost("/seats/{seat}/book", (string seat, string guest, CancellationToken token) => TryAsync(new Book(seat, guest), token));
+app.MapPost("/seats/{seat}/release", (string seat, CancellationToken token) => TryAsync(new Release(seat), token));
 
 // A browser that reconnects sends the last id that it saw. Positions are the same on all hosts, so any of them can continue the feed.
 app.MapGet("/events", ([FromHeader(Name = "Last-Event-ID")] long? after, HttpContext http) =>
@@ -36,7 +37,8 @@ app.MapGet("/events", ([FromHeader(Name = "Last-Event-ID")] long? after, HttpCon
 });
 await app.RunAsync();
 
-async Task<IResult> TryAsync(SeatCommand command) => await raft.ProposeAsync(command) ? Results.NoContent() : Results.Conflict();
+async Task<IResult> TryAsync(SeatCommand command, CancellationToken token) =>
+    await raft.ProposeAsync(command, token) ? Results.NoContent() : Results.Conflict();
 
 static int StatusOf(Exception failure) => failure switch
 {

@@ -33,8 +33,8 @@ builder.Services.AddRaftClient().AddHealthChecks().AddRaft();
 var app = builder.Build();
 app.MapHealthChecks("/livez", new() { Predicate = check => check.Tags.Contains("live") });
 app.MapHealthChecks("/readyz", new() { Predicate = check => check.Tags.Contains("ready") });
-app.MapGet("/counter", (RaftClient raft) => raft.QueryAsync(new Read()));
-app.MapPost("/counter/{amount}", (RaftClient raft, long amount) => raft.ProposeAsync(new Add(amount)));
+app.MapGet("/counter", (RaftClient raft, CancellationToken token) => raft.QueryAsync(new Read(), token));
+app.MapPost("/counter/{amount}", (RaftClient raft, long amount, CancellationToken token) => raft.ProposeAsync(new Add(amount), token));
 await app.RunAsync();
 
 [JsonDerivedType(typeof(Add), "add")]

@@ -30,8 +30,11 @@ builder.Services.AddHealthChecks().AddRaft();
 var app = builder.Build();
 app.MapHealthChecks("/livez", new() { Predicate = check => check.Tags.Contains("live") });
 app.MapHealthChecks("/readyz", new() { Predicate = check => check.Tags.Contains("ready") });
-app.MapGet("/counter", (RaftClient raft) => AnswerAsync(raft.QueryAsync(new Read())));
-app.MapPost("/counter/{amount}", (RaftClient raft, long amount) => AnswerAsync(raft.ProposeAsync(new Add(amount))));
+
+// The token is canceled when the caller leaves. Under overload, the cluster then serves those who still wait.
+app.MapGet("/counter", (RaftClient raft, CancellationToken token) => AnswerAsync(raft.QueryAsync(new Read(), token)));
+app.MapPost("/counter/{amount}", (RaftClient raft, long amount, CancellationToken token) =>
+    AnswerAsync(raft.ProposeAsync(new Add(amount), token)));
 app.Run();
 
 static async Task<IResult> AnswerAsync(Task<long> request)
