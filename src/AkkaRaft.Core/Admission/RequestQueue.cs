@@ -90,7 +90,8 @@ internal sealed class RequestQueue<T>(long capacityBytes, Action<Ticket<T>> drop
     }
 
     /// <summary>Drops the matching requests.</summary>
-    public void DropAll(Func<Ticket<T>, bool> matches, TimeSpan now) => Waiting.Where(matches).ToList().ForEach(ticket => Drop(ticket, now));
+    public void DropAll(Func<Ticket<T>, bool> matches, TimeSpan now) =>
+        Waiting.Where(matches).ToList().ForEach(ticket => Drop(ticket, now));
 
     /// <summary>Removes and returns all waiting requests. Those of one flow are in order.</summary>
     public IEnumerable<T> TakeAll()

@@ -106,6 +106,3 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, Secret 
         return new StoreResponse(error, Revision: 0);
     }
 }
-
-/// <summary>A feature of a JSON call. Its task ends when the response has been formatted, or the call has ended.</summary>
-internal sealed class ResponseFormatting() : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -17,7 +17,7 @@ internal static class FloodCommand
     private static readonly Option<int> Connections = Measures.Number("--connections", "The connections of the flood.", 4, 1);
     private static readonly Option<int> Keys = Measures.Number("--keys", "How many keys each request scans.", 50_000, 1);
     private static readonly Option<double> Deadline = Measures.Number("--deadline", "The seconds of the flood's gRPC deadline.", 5.0, 0.1);
-    private static readonly Option<double> Patience = Measures.Number("--patience", "The seconds until callers cancel; 0 for never.", 0.0, 0);
+    private static readonly Option<double> Patience = Measures.Number("--patience", "Seconds until callers cancel; 0: never.", 0.0, 0);
 
     public static Command Create()
     {

@@ -11,7 +11,7 @@ internal enum RequestMix
 }
 
 /// <summary>How the callers of a flood behave.</summary>
-/// <param name="PatienceSeconds">After how long they cancel; 0 if they wait for the client's timeout. Such callers arrive at random.</param>
+/// <param name="PatienceSeconds">When they cancel; 0 for never. Callers who cancel arrive at random.</param>
 /// <param name="Retries">How often they repeat a rejected request, without a pause.</param>
 internal readonly record struct Manners(double PatienceSeconds = 0, int Retries = 0);
 

@@ -33,7 +33,8 @@ internal sealed class ScanningClient(IReadOnlyList<string> urls, int connections
         }
     }
 
-    public Task ScanAsync(CancellationToken token) => AnyClient.RangeAsync(Scan, deadline: Deadline, cancellationToken: token).ResponseAsync;
+    public Task ScanAsync(CancellationToken token) =>
+        AnyClient.RangeAsync(Scan, deadline: Deadline, cancellationToken: token).ResponseAsync;
 
     public Task ScanAndPutAsync(CancellationToken token)
     {

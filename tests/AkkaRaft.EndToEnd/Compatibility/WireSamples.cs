@@ -140,7 +140,10 @@ public sealed class WireSamples : IDisposable
             Overdue = [1, 2],
             Shed = 3,
         },
-        ["requests-canceled"] = new ClientMessage(new ProposeRequest(Command) { GivesUpEarlyBy = TimeSpan.FromSeconds(3) }) { Canceled = [2] },
+        ["requests-canceled"] = new ClientMessage(new ProposeRequest(Command) { GivesUpEarlyBy = TimeSpan.FromSeconds(3) })
+        {
+            Canceled = [2],
+        },
         ["answers-under-load"] = new Answers(
             A,
             Term,

@@ -2,7 +2,7 @@ using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.Server.Overload;
 
-/// <summary>An overloaded cluster spends its capacity on the callers who still wait. Commands take 5 ms, so it serves 200 a second.</summary>
+/// <summary>An overloaded cluster spends its capacity on the callers who still wait. Commands take 5 ms.</summary>
 public abstract class WaitingCallerKit(int clients) : OverloadKit
 {
     private const int CostMs = 5;
