@@ -40,7 +40,8 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, Secret 
 
     public Caller Caller => new(Token, Flow: EtcdConnection.Of(Http)!.GetHashCode(), TimeLeft, IsUrgent, Cancellation)
     {
-        WhenFormatted = Http.Features.Get<ResponseFormatting>()?.Task,
+        // A lock or a campaign waits after its read. It would keep the turn that the lock's next holder needs.
+        WhenFormatted = OutlivesCaller ? null : Http.Features.Get<ResponseFormatting>()?.Task,
     };
 
     /// <summary>Whether the call may write after its caller has left. A lock or a campaign must still delete its key.</summary>

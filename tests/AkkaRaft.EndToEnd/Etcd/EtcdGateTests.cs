@@ -209,6 +209,45 @@ public sealed class EtcdGateTests
             http.PostAsync($"http://{endpoint}/v3/kv/range", new StringContent("""{"key": "a2V5"}"""));
     }
 
+    [Fact]
+    public async Task JSON_campaigns_that_wait_behind_a_large_value_leave_the_turns_for_scans_free()
+    {
+        using var folder = new TemporaryFolder();
+        var endpoint = new IPEndPoint(IPAddress.Loopback, Ports.Free(1)[0]);
+        await using var app = CreateHost(folder, new(), web => web.ConfigureKestrel(kestrel => kestrel.ListenEtcd(endpoint)));
+        await app.StartAsync();
+        using var etcd = new Stubs($"http://{endpoint}");
+        using var http = new HttpClient { BaseAddress = new Uri($"http://{endpoint}/v3/"), Timeout = Eventually.Timeout };
+        await Eventually.IsTrueAsync("a write", async () => await Record.ExceptionAsync(() => etcd.PutAsync("key", 1)) is null);
+        await CampaignAsync(lease: 1);
+
+        // There is a turn for each core, and at least two.
+        var waiting = Enumerable.Range(2, Environment.ProcessorCount + 2).Select(CampaignAsync).ToList();
+
+        // The keys of the election "e" begin with "e/".
+        await Eventually.IsTrueAsync("all campaigns are listed", async () =>
+        {
+            var listed = await PostAsync("kv/range", """{"key": "ZS8=", "range_end": "ZTA=", "count_only": true}""");
+            return listed.Contains($"\"count\":\"{waiting.Count + 1}\"", StringComparison.Ordinal);
+        });
+        await PostAsync("lease/revoke", """{"ID": 1}""");
+        Assert.Contains("leader", await await Task.WhenAny(waiting));
+        await app.StopAsync();
+
+        async Task<string> CampaignAsync(int lease)
+        {
+            await PostAsync("lease/grant", $$"""{"ID": {{lease}}, "TTL": 600}""");
+            var value = Convert.ToBase64String(new byte[70_000]);
+            return await PostAsync("election/campaign", $$"""{"name": "ZQ==", "lease": {{lease}}, "value": "{{value}}"}""");
+        }
+
+        async Task<string> PostAsync(string path, string body)
+        {
+            using var response = await http.PostAsync(path, new StringContent(body));
+            return await response.Content.ReadAsStringAsync();
+        }
+    }
+
     [Theory]
     [InlineData("127.0.0.1", true, false)]
     [InlineData("192.0.2.1", false, false)]
