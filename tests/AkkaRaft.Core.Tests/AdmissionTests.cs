@@ -231,7 +231,7 @@ public sealed class AdmissionTests
     [Fact]
     public void Groups_that_share_their_threads_admit_one_budget_and_take_turns()
     {
-        var groups = FloodedGroups(count: 5, costMs: 50);
+        var groups = FloodedGroups(count: 5, costMs: 20);
 
         var first = groups.ConvertAll(group => group.Admit(At(100)));
         groups[0].OnEnded(first[0]!, At(50), At(150));
@@ -243,11 +243,19 @@ public sealed class AdmissionTests
     [Fact]
     public void Groups_that_hang_or_stop_lose_their_claims_and_their_places()
     {
-        var groups = FloodedGroups(count: 7, costMs: 50);
+        var groups = FloodedGroups(count: 7, costMs: 20);
         groups.ForEach(group => group.Admit(At(100)));
 
         Assert.Null(groups[6].Admit(At(3100)));
         Assert.NotNull(groups[6].Admit(At(3101)));
+    }
+
+    [Fact]
+    public void A_thread_is_given_50_ms_of_work_that_cannot_be_canceled()
+    {
+        var groups = FloodedGroups(count: 30, costMs: 5);
+
+        Assert.Equal(10, groups.Count(group => group.Admit(At(100)) is not null));
     }
 
     [Fact]

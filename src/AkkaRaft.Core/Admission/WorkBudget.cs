@@ -7,8 +7,11 @@ namespace AkkaRaft.Core.Admission;
 /// <param name="threads">The number of threads that run the state machines.</param>
 internal sealed class WorkBudget(int threads)
 {
-    /// <summary>The threads also apply what other nodes have admitted. With three replicas, their backlog is three times this.</summary>
-    private static readonly TimeSpan PerThread = TimeSpan.FromMilliseconds(150);
+    /// <summary>
+    /// The threads also apply what other nodes have admitted. With three replicas, their backlog is three times this. It cannot be
+    /// canceled, so it must be well below the half second that impatient callers wait.
+    /// </summary>
+    private static readonly TimeSpan PerThread = TimeSpan.FromMilliseconds(50);
 
     /// <summary>A group that hangs or has stopped never returns its part, so each claim expires.</summary>
     private static readonly TimeSpan ClaimLifetime = TimeSpan.FromSeconds(3);
