@@ -121,18 +121,15 @@ internal sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeO
     private void DropLateIn(RequestQueue<T> queue, TimeSpan now)
     {
         queue.DropLate(now);
-        if (!queue.HasDropped || queue.Count == 0)
+        if (!queue.HasDropped)
         {
             return;
         }
 
         // The windows keep this queue short, unless even the smallest ones of all clients add up to too much. Such a backlog would
         // outlast its flood by a whole timeout.
-        var work = queue.Waiting.Sum(ticket => _pacer.CostOf(typeOf(ticket.Request)).Ticks);
-        if (now.Ticks + work > queue.Waiting.Max(ticket => ticket.Deadline.Ticks))
-        {
-            queue.DropAll(ticket => now - ticket.ArrivedAt > MaxQueueDelay, now);
-        }
+        var work = TimeSpan.FromTicks(queue.Waiting.Sum(ticket => _pacer.CostOf(typeOf(ticket.Request)).Ticks));
+        queue.DropAll(ticket => now - ticket.ArrivedAt > MaxQueueDelay && work > ticket.Deadline - ticket.ArrivedAt, now);
     }
 
     private bool TryClaimBudget(Ticket<T> ticket, TimeSpan now)
