@@ -195,25 +195,29 @@ public sealed class AdmissionTests
     }
 
     [Theory]
-    [InlineData(100, true, true)]
-    [InlineData(100, false, false)]
-    [InlineData(60, true, false)]
-    public void A_server_shortens_its_queue_only_after_a_drop_and_if_it_cannot_finish_the_work(int count, bool oneExpires, bool isShortened)
+    [InlineData("expired", 5000, 2, true)]
+    [InlineData("expired", 5000, 3, false)]
+    [InlineData("expired", 1000, 0, false)]
+    [InlineData("canceled", 5000, 0, false)]
+    public void An_expiry_in_a_growing_queue_drops_the_requests_in_the_last_third_of_such_a_timeout(
+        string name, int timeoutMs, int started, bool isDropped)
     {
-        var control = new AdmissionControl<Request>(long.MaxValue, typeOf: _ => 0, Drop);
-        control.Commands.TryAdd(TicketOf("teaches the cost", flow: 1));
-        control.OnEnded(control.Admit(At(0))!, At(50), At(50));
-        control.Commands.TryAdd(TicketAt("hurried", now: 0, timeLeftMs: oneExpires ? 1000 : 5000));
-        for (var i = 0; i < count; i++)
+        var queue = QueueWith(count: started, sizeBytes: 10);
+        Add(name, deadline: 100, timeoutMs);
+        Add("old", deadline: 1700, timeout: 5000);
+        Add("young", deadline: 1800, timeout: 5000);
+        for (var i = 0; i < started; i++)
         {
-            control.Commands.TryAdd(TicketOf("old", flow: 1));
+            queue.Start(queue.Next(At(0))!, At(0));
         }
 
-        control.Commands.TryAdd(TicketAt("young", now: 500, timeLeftMs: 4500));
-        control.DropLate(At(1100));
+        queue.DropLate(At(101));
+        queue.DropLate(At(1000));
 
-        Assert.Equal(isShortened, _dropped.Contains("old"));
-        Assert.DoesNotContain("young", _dropped);
+        Assert.Equal(isDropped ? [name, "old"] : [name], _dropped);
+
+        void Add(string name, int deadline, int timeout) =>
+            queue.TryAdd(new(new(name)) { Flow = 1, SizeBytes = 10, ArrivedAt = At(0), Deadline = At(deadline), Timeout = At(timeout) });
     }
 
     [Fact]

@@ -17,9 +17,6 @@ internal sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeO
     /// </summary>
     private static readonly TimeSpan MaxDelay = 3 * Pacer.Burst;
 
-    /// <summary>The longest wait while a queue holds more work than it can finish.</summary>
-    private static readonly TimeSpan MaxQueueDelay = TimeSpan.FromSeconds(1);
-
     /// <summary>This much work needs no budget. So quick requests are served while other groups are flooded.</summary>
     private static readonly TimeSpan Allowance = TimeSpan.FromMilliseconds(2);
 
@@ -114,22 +111,8 @@ internal sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeO
     /// <summary>Drops the requests that have waited for too long.</summary>
     public void DropLate(TimeSpan now)
     {
-        DropLateIn(Commands, now);
-        DropLateIn(Queries, now);
-    }
-
-    private void DropLateIn(RequestQueue<T> queue, TimeSpan now)
-    {
-        queue.DropLate(now);
-        if (!queue.HasDropped)
-        {
-            return;
-        }
-
-        // The windows keep this queue short, unless even the smallest ones of all clients add up to too much. Such a backlog would
-        // outlast its flood by a whole timeout.
-        var work = TimeSpan.FromTicks(queue.Waiting.Sum(ticket => _pacer.CostOf(typeOf(ticket.Request)).Ticks));
-        queue.DropAll(ticket => now - ticket.ArrivedAt > MaxQueueDelay && work > ticket.Deadline - ticket.ArrivedAt, now);
+        Commands.DropLate(now);
+        Queries.DropLate(now);
     }
 
     private bool TryClaimBudget(Ticket<T> ticket, TimeSpan now)

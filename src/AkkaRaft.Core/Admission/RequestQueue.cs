@@ -8,7 +8,8 @@ namespace AkkaRaft.Core.Admission;
 /// </summary>
 /// <remarks>
 /// A request waits for its turn until it is canceled, or can no longer end before its deadline. It is then dropped, and is safe to retry.
-/// While its caller is expected to give up before it could end, it is deferred: the others pass it until that moment is over.
+/// If it expires in a growing queue, the others in the last third of their timeout go with it. While its caller is expected to give up
+/// before it could end, it is deferred: the others pass it until that moment is over.
 /// </remarks>
 /// <typeparam name="T">The shell's type for a request.</typeparam>
 /// <param name="capacityBytes">The most memory for waiting requests. One flow gets half of it.</param>
@@ -31,15 +32,13 @@ internal sealed class RequestQueue<T>(long capacityBytes, Action<Ticket<T>> drop
 
     private readonly FairQueue<T> _queue = new(capacityBytes, favorsNewest);
     private readonly Window<T> _window = new();
+    private long _starts;
+
+    /// <summary>The longest timeout among the requests that have expired under overload since the last sweep.</summary>
+    private TimeSpan _expiredTimeout;
 
     /// <summary>The number of waiting requests.</summary>
     public int Count => _queue.Count;
-
-    /// <summary>The waiting requests. Those of one flow are in order.</summary>
-    public IEnumerable<Ticket<T>> Waiting => _queue.Tickets;
-
-    /// <summary>Whether a request has been dropped since the queue was last empty.</summary>
-    public bool HasDropped { get; private set; }
 
     /// <summary>When a server last served or dropped a request, or null.</summary>
     public TimeSpan? AnsweredAt => _window.AnsweredAt;
@@ -47,7 +46,7 @@ internal sealed class RequestQueue<T>(long capacityBytes, Action<Ticket<T>> drop
     /// <summary>Adds a request. Returns false if its flow has used its share of the memory.</summary>
     public bool TryAdd(Ticket<T> ticket)
     {
-        HasDropped &= Count > 0;
+        ticket.StartsBefore = _starts;
         return _queue.TryEnqueue(ticket);
     }
 
@@ -75,6 +74,7 @@ internal sealed class RequestQueue<T>(long capacityBytes, Action<Ticket<T>> drop
         ticket.Waited = now - ticket.ArrivedAt;
         _queue.Dequeue(charge: (BaseCost + ticket.ExpectedCost).Ticks + (ticket.SizeBytes / BytesPerTick));
         _window.Start(ticket, now);
+        _starts++;
     }
 
     /// <summary>
@@ -83,15 +83,17 @@ internal sealed class RequestQueue<T>(long capacityBytes, Action<Ticket<T>> drop
     public void DropLate(TimeSpan now)
     {
         DropAll(ticket => IsLate(ticket, now), now);
+
+        // Otherwise a backlog would take the turns of new requests for a whole timeout after its flood. A hurried request says nothing
+        // about the chances of patient ones.
+        DropAll(ticket => ticket.Timeout <= _expiredTimeout && ticket.Deadline - now < ticket.Timeout / 3, now);
+        _expiredTimeout = TimeSpan.Zero;
+
         foreach (var ticket in _queue.Deferred.Where(ticket => !IsGivingUp(ticket, now)).Reverse())
         {
             _queue.Resume(ticket);
         }
     }
-
-    /// <summary>Drops the matching requests.</summary>
-    public void DropAll(Func<Ticket<T>, bool> matches, TimeSpan now) =>
-        Waiting.Where(matches).ToList().ForEach(ticket => Drop(ticket, now));
 
     /// <summary>Removes and returns all waiting requests. Those of one flow are in order.</summary>
     public IEnumerable<T> TakeAll()
@@ -101,7 +103,7 @@ internal sealed class RequestQueue<T>(long capacityBytes, Action<Ticket<T>> drop
             return [];
         }
 
-        var tickets = Waiting.ToList();
+        var tickets = _queue.Tickets.ToList();
         tickets.ForEach(_queue.Drop);
         return tickets.Select(ticket => ticket.Request);
     }
@@ -118,10 +120,20 @@ internal sealed class RequestQueue<T>(long capacityBytes, Action<Ticket<T>> drop
     private bool IsGivingUp(Ticket<T> ticket, TimeSpan now) =>
         ticket.Caller?.GivesUpAt is { } at && now > at - (1.5 * _window.StandingLatency) && now < at + CancellationDelay;
 
+    private void DropAll(Func<Ticket<T>, bool> matches, TimeSpan now) =>
+        _queue.Tickets.Where(matches).ToList().ForEach(ticket => Drop(ticket, now));
+
     private void Drop(Ticket<T> ticket, TimeSpan now)
     {
         _queue.Drop(ticket);
-        HasDropped = true;
+
+        // If fewer requests wait than have started since this one arrived, the queue is draining, and the others may still make it.
+        var isOverloaded = Count >= _starts - ticket.StartsBefore;
+        if (isOverloaded && ticket.Caller is not { IsCanceled: true } && ticket.Timeout > _expiredTimeout)
+        {
+            _expiredTimeout = ticket.Timeout;
+        }
+
         ticket.Waited = now - ticket.ArrivedAt;
         drop(ticket);
     }

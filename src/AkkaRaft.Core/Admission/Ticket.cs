@@ -19,6 +19,9 @@ internal sealed class Ticket<T>(T request)
     /// <summary>When the request should have ended. It is dropped unless it can start early enough for that.</summary>
     public required TimeSpan Deadline { get; init; }
 
+    /// <summary>The whole time that its caller has allowed, including any wait in an earlier queue.</summary>
+    public TimeSpan Timeout { get; init; }
+
     /// <summary>The caller, if it can cancel the request.</summary>
     public ICaller? Caller => request as ICaller;
 
@@ -33,6 +36,9 @@ internal sealed class Ticket<T>(T request)
 
     /// <summary>What the window had delivered when the request started.</summary>
     internal Delivered DeliveredBefore { get; set; }
+
+    /// <summary>How many requests of its queue had started when it arrived.</summary>
+    internal long StartsBefore { get; set; }
 
     /// <summary>The request's place while it waits.</summary>
     internal LinkedListNode<Ticket<T>>? Place { get; set; }

@@ -39,6 +39,7 @@ internal sealed class ScanQueue(int maxRunning, ITimeProvider clock, Action onRe
             SizeBytes = CallBytes + requestBytes,
             ArrivedAt = now,
             Deadline = Deadlines.AtServer(now, caller.Timeout),
+            Timeout = caller.Timeout,
         };
         using var learning = caller.Cancellation.Register(() => _patience.OnCanceled(askedAt: now));
         Enqueue(ticket);

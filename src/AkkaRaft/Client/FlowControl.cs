@@ -32,8 +32,14 @@ internal sealed class FlowControl<T>(long capacityBytes, Action<Ticket<T>> drop)
         }
     }
 
-    public static Ticket<T> TicketFor(T owner, ClientRequest request, int flow, TimeSpan now, TimeSpan timeout) =>
-        new(owner) { Flow = flow, SizeBytes = request.SizeBytes(), ArrivedAt = now, Deadline = Deadlines.InClient(now, timeout) };
+    public static Ticket<T> TicketFor(T owner, ClientRequest request, int flow, TimeSpan now, TimeSpan timeout) => new(owner)
+    {
+        Flow = flow,
+        SizeBytes = request.SizeBytes(),
+        ArrivedAt = now,
+        Deadline = Deadlines.InClient(now, timeout),
+        Timeout = timeout,
+    };
 
     /// <summary>Resizes a request's window. A rejection for another reason than load says nothing about the capacity.</summary>
     public static void OnAnswer(Ticket<T>? ticket, Answer answer, TimeSpan now)

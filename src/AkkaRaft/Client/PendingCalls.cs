@@ -382,6 +382,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
             Id = call.Id,
             MaxAnswerBytes = settings.MaxAnswerBytes,
             TimeLeft = ClientRequest.TimeUntil(call.Deadline, now),
+            Timeout = call.Timeout ?? settings.Timeout,
             GivesUpEarlyBy = call.GivesUpAt is { } at && at < call.Deadline ? call.Deadline - at : TimeSpan.Zero,
         };
         return request switch

@@ -26,6 +26,9 @@ internal abstract record ClientRequest : ICaller
     /// <summary>How long the client still waits, like gRPC's timeout; 0 if it has not said. Clocks differ, so this is a duration.</summary>
     public TimeSpan TimeLeft { get; init; }
 
+    /// <summary>The whole timeout, of which <see cref="TimeLeft"/> remains; 0 if the client has not said.</summary>
+    public TimeSpan Timeout { get; init; }
+
     /// <summary>How long before the end of <see cref="TimeLeft"/> the caller is expected to cancel; 0 if it is not.</summary>
     public TimeSpan GivesUpEarlyBy { get; init; }
 
@@ -72,8 +75,8 @@ internal abstract record ClientRequest : ICaller
     /// <summary>An upper estimate of the serialized size. The constants cover ids, tags and lengths.</summary>
     public int SizeBytes() => this switch
     {
-        ProposeRequest proposal => 92 + Token.Length + proposal.Entry.SizeBytes + (proposal.TraceParent?.Length ?? 0),
-        QueryRequest query => 112 + Token.Length + (query.Query?.SizeBytes ?? 0),
+        ProposeRequest proposal => 102 + Token.Length + proposal.Entry.SizeBytes + (proposal.TraceParent?.Length ?? 0),
+        QueryRequest query => 122 + Token.Length + (query.Query?.SizeBytes ?? 0),
         _ => 4096,
     };
 }

@@ -204,6 +204,7 @@ internal static partial class ProtoReader
             MaxAnswerBytes = request.MaxAnswerBytes,
             Token = request.Token,
             TimeLeft = Time(request.TimeLeft),
+            Timeout = Time(request.Timeout),
             GivesUpEarlyBy = Time(request.GivesUpEarlyBy),
             IsUrgent = request.IsUrgent,
         };

@@ -174,6 +174,7 @@ internal static partial class ProtoWriter
         result.MaxAnswerBytes = request.MaxAnswerBytes;
         result.Token = request.Token.Reveal();
         result.TimeLeft = request.TimeLeft.Ticks;
+        result.Timeout = request.Timeout.Ticks;
         result.GivesUpEarlyBy = request.GivesUpEarlyBy.Ticks;
         result.IsUrgent = request.IsUrgent;
         return result;

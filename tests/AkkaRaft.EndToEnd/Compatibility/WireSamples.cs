@@ -140,7 +140,8 @@ public sealed class WireSamples : IDisposable
             Overdue = [1, 2],
             Shed = 3,
         },
-        ["requests-canceled"] = new ClientMessage(new ProposeRequest(Command) { GivesUpEarlyBy = TimeSpan.FromSeconds(3) })
+        ["requests-canceled"] = new ClientMessage(
+            new ProposeRequest(Command) { Timeout = TimeSpan.FromSeconds(5), GivesUpEarlyBy = TimeSpan.FromSeconds(3) })
         {
             Canceled = [2],
         },

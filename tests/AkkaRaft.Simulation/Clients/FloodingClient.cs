@@ -21,7 +21,8 @@ internal sealed class FloodingClient(World world, int number, long cost, bool is
     public FloodCall Start()
     {
         var call = new FloodCall(world.Now);
-        _queue.TryAdd(new(call) { Flow = 0, SizeBytes = 100, ArrivedAt = Now, Deadline = Deadlines.InClient(Now, Timeout) });
+        var deadline = Deadlines.InClient(Now, Timeout);
+        _queue.TryAdd(new(call) { Flow = 0, SizeBytes = 100, ArrivedAt = Now, Deadline = deadline, Timeout = Timeout });
         SendQueued();
         return call;
     }

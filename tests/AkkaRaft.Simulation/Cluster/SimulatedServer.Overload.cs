@@ -26,6 +26,7 @@ internal sealed partial class SimulatedServer
             SizeBytes = attempt.Payload?.SizeBytes ?? 0,
             ArrivedAt = LocalTime,
             Deadline = Deadlines.AtServer(LocalTime, attempt.TimeLeft),
+            Timeout = FloodingClient.Timeout,
         };
         if (!(read is null ? _admission.Commands : _admission.Queries).TryAdd(ticket))
         {

@@ -216,7 +216,7 @@ internal sealed class PendingAsks(
             }
             else
             {
-                batch.Add(request with { TimeLeft = ClientRequest.TimeUntil(ask.Deadline, now) });
+                batch.Add(request with { TimeLeft = ClientRequest.TimeUntil(ask.Deadline, now), Timeout = settings.RequestTimeout });
             }
         }
 

@@ -103,6 +103,7 @@ internal sealed class RequestAdmission
             SizeBytes = request.SizeBytes(),
             ArrivedAt = now,
             Deadline = Deadlines.AtServer(now, timeLeft),
+            Timeout = request.Timeout,
         };
         if (!(isQuery ? _control.Queries : _control.Commands).TryAdd(ticket))
         {
