@@ -141,6 +141,18 @@ public sealed class FairnessTests() : OverloadKit($"akka-raft.cluster-id = {Clus
     }
 
     [Fact]
+    public async Task Callers_that_give_up_before_the_timeout_still_get_the_capacity()
+    {
+        await AwaitLeader();
+        var client = CreateClient();
+
+        var flood = Offer(60, seconds: 10, _ => Start(client, 50, isQuery: false, CancelAfter(2)));
+        await Advance(Seconds(12));
+
+        Assert.InRange(flood.TakeLast(300).Count(each => each.Ending == Ending.Succeeded), 80, 130);
+    }
+
+    [Fact]
     public async Task A_flood_goes_on_at_the_capacity_after_a_failover()
     {
         var leader = await AwaitLeader();
