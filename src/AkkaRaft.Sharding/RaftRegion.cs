@@ -143,7 +143,7 @@ public sealed class RaftRegion
     /// <summary>Proposes a command for an entity, and returns its result once it is committed and applied.</summary>
     /// <param name="entityId">Any text of 1 to 1,024 bytes in UTF-8. An entity begins with the initial state at its first command.</param>
     /// <param name="command">The command.</param>
-    /// <param name="cancellationToken">Cancels the wait, and drops the command if it is still queued. It may still be committed.</param>
+    /// <param name="cancellationToken">Cancels the wait. A command that has already been sent may still be committed.</param>
     /// <exception cref="ArgumentException">The id is invalid, or the extractor maps it to no group.</exception>
     /// <exception cref="RaftRequestException">As for <see cref="RaftClient.ProposeAsync{T}(object, CancellationToken)"/>.</exception>
     public async Task<T> ProposeAsync<T>(string entityId, IReturns<T> command, CancellationToken cancellationToken = default)

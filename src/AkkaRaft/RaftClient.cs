@@ -161,7 +161,7 @@ public sealed class RaftClient : IDisposable
     /// <typeparam name="T">The result type; nullable if the state machine can return null.</typeparam>
     /// <param name="command">The command. Its type must be listed with <c>[JsonDerivedType]</c> or have an Akka serializer.</param>
     /// <param name="cancellationToken">
-    /// Cancels the wait, and drops the command if it is still queued. Otherwise it may still be committed, even after later commands.
+    /// Cancels the wait. A command that has not been sent never applies. Any other may still be committed, even after later commands.
     /// </param>
     /// <exception cref="ProposalRejectedException">The command did not enter the log.</exception>
     /// <exception cref="ProposalIndeterminateException">

@@ -32,7 +32,7 @@ internal sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeO
     private TimeSpan _admitted;
 
     /// <summary>A leader's commands. Their window also limits what waits for the disks and the followers.</summary>
-    /// <remarks>No request jumps the queue here. Its short wait would open its client's window to the whole flood.</remarks>
+    /// <remarks>A drop lets no later request go first here. Its short wait would open its client's window to the whole flood.</remarks>
     public RequestQueue<T> Commands { get; } = new(capacityBytes, drop, favorsNewest: false);
 
     /// <summary>The queries that the protocol has allowed. A later state meets their consistency level too.</summary>

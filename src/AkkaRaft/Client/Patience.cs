@@ -2,11 +2,11 @@ using Akka.Actor;
 
 namespace AkkaRaft.Client;
 
-/// <summary>Remembers how long the last caller waited before it canceled. A token does not tell its deadline. Thread-safe.</summary>
+/// <summary>Remembers how long the last caller waited before it canceled. A token does not expose its deadline. Thread-safe.</summary>
 /// <remarks>A wrong prediction is cheap: a queue only defers such a call for a moment, and never rejects it.</remarks>
 internal sealed class Patience(ITimeProvider clock)
 {
-    /// <summary>Under overload, cancellations keep coming. Without it, calls should soon keep their order again.</summary>
+    /// <summary>Overload keeps renewing the prediction. After a stray cancellation, calls should soon keep their order again.</summary>
     private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(5);
 
     private volatile Cancellation? _last;
@@ -15,7 +15,7 @@ internal sealed class Patience(ITimeProvider clock)
     public TimeSpan? Of(CancellationToken token) =>
         token.CanBeCanceled && _last is { } last && clock.HighResMonotonicClock - last.At < Lifetime ? last.Waited : null;
 
-    /// <summary>Returns a task that ends with a new call, or as soon as its caller cancels.</summary>
+    /// <summary>Waits for a call that has just begun. If its caller cancels, records how long it has waited.</summary>
     public Task<T> WaitAsync<T>(Task<T> call, CancellationToken token)
     {
         var waiting = call.WaitAsync(token);
