@@ -85,7 +85,7 @@ internal sealed class Window<T>
         ticket.Window = null;
         _delivered = _delivered.With(ticket.SizeBytes, answerBytes);
 
-        var roundTrip = now - ticket.ArrivedAt - ticket.Waited;
+        var roundTrip = now - ticket.StartedAt;
         Latency = roundTrip > queueDelay ? roundTrip - queueDelay : TimeSpan.Zero;
         StandingLatency = Latency < ticket.LatencyBefore ? Latency : ticket.LatencyBefore;
 
