@@ -186,6 +186,19 @@ public sealed class AdmissionTests
     }
 
     [Fact]
+    public void A_deferred_request_also_lets_one_later_request_go_first()
+    {
+        var queue = QueueWithLatency(100);
+        queue.TryAdd(GivingUpAt(1000, "giving up"));
+        queue.TryAdd(TicketOf("old", flow: 1));
+        queue.Next(At(1000));
+
+        Array.ForEach(["first", "second"], name => queue.TryAdd(TicketAt(name, now: 1000, timeLeftMs: 5000)));
+
+        Assert.Equal(["first", "old", "second", "giving up"], StartAll(queue, At(1000)));
+    }
+
+    [Fact]
     public void Deferred_requests_whose_callers_have_stayed_go_first_and_in_their_order()
     {
         var queue = QueueWithLatency(100);

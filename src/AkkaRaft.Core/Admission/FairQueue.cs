@@ -5,7 +5,7 @@ namespace AkkaRaft.Core.Admission;
 /// (RFC 8290), new flows have a list of their own, so a quiet caller does not wait for a whole round.
 /// </summary>
 /// <param name="capacityBytes">The most memory for waiting requests. One flow gets half of it.</param>
-/// <param name="favorsNewest">Whether each dropped request lets a later one go first.</param>
+/// <param name="favorsNewest">Whether each dropped or deferred request lets a later one go first.</param>
 internal sealed class FairQueue<T>(long capacityBytes, bool favorsNewest)
 {
     /// <summary>About the memory that a request takes in addition to its bytes.</summary>
@@ -116,7 +116,8 @@ internal sealed class FairQueue<T>(long capacityBytes, bool favorsNewest)
             return false;
         }
 
-        Unlink(ticket, isDropped: false);
+        // It will most likely be canceled. Without its vacancy, each request would start at its last moment, and any delay would waste it.
+        Unlink(ticket, isDropped: favorsNewest);
         ticket.Place = _deferred.AddLast(ticket);
         return true;
     }
