@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Messages;
+
 namespace AkkaRaft.Tests.Server.Overload;
 
 /// <summary>A cluster keeps working at its capacity under overload, and recovers as soon as the load falls.</summary>
@@ -19,6 +21,26 @@ public sealed class CapacityTests : OverloadKit
     [Trait("Lane", "nightly-overload")]
     [MemberData(nameof(Table))]
     public Task Quick_requests(string kind, double load, int clients) => FloodAsync(kind, load, clients, costMs: 1);
+
+    [Theory]
+    [Trait("Lane", "nightly-overload")]
+    [InlineData(100, 0, 5)]
+    [InlineData(0, 150, 5)]
+    [InlineData(0, 150, 200)]
+    public async Task Slow_commits_cost_no_capacity(int syncMs, int roundTripMs, int costMs)
+    {
+        await AwaitLeader();
+        var client = CreateClient();
+        var capacity = 1000.0 / costMs;
+        Servers.ToList().ForEach(server => Journal(server).Delay(TimeSpan.FromMilliseconds(syncMs)));
+        Network.Delay<RaftMessage>(TimeSpan.FromMilliseconds(roundTripMs / 2));
+
+        var flood = Offer(3 * capacity, FloodSeconds, _ => Start(client, costMs));
+        await Advance(Seconds(FloodSeconds));
+
+        var inSecondHalf = flood.Count(each => each.Ending == Ending.Succeeded && each.EndedAt > Elapsed - Seconds(FloodSeconds / 2));
+        Assert.InRange(inSecondHalf / (capacity * FloodSeconds / 2), 0.9, 1.1);
+    }
 
     private static TheoryData<string, double, int> CreateTable()
     {
