@@ -4,6 +4,7 @@
 //   dotnet run -- raft      continues without the database
 //   dotnet run -- node0     runs one of those nodes until an empty line. Start node1 and node2 too, type a name, and kill any of them
 using Akka.Actor;
+using Akka.Cluster;
 using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;
 using Akka.Hosting;
@@ -110,6 +111,12 @@ static async Task ServeAsync(IServiceProvider services)
     var actors = services.GetRequiredService<ActorRegistry>();
     var stopping = Task.Delay(Timeout.Infinite, services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping);
     var timeout = TimeSpan.FromSeconds(5);
+
+    // The split-brain resolver counts only members that are Up. If another node died earlier, both survivors would stop.
+    var up = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+    Cluster.Get(services.GetRequiredService<ActorSystem>()).RegisterOnMemberUp(up.SetResult);
+    await Task.WhenAny(up.Task, stopping);
+
     Console.WriteLine("Type a name to add an item to that cart.");
     while (await Task.WhenAny(Task.Run(Console.ReadLine), stopping) is Task<string?> { Result: { Length: > 0 } owner })
     {
