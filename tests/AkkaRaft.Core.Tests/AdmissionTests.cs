@@ -105,33 +105,6 @@ public sealed class AdmissionTests
     }
 
     [Theory]
-    [InlineData(0, 7)]
-    [InlineData(60, 10)]
-    public void Admission_pauses_while_the_work_at_the_state_machine_outlasts_a_burst_and_a_commit(int commitMs, int expected)
-    {
-        var control = new AdmissionControl<Request>(long.MaxValue, typeOf: _ => 0, Drop);
-        for (var i = 0; i < 20; i++)
-        {
-            control.Commands.TryAdd(TicketOf("20 ms", flow: 1));
-        }
-
-        // The pacer expects these commands to end as quickly as they are admitted, but none does.
-        List<Ticket<Request>> issued = [];
-        for (var now = 0; now < 300; now += 20)
-        {
-            if (control.Admit(At(now)) is { } ticket)
-            {
-                control.OnIssued(ticket, At(now + commitMs));
-                issued.Add(ticket);
-            }
-        }
-
-        Assert.Equal(expected, issued.Count);
-        control.OnEnded(issued[0], At(20), At(300));
-        Assert.NotNull(control.Admit(At(300)));
-    }
-
-    [Theory]
     [InlineData(true, new[] { "second", "first", "old", "third" })]
     [InlineData(false, new[] { "old", "first", "second", "third" })]
     public void Each_dropped_request_lets_one_later_request_go_first(bool favorsNewest, string[] expected)

@@ -31,9 +31,6 @@ internal sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeO
     /// <summary>The expected cost of the admitted requests that have not ended.</summary>
     private TimeSpan _admitted;
 
-    /// <summary>The expected cost of the requests in <see cref="_issued"/>.</summary>
-    private TimeSpan _issuedCost;
-
     /// <summary>A leader's commands. Their window also limits what waits for the disks and the followers.</summary>
     /// <remarks>A drop lets no later request go first here. Its short wait would open its client's window to the whole flood.</remarks>
     public RequestQueue<T> Commands { get; } = new(capacityBytes, drop, favorsNewest: false);
@@ -44,19 +41,12 @@ internal sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeO
     /// <summary>Whether any request waits. If so, call <see cref="DropLate"/> and <see cref="Admit"/> every 50 ms.</summary>
     public bool HasWaiting => Commands.Count + Queries.Count > 0;
 
-    /// <summary>
-    /// Whether enough work waits at the state machine to last until another command is committed. The pacer's errors add up, so it alone
-    /// would let that backlog grow to <see cref="MaxDelay"/>, which is most of an impatient caller's time.
-    /// </summary>
-    private bool HasBacklog =>
-        _issued.TryPeek(out var running) && _issuedCost - running.Ticket.ExpectedCost > Pacer.Burst + running.CommitLatency;
-
     /// <summary>Returns the next request to run, or null. Commands and queries get equal shares of the state machine's time.</summary>
     /// <param name="now">Monotonic time.</param>
     /// <param name="onlyQuery">Whether to return null if it is a command's turn.</param>
     public Ticket<T>? Admit(TimeSpan now, bool onlyQuery = false)
     {
-        if (!_pacer.HasRoom(now) || HasBacklog || OverdueSince(now) is not null)
+        if (!_pacer.HasRoom(now) || OverdueSince(now) is not null)
         {
             return null;
         }
@@ -90,11 +80,7 @@ internal sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeO
     public TimeSpan? OverdueSince(TimeSpan now) => _issued.TryPeek(out var oldest) && now - oldest.At > MaxDelay ? oldest.At : null;
 
     /// <summary>Records that the state machine has been given an admitted query, or a committed command.</summary>
-    public void OnIssued(Ticket<T> ticket, TimeSpan now)
-    {
-        _issued.Enqueue(new Issued(ticket, now));
-        _issuedCost += ticket.ExpectedCost;
-    }
+    public void OnIssued(Ticket<T> ticket, TimeSpan now) => _issued.Enqueue(new Issued(ticket, now));
 
     /// <summary>Records that an admitted request has ended.</summary>
     /// <param name="ticket">The request.</param>
@@ -119,7 +105,6 @@ internal sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeO
         while (_issued.TryPeek(out var oldest) && !oldest.Ticket.IsInProgress)
         {
             _issued.Dequeue();
-            _issuedCost -= oldest.Ticket.ExpectedCost;
         }
     }
 
@@ -141,8 +126,5 @@ internal sealed class AdmissionControl<T>(long capacityBytes, Func<T, int> typeO
         return ticket.Claim is not null;
     }
 
-    private readonly record struct Issued(Ticket<T> Ticket, TimeSpan At)
-    {
-        public TimeSpan CommitLatency => At - Ticket.StartedAt;
-    }
+    private readonly record struct Issued(Ticket<T> Ticket, TimeSpan At);
 }

@@ -31,8 +31,6 @@ internal sealed class Ticket<T>(T request)
     /// <summary>Whether the request takes room in its window.</summary>
     public bool IsInProgress { get; internal set; }
 
-    internal TimeSpan StartedAt => ArrivedAt + Waited;
-
     /// <summary>The window that awaits the request's end, or null.</summary>
     internal Window<T>? Window { get; set; }
 

@@ -85,7 +85,7 @@ internal sealed class Window<T>
         ticket.Window = null;
         _delivered = _delivered.With(ticket.SizeBytes, answerBytes);
 
-        var roundTrip = now - ticket.StartedAt;
+        var roundTrip = now - ticket.ArrivedAt - ticket.Waited;
         Latency = roundTrip > queueDelay ? roundTrip - queueDelay : TimeSpan.Zero;
         StandingLatency = Latency < ticket.LatencyBefore ? Latency : ticket.LatencyBefore;
 
