@@ -112,7 +112,7 @@ static async Task ServeAsync(IServiceProvider services)
     var stopping = Task.Delay(Timeout.Infinite, services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping);
     var timeout = TimeSpan.FromSeconds(5);
 
-    // The split-brain resolver counts only members that are Up. If another node died earlier, both survivors would stop.
+    // The split-brain resolver counts only members that are Up. If another node dies while this one joins, both survivors stop.
     var up = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
     Cluster.Get(services.GetRequiredService<ActorSystem>()).RegisterOnMemberUp(up.SetResult);
     await Task.WhenAny(up.Task, stopping);

@@ -116,7 +116,7 @@ internal sealed class FairQueue<T>(long capacityBytes, bool favorsNewest)
             return false;
         }
 
-        // It will most likely be canceled. Without its vacancy, each request would start at its last moment, and any delay would waste it.
+        // Treat it as dropped, because it will most likely be canceled. Otherwise every request would start at its last moment.
         Unlink(ticket, isDropped: favorsNewest);
         ticket.Place = _deferred.AddLast(ticket);
         return true;

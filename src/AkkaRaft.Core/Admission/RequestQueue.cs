@@ -15,8 +15,8 @@ namespace AkkaRaft.Core.Admission;
 /// <param name="capacityBytes">The most memory for waiting requests. One flow gets half of it.</param>
 /// <param name="drop">Rejects a request. It must not use this queue.</param>
 /// <param name="favorsNewest">
-/// Whether each dropped or deferred request lets a later one go first. A flood is then served without the wait. The later one only takes
-/// the turn that has become free, so a queue that fits into its deadlines again stops dropping.
+/// Whether each dropped request lets a later one go first. A flood is then served without the wait. The later one only takes the turn that
+/// has become free, so a queue that fits into its deadlines again stops dropping. A deferral counts as a drop here.
 /// </param>
 [SuppressMessage("Naming", "CA1711", Justification = "It is a queue, although not a collection.")]
 internal sealed class RequestQueue<T>(long capacityBytes, Action<Ticket<T>> drop, bool favorsNewest = true)
