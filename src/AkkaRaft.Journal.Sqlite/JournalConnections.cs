@@ -10,14 +10,17 @@ namespace AkkaRaft.Journal.Sqlite;
 /// <remarks>The plugin opens a connection for each transaction, and closes it before it confirms the write.</remarks>
 internal sealed class JournalConnections(SqliteJournalFiles files) : DataContextInterceptor
 {
-    // A checkpoint blocks writes. Keep it short, and vary the interval so that servers rarely checkpoint at the same time.
+    // A checkpoint blocks writes, but it also takes three syncs. These are 6 to 11 MiB. The interval varies, so that servers rarely
+    // checkpoint at the same time.
     private const int MinCheckpointPages = 400;
     private const int MaxCheckpointPages = 700;
 
     private static readonly int CheckpointPages = Random.Shared.Next(MinCheckpointPages, MaxCheckpointPages);
 
-    // Without a size limit, the write-ahead log would keep the largest size that a slow reader has ever caused.
-    private static readonly string Pragmas = $"{SqliteFile.SyncPragmas}; PRAGMA journal_size_limit={WriteAheadLog.KeptBytes}";
+    // Without a size limit, the write-ahead log would keep the largest size that a slow reader has ever caused. Without temp_store, an
+    // INSERT of several rows would create a temporary file for its statement journal, as soon as that exceeds 64 KiB or four pages.
+    private static readonly string Pragmas =
+        $"{SqliteFile.SyncPragmas}; PRAGMA journal_size_limit={WriteAheadLog.KeptBytes}; PRAGMA temp_store=MEMORY";
 
     public static void OnOpened(DbConnection opened)
     {

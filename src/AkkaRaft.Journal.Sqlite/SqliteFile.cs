@@ -17,6 +17,12 @@ internal static class SqliteFile
 
     private const long FullSynchronous = 2;
 
+    /// <summary>
+    /// SQLite makes four system calls for each page that passes through its log, so its default of 4 KiB is slow for large records. With
+    /// still larger pages, a small write would cost too much: each commit writes at least three pages.
+    /// </summary>
+    private const int PageBytes = 16 * 1024;
+
     /// <summary>SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE.</summary>
     private const int NoCheckpointOnClose = 1006;
 
@@ -221,6 +227,9 @@ internal static class SqliteFile
         }
 
         Scalar(connection, SyncPragmas);
+
+        // This affects only a new file, and must come before its first write.
+        Scalar(connection, $"PRAGMA page_size={PageBytes}");
         var mode = Scalar(connection, "PRAGMA journal_mode=WAL");
 
         // Creating the tables takes the write lock, so skip this step if they already exist.

@@ -54,6 +54,21 @@ public sealed class JournalTrimTests
         Assert.Equal(Due(300, 50), Delete());
     }
 
+    [Fact]
+    public void One_deletion_takes_about_8_MiB_of_large_records()
+    {
+        var extent = new JournalExtent();
+        var command = new Command(1, "", new byte[1 << 20]);
+        for (var number = 1; number <= 20; number++)
+        {
+            extent.Note(number, new EntriesAppended([new LogEntry(new LogIndex(number), new Term(1), command)]));
+        }
+
+        extent.Note(21, new JournalOwner("cluster", new ServerId("node1")) { TrimmedUpTo = 20 });
+
+        Assert.InRange(new JournalTrim(extent).Begin()!.UpTo, 7, 8);
+    }
+
     private static DeletionDue Due(long upTo, int delayMs) => new(upTo, TimeSpan.FromMilliseconds(delayMs));
 
     private DeletionDue? TrimUpTo(long record)

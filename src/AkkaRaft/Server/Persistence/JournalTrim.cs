@@ -7,7 +7,9 @@ internal sealed class JournalTrim(JournalExtent extent)
     public static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
 
     private const int RecordsPerDeletion = 256;
-    private const long BytesPerDeletion = 1024 * 1024;
+
+    /// <summary>Each deletion is a transaction with a sync. With less, large records would need almost one for each write.</summary>
+    private const long BytesPerDeletion = 8 * 1024 * 1024;
 
     /// <summary>How many times longer than a deletion the pause after it lasts. So writes keep most of the journal's time.</summary>
     private const int PauseFactor = 5;
