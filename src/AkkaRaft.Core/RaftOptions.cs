@@ -101,6 +101,12 @@ internal sealed record RaftOptions
     public int SnapshotCatchUpEntries { get; init; } = 5000;
 
     /// <summary>
+    /// Limits the size of those entries, unless a follower that responds still needs them. The limit is a quarter of the snapshot if that
+    /// is more, because the snapshot is what a follower would get instead.
+    /// </summary>
+    public long SnapshotCatchUpBytes { get; init; } = 8 * 1024 * 1024;
+
+    /// <summary>
     /// How many bytes of new entries the leader keeps for a follower that is getting a snapshot with
     /// <see cref="Log.SnapshotMetadata.LinkedBytes"/>. From half of this on, it rejects the commands that come faster than the snapshot
     /// advances.
@@ -170,6 +176,7 @@ internal sealed record RaftOptions
         ArgumentOutOfRangeException.ThrowIfNegative(SnapshotBytes);
         ArgumentOutOfRangeException.ThrowIfNegative(SnapshotGrowth);
         ArgumentOutOfRangeException.ThrowIfNegative(SnapshotCatchUpEntries);
+        ArgumentOutOfRangeException.ThrowIfNegative(SnapshotCatchUpBytes);
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxTransferLogBytes, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(SnapshotChunkBytes, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(MinSnapshotChunksInFlight, 1);

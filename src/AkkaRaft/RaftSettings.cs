@@ -267,7 +267,7 @@ public sealed record RaftSettings
 
     /// <summary>
     /// Reads <c>snapshot-size</c>. With <c>auto</c>, the size depends on the available memory: the log in memory reaches back to the
-    /// previous snapshot, so it could fill a small process.
+    /// last snapshot, so it could fill a small process.
     /// </summary>
     private static long SnapshotBytes(SettingsReader reader) => reader.Text("akka-raft.snapshot-size") == "auto"
         ? Math.Min(64L << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16)

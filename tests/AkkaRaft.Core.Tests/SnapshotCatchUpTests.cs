@@ -9,6 +9,7 @@ namespace AkkaRaft.Core.Tests;
 public class SnapshotCatchUpTests
 {
     private static readonly RaftOptions EachThreeEntries = WithoutNotices with { SnapshotEntries = 3, SnapshotCatchUpEntries = 1 };
+    private static readonly RaftOptions BySize = EachThreeEntries with { SnapshotCatchUpEntries = 4, SnapshotCatchUpBytes = 0 };
 
     [Fact]
     public void After_the_first_snapshot_memory_releases_entries_that_the_journal_keeps()
@@ -72,6 +73,54 @@ public class SnapshotCatchUpTests
         scene.Step(new SnapshotTaken(scene.Now, Snapshot(6, 2, Members(3)) with { SizeBytes = 31 }));
         scene.DiskCatchesUp();
         Assert.Contains(Heartbeat(scene), effect => effect is SendSnapshotChunk { Snapshot.SizeBytes: 31 } chunk && chunk.To == S3);
+    }
+
+    /// <summary>Regression: with large commands, the count alone kept the entries of two whole snapshots in memory.</summary>
+    [Theory]
+    [InlineData(0, 0, 6)]
+    [InlineData(2, 0, 4)]
+    [InlineData(0, 12, 3)]
+    public void The_entries_are_limited_by_their_size_or_by_a_quarter_of_the_snapshot(
+        int limitInEntries, int snapshotInEntries, long discardedUpTo)
+    {
+        var entryBytes = new LogEntry(I(1), T(1), Put("value 7")).SizeBytes;
+        var scene = Scene.ReadyLeader(options: BySize with { SnapshotCatchUpBytes = limitInEntries * entryBytes });
+        scene.Propose(1, 2, 3, 4, 5);
+        Commit(scene, 6);
+
+        TakeAt(scene, 6, sizeBytes: snapshotInEntries * entryBytes);
+
+        Assert.Equal(I(discardedUpTo), scene.Server.LastIncludedIndex);
+    }
+
+    [Theory]
+    [InlineData(0, 3)]
+    [InlineData(2500, 6)]
+    public void The_size_does_not_limit_the_entries_that_a_follower_needs_while_it_responds(int silentMs, long discardedUpTo)
+    {
+        var scene = Scene.ReadyLeader(options: BySize);
+        scene.Propose(1, 2, 3, 4, 5);
+        scene.Accept(S3, match: 3);
+        Commit(scene, 6);
+        scene.Pass(silentMs);
+
+        TakeAt(scene, 6, sizeBytes: 1);
+
+        Assert.Equal(RaftRole.Leader, scene.Server.Role);
+        Assert.Equal(I(discardedUpTo), scene.Server.LastIncludedIndex);
+    }
+
+    private static void Commit(Scene scene, long index)
+    {
+        scene.DiskCatchesUp();
+        scene.Accept(S2, index);
+        scene.Apply();
+    }
+
+    private static void TakeAt(Scene scene, long index, long sizeBytes)
+    {
+        scene.Step(new SnapshotTaken(scene.Now, Snapshot(index, 2, scene.Server.Configuration, sizeBytes)));
+        scene.DiskCatchesUp();
     }
 
     private static Scene LeaderWithTwoSnapshots()

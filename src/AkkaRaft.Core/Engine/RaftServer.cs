@@ -50,7 +50,7 @@ internal sealed class RaftServer
         var identity = new ServerIdentity(id, incarnation, newHistory);
         _state = new ServerState(identity, options, stateMachine ?? new StateMachineProfile(), state, random);
         _snapshots = new LogCompactor(_state, state);
-        _state.TrimLogTo(_snapshots.MemoryBase);
+        _state.TrimLogTo(_snapshots.MemoryBase());
         _receiver = new SnapshotReceiver(_state, _snapshots);
         _localReads = new LocalReads(_state, firstReadContext);
         _formation = new ClusterFormation(_state, _state.History.Identity, [.. members.Distinct().Order()]);

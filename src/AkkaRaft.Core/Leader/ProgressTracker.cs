@@ -6,7 +6,7 @@ using AkkaRaft.Core.Snapshots;
 namespace AkkaRaft.Core.Leader;
 
 /// <summary>Tracks the progress of all followers, and computes how far a quorum of them has advanced.</summary>
-internal sealed class ProgressTracker : ISnapshotInstalls
+internal sealed class ProgressTracker : IFollowerNeeds
 {
     /// <summary>Acknowledgements of entries wait for the disk. A slow one looks like a narrow link, but needs large writes.</summary>
     private const long MinWindowBytes = 1 << 20;
@@ -90,6 +90,8 @@ internal sealed class ProgressTracker : ISnapshotInstalls
             Installing = peer.Installing, InstalledBytes = peer.Install?.StoredBytes ?? 0,
         }),
     ];
+
+    public IEnumerable<LogIndex> ResponsiveMatches() => Peers.Where(IsResponsive).Select(peer => peer.MatchIndex);
 
     public IEnumerable<SnapshotMetadata> Installing(bool onlyResponsive) =>
         Peers.Where(peer => !onlyResponsive || IsResponsive(peer)).Select(peer => peer.Installing).OfType<SnapshotMetadata>();

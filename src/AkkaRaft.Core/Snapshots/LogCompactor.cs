@@ -30,7 +30,7 @@ internal sealed class LogCompactor(ServerState state, PersistentState persisted)
     private TimeSpan _replacementNotBefore;
 
     /// <summary>Null except on the leader. Compaction keeps the snapshots that followers are installing.</summary>
-    public ISnapshotInstalls? Followers { get; set; }
+    public IFollowerNeeds? Followers { get; set; }
 
     public SnapshotMetadata? Last => _snapshots.Count == 0 ? null : _snapshots[^1];
 
@@ -45,9 +45,6 @@ internal sealed class LogCompactor(ServerState state, PersistentState persisted)
 
     /// <summary>The index of the second-newest snapshot, or 0. The server restarts from here if the newest one is lost.</summary>
     private LogIndex StartBase => _snapshots.Count < 2 ? LogIndex.Zero : _snapshots[0].LastIncludedIndex;
-
-    public LogIndex MemoryBase =>
-        LogIndex.Max(StartBase, new LogIndex(Math.Max(0, LastIndex.Value - state.Options.SnapshotCatchUpEntries)));
 
     /// <summary>Whether a snapshot can start now. Snapshots include a configuration, so a new server must apply one first.</summary>
     private bool MayTake => !_isInProgress && _recordSequence == 0
@@ -64,6 +61,23 @@ internal sealed class LogCompactor(ServerState state, PersistentState persisted)
         .Where(index => !IsEnoughFor(snapshotCount: 4, index, state.Log.LastIndex))
         .Concat(Followers?.HeldForTransfers() ?? [])
         .Aggregate(state.Log.LastIndex, LogIndex.Min);
+
+    /// <summary>Returns the last entry that the log in memory does not need. Some entries before the snapshot stay for followers.</summary>
+    public LogIndex MemoryBase()
+    {
+        var byCount = LogIndex.Max(StartBase, new LogIndex(Math.Max(0, LastIndex.Value - state.Options.SnapshotCatchUpEntries)));
+        var maxBytes = Math.Max(state.Options.SnapshotCatchUpBytes, (Last?.SizeBytes ?? 0) / 4);
+
+        // A follower that lags still more needs a snapshot anyway.
+        var needed = (Followers?.ResponsiveMatches() ?? []).Where(match => match >= byCount).Aggregate(LastIndex, LogIndex.Min);
+        var index = byCount;
+        while (index < needed && state.Log.BytesBetween(index, LastIndex) > maxBytes)
+        {
+            index = index.Next;
+        }
+
+        return index;
+    }
 
     public void OnWanted()
     {
@@ -180,7 +194,7 @@ internal sealed class LogCompactor(ServerState state, PersistentState persisted)
         }
 
         var upTo = LogIndex.Min(StartBase, FirstIndexNeeded);
-        state.TrimLogTo(LogIndex.Min(MemoryBase, FirstIndexNeeded));
+        state.TrimLogTo(LogIndex.Min(MemoryBase(), FirstIndexNeeded));
         var inUse = state.Commits.Restoring.Append(state.Commits.RebuildingFrom).OfType<SnapshotMetadata>().Concat(Installing);
         state.Emit(new Compact(upTo, [.. _snapshots.Concat(inUse).Distinct()]));
         TakeIfDue();
@@ -219,9 +233,12 @@ internal sealed class LogCompactor(ServerState state, PersistentState persisted)
         && snapshot.LastIncludedIndex == LastIndex && state.Log.Holds(snapshot.LastIncludedIndex, snapshot.LastIncludedTerm);
 }
 
-/// <summary>The snapshots that a leader is sending.</summary>
-internal interface ISnapshotInstalls
+/// <summary>What a leader's followers still need of its snapshots and its log.</summary>
+internal interface IFollowerNeeds
 {
+    /// <summary>The match index of each follower that responds.</summary>
+    IEnumerable<LogIndex> ResponsiveMatches();
+
     IEnumerable<SnapshotMetadata> Installing(bool onlyResponsive);
 
     /// <summary>For each transfer of a linked snapshot that advances, the index after which its follower needs the log.</summary>
