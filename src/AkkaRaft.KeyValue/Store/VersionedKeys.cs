@@ -85,10 +85,11 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
         }
         else
         {
-            // Overwriting a record in place saves an allocation, but the undo log must have its copy first.
-            var isReused = previous.Length == length && !IsCaptured;
-            var isLarge = previous.Length >= (isSet ? RetireOverwrittenBytes : RetireDeletedBytes);
-            AddChange(Revision, kind, new KeyRecord(previous), retired: isLarge && !isReused ? previous : null);
+            var isRetired = previous.Length >= (isSet ? RetireOverwrittenBytes : RetireDeletedBytes);
+            AddChange(Revision, kind, new KeyRecord(previous), retired: isRetired ? previous : null);
+
+            // Once the undo log has a copy, overwriting the record in place saves an allocation.
+            var isReused = !isRetired && previous.Length == length && !IsCaptured;
             slot = KeyRecord.Fill(isReused ? previous : new byte[length], key, head, value);
             if (before.IsLive)
             {
