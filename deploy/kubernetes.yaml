@@ -133,6 +133,7 @@ spec:
           livenessProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 10, timeoutSeconds: 3, failureThreshold: 3 }
           readinessProbe: { httpGet: { path: /readyz, port: http }, periodSeconds: 5, timeoutSeconds: 3 }
           # There is no CPU limit, because throttling delays heartbeats.
+          # The memory is enough for a state of 200 MiB. See "Memory" in docs/guide/tuning.md.
           resources:
             requests: { cpu: 500m, memory: 1Gi }
             limits: { memory: 1Gi }

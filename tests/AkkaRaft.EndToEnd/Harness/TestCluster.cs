@@ -20,6 +20,9 @@ internal sealed record TestClusterOptions
     /// <summary>Additional HOCON for all nodes.</summary>
     public string Overrides { get; init; } = "";
 
+    /// <summary>Additional environment variables for all nodes.</summary>
+    public IReadOnlyDictionary<string, string> Environment { get; init; } = new Dictionary<string, string>();
+
     /// <summary>The certificates of a cluster with TLS. The caller still owns them.</summary>
     public TestTls? Tls { get; init; }
 
@@ -236,7 +239,12 @@ internal sealed class TestCluster : IAsyncDisposable
         var before = _processes[node];
         _processes[node] = null;
         before?.Dispose();
-        var environment = crashAt is null ? null : new Dictionary<string, string> { ["AKKARAFT_CRASH_AT"] = crashAt };
+        var environment = _options.Environment.ToDictionary();
+        if (crashAt is not null)
+        {
+            environment["AKKARAFT_CRASH_AT"] = crashAt;
+        }
+
         _processes[node] = Launcher.Start(() => new NodeProcess(Nodes[node], _options.Output, environment));
     }
 
