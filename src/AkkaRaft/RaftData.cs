@@ -70,7 +70,7 @@ public static class RaftData
     {
         Path = file.Path,
         SizeBytes = file.SizeBytes,
-        Checksum = file.Checksum,
+        Checksum = file.Sha256,
         ClusterId = file.Header?.ClusterId ?? "",
         StateMachine = file.Header?.StateMachine ?? "",
         Index = file.Header?.LastIncludedIndex ?? LogIndex.Zero,

@@ -7,7 +7,7 @@ namespace AkkaRaft.Core.Log;
 /// <param name="LastIncludedTerm">That entry's term.</param>
 /// <param name="Configuration">The configuration at that entry.</param>
 /// <param name="SizeBytes">The size of the whole file, and of the files that it lists.</param>
-/// <param name="Checksum">SHA-256 of the whole file, in lower-case hexadecimal digits.</param>
+/// <param name="Checksum">XXH128 of the whole file, in lower-case hexadecimal digits.</param>
 public sealed record SnapshotMetadata(
     LogIndex LastIncludedIndex, Term LastIncludedTerm, ClusterConfiguration Configuration, long SizeBytes, string Checksum)
 {

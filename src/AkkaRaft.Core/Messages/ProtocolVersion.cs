@@ -4,8 +4,8 @@ namespace AkkaRaft.Core.Messages;
 internal static class ProtocolVersion
 {
     /// <summary>The version that this server sends, and the latest that it reads.</summary>
-    public const int Current = 2;
+    public const int Current = 3;
 
     /// <summary>The oldest version that this server reads.</summary>
-    public const int Oldest = 2;
+    public const int Oldest = 3;
 }

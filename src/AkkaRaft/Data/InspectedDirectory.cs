@@ -85,7 +85,7 @@ internal sealed record InspectedDirectory(
             }
             else if (found is { Error: null } && found.Checksum != recorded.Checksum)
             {
-                yield return $"{name}: its SHA-256 is {found.Checksum}, but the journal says {recorded.Checksum}";
+                yield return $"{name}: its checksum is {found.Checksum}, but the journal says {recorded.Checksum}";
             }
         }
     }

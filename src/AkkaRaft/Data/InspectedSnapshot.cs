@@ -15,6 +15,9 @@ internal sealed record InspectedSnapshot(
 {
     public string Name => System.IO.Path.GetFileName(Path);
 
+    /// <summary>For a person who compares a backup with what was saved. The journal has the <see cref="FileChecksum"/> instead.</summary>
+    public required string Sha256 { get; init; }
+
     /// <summary>Whether this program cannot decode the file, although it found no damage. All servers may have such a file.</summary>
     public bool IsOnlyUnreadable { get; private init; }
 
@@ -26,12 +29,15 @@ internal sealed record InspectedSnapshot(
         SnapshotHeader? header = null;
         var sizeBytes = 0L;
         var checksum = "";
+        var sha256 = "";
         try
         {
             using (var file = KnownFile.OpenToRead(path))
             {
                 sizeBytes = file.Length;
-                checksum = Convert.ToHexStringLower(SHA256.HashData(progress?.Watch(file, "checking the file") ?? file));
+                sha256 = Convert.ToHexStringLower(SHA256.HashData(progress?.Watch(file, "checking the file") ?? file));
+                file.Position = 0;
+                checksum = FileChecksum.Of(file);
             }
 
             using var source = KnownFile.OpenToRead(path);
@@ -51,13 +57,14 @@ internal sealed record InspectedSnapshot(
                 reader.Restore(machine);
             }
 
-            return new InspectedSnapshot(path, sizeBytes, checksum, header, (machine as IStateDigest)?.Digest, null);
+            return new InspectedSnapshot(path, sizeBytes, checksum, header, (machine as IStateDigest)?.Digest, null) { Sha256 = sha256 };
         }
         catch (Exception error)
         {
             // The user's Restore can throw anything.
             return new InspectedSnapshot(path, sizeBytes, checksum, header, null, FailureText.MessageOf(error))
             {
+                Sha256 = sha256,
                 IsOnlyUnreadable = !IsDamagedOrMissing(path),
             };
         }

@@ -52,7 +52,7 @@ internal sealed partial class SnapshotFolder(string directory, FileStream lockFi
 
     /// <summary>Describes a snapshot whose file has been written.</summary>
     public static SnapshotMetadata MetadataOf(SnapshotHeader header, DurableFile file) =>
-        new(header.LastIncludedIndex, header.LastIncludedTerm, header.Configuration, file.SizeBytes + header.LinkedBytes, file.Checksum())
+        new(header.LastIncludedIndex, header.LastIncludedTerm, header.Configuration, file.SizeBytes + header.LinkedBytes, file.Checksum)
         {
             LinkedBytes = header.LinkedBytes,
         };

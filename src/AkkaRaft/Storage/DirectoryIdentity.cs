@@ -7,7 +7,7 @@ namespace AkkaRaft.Storage;
 /// <summary>Names the owner of a data directory, so that it can be inspected and recovered without its settings.</summary>
 internal sealed record DirectoryIdentity(int Format, string Cluster, string Server)
 {
-    public const int LatestFormat = 2;
+    public const int LatestFormat = 3;
     public const string FileName = "identity.json";
 
     /// <summary>

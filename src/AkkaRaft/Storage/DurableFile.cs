@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using AkkaRaft.Diagnostics;
 
 namespace AkkaRaft.Storage;
@@ -11,7 +10,7 @@ internal sealed class DurableFile : ForwardStream
 
     private readonly string _temporaryPath;
     private readonly FileStream _file;
-    private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+    private readonly FileChecksum _checksum = new();
     private long _synced;
     private bool _isKept;
 
@@ -30,10 +29,12 @@ internal sealed class DurableFile : ForwardStream
 
     public long SizeBytes { get; private set; }
 
+    public string Checksum => _checksum.Value;
+
     public override void Write(ReadOnlySpan<byte> buffer)
     {
         _file.Write(buffer);
-        _hash.AppendData(buffer);
+        _checksum.Write(buffer);
         SizeBytes += buffer.Length;
         CrashPoint.Reached(CrashPoint.InSnapshotWrite);
         if (SizeBytes - _synced >= SyncEachBytes)
@@ -42,9 +43,6 @@ internal sealed class DurableFile : ForwardStream
             _synced = SizeBytes;
         }
     }
-
-    /// <summary>Returns the file's SHA-256 and resets the hash. Call it only once, after the last write.</summary>
-    public string Checksum() => Convert.ToHexStringLower(_hash.GetHashAndReset());
 
     /// <summary>Opens what has been written so far. Close the stream before <c>Keep</c>.</summary>
     public FileStream OpenToRead() => new(_temporaryPath, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
@@ -77,7 +75,7 @@ internal sealed class DurableFile : ForwardStream
     protected override void Dispose(bool disposing)
     {
         _file.Dispose();
-        _hash.Dispose();
+        _checksum.Dispose();
         if (!_isKept)
         {
             File.Delete(_temporaryPath);

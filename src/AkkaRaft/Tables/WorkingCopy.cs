@@ -127,7 +127,7 @@ internal sealed class WorkingCopy(IStorageEngine engine, string snapshotDirector
             }
 
             using var file = KnownFile.OpenToRead(path);
-            files.Add(new LinkedFile(name, file.Length, KnownFile.ChecksumOf(file), engine.IsImmutable(name)));
+            files.Add(new LinkedFile(name, file.Length, FileChecksum.Of(file), engine.IsImmutable(name)));
         }
 
         // A file may have been damaged before it was hashed. Its checksum would vouch for it, and followers would accept the damage.

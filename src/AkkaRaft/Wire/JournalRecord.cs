@@ -11,7 +11,7 @@ namespace AkkaRaft.Wire;
 /// </summary>
 internal static class JournalRecord
 {
-    public const uint Format = 2;
+    public const uint Format = 3;
 
     /// <summary>The id of the serializer in AkkaRaft.Sharding, which writes the records of a region.</summary>
     public const int RegionSerializerId = 121;

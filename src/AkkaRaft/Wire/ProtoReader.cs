@@ -1,5 +1,4 @@
 using System.Runtime.Serialization;
-using System.Security.Cryptography;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
@@ -8,6 +7,7 @@ using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
+using AkkaRaft.Storage;
 using Google.Protobuf;
 using Riok.Mapperly.Abstractions;
 
@@ -325,9 +325,9 @@ internal static partial class ProtoReader
 
     private static ReadOnlyMemory<byte> Read(ByteString data) => data.Memory;
 
-    private static string ReadChecksum(ByteString checksum) => checksum.Length == SHA256.HashSizeInBytes
+    private static string ReadChecksum(ByteString checksum) => checksum.Length == FileChecksum.SizeBytes
         ? Convert.ToHexStringLower(checksum.Span)
-        : throw new SerializationException($"A snapshot's checksum has {checksum.Length} bytes instead of {SHA256.HashSizeInBytes}.");
+        : throw new SerializationException($"A snapshot's checksum has {checksum.Length} bytes instead of {FileChecksum.SizeBytes}.");
 
     private static SerializationException Unknown(string what) => new($"{what} has unknown content: a newer version wrote it.");
 }

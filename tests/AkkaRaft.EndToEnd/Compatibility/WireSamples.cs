@@ -38,7 +38,7 @@ public sealed class WireSamples : IDisposable
         Founders = [A, C],
     };
 
-    private static readonly SnapshotMetadata Snapshot = new(Index, Earlier, Members, 70_000, new string('a', 64));
+    private static readonly SnapshotMetadata Snapshot = new(Index, Earlier, Members, 70_000, new string('a', 32));
 
     private static readonly EntryPayload[] Payloads =
     [

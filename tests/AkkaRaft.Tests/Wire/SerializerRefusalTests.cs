@@ -16,7 +16,7 @@ public sealed class SerializerRefusalTests : IDisposable
     private static readonly ServerId Node1 = new("node1");
     private static readonly ServerId Node2 = new("node2");
     private static readonly SnapshotMetadata SomeSnapshot = new(
-        new LogIndex(7), new Term(2), ClusterConfiguration.Of(Node1, Node2), 70_000, new string('a', 64));
+        new LogIndex(7), new Term(2), ClusterConfiguration.Of(Node1, Node2), 70_000, new string('a', 32));
 
     private readonly ActorSystem _system = ActorSystem.Create("serializer-refusal-spec", Raft.DefaultConfig);
     private readonly RaftMessageSerializer _serializer;

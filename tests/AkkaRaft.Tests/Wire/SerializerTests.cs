@@ -30,7 +30,7 @@ public sealed class SerializerTests : IDisposable
             [new ServerId("node4")],
             [KeyValuePair.Create(Node1, 12L), KeyValuePair.Create(Node2, long.MaxValue / 2)]),
         70_000,
-        new string('a', 64));
+        new string('a', 32));
 
     private readonly ActorSystem _system = ActorSystem.Create("serializer-spec", Raft.DefaultConfig);
     private readonly RaftMessageSerializer _serializer;
@@ -342,8 +342,8 @@ public sealed class SerializerTests : IDisposable
         var vote = Peer(new RequestVote(Node1, Node2, new Term(3), new LogIndex(7), new Term(2), false));
         var entries = new EntriesAppended([new LogEntry(new LogIndex(8), new Term(3), SomeCommand)]);
 
-        Assert.Equal("0a026b7612056e6f6465311a056e6f64653220033002" + "7a04" + "0807" + "1002", Hex(vote));
-        Assert.Equal("0802" + "1008" + "1a10" + "0803" + "1a0c" + "0811" + "120153" + "1a0568656c6c6f" + "c19ece46", Hex(entries));
+        Assert.Equal("0a026b7612056e6f6465311a056e6f64653220033003" + "7a04" + "0807" + "1002", Hex(vote));
+        Assert.Equal("0803" + "1008" + "1a10" + "0803" + "1a0c" + "0811" + "120153" + "1a0568656c6c6f" + "2ce3c44b", Hex(entries));
     }
 
     [Fact]

@@ -134,7 +134,7 @@ internal static class StoredValues
         from digit in Gen.Elements('0', 'f')
         from installed in Flag
         from replacesLast in Flag
-        let snapshot = new SnapshotMetadata(index, term, members, size, new string(digit, 64))
+        let snapshot = new SnapshotMetadata(index, term, members, size, new string(digit, 32))
         select (object)new SnapshotRecorded(snapshot, installed) { ReplacesLast = replacesLast },
         from cluster in Text
         from server in Servers

@@ -172,7 +172,7 @@ internal static class InspectCommand
         }
 
         var digest = snapshot.Digest is null ? "" : $"digest {snapshot.Digest}, ";
-        var verdict = snapshot.Error is { } error ? $"{label}: {error}" : $"{digest}SHA-256 {snapshot.Checksum}.";
+        var verdict = snapshot.Error is { } error ? $"{label}: {error}" : $"{digest}SHA-256 {snapshot.Sha256}.";
         var machine = header.StateMachine.Length > 0 ? $" of {header.StateMachine}" : "";
         var rows = header.Rows.Count > 0 ? $", {header.Rows.Count} rows" : "";
         return $"{snapshot.Name}: {snapshot.SizeBytes} bytes{machine}{rows}, from cluster '{header.ClusterId}', up to entry"
@@ -200,7 +200,7 @@ internal static class InspectCommand
     {
         file = snapshot.Path,
         sizeBytes = snapshot.SizeBytes,
-        sha256 = snapshot.Checksum,
+        sha256 = snapshot.Sha256,
         cluster = snapshot.Header?.ClusterId,
         stateMachine = snapshot.Header?.StateMachine,
         index = snapshot.Header?.LastIncludedIndex.Value,

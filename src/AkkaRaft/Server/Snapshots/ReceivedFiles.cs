@@ -72,11 +72,10 @@ internal sealed class ReceivedFiles(SnapshotFolder folder, SnapshotMetadata snap
             return false;
         }
 
-        var checksum = target.Checksum();
-        if (checksum != expected.Checksum)
+        if (target.Checksum != expected.Checksum)
         {
             var name = Path.GetFileName(expected.Path);
-            throw new InvalidDataException($"the SHA-256 of {name} is {checksum} instead of {expected.Checksum}");
+            throw new InvalidDataException($"the checksum of {name} is {target.Checksum} instead of {expected.Checksum}");
         }
 
         return true;

@@ -101,7 +101,7 @@ public sealed class JournalExtentTests
         new([.. Enumerable.Range((int)from, (int)(to - from) + 1).Select(i => new LogEntry(new LogIndex(i), new Term(1), NoOp.Instance))]);
 
     private static SnapshotMetadata SnapshotOf(long index) =>
-        new(new LogIndex(index), new Term(1), ClusterConfiguration.Of(new ServerId("node1")), 1, new string('a', 64));
+        new(new LogIndex(index), new Term(1), ClusterConfiguration.Of(new ServerId("node1")), 1, new string('a', 32));
 
     private void Note(params object[] records)
     {

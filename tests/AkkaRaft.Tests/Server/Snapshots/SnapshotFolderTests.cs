@@ -36,7 +36,7 @@ public sealed class SnapshotFolderTests : IDisposable
 
     private static SnapshotMetadata Write(SnapshotFolder folder, long index, char digit)
     {
-        var snapshot = new SnapshotMetadata(new LogIndex(index), new Term(1), ClusterConfiguration.Empty, 0, new string(digit, 64));
+        var snapshot = new SnapshotMetadata(new LogIndex(index), new Term(1), ClusterConfiguration.Empty, 0, new string(digit, 32));
         File.WriteAllBytes(folder.PathOf(snapshot), []);
         return snapshot;
     }

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
@@ -26,7 +25,7 @@ public sealed class UnreadableDataTests() : Akka.TestKit.Xunit2.TestKit(Raft.Def
     {
         var bytes = Written(Header with { StateMachineTime = TimeSpan.MaxValue });
         var snapshot = new SnapshotMetadata(
-            Header.LastIncludedIndex, new Term(1), Header.Configuration, bytes.Length, Convert.ToHexStringLower(SHA256.HashData(bytes)));
+            Header.LastIncludedIndex, new Term(1), Header.Configuration, bytes.Length, FileChecksum.Of(new MemoryStream(bytes)));
         File.WriteAllBytes(Path.Combine(_folder.Path, SnapshotFolder.NameOf(snapshot)), bytes);
         Action<DurableFile?> ignore = _ => { };
         var store = Sys.ActorOf(Props.Create(() => new SnapshotStoreActor(_folder.Path, "spec", TaskScheduler.Default, ignore, null)));
