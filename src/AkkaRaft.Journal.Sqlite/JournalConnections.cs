@@ -12,13 +12,13 @@ internal sealed class JournalConnections(SqliteJournalFiles files) : DataContext
 {
     // A checkpoint blocks writes, but it also takes three syncs. These are 6 to 11 MiB. The interval varies, so that servers rarely
     // checkpoint at the same time.
-    private const int MinCheckpointPages = 400;
-    private const int MaxCheckpointPages = 700;
+    private const int MinCheckpointPages = 800;
+    private const int MaxCheckpointPages = 1400;
 
     private static readonly int CheckpointPages = Random.Shared.Next(MinCheckpointPages, MaxCheckpointPages);
 
     // Without a size limit, the write-ahead log would keep the largest size that a slow reader has ever caused. Without temp_store, an
-    // INSERT of several rows would create a temporary file for its statement journal, as soon as that exceeds 64 KiB or four pages.
+    // INSERT of several rows would create a temporary file for its statement journal, as soon as that exceeds 64 KiB.
     private static readonly string Pragmas =
         $"{SqliteFile.SyncPragmas}; PRAGMA journal_size_limit={WriteAheadLog.KeptBytes}; PRAGMA temp_store=MEMORY";
 

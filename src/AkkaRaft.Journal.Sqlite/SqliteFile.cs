@@ -19,9 +19,9 @@ internal static class SqliteFile
 
     /// <summary>
     /// SQLite makes four system calls for each page that passes through its log, so its default of 4 KiB is slow for large records. With
-    /// still larger pages, a small write would cost too much: each commit writes at least three pages.
+    /// 16 KiB, small writes are slower: each commit writes at least three pages.
     /// </summary>
-    private const int PageBytes = 16 * 1024;
+    private const int PageBytes = 8 * 1024;
 
     /// <summary>SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE.</summary>
     private const int NoCheckpointOnClose = 1006;
