@@ -14,11 +14,13 @@ internal sealed class ReadBarrier(LocalStore local, RaftClient client, string co
     /// <summary>The round for callers that came during the current one, which may have started before a write that they must see.</summary>
     private TaskCompletionSource? _nextRound;
     private bool _isRunning;
-    private volatile KeyValueStore? _caughtUp;
+
+    /// <summary>The lock of the store that passed last. It stands for the store, which must be freed once it is replaced.</summary>
+    private volatile Lock? _caughtUp;
 
     /// <summary>Whether a store has passed the barrier.</summary>
     /// <remarks>After a restart, the new store replays the log, and must not serve reads until it has passed the barrier once.</remarks>
-    public bool HasPassed(KeyValueStore store) => store == _caughtUp;
+    public bool HasPassed(KeyValueStore store) => store.Gate == _caughtUp;
 
     public Task PassAsync()
     {
@@ -43,12 +45,12 @@ internal sealed class ReadBarrier(LocalStore local, RaftClient client, string co
     {
         while (round is not null)
         {
-            var store = local.Current;
+            var gate = local.Current.Gate;
             Task read = client.CallAsync(new Call(new QueryRequest(null, Consistency.LinearizableLocal), contact), default);
             await read.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (read.IsCompletedSuccessfully)
             {
-                _caughtUp = store;
+                _caughtUp = gate;
             }
 
             round.SetFromTask(read);

@@ -46,6 +46,34 @@ public sealed class KeyValueClientTests : IAsyncLifetime
         Assert.Equal(new KeyCompared(4, false), await _client.CompareRevisionAndSetAsync("k", 3, "c"));
     }
 
+    /// <summary>Regression: a follower kept the state that a snapshot had replaced, and ran out of memory at the next snapshot.</summary>
+    [Fact]
+    public async Task The_read_barrier_does_not_keep_a_store_that_was_replaced()
+    {
+        await _client.SetAsync("k", "a");
+        var local = LocalStore.Of(_system);
+        using var raft = RaftClient.Create(_system, "akka://app");
+        var barrier = new ReadBarrier(local, raft, "akka://app");
+        var replaced = AttachNewStore();
+        await barrier.PassAsync();
+        Assert.True(HasPassed());
+
+        AttachNewStore();
+        GC.Collect();
+
+        Assert.False(replaced.IsAlive);
+        Assert.False(HasPassed());
+
+        // A Debug build would keep a store in a temporary variable of the test's own method.
+        bool HasPassed() => barrier.HasPassed(local.Current);
+
+        WeakReference AttachNewStore()
+        {
+            local.Attach(new KeyValueStore(), local.Server);
+            return new WeakReference(local.Current);
+        }
+    }
+
     [Fact]
     public async Task A_prefix_is_listed_in_order_and_a_page_at_a_time()
     {
