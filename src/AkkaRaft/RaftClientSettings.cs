@@ -76,6 +76,12 @@ public sealed record RaftClientSettings
     /// <summary>The maximum size in bytes of the commands or queries in one message.</summary>
     internal int MaxBatchBytes { get; init; }
 
+    /// <summary>
+    /// The most memory for the requests of one kind that wait to be sent. One caller gets half of it. The caller of a request holds it
+    /// in other forms too, so this is only an eighth of what the process may use.
+    /// </summary>
+    internal long MaxQueuedBytes { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8;
+
     /// <summary>Whether commands, queries and results may use Akka's JSON serializer.</summary>
     internal bool AllowJsonPayloads { get; init; }
 

@@ -50,7 +50,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     public Secret LastToken { get; private set; }
 
     /// <summary>The callers hold these requests in memory anyway, so only <c>max-pending-requests</c> limits them.</summary>
-    private FlowControl<Call> Queued => field ??= new(capacityBytes: long.MaxValue, OnDropped);
+    private FlowControl<Call> Queued => field ??= new(settings.MaxQueuedBytes, OnDropped);
 
     /// <summary>Returns the messages that ask a server whether it has these calls, and tell it which of them are canceled.</summary>
     public static IEnumerable<ClientMessage> ChecksOf(IEnumerable<Call> overdue) =>
@@ -92,9 +92,13 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
             return;
         }
 
-        // This queue has no limit on bytes, so it takes every call.
         call.Ticket = FlowControl<Call>.TicketFor(call, call.Request, call.Flow, call.AskedAt, call.Deadline - call.AskedAt);
-        call.Queue.TryAdd(call.Ticket);
+        if (!call.Queue.TryAdd(call.Ticket))
+        {
+            Reject(call, "the requests that wait in this client fill its share of the memory. Reduce the load, or give the process more");
+            return;
+        }
+
         StartQueued(call.AskedAt);
     }
 

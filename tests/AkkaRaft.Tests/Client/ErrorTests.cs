@@ -104,6 +104,21 @@ public sealed class ErrorTests() : RaftTestKit(servers: 1)
         Assert.False(first.IsCompleted);
     }
 
+    /// <summary>Regression: only their number was limited, so a few hundred large requests made a node run out of memory.</summary>
+    [Fact]
+    public async Task A_client_whose_waiting_requests_fill_its_memory_rejects_further_ones()
+    {
+        Sys.ActorOf(ScriptedServer.PropsOf((_, _) => null), ScriptedServer.Id.Value);
+        using var client = CreateClient(settings => settings with { MaxQueuedBytes = 1_000_000 }, ScriptedServer.Address);
+        var proposals = Enumerable.Range(0, 30).Select(_ => client.ProposeAsync<string?>(new string('x', 50_000))).ToList();
+
+        var failure = await Fails<ProposalRejectedException>(proposals[^1]);
+
+        Assert.Equal(RejectionReason.Overloaded, failure.Reason);
+        Assert.Contains("share of the memory", failure.Message);
+        Assert.DoesNotContain(proposals.Take(10), proposal => proposal.IsCompleted);
+    }
+
     [Fact]
     public async Task A_first_attempt_in_an_expired_session_is_retried_in_a_new_session()
     {
