@@ -102,7 +102,11 @@ public class SnapshotCatchUpTests
         scene.Propose(1, 2, 3, 4, 5);
         scene.Accept(S3, match: 3);
         Commit(scene, 6);
-        scene.Pass(silentMs);
+        for (var passedMs = 0; passedMs < silentMs; passedMs += 100)
+        {
+            scene.Pass(100);
+            Heartbeat(scene);
+        }
 
         TakeAt(scene, 6, sizeBytes: 1);
 
