@@ -19,7 +19,7 @@ public sealed record KeyValueLimits
 
     /// <summary>
     /// The store's maximum size in bytes. Exceeding it raises an alarm, which blocks setting keys and granting leases. The alarm is also
-    /// raised when keys and old versions fill half of the memory that the leader's process may use.
+    /// raised when keys and old versions no longer fit twice into the memory that the leader's process may use.
     /// </summary>
     public long QuotaBytes { get; init; } = 2L << 30;
 

@@ -27,6 +27,9 @@ public sealed class KeyValueStore
     /// <summary>The memory of a key in addition to its record: the array's header and a slot in the tree.</summary>
     private const int OverheadBytesPerKey = 48;
 
+    /// <summary>The memory for the log and for requests. A small heap gives them half of its size.</summary>
+    private const long ReservedBytes = 192 << 20;
+
     private volatile OperatorCommands _commands = OperatorCommands.Unaddressed;
 
     /// <summary>Creates an empty store.</summary>
@@ -73,7 +76,7 @@ public sealed class KeyValueStore
     internal long AppliedIndex { get; private set; }
 
     /// <summary>
-    /// Whether the keys and old versions fill more than half of the memory. This reads without the lock, because an estimate is enough.
+    /// Whether the keys and old versions no longer fit into the memory twice. This reads without the lock, because an estimate is enough.
     /// </summary>
     private bool IsShortOfMemory
     {
@@ -81,8 +84,9 @@ public sealed class KeyValueStore
         {
             var usedBytes = State.LiveBytes + State.Keys.OldVersionBytes + ((long)State.Keys.Tree.Count * OverheadBytesPerKey);
 
-            // The other half is for the log, requests and garbage.
-            return usedBytes > MemoryLimitBytes / 2;
+            // A follower holds two states while it installs a snapshot.
+            var reservedBytes = Math.Min(ReservedBytes, MemoryLimitBytes / 2);
+            return 2 * usedBytes > MemoryLimitBytes - reservedBytes;
         }
     }
 

@@ -30,7 +30,7 @@ public sealed class MemoryTests
     }
 
     /// <summary>
-    /// The nodes get the limits that .NET derives from a container's. Nothing ends a node that exceeds its own, so the test checks the peak.
+    /// The nodes get the limits that .NET derives from a container's. No kernel enforces them, so the test checks the peak.
     /// </summary>
     [Theory]
     [InlineData(52, 32 * 1024)]

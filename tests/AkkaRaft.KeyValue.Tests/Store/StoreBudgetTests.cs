@@ -141,10 +141,11 @@ public sealed class StoreBudgetTests
         Assert.Equal(0, _store.Machine.State.Keys.Tree.Count);
     }
 
+    /// <summary>A heap this small gives half of its size to the log and to requests. The rest must hold the state twice.</summary>
     [Fact]
     public void A_leader_that_is_short_of_memory_raises_the_alarm_on_all_servers_and_still_deletes()
     {
-        var leader = new KeyValueStore { MemoryLimitBytes = 1_000_000 };
+        var leader = new KeyValueStore { MemoryLimitBytes = 2_000_000 };
         var serializer = new KeyValueSerializer(null!);
 
         var written = Enumerable.Range(0, 100).TakeWhile(i => Replicate(Put($"k{i}", new byte[10_000])) is PutResult).Count();
