@@ -149,4 +149,5 @@ internal sealed class BackgroundGcKeeper
 /// <param name="LiveBytes">The size of the objects that survived the last full collection.</param>
 /// <param name="IsConcurrent">False if the application has turned off background collections, or all collections.</param>
 internal readonly record struct GcState(
-    TimeSpan Now, long LastBackgroundCollection, long LastFullCollection, int Collections, long HeapBytes, long LiveBytes, bool IsConcurrent);
+    TimeSpan Now, long LastBackgroundCollection, long LastFullCollection, int Collections, long HeapBytes, long LiveBytes,
+    bool IsConcurrent);
