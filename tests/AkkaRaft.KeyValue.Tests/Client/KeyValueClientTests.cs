@@ -53,7 +53,7 @@ public sealed class KeyValueClientTests : IAsyncLifetime
         await _client.SetAsync("k", "a");
         var local = LocalStore.Of(_system);
         using var raft = RaftClient.Create(_system, "akka://app");
-        var barrier = new ReadBarrier(local, raft, "akka://app");
+        var barrier = new ReadBarrier(local, raft, "akka://app/user/raft");
         var replaced = AttachNewStore();
         await barrier.PassAsync();
         Assert.True(HasPassed());
