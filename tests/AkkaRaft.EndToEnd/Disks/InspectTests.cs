@@ -80,7 +80,7 @@ public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
     [InlineData("null")]
     [InlineData("")]
     [InlineData("[1]")]
-    [InlineData("""{"Format":2,"Cluster":"end-to-end"}""")]
+    [InlineData("""{"Format":3,"Cluster":"end-to-end"}""")]
     [InlineData("""{"Format":7,"Cluster":"end-to-end","Server":"node1"}""")]
     public async Task An_invalid_identity_file_is_reported_in_one_line(string identity)
     {

@@ -58,7 +58,7 @@ public sealed class JournalEndTests(NodeData data) : IClassFixture<NodeData>
     {
         using var folder = new TemporaryFolder();
         Folders.Copy(data.Killed, folder.Path);
-        folder.File("identity.json", """{"Format":2,"Cluster":"end-to-end","Server":"node2","StateFormat":3}""");
+        folder.File("identity.json", """{"Format":3,"Cluster":"end-to-end","Server":"node2","StateFormat":3}""");
 
         var errors = (await DataDirectoryInspection.OfAsync(folder.Path)).Errors;
         Assert.Contains(errors, error => error.Contains("'node1'", StringComparison.Ordinal));
@@ -71,7 +71,7 @@ public sealed class JournalEndTests(NodeData data) : IClassFixture<NodeData>
     {
         using var folder = new TemporaryFolder();
         Folders.Copy(data.Killed, folder.Path);
-        folder.File("identity.json", """{"Format":2,"Cluster":"another","Server":"node1"}""");
+        folder.File("identity.json", """{"Format":3,"Cluster":"another","Server":"node1"}""");
 
         var errors = (await DataDirectoryInspection.OfAsync(folder.Path)).Errors;
         Assert.Contains(errors, error => error.Contains("'node1' of the cluster 'end-to-end'", StringComparison.Ordinal));
