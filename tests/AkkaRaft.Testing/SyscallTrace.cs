@@ -22,7 +22,7 @@ public sealed partial class SyscallTrace : IAsyncDisposable
     {
         string[] command =
         [
-            "strace", .. Only(paths), "-f", "-y", "-ttt", "-T", "-s", "5000", "-e", "trace=fsync,fdatasync,pwrite64",
+            "strace", .. Only(paths), "-f", "-y", "-ttt", "-T", "-s", "10000", "-e", "trace=fsync,fdatasync,pwrite64",
             "-e", $"inject=fsync,fdatasync:{inject}", "-o", Output, "-p", $"{process}",
         ];
         try
