@@ -10,8 +10,8 @@ namespace AkkaRaft.Journal.Sqlite;
 /// <remarks>The plugin opens a connection for each transaction, and closes it before it confirms the write.</remarks>
 internal sealed class JournalConnections(SqliteJournalFiles files) : DataContextInterceptor
 {
-    // A checkpoint blocks writes, but it also takes three syncs. These are 6 to 11 MiB. The interval varies, so that servers rarely
-    // checkpoint at the same time.
+    // A checkpoint comes after 6 to 11 MiB. Larger ones would block writes for longer, and smaller ones would need more syncs. The
+    // interval varies, so that servers rarely checkpoint at the same time.
     private const int MinCheckpointPages = 800;
     private const int MaxCheckpointPages = 1400;
 

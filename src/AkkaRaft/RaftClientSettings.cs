@@ -77,8 +77,8 @@ public sealed record RaftClientSettings
     internal int MaxBatchBytes { get; init; }
 
     /// <summary>
-    /// The most memory for the requests of one kind that wait to be sent. One caller gets half of it. The caller of a request holds it
-    /// in other forms too, so this is only an eighth of what the process may use.
+    /// The most memory for the requests of one kind that wait to be sent. One flow gets half of it. Callers keep copies of their
+    /// requests, so this is only an eighth of what the process may use.
     /// </summary>
     internal long MaxQueuedBytes { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8;
 

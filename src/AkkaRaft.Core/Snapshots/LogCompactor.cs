@@ -68,7 +68,7 @@ internal sealed class LogCompactor(ServerState state, PersistentState persisted)
         var byCount = LogIndex.Max(StartBase, new LogIndex(Math.Max(0, LastIndex.Value - state.Options.SnapshotCatchUpEntries)));
         var maxBytes = Math.Max(state.Options.SnapshotCatchUpBytes, (Last?.SizeBytes ?? 0) / 4);
 
-        // A follower that lags still more needs a snapshot anyway.
+        // A follower that is behind the limit by count needs a snapshot anyway.
         var needed = (Followers?.ResponsiveMatches() ?? []).Where(match => match >= byCount).Aggregate(LastIndex, LogIndex.Min);
         var index = byCount;
         while (index < needed && state.Log.BytesBetween(index, LastIndex) > maxBytes)

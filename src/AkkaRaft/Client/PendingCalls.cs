@@ -49,7 +49,6 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     /// <summary>The last token that the leader has accepted. It serves to close the session.</summary>
     public Secret LastToken { get; private set; }
 
-    /// <summary>The callers hold these requests in memory anyway, so only <c>max-pending-requests</c> limits them.</summary>
     private FlowControl<Call> Queued => field ??= new(settings.MaxQueuedBytes, OnDropped);
 
     /// <summary>Returns the messages that ask a server whether it has these calls, and tell it which of them are canceled.</summary>
@@ -95,7 +94,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
         call.Ticket = FlowControl<Call>.TicketFor(call, call.Request, call.Flow, call.AskedAt, call.Deadline - call.AskedAt);
         if (!call.Queue.TryAdd(call.Ticket))
         {
-            Reject(call, "the requests that wait in this client fill its share of the memory. Reduce the load, or give the process more");
+            Reject(call, "this client's queue has used its share of the memory. Reduce the load, or raise the process's memory limit");
             return;
         }
 

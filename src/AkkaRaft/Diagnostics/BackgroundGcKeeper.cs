@@ -22,8 +22,8 @@ internal sealed class BackgroundGcKeeper
     private const long LargeHeapBytes = 64 << 20;
 
     /// <summary>
-    /// How far the heap may always grow between two collections. Less would be reached by the young generations alone. A large heap may
-    /// grow by a quarter, because each collection traces all of it.
+    /// The least growth that starts a collection. It must exceed the size of the young generations. A large heap must grow by a quarter
+    /// instead, because each collection traces all of it.
     /// </summary>
     private const long MinGrowthBytes = 40 << 20;
 
