@@ -24,7 +24,9 @@ internal sealed record StoreStep(IMessage? Command, int Seconds)
 }
 
 /// <summary>Generates commands and time steps from a seed. The revisions in them are near the given one.</summary>
-internal sealed class StoreScript(int seed)
+/// <param name="seed">The seed.</param>
+/// <param name="valueBytes">Values have 0, 1 or 2 times this size.</param>
+internal sealed class StoreScript(int seed, int valueBytes = 40)
 {
     /// <summary>The first letters of keys. Each operation of a transaction uses a different one, so its writes do not conflict.</summary>
     private const string Letters = "abcdefghij";
@@ -66,7 +68,8 @@ internal sealed class StoreScript(int seed)
     private ByteString End(char letter) => OneIn(2) ? ByteString.Empty : Key(letter);
 
     /// <summary>Often empty or of equal length, because the store then overwrites in place.</summary>
-    private ByteString Value() => ByteString.CopyFrom(Enumerable.Repeat((byte)(_random.Next(3) * 127), _random.Next(3) * 40).ToArray());
+    private ByteString Value() =>
+        ByteString.CopyFrom(Enumerable.Repeat((byte)(_random.Next(3) * 127), _random.Next(3) * valueBytes).ToArray());
 
     private PutRequest Put(char letter) => _random.Next(12) switch
     {

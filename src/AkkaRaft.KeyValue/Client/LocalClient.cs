@@ -127,7 +127,7 @@ internal sealed class LocalClient : IDisposable
         var sizeBytes = 0;
         foreach (var record in selected.Records)
         {
-            var recordBytes = RangeReader.OverheadBytes + (range.KeysOnly ? record.Key.Length : record.Bytes.Length);
+            var recordBytes = RangeReader.OverheadBytes + (range.KeysOnly ? record.Key.Length : record.Length);
             if (sizeBytes > 0 && sizeBytes + recordBytes > MaxPartBytes)
             {
                 yield return part;
@@ -254,7 +254,7 @@ internal sealed class LocalClient : IDisposable
         var sizeBytes = 0;
         foreach (var (position, record) in keys.In(new(range.Key, range.RangeEnd)).Index())
         {
-            sizeBytes += record.Bytes.Length;
+            sizeBytes += record.Length;
             if (sizeBytes > MaxBytesUnderLock || position == MaxKeysUnderLock)
             {
                 return false;

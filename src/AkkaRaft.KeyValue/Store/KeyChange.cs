@@ -20,10 +20,10 @@ internal readonly record struct KeyChange(ReadOnlyMemory<byte> Bytes, RetiredRec
     public long? RetiredNumber => (Bytes.Span[HeadBytes - 1] & IsRetired) != 0 ? MemoryMarshal.Read<long>(Bytes.Span[HeadBytes..]) : null;
 
     /// <summary>The size that counts toward the limit. It is the same on all servers, wherever they keep the version.</summary>
-    public int SizeBytes => HeadBytes + Previous.Bytes.Length;
+    public int SizeBytes => HeadBytes + Previous.Length;
 
     /// <summary>The replaced version, or only the key if there was none.</summary>
-    public KeyRecord Previous => new(RetiredNumber is { } number ? Retired[number] : Bytes[HeadBytes..]);
+    public KeyRecord Previous => RetiredNumber is { } number ? Retired[number] : new KeyRecord(Bytes[HeadBytes..]);
 
     public static void Fill(Span<byte> bytes, long revision, KeyEventKind kind, KeyRecord previous)
     {

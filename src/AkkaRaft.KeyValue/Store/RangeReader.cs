@@ -61,7 +61,7 @@ internal static class RangeReader
         var sizeBytes = 0;
         foreach (var record in keys.In(new(range.Key, range.RangeEnd), range.Revision))
         {
-            sizeBytes += record.Bytes.Length + OverheadBytes;
+            sizeBytes += record.Length + OverheadBytes;
             if (page.Kvs.Count > 0 && (page.Kvs.Count == range.Limit || sizeBytes > PageBytes))
             {
                 page.More = true;

@@ -43,8 +43,8 @@ internal sealed class RecordTree
         }
     }
 
-    /// <summary>A reference to a key's record. For a new key, the slot holds null and the caller must fill it.</summary>
-    public ref byte[]? Slot(scoped ReadOnlySpan<byte> key)
+    /// <summary>A reference to a key's record, as <see cref="KeyRecord.Of"/> reads it. The caller must fill a new key's slot.</summary>
+    public ref object? Slot(scoped ReadOnlySpan<byte> key)
     {
         _root = Own(_root);
         if (_root.Count == Capacity)
@@ -80,7 +80,7 @@ internal sealed class RecordTree
         return ref node.Records[position];
     }
 
-    public byte[]? Remove(ReadOnlySpan<byte> key)
+    public object? Remove(ReadOnlySpan<byte> key)
     {
         if (this[key] is null)
         {
@@ -126,13 +126,13 @@ internal sealed class RecordTree
     private void Split(Node parent, int at, ReadOnlySpan<byte> key)
     {
         var left = parent.Children![at];
-        var inOrder = at == parent.Count - 1 && key.SequenceCompareTo(KeyRecord.KeyOf(left.Records[left.Count - 1])) > 0;
+        var inOrder = at == parent.Count - 1 && key.SequenceCompareTo(KeyRecord.KeyOfStored(left.Records[left.Count - 1])) > 0;
         var right = left.CopyFrom(inOrder ? FillInOrder : Capacity / 2, _owner);
         left.Truncate(Capacity - right.Count);
-        parent.Insert(at + 1, new KeyRecord(right.Records[0]).KeyOnly.ToArray(), right);
+        parent.Insert(at + 1, KeyRecord.Of(right.Records[0]).KeyOnly.ToArray(), right);
     }
 
-    private byte[] RemoveFrom(Node node, ReadOnlySpan<byte> key)
+    private object RemoveFrom(Node node, ReadOnlySpan<byte> key)
     {
         if (node.Children is not { } children)
         {
@@ -222,7 +222,7 @@ internal sealed class RecordTree
         public Node(object owner, bool isLeaf)
         {
             Owner = owner;
-            Records = new byte[Capacity][];
+            Records = new object[Capacity];
             Children = isLeaf ? null : new Node[Capacity];
         }
 
@@ -239,11 +239,11 @@ internal sealed class RecordTree
         public int Count { get; private set; }
 
         /// <summary>The node's records; empty for a page. Use <see cref="RecordAt"/> to read a node that may be a page.</summary>
-        public byte[]?[] Records { get; }
+        public object?[] Records { get; }
 
         public Node[]? Children { get; }
 
-        public KeyRecord RecordAt(int at) => _page is null ? new KeyRecord(Records[at]) : _page[at];
+        public KeyRecord RecordAt(int at) => _page is null ? KeyRecord.Of(Records[at]) : _page[at];
 
         /// <summary>The position of a key, or the complement of its insertion position.</summary>
         public int Find(ReadOnlySpan<byte> key, int low = 0)
@@ -287,7 +287,7 @@ internal sealed class RecordTree
             return copy;
         }
 
-        public void Insert(int at, byte[]? record, Node? child)
+        public void Insert(int at, object? record, Node? child)
         {
             CopyTail(at, this, at + 1);
             Records[at] = record;
@@ -301,7 +301,7 @@ internal sealed class RecordTree
             Truncate(Count - 1);
         }
 
-        public void Append(Node right, byte[]? smallestKey)
+        public void Append(Node right, object? smallestKey)
         {
             right.CopyTail(0, this, Count);
             if (Children is not null)
@@ -319,7 +319,7 @@ internal sealed class RecordTree
             Count = count;
         }
 
-        private ReadOnlySpan<byte> KeyAt(int at) => _page is null ? KeyRecord.KeyOf(Records[at]) : _page[at].Key;
+        private ReadOnlySpan<byte> KeyAt(int at) => _page is null ? KeyRecord.KeyOfStored(Records[at]) : _page[at].Key;
 
         private void CopyTail(int start, Node target, int at)
         {

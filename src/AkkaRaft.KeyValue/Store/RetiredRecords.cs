@@ -5,18 +5,18 @@ internal sealed class RetiredRecords
 {
     private const int ChunkLength = 256;
 
-    private List<byte[]?[]> _chunks = [];
+    private List<object?[]> _chunks = [];
     private long _firstChunk;
     private long _next;
 
-    public byte[] this[long number] => _chunks[(int)((number / ChunkLength) - _firstChunk)][number % ChunkLength]!;
+    public KeyRecord this[long number] => KeyRecord.Of(_chunks[(int)((number / ChunkLength) - _firstChunk)][number % ChunkLength]);
 
     /// <summary>Adds a record, and returns its number.</summary>
-    public long Add(byte[] record)
+    public long Add(object record)
     {
         if (_next % ChunkLength == 0)
         {
-            _chunks.Add(new byte[ChunkLength][]);
+            _chunks.Add(new object[ChunkLength]);
         }
 
         _chunks[^1][_next % ChunkLength] = record;

@@ -229,13 +229,13 @@ internal sealed class StoreState
         var previous = needsValue || put.IgnoreLease ? Keys.Find(put.Key.Span)?.ToMessage(keyOnly: !needsValue) : null;
         var value = put.IgnoreValue ? previous!.Value : put.Value;
         var lease = put.IgnoreLease ? previous!.Lease : put.Lease;
-        var before = Write(put.Key.Span, value.Span, lease, KeyEventKind.Set);
+        var before = Write(put.Key.Span, value.Memory, lease, KeyEventKind.Set);
         return new PutResult { Existed = before.IsLive, Previous = put.PrevKv ? previous : null };
     }
 
-    public void Remove(ReadOnlySpan<byte> key, KeyEventKind kind) => Write(key, value: [], lease: 0, kind);
+    public void Remove(ReadOnlySpan<byte> key, KeyEventKind kind) => Write(key, value: default, lease: 0, kind);
 
-    private KeyHead Write(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, KeyEventKind kind)
+    private KeyHead Write(ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value, long lease, KeyEventKind kind)
     {
         Keys.Revision = _nextRevision;
         var before = Keys.Write(key, value, lease, kind);

@@ -185,7 +185,7 @@ internal sealed class Transaction
         }
 
         var isFirst = _copiedBytes == 0;
-        _copiedBytes += _keys.Find(put.Key.Span)!.Value.Bytes.Length;
+        _copiedBytes += _keys.Find(put.Key.Span)!.Value.Length;
         return isFirst || _copiedBytes <= MaxCopiedBytes ? null : StoreErrors.TooLarge;
     }
 

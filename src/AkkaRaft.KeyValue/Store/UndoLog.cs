@@ -46,7 +46,7 @@ internal sealed class UndoLog(long first)
         KeyChange.Fill(Append(KeyChange.HeadBytes + previous.Bytes.Length), revision, kind, previous);
 
     /// <summary>Adds a change that refers to the version that it replaced. The caller must not change that record afterwards.</summary>
-    public void AddWithoutCopy(long revision, KeyEventKind kind, byte[] previous)
+    public void AddWithoutCopy(long revision, KeyEventKind kind, object previous)
     {
         var retiredNumber = Retired.Add(previous);
         KeyChange.FillRetired(Append(KeyChange.HeadBytes + sizeof(long)), revision, kind, retiredNumber);

@@ -13,12 +13,6 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
     /// </summary>
     private const int RetireDeletedBytes = 128;
 
-    /// <summary>
-    /// The size from which an overwritten record is not copied into the undo log. Copying smaller ones into reused chunks is cheaper for
-    /// the garbage collector.
-    /// </summary>
-    private const int RetireOverwrittenBytes = 16 * 1024;
-
     /// <summary>Limits one trim, because each change costs time even if it is small.</summary>
     private const int MaxChangesPerTrim = 50_000;
 
@@ -64,7 +58,8 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
     }
 
     /// <summary>Writes a version or a tombstone at <see cref="Revision"/>, and returns the head of the previous version.</summary>
-    public KeyHead Write(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, KeyEventKind kind)
+    /// <remarks>A large value is not copied, so the caller must never change it.</remarks>
+    public KeyHead Write(ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value, long lease, KeyEventKind kind)
     {
         var isSet = kind == KeyEventKind.Set;
         var target = isSet ? Tree : Tombstones;
@@ -72,42 +67,39 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
         ref var slot = ref target.Slot(key);
 
         // A key is in one of the two trees. It moves when it is deleted or created again.
-        var previous = slot;
-        previous ??= other.Remove(key);
-
-        var before = previous is null ? default : new KeyRecord(previous).Head;
+        var stored = slot ?? other.Remove(key);
+        var previous = stored is null ? default : KeyRecord.Of(stored);
+        var before = stored is null ? default : previous.Head;
         var head = isSet ? before.Next(Revision, lease, Changes.Next) : KeyHead.Tombstone(Revision, Changes.Next);
-        var length = KeyRecord.SizeOf(key, value);
-        if (previous is null)
+        if (stored is null)
         {
-            slot = KeyRecord.Fill(new byte[length], key, head, value);
-            AddChange(Revision, kind, new KeyRecord(new KeyRecord(slot).KeyOnly));
+            slot = NewRecord(key, head, value, reusable: null);
+            AddChange(Revision, kind, new KeyRecord(KeyRecord.Of(slot).KeyOnly));
         }
         else
         {
-            var isRetired = previous.Length >= (isSet ? RetireOverwrittenBytes : RetireDeletedBytes);
-            AddChange(Revision, kind, new KeyRecord(previous), retired: isRetired ? previous : null);
+            var isRetired = previous.Length >= (isSet ? SharedRecord.MinValueBytes : RetireDeletedBytes);
+            AddChange(Revision, kind, previous, retired: isRetired ? stored : null);
 
             // Once the undo log has a copy, overwriting the record in place saves an allocation.
-            var isReused = !isRetired && previous.Length == length && !IsCaptured;
-            slot = KeyRecord.Fill(isReused ? previous : new byte[length], key, head, value);
+            slot = NewRecord(key, head, value, reusable: isRetired || IsCaptured ? null : (byte[])stored);
             if (before.IsLive)
             {
                 LiveBytes -= previous.Length;
             }
         }
 
-        Include(slot, head);
+        Include(KeyRecord.Of(slot));
         return before;
     }
 
     /// <summary>Adds a key from an import, without recording a change.</summary>
-    public void Load(byte[] record)
+    public void Load(byte[] bytes)
     {
-        var head = new KeyRecord(record).Head;
-        var tree = head.IsLive ? Tree : Tombstones;
-        tree.Slot(KeyRecord.KeyOf(record)) = record;
-        IncludeLoaded(record, head);
+        var record = new KeyRecord(bytes);
+        var tree = record.Head.IsLive ? Tree : Tombstones;
+        tree.Slot(record.Key) = bytes;
+        IncludeLoaded(record);
     }
 
     /// <summary>Fills the empty trees from a snapshot, which has the records of each in key order. It copies the records.</summary>
@@ -117,10 +109,9 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
         var deleted = new RecordTree.Builder();
         foreach (var record in records)
         {
-            var head = record.Head;
-            var builder = head.IsLive ? live : deleted;
+            var builder = record.Head.IsLive ? live : deleted;
             builder.Add(record);
-            IncludeLoaded(record.Bytes.Span, head);
+            IncludeLoaded(record);
         }
 
         Tree = live.Build();
@@ -151,7 +142,7 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
             {
                 // The key was deleted and never set again, so no read can need its tombstone.
                 var tombstone = Tombstones.Remove(oldest.Previous.Key);
-                Hash -= XxHash128.HashToUInt128(tombstone);
+                Hash -= KeyRecord.Of(tombstone).Hash;
             }
 
             CompactedRevision = Math.Max(CompactedRevision, oldest.Revision + 1);
@@ -224,6 +215,18 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
         }
     }
 
+    private static object NewRecord(ReadOnlySpan<byte> key, KeyHead head, ReadOnlyMemory<byte> value, byte[]? reusable)
+    {
+        if (value.Length >= SharedRecord.MinValueBytes)
+        {
+            var keyAndHead = new byte[KeyRecord.SizeOf(key, value: [])];
+            return new SharedRecord(KeyRecord.Fill(keyAndHead, key, head, value: []), value);
+        }
+
+        var length = KeyRecord.SizeOf(key, value.Span);
+        return KeyRecord.Fill(reusable?.Length == length ? reusable : new byte[length], key, head, value.Span);
+    }
+
     private static ulong HashOf(long revision, KeyEventKind kind, KeyRecord previous) =>
         XxHash3.HashToUInt64(previous.Key, seed: (revision << 8) + (byte)kind);
 
@@ -272,24 +275,24 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
         return record;
     }
 
-    private void IncludeLoaded(ReadOnlySpan<byte> record, KeyHead head)
+    private void IncludeLoaded(KeyRecord record)
     {
-        LatestLoadedRevision = Math.Max(LatestLoadedRevision, head.ModRevision);
-        Include(record, head);
+        LatestLoadedRevision = Math.Max(LatestLoadedRevision, record.Head.ModRevision);
+        Include(record);
     }
 
     /// <summary>Adds a record that has entered a tree to the size and the hash.</summary>
-    private void Include(ReadOnlySpan<byte> record, KeyHead head)
+    private void Include(KeyRecord record)
     {
-        Hash += XxHash128.HashToUInt128(record);
-        if (head.IsLive)
+        Hash += record.Hash;
+        if (record.Head.IsLive)
         {
             LiveBytes += record.Length;
         }
     }
 
-    /// <summary>Records a change. If the array of the previous version is <paramref name="retired"/>, it is kept and not copied.</summary>
-    private void AddChange(long revision, KeyEventKind kind, KeyRecord previous, byte[]? retired = null)
+    /// <summary>Records a change. If the previous version is <paramref name="retired"/>, it is kept and not copied.</summary>
+    private void AddChange(long revision, KeyEventKind kind, KeyRecord previous, object? retired = null)
     {
         if (previous.HasHead && previous.Head.Change >= Changes.First)
         {
@@ -305,7 +308,7 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
             Changes.AddWithoutCopy(revision, kind, retired);
         }
 
-        OldVersionBytes += KeyChange.HeadBytes + previous.Bytes.Length;
+        OldVersionBytes += KeyChange.HeadBytes + previous.Length;
         Hash += HashOf(revision, kind, previous);
     }
 }

@@ -36,13 +36,13 @@ internal sealed class Watcher(KeyRange range, long fromRevision, Action wake)
             }
 
             var written = keys.WrittenBy(change);
-            if (sizeBytes > 0 && sizeBytes + written.Bytes.Length > RangeReader.PageBytes)
+            if (sizeBytes > 0 && sizeBytes + written.Length > RangeReader.PageBytes)
             {
                 break;
             }
 
             var hasPrevious = WithPrevious && change.Previous.Head.IsLive;
-            sizeBytes += written.Bytes.Length + (hasPrevious ? change.SizeBytes : 0) + RangeReader.OverheadBytes;
+            sizeBytes += written.Length + (hasPrevious ? change.SizeBytes : 0) + RangeReader.OverheadBytes;
             events.Add(new Event
             {
                 Type = change.Kind == KeyEventKind.Set ? Event.Types.EventType.Put : Event.Types.EventType.Delete,

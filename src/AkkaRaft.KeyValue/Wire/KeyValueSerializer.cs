@@ -3,6 +3,7 @@ using System.Runtime.Serialization;
 using System.Text;
 using Akka.Actor;
 using Akka.Serialization;
+using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 using AkkaRaft.Wire;
 using Google.Protobuf;
@@ -20,6 +21,9 @@ internal sealed class KeyValueSerializer(ExtendedActorSystem system) : Serialize
     private const int TokenOffset = sizeof(byte);
     private const int FlagOffset = sizeof(long);
     private const int ResponseHeadBytes = FlagOffset + sizeof(byte);
+
+    private static readonly uint KeyTag = WireFormat.MakeTag(PutRequest.KeyFieldNumber, WireFormat.WireType.LengthDelimited);
+    private static readonly uint ValueTag = WireFormat.MakeTag(PutRequest.ValueFieldNumber, WireFormat.WireType.LengthDelimited);
 
     public override int Identifier => Id;
 
@@ -100,7 +104,47 @@ internal sealed class KeyValueSerializer(ExtendedActorSystem system) : Serialize
         }
 
         var tokenLength = bytes[0];
-        body.MergeFrom(bytes.AsSpan(TokenOffset + tokenLength));
+        var bodyOffset = TokenOffset + tokenLength;
+        if (body is not PutRequest put || !TryReadLargePut(bytes, bodyOffset, put))
+        {
+            body.MergeFrom(bytes.AsSpan(bodyOffset));
+        }
+
         return new StoreRequest(body, Encoding.ASCII.GetString(bytes, TokenOffset, tokenLength)) { IsMemoryFull = isMemoryFull };
+    }
+
+    /// <summary>Reads a put whose value becomes a slice of the bytes, for a <see cref="SharedRecord"/>. Protobuf would copy it.</summary>
+    /// <returns>False if the message does not begin with a key and a large value. Then the put is unchanged.</returns>
+    private static bool TryReadLargePut(byte[] bytes, int offset, PutRequest put)
+    {
+        if (bytes.Length < SharedRecord.MinValueBytes)
+        {
+            return false;
+        }
+
+        using var input = new CodedInputStream(bytes, offset, bytes.Length - offset);
+        if (input.ReadTag() != KeyTag)
+        {
+            return false;
+        }
+
+        var key = input.ReadBytes();
+        if (input.ReadTag() != ValueTag)
+        {
+            return false;
+        }
+
+        // The store keeps the whole array, but its quota counts only the value. So the value must be most of the array.
+        var length = input.ReadLength();
+        var rest = bytes.AsMemory((int)input.Position);
+        if (length < bytes.Length / 8 * 7 || length > rest.Length)
+        {
+            return false;
+        }
+
+        put.Key = key;
+        put.Value = UnsafeByteOperations.UnsafeWrap(rest[..length]);
+        put.MergeFrom(rest.Span[length..]);
+        return true;
     }
 }

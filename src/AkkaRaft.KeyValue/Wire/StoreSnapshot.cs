@@ -20,7 +20,8 @@ internal sealed record StoreSnapshot(
     {
         using var writer = new BinaryWriter(new BufferedStream(target, BufferBytes), Encoding.UTF8, leaveOpen: true);
         writer.Write(Format);
-        Bytes(Metadata);
+        writer.Write7BitEncodedInt(Metadata.Length);
+        writer.Write(Metadata);
         Numbers(Keys.Changes.First, Keys.Revision, Keys.CompactedRevision, Leases.Count);
         foreach (var (id, lease) in Leases)
         {
@@ -30,7 +31,7 @@ internal sealed record StoreSnapshot(
         Numbers(Keys.Tree.Count + Keys.Tombstones.Count);
         foreach (var record in Keys.Tree.From(default).Concat(Keys.Tombstones.From(default)))
         {
-            Bytes(record.Bytes.Span);
+            Record(record);
         }
 
         Numbers(Keys.Changes.Count);
@@ -38,16 +39,17 @@ internal sealed record StoreSnapshot(
         {
             var change = Keys.Changes[number];
             Numbers(change.Revision, (long)change.Kind);
-            Bytes(change.Previous.Bytes.Span);
+            Record(change.Previous);
         }
 
         writer.Write(Digest);
         writer.Flush();
 
-        void Bytes(ReadOnlySpan<byte> bytes)
+        void Record(KeyRecord record)
         {
-            writer.Write7BitEncodedInt(bytes.Length);
-            writer.Write(bytes);
+            writer.Write7BitEncodedInt(record.Length);
+            writer.Write(record.Bytes.Span);
+            writer.Write(record.Rest);
         }
 
         void Numbers(params ReadOnlySpan<long> numbers)

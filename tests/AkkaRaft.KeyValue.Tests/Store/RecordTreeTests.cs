@@ -182,7 +182,7 @@ public sealed class RecordTreeTests
     private static byte[] RecordOf(ValueBytes key, ValueBytes value) =>
         KeyRecord.Fill(new byte[KeyRecord.SizeOf(key.Span, value.Span)], key.Span, default, value.Span);
 
-    private static string? ValueOf(byte[]? record) => record is null ? null : ValueOf(new KeyRecord(record));
+    private static string? ValueOf(object? stored) => stored is null ? null : ValueOf(KeyRecord.Of(stored));
 
     private static string? ValueOf(KeyRecord? record) => record is { } found ? Encoding.UTF8.GetString(found.Value) : null;
 

@@ -33,11 +33,13 @@ public sealed class StoreModelTests
     [InlineData(3, 12_000, 0)]
     [InlineData(4, 1 << 20, 5)]
     [InlineData(5, 5_000, 10)]
-    public void Automatic_compaction_captures_and_restores_keep_the_later_revisions(int seed, int bytes, int seconds)
+    [InlineData(6, 200_000, 0, SharedRecord.MinValueBytes / 2)]
+    [InlineData(7, 200_000, 0, SharedRecord.MinValueBytes - 1)]
+    public void Automatic_compaction_captures_and_restores_keep_the_later_revisions(int seed, int bytes, int seconds, int valueBytes = 40)
     {
         var store = new TestStore().With(new KeyValueLimits { HistoryBytes = bytes, HistoryAge = TimeSpan.FromSeconds(seconds) });
         var model = new StoreModel();
-        var script = new StoreScript(seed);
+        var script = new StoreScript(seed, valueBytes);
         var compactions = 0;
         for (var round = 0; round < 60; round++)
         {
@@ -120,12 +122,27 @@ public sealed class StoreModelTests
         }
     }
 
+    private static List<Proto.KeyValue> ReadAllPages(TestStore store, long revision)
+    {
+        var range = Prefix("", revision);
+        var page = store.Query(range).As<RangeResponse>();
+        List<Proto.KeyValue> keys = [.. page.Kvs];
+        while (page.More)
+        {
+            range.Key = Bytes((byte[])[.. keys[^1].Key, 0]);
+            page = store.Query(range).As<RangeResponse>();
+            keys.AddRange(page.Kvs);
+        }
+
+        return keys;
+    }
+
     private static void AssertSameHistory(StoreModel model, TestStore store)
     {
         var oldest = Math.Max(1, model.CompactedRevision);
         foreach (var revision in new[] { oldest, (oldest + model.Revision) / 2, model.Revision })
         {
-            Assert.Equal(model.At(revision), store.Query(Prefix("", revision)).As<RangeResponse>().Kvs);
+            Assert.Equal(model.At(revision), ReadAllPages(store, revision));
             var events = model.Events.Where(happened => happened.Kv.ModRevision >= revision);
             Assert.Equal(events, store.Events("", revision));
             Assert.Equal(events.Where(happened => happened.Kv.Key[0] == 'c'), store.Events("c", revision));

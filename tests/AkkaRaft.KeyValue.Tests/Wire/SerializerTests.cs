@@ -45,6 +45,61 @@ public sealed class SerializerTests : IDisposable
     }
 
     [Fact]
+    public void A_large_value_is_held_once_for_the_log_the_tree_and_the_history()
+    {
+        var store = new TestStore();
+        var put = Put("k", new byte[SharedRecord.MinValueBytes]);
+        put.PrevKv = true;
+        var (entry, manifest) = Write(new StoreRequest(put, "token"));
+
+        var read = ((StoreRequest)Serializer.FromBinary(entry, manifest)).Body;
+        var revision = store.Apply(read).Revision;
+
+        Assert.Equal(put, read);
+        var keys = store.Machine.State.Keys;
+        Assert.True(keys.Find("k"u8)!.Value.Value.Overlaps(entry));
+        store.Set("k", "later");
+        Assert.True(Assert.Single(keys.In(KeyRange.OfPrefix(Bytes("k")), revision)).Value.Overlaps(entry));
+    }
+
+    /// <summary>The quota would not count the rest of the array.</summary>
+    [Fact]
+    public void A_value_that_is_a_small_part_of_its_command_is_copied()
+    {
+        var put = Put(new byte[100_000], new byte[SharedRecord.MinValueBytes]);
+        var (entry, manifest) = Write(new StoreRequest(put));
+
+        var read = (PutRequest)((StoreRequest)Serializer.FromBinary(entry, manifest)).Body;
+
+        Assert.Equal(put, read);
+        Assert.False(read.Value.Span.Overlaps(entry));
+    }
+
+    [Fact]
+    public void A_large_put_is_read_as_Protobuf_reads_it_whatever_the_order_of_its_fields()
+    {
+        var large = Bytes(new byte[10_000]);
+        PutRequest[] fields = [new() { Key = Bytes("k") }, new() { Value = large }, new() { Value = Bytes("v") }, new() { Lease = 7 }];
+        var random = new Random(1);
+        for (var i = 0; i < 300; i++)
+        {
+            var message = random.GetItems(fields, 3).SelectMany(field => field.ToByteArray()).ToArray();
+
+            var read = (StoreRequest)Serializer.FromBinary([0, .. message], "PutRequest");
+
+            Assert.Equal(PutRequest.Parser.ParseFrom(message), read.Body);
+        }
+    }
+
+    [Fact]
+    public void A_large_put_that_is_truncated_is_refused()
+    {
+        var (entry, manifest) = Write(new StoreRequest(Put("k", new byte[10_000])));
+
+        Assert.Throws<InvalidProtocolBufferException>(() => Serializer.FromBinary(entry[..^1], manifest));
+    }
+
+    [Fact]
     public void An_empty_payload_cannot_be_decoded_as_a_command()
     {
         using var system = ActorSystem.Create("server", KeyValueConfiguration.DefaultConfig);

@@ -1,0 +1,11 @@
+namespace AkkaRaft.KeyValue.Store;
+
+/// <summary>
+/// A record whose large value stays in the array of the command that wrote it. The Raft log, the tree and the history then hold the value
+/// only once, and it is freed when the last of them is done with it. Neither part ever changes.
+/// </summary>
+internal sealed record SharedRecord(byte[] KeyAndHead, ReadOnlyMemory<byte> Value)
+{
+    /// <summary>The size of the smallest such value. Copying a smaller one into reused arrays is cheaper for the garbage collector.</summary>
+    public const int MinValueBytes = 4096;
+}
