@@ -44,6 +44,10 @@ internal sealed class EtcdServer(
 
     public EtcdGate Gate => gate;
 
+    /// <summary>A request in progress is in memory up to three times, so requests get only an eighth of what the process may use.</summary>
+    public RequestBudget Budget { get; } =
+        new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8, options.MaxMessageBytes, TimeProvider.System);
+
     /// <summary>Whether the member list has this member's client URLs.</summary>
     public bool IsPublished { get; private set; }
 

@@ -1,9 +1,12 @@
+using System.Buffers;
+using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using AkkaRaft.Etcd.Services;
 using Google.Protobuf;
 using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
 namespace AkkaRaft.Etcd.Transport;
@@ -45,7 +48,10 @@ internal sealed class GrpcBinding(EtcdOptions options, MethodTable table) : ISer
             {
                 case UnaryMethod unary:
                     context.AddClientStreamingMethod(bound, [], (server, requests, call) =>
-                        unary.ServeAsync(server, () => ReadOneAsync(requests), call.GetHttpContext()));
+                    {
+                        var http = call.GetHttpContext();
+                        return unary.ServeAsync(server, () => ReadWithinAsync(server.Budget, requests, http), http);
+                    });
                     break;
                 case StreamMethod stream when descriptor.IsClientStreaming:
                     context.AddDuplexStreamingMethod(bound, [], (server, requests, responses, call) =>
@@ -74,6 +80,29 @@ internal sealed class GrpcBinding(EtcdOptions options, MethodTable table) : ISer
     {
         yield return await ReadOneAsync(requests, cancellationToken);
     }
+
+    /// <summary>Reserves the size of a large request, and only then lets gRPC read the rest of it.</summary>
+    private static async ValueTask<IMessage> ReadWithinAsync(RequestBudget budget, IAsyncStreamReader<IMessage> requests, HttpContext http)
+    {
+        var body = http.Request.BodyReader;
+        var received = (await body.ReadAtLeastAsync(RequestBudget.LargeBytes)).Buffer;
+        uint? largeSize = received.Length < RequestBudget.LargeBytes ? null : LengthOfMessage(received);
+
+        // Consume nothing, but keep as examined what the read above may have examined. Kestrel has told the client that it may replace
+        // those bytes. If they counted again, Kestrel would close the connection with FLOW_CONTROL_ERROR.
+        var examined = received.GetPosition(Math.Min(received.Length, RequestBudget.LargeBytes - 1));
+        body.AdvanceTo(received.Start, examined);
+        if (largeSize is not null)
+        {
+            budget.Reserve(http, largeSize);
+        }
+
+        return await ReadOneAsync(requests);
+    }
+
+    /// <summary>A gRPC message begins with one byte of flags and its length.</summary>
+    private static uint LengthOfMessage(ReadOnlySequence<byte> message) =>
+        BinaryPrimitives.ReadUInt32BigEndian(message.Slice(start: 1, sizeof(uint)).ToArray());
 
     private static async ValueTask<IMessage> ReadOneAsync(IAsyncStreamReader<IMessage> requests, CancellationToken cancellation = default)
     {

@@ -121,7 +121,9 @@ internal static class JsonGateway
         // JsonRequests limits each document instead.
         http.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize = null;
         var type = bound.Descriptor.InputType;
-        var requests = JsonRequests.ReadAllAsync(http.Request.Body, type, (long)JsonBytesPerMessageByte * server.Options.MaxMessageBytes);
+        var maxDocumentBytes = (long)JsonBytesPerMessageByte * server.Options.MaxMessageBytes;
+        var requests = JsonRequests.ReadAllAsync(
+            http.Request.Body, type, maxDocumentBytes, onLarge: () => server.Budget.Reserve(http, http.Request.ContentLength));
         return bound.Method is StreamMethod stream
             ? ServeStreamAsync(server, stream, requests, http)
             : ServeUnaryAsync(server, (UnaryMethod)bound.Method, requests, type, http);

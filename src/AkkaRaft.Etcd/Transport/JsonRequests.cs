@@ -14,11 +14,12 @@ namespace AkkaRaft.Etcd.Transport;
 /// <summary>Reads the JSON documents of a request's body as Protobuf messages.</summary>
 internal static class JsonRequests
 {
+    /// <summary>Reads one document after another. It calls <c>onLarge</c> once, before it reads the rest of a large one.</summary>
     public static async IAsyncEnumerable<IMessage> ReadAllAsync(
-        Stream source, MessageDescriptor type, long maxDocumentBytes,
+        Stream source, MessageDescriptor type, long maxDocumentBytes, Action onLarge,
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var body = new LimitedBody(source, maxDocumentBytes);
+        var body = new LimitedBody(source, maxDocumentBytes, onLarge);
         await using var documents = JsonSerializer
             .DeserializeAsyncEnumerable<JsonElement>(body, topLevelValues: true, options: null, cancellationToken)
             .GetAsyncEnumerator(cancellationToken);
@@ -106,9 +107,10 @@ internal static class JsonRequests
     };
 
     /// <summary>Limits each document instead of the whole body, because a stream of lease renewals may stay open for months.</summary>
-    private sealed class LimitedBody(Stream body, long maxDocumentBytes) : ForwardStream
+    private sealed class LimitedBody(Stream body, long maxDocumentBytes, Action onLarge) : ForwardStream
     {
         private long _documentBytes;
+        private bool _wasLarge;
 
         public override bool CanRead => true;
 
@@ -118,6 +120,12 @@ internal static class JsonRequests
         {
             var count = await body.ReadAsync(buffer, cancellationToken);
             _documentBytes += count;
+            if (!_wasLarge && _documentBytes >= RequestBudget.LargeBytes)
+            {
+                _wasLarge = true;
+                onLarge();
+            }
+
             return _documentBytes <= maxDocumentBytes ? count : throw EtcdErrors.Of(StoreErrors.TooLarge);
         }
     }

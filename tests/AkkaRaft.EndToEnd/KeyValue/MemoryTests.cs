@@ -1,7 +1,9 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
+using AkkaRaft.EndToEnd.Etcd;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Testing;
+using Grpc.Core;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 
@@ -16,6 +18,8 @@ public sealed class MemoryTests
     /// <summary>The manifests and the guide promise this state for their limit.</summary>
     private const long ManifestStateMiB = 200;
 
+    private static readonly TimeSpan Backoff = TimeSpan.FromSeconds(1);
+
     [Theory]
     [InlineData("deploy/kubernetes.yaml")]
     [InlineData("deploy/own-host/kubernetes.yaml")]
@@ -29,9 +33,6 @@ public sealed class MemoryTests
         Assert.InRange(LimitFor(ManifestStateMiB), 0, limitGiB * 1024 * MiB);
     }
 
-    /// <summary>
-    /// The nodes get the limits that .NET derives from a container's. No kernel enforces them, so the test checks the peak.
-    /// </summary>
     [Theory]
     [InlineData(52, 32 * 1024)]
     [InlineData(ManifestStateMiB, 256 * 1024)]
@@ -39,27 +40,77 @@ public sealed class MemoryTests
     {
         var limit = LimitFor(stateMiB);
         var keys = (int)((stateMiB - HistoryMiB) * MiB / valueBytes);
-        await using var cluster = TestCluster.Start(new TestClusterOptions
+        await using var cluster = TestCluster.Start(Within(limit));
+        await WriteAsync(cluster, keys, valueBytes, totalMiB: 600);
+
+        // This follower gets a snapshot while it still has its own state. Regression: it kept that state until the next one.
+        var leader = await ClusterChecks.LeaderAsync(cluster);
+        var follower = (leader + 1) % 3;
+        for (var snapshots = 0; snapshots < 2; snapshots++)
         {
-            Environment = new Dictionary<string, string>
-            {
-                ["DOTNET_GCTotalPhysicalMemory"] = $"{limit:x}",
-                ["DOTNET_GCHeapHardLimit"] = $"{limit * 3 / 4:x}",
-            },
-        });
-        await WriteAsync(cluster, keys, valueBytes, totalMiB: 600);
+            var lastIndex = (await cluster.Client.StatusAsync(cluster.Contacts[follower])).LastLogIndex;
+            cluster.Pause(follower);
+            await WriteAsync(cluster, keys, valueBytes, totalMiB: 600);
+            var compactedIndex = (await cluster.Client.StatusAsync(cluster.Contacts[leader])).CompactedIndex;
+            Assert.True(compactedIndex > lastIndex, "The follower can still catch up from the log.");
+            cluster.Resume(follower);
+            await WriteAsync(cluster, keys, valueBytes, totalMiB: 200);
+            await ClusterChecks.AssertNodesAgreeAsync(cluster);
+        }
 
-        // This follower gets a snapshot while it still has its own state.
-        var follower = (await ClusterChecks.LeaderAsync(cluster) + 1) % 3;
-        AssertPeakIsWithin(limit, cluster, follower);
-        await cluster.KillAsync(follower);
-        await WriteAsync(cluster, keys, valueBytes, totalMiB: 300);
-        cluster.StartNode(follower);
-        await WriteAsync(cluster, keys, valueBytes, totalMiB: 600);
-
-        await ClusterChecks.AssertNodesAgreeAsync(cluster);
         Assert.All(Enumerable.Range(0, 3), node => AssertPeakIsWithin(limit, cluster, node));
     }
+
+    /// <summary>Regression: the etcd port read all of these requests at once, and the node ran out of memory.</summary>
+    /// <remarks>Garbage may fill the heap here, so the peak says little. A node that exceeded its heap would fail calls, or stop.</remarks>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(50)]
+    public async Task A_flood_of_large_puts_at_the_etcd_port_is_rejected_before_it_exhausts_the_heap(int connections)
+    {
+        await using var cluster = TestCluster.Start(Within(LimitFor(stateMiB: 52)) with { WithEtcd = true });
+        await Task.WhenAll(Enumerable.Range(0, 3).Select(cluster.WaitForEtcdAsync));
+        var leader = await ClusterChecks.LeaderAsync(cluster);
+        var clients = Enumerable.Range(0, connections).Select(_ => new Stubs(cluster.EtcdUrls[leader])).ToList();
+        var put = Stubs.PutOf("large", size: 1_000_000);
+        var written = 0;
+        var rejected = 0;
+
+        await Task.WhenAll(Enumerable.Range(0, 500).Select(caller => CallAsync(clients[caller % connections])));
+
+        clients.ForEach(client => client.Dispose());
+        Assert.NotEqual(0, rejected);
+        await ClusterChecks.AssertNodesAgreeAsync(cluster);
+
+        async Task CallAsync(Stubs client)
+        {
+            while (Volatile.Read(ref written) < 600)
+            {
+                try
+                {
+                    await client.Kv.PutAsync(put).ResponseAsync.WaitAsync(Stubs.CallTimeout);
+                    Interlocked.Increment(ref written);
+                }
+                catch (RpcException failure) when (failure.Status.Detail == "etcdserver: too many requests")
+                {
+                    Interlocked.Increment(ref rejected);
+                    await Task.Delay(Backoff);
+                }
+            }
+        }
+    }
+
+    /// <summary>
+    /// The nodes get the limits that .NET derives from a container's. No kernel enforces them, so the tests check the peak.
+    /// </summary>
+    private static TestClusterOptions Within(long limit) => new()
+    {
+        Environment = new Dictionary<string, string>
+        {
+            ["DOTNET_GCTotalPhysicalMemory"] = $"{limit:x}",
+            ["DOTNET_GCHeapHardLimit"] = $"{limit * 3 / 4:x}",
+        },
+    };
 
     private static long LimitFor(long stateMiB) => (384 + (3 * stateMiB)) * MiB;
 
