@@ -46,6 +46,29 @@ public sealed class RecordQueueTests
     }
 
     [Fact]
+    public void A_capture_keeps_its_records_while_the_queue_removes_them_and_adds_others()
+    {
+        const int count = 200;
+        var queue = new RecordQueue(0);
+        Fill(value: 1);
+        var capture = queue.Capture();
+
+        queue.RemoveBefore(count, isCaptured: true);
+        Fill(value: 2);
+
+        Assert.Equal((0, count), (capture.First, capture.Next));
+        Assert.All(Enumerable.Range(0, count), number => Assert.False(capture[number].Span.ContainsAnyExcept((byte)1)));
+
+        void Fill(byte value)
+        {
+            for (var record = 0; record < count; record++)
+            {
+                queue.Append(1000).Fill(value);
+            }
+        }
+    }
+
+    [Fact]
     public void Records_of_over_half_a_chunk_take_little_more_than_their_size()
     {
         var queue = new RecordQueue(0);

@@ -57,21 +57,29 @@ internal sealed class RecordQueue(long first, int maxSpareChunks = 2048)
         return chunk.Bytes.AsSpan(_lastOffset, length);
     }
 
-    /// <summary>Removes the records before a number. Their memory is reused.</summary>
-    public void RemoveBefore(long number)
+    /// <summary>Removes the records before a number. Their memory is reused, unless a capture may still read it.</summary>
+    public void RemoveBefore(long number, bool isCaptured = false)
     {
         First = number;
         Next = Math.Max(Next, number);
         var count = 0;
         for (; count < _chunks.Count && EndOf(count) <= number; count++)
         {
-            if (_spare.Count < maxSpareChunks && _chunks[count].Bytes.Length == ChunkBytes)
+            if (!isCaptured && _spare.Count < maxSpareChunks && _chunks[count].Bytes.Length == ChunkBytes)
             {
                 _spare.Push(_chunks[count].Bytes);
             }
         }
 
         _chunks.RemoveRange(0, count);
+    }
+
+    /// <summary>A copy that another thread may read while this queue changes. It shares the chunks, so add nothing to it.</summary>
+    public RecordQueue Capture()
+    {
+        var copy = new RecordQueue(First) { Next = Next };
+        copy._chunks.AddRange(_chunks);
+        return copy;
     }
 
     private bool HasRoomFor(int length) => _chunks.Count > 0 && _lastOffset - length >= (Next - _chunks[^1].First + 1) * sizeof(int);

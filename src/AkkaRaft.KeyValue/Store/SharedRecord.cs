@@ -6,6 +6,6 @@ namespace AkkaRaft.KeyValue.Store;
 /// </summary>
 internal sealed record SharedRecord(byte[] KeyAndHead, ReadOnlyMemory<byte> Value)
 {
-    /// <summary>The size of the smallest such value. Copying a smaller one into reused arrays is cheaper for the garbage collector.</summary>
+    /// <summary>The size of the smallest such value. The log packs smaller commands into its own chunks, and frees their arrays.</summary>
     public const int MinValueBytes = 4096;
 }
