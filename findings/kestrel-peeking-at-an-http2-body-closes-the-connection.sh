@@ -41,7 +41,8 @@ await app.StartAsync();
 
 foreach (var mode in (string[])["keep", "rewind"])
 {
-    using var client = new HttpClient { DefaultRequestVersion = HttpVersion.Version20, DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact };
+    using var client = new HttpClient { DefaultRequestVersion = HttpVersion.Version20 };
+    client.DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact;
     var body = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
     var posting = client.PostAsync($"{app.Urls.First()}/{mode}", new StreamContent(body.Reader.AsStream()));
 

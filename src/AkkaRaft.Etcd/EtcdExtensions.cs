@@ -17,9 +17,6 @@ namespace AkkaRaft.Etcd;
 /// <summary>Serves the etcd v3 API from a host whose <c>ActorSystem</c> runs a server with a <see cref="KeyValueStore"/>.</summary>
 public static class EtcdExtensions
 {
-    /// <summary>gRPC accepts this multiple of our limit, so that GrpcBinding refuses most oversized messages in etcd's words.</summary>
-    private const int GrpcLimitFactor = 4;
-
     /// <summary>Adds the services that <see cref="MapEtcd"/> needs. The <c>ActorSystem</c> must be registered too.</summary>
     /// <exception cref="ValidationException">An option is out of range.</exception>
     public static IServiceCollection AddEtcd(this IServiceCollection services, EtcdOptions? options = null)
@@ -29,7 +26,7 @@ public static class EtcdExtensions
 
         services.AddGrpc().AddServiceOptions<EtcdServer>(grpc =>
         {
-            grpc.MaxReceiveMessageSize = GrpcLimitFactor * options.MaxMessageBytes;
+            grpc.MaxReceiveMessageSize = options.MaxMessageBytes;
             grpc.IgnoreUnknownServices = true;
         });
         return services

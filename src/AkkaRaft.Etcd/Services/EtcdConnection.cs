@@ -20,9 +20,6 @@ internal sealed class EtcdConnection(IPAddress address, ConnectionGate.Ticket ti
     /// <summary>That certificate in DER, and then any intermediate ones that are known. Empty without a certificate.</summary>
     public IReadOnlyList<byte[]> Chain { get; set; } = [];
 
-    /// <summary>The bytes of its large requests in progress. Only the server's budget uses this, under its lock.</summary>
-    public long ReservedBytes { get; set; }
-
     /// <summary>Returns a request's connection, or null for a request on one of the host's own ports.</summary>
     public static EtcdConnection? Of(HttpContext http) => http.Features.Get<EtcdConnection>();
 

@@ -40,13 +40,12 @@ internal sealed class EtcdServer(
     private readonly TaskCompletionSource<LocalMember> _member = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _hasServed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <summary>A request in progress is in memory up to three times, so requests get only an eighth of what the process may use.</summary>
+    private readonly RequestBudget _budget = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8);
+
     public EtcdOptions Options => options;
 
     public EtcdGate Gate => gate;
-
-    /// <summary>A request in progress is in memory up to three times, so requests get only an eighth of what the process may use.</summary>
-    public RequestBudget Budget { get; } =
-        new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8, options.MaxMessageBytes, TimeProvider.System);
 
     /// <summary>Whether the member list has this member's client URLs.</summary>
     public bool IsPublished { get; private set; }
@@ -55,6 +54,8 @@ internal sealed class EtcdServer(
     private LocalMember? Member => _member.Task.IsCompletedSuccessfully ? _member.Task.Result : null;
 
     public Task<LocalMember> MemberAsync() => _member.Task.WaitAsync(LocalClient.Timeout);
+
+    public Reservation ReservationFor(HttpContext http) => new(_budget, http, TimeProvider.System);
 
     /// <summary>
     /// A connection middleware. It holds HTTP/2 connections until this member has reached a leader once. A gRPC client meanwhile uses its

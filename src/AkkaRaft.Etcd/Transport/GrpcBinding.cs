@@ -1,18 +1,14 @@
-using System.Buffers;
-using System.Buffers.Binary;
-using System.Runtime.CompilerServices;
 using AkkaRaft.Etcd.Services;
 using Google.Protobuf;
 using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
 namespace AkkaRaft.Etcd.Transport;
 
 /// <summary>Serves the methods of the <see cref="MethodTable"/> over gRPC.</summary>
-internal sealed class GrpcBinding(EtcdOptions options, MethodTable table) : IServiceMethodProvider<EtcdServer>
+internal sealed class GrpcBinding(MethodTable table) : IServiceMethodProvider<EtcdServer>
 {
     private static readonly WriteOptions Buffered = new(WriteFlags.BufferHint);
 
@@ -47,83 +43,18 @@ internal sealed class GrpcBinding(EtcdOptions options, MethodTable table) : ISer
             switch (method)
             {
                 case UnaryMethod unary:
-                    context.AddClientStreamingMethod(bound, [], (server, requests, call) =>
-                    {
-                        var http = call.GetHttpContext();
-                        return unary.ServeAsync(server, () => ReadWithinAsync(server.Budget, requests, http), http);
-                    });
+                    context.AddClientStreamingMethod(bound, [], (server, requests, call) => unary.ServeAsync(
+                        server, () => new GrpcRequests(server, requests, call).ReadOneAsync(), call.GetHttpContext()));
                     break;
                 case StreamMethod stream when descriptor.IsClientStreaming:
-                    context.AddDuplexStreamingMethod(bound, [], (server, requests, responses, call) =>
-                        server.StreamAsync(stream, ReadAllAsync(requests), SenderOf(responses), call.GetHttpContext()));
+                    context.AddDuplexStreamingMethod(bound, [], (server, requests, responses, call) => server.StreamAsync(
+                        stream, new GrpcRequests(server, requests, call).ReadAllAsync(), SenderOf(responses), call.GetHttpContext()));
                     break;
                 case StreamMethod stream:
-                    context.AddDuplexStreamingMethod(bound, [], (server, requests, responses, call) =>
-                        server.StreamAsync(stream, ReadOneLaterAsync(requests), SenderOf(responses), call.GetHttpContext()));
+                    context.AddDuplexStreamingMethod(bound, [], (server, requests, responses, call) => server.StreamAsync(
+                        stream, new GrpcRequests(server, requests, call).ReadOneLaterAsync(), SenderOf(responses), call.GetHttpContext()));
                     break;
             }
-        }
-    }
-
-    private static async IAsyncEnumerable<IMessage> ReadAllAsync(
-        IAsyncStreamReader<IMessage> requests, [EnumeratorCancellation] CancellationToken cancellationToken = default)
-    {
-        while (await NextAsync(requests, cancellationToken) is { } request)
-        {
-            yield return request;
-        }
-    }
-
-    /// <summary>Wraps a single request in a stream, so that nothing is read until the call has been admitted.</summary>
-    private static async IAsyncEnumerable<IMessage> ReadOneLaterAsync(
-        IAsyncStreamReader<IMessage> requests, [EnumeratorCancellation] CancellationToken cancellationToken = default)
-    {
-        yield return await ReadOneAsync(requests, cancellationToken);
-    }
-
-    /// <summary>Reserves the size of a large request, and only then lets gRPC read the rest of it.</summary>
-    private static async ValueTask<IMessage> ReadWithinAsync(RequestBudget budget, IAsyncStreamReader<IMessage> requests, HttpContext http)
-    {
-        var body = http.Request.BodyReader;
-        var received = (await body.ReadAtLeastAsync(RequestBudget.LargeBytes)).Buffer;
-        uint? largeSize = received.Length < RequestBudget.LargeBytes ? null : LengthOfMessage(received);
-
-        // Consume nothing, but keep as examined what the read above may have examined. Kestrel has told the client that it may replace
-        // those bytes. If they counted again, Kestrel would close the connection with FLOW_CONTROL_ERROR.
-        var examined = received.GetPosition(Math.Min(received.Length, RequestBudget.LargeBytes - 1));
-        body.AdvanceTo(received.Start, examined);
-        if (largeSize is not null)
-        {
-            budget.Reserve(http, largeSize);
-        }
-
-        return await ReadOneAsync(requests);
-    }
-
-    /// <summary>A gRPC message begins with one byte of flags and its length.</summary>
-    private static uint LengthOfMessage(ReadOnlySequence<byte> message) =>
-        BinaryPrimitives.ReadUInt32BigEndian(message.Slice(start: 1, sizeof(uint)).ToArray());
-
-    private static async ValueTask<IMessage> ReadOneAsync(IAsyncStreamReader<IMessage> requests, CancellationToken cancellation = default)
-    {
-        var request = await NextAsync(requests, cancellation);
-        if (request is null || await NextAsync(requests, cancellation) is not null)
-        {
-            throw new RpcException(new(StatusCode.Internal, "grpc: exactly one request is expected"));
-        }
-
-        return request;
-    }
-
-    private static async ValueTask<IMessage?> NextAsync(IAsyncStreamReader<IMessage> requests, CancellationToken cancellation = default)
-    {
-        try
-        {
-            return await requests.MoveNext(cancellation) ? requests.Current : null;
-        }
-        catch (Exception failure) when (failure is InvalidDataException or IOException)
-        {
-            throw new RpcException(new(StatusCode.Internal, $"grpc: cannot read the request: {failure.Message}"));
         }
     }
 
@@ -140,15 +71,8 @@ internal sealed class GrpcBinding(EtcdOptions options, MethodTable table) : ISer
         target.Complete();
     }
 
-    private IMessage Read(MessageParser parser, DeserializationContext source)
+    private static IMessage Read(MessageParser parser, DeserializationContext source)
     {
-        var size = source.PayloadLength;
-        var max = options.MaxMessageBytes;
-        if (size > max)
-        {
-            throw new RpcException(new(StatusCode.ResourceExhausted, $"grpc: received message larger than max ({size} vs. {max})"));
-        }
-
         try
         {
             return parser.ParseFrom(source.PayloadAsReadOnlySequence());

@@ -122,8 +122,7 @@ internal static class JsonGateway
         http.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize = null;
         var type = bound.Descriptor.InputType;
         var maxDocumentBytes = (long)JsonBytesPerMessageByte * server.Options.MaxMessageBytes;
-        var requests = JsonRequests.ReadAllAsync(
-            http.Request.Body, type, maxDocumentBytes, onLarge: () => server.Budget.Reserve(http, http.Request.ContentLength));
+        var requests = JsonRequests.ReadAllAsync(http.Request, server.ReservationFor(http), type, maxDocumentBytes);
         return bound.Method is StreamMethod stream
             ? ServeStreamAsync(server, stream, requests, http)
             : ServeUnaryAsync(server, (UnaryMethod)bound.Method, requests, type, http);

@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Collections;
+using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using AkkaRaft.Etcd.Services;
@@ -8,24 +9,25 @@ using AkkaRaft.Storage;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
+using Microsoft.AspNetCore.Http;
 
 namespace AkkaRaft.Etcd.Transport;
 
 /// <summary>Reads the JSON documents of a request's body as Protobuf messages.</summary>
 internal static class JsonRequests
 {
-    /// <summary>Reads one document after another. It calls <c>onLarge</c> once, before it reads the rest of a large one.</summary>
     public static async IAsyncEnumerable<IMessage> ReadAllAsync(
-        Stream source, MessageDescriptor type, long maxDocumentBytes, Action onLarge,
+        HttpRequest request, Reservation reservation, MessageDescriptor type, long maxDocumentBytes,
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var body = new LimitedBody(source, maxDocumentBytes, onLarge);
+        var body = new LimitedBody(request, reservation, maxDocumentBytes);
         await using var documents = JsonSerializer
             .DeserializeAsyncEnumerable<JsonElement>(body, topLevelValues: true, options: null, cancellationToken)
             .GetAsyncEnumerator(cancellationToken);
         while (await NextAsync() is { } message)
         {
             body.BeginDocument();
+            reservation.OnRead(message.CalculateSize());
             yield return message;
         }
 
@@ -107,10 +109,9 @@ internal static class JsonRequests
     };
 
     /// <summary>Limits each document instead of the whole body, because a stream of lease renewals may stay open for months.</summary>
-    private sealed class LimitedBody(Stream body, long maxDocumentBytes, Action onLarge) : ForwardStream
+    private sealed class LimitedBody(HttpRequest request, Reservation reservation, long maxDocumentBytes) : ForwardStream
     {
         private long _documentBytes;
-        private bool _wasLarge;
 
         public override bool CanRead => true;
 
@@ -118,15 +119,21 @@ internal static class JsonRequests
 
         public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
         {
-            var count = await body.ReadAsync(buffer, cancellationToken);
+            var count = await request.Body.ReadAsync(buffer, cancellationToken);
             _documentBytes += count;
-            if (!_wasLarge && _documentBytes >= RequestBudget.LargeBytes)
+            if (_documentBytes > maxDocumentBytes)
             {
-                _wasLarge = true;
-                onLarge();
+                throw EtcdErrors.Of(StoreErrors.TooLarge);
             }
 
-            return _documentBytes <= maxDocumentBytes ? count : throw EtcdErrors.Of(StoreErrors.TooLarge);
+            if (_documentBytes >= Reservation.LargeBytes)
+            {
+                // A chunked body does not say how long it is. It reserves in a few steps, because each one may reject it.
+                var expectedBytes = request.ContentLength ?? (long)BitOperations.RoundUpToPowerOf2((ulong)_documentBytes);
+                reservation.OnReading(Math.Min(expectedBytes, maxDocumentBytes));
+            }
+
+            return count;
         }
     }
 }

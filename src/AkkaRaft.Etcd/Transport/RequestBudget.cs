@@ -1,5 +1,4 @@
 using AkkaRaft.Etcd.Services;
-using Microsoft.AspNetCore.Http;
 
 namespace AkkaRaft.Etcd.Transport;
 
@@ -7,54 +6,30 @@ namespace AkkaRaft.Etcd.Transport;
 /// Limits the bytes of the large requests in progress. The client's queue has a limit too, but it sees a request only once all of it is in
 /// memory. Requests cannot wait here: their unread bytes would fill the flow-control window of their connection, and block its other calls.
 /// </summary>
-/// <param name="capacityBytes">The limit for all connections. One connection gets half of it.</param>
-/// <param name="maxMessageBytes">The size of the largest request.</param>
-/// <param name="time">The clock that ends reservations.</param>
-internal sealed class RequestBudget(long capacityBytes, int maxMessageBytes, TimeProvider time)
+/// <param name="capacityBytes">The limit for all callers. One caller gets half of it.</param>
+internal sealed class RequestBudget(long capacityBytes)
 {
-    /// <summary>A request needs a reservation once this much of it has arrived. A caller without a token never gets that far.</summary>
-    public const int LargeBytes = 2 * EtcdGate.MaxUnauthenticatedBytes;
-
-    /// <summary>A client that dies in the middle of an upload may never close its connection. It must not keep its bytes.</summary>
-    private static readonly TimeSpan ReservationTimeout = TimeSpan.FromMinutes(1);
-
     private readonly Lock _gate = new();
+    private readonly Dictionary<object, long> _bytesByCaller = [];
     private long _freeBytes = capacityBytes;
 
-    /// <summary>Reserves the size of a request until its call ends. An unknown size counts as the largest one.</summary>
-    /// <exception cref="Grpc.Core.RpcException">The request's connection already has as much as is free.</exception>
-    public void Reserve(HttpContext http, long? declaredBytes)
+    /// <summary>Changes the size of one of a caller's reservations.</summary>
+    /// <exception cref="Grpc.Core.RpcException">It would grow, but the caller already has as much as is free.</exception>
+    public void Resize(object caller, long fromBytes, long toBytes)
     {
-        var connection = EtcdConnection.Of(http)!;
-        var size = Math.Min(declaredBytes ?? maxMessageBytes, maxMessageBytes);
-        lock (_gate)
+        using var scope = _gate.EnterScope();
+        var otherBytes = _bytesByCaller.GetValueOrDefault(caller) - fromBytes;
+        var availableBytes = _freeBytes + fromBytes;
+        if (toBytes > fromBytes && otherBytes >= availableBytes)
         {
-            if (connection.ReservedBytes >= _freeBytes)
-            {
-                throw EtcdErrors.TooManyRequests;
-            }
-
-            connection.ReservedBytes += size;
-            _freeBytes -= size;
+            throw EtcdErrors.TooManyRequests;
         }
 
-        // The token makes sure that the bytes are released only once.
-        var end = new CancellationTokenSource(ReservationTimeout, time);
-        end.Token.Register(() => Release(connection, size));
-        http.Response.OnCompleted(() =>
+        _freeBytes = availableBytes - toBytes;
+        _bytesByCaller[caller] = otherBytes + toBytes;
+        if (otherBytes + toBytes == 0)
         {
-            end.Cancel();
-            end.Dispose();
-            return Task.CompletedTask;
-        });
-    }
-
-    private void Release(EtcdConnection connection, long size)
-    {
-        lock (_gate)
-        {
-            connection.ReservedBytes -= size;
-            _freeBytes += size;
+            _bytesByCaller.Remove(caller);
         }
     }
 }
