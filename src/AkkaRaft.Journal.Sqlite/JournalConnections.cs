@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Runtime.CompilerServices;
 using LinqToDB.Data;
 using LinqToDB.Interceptors;
 using Microsoft.Data.Sqlite;
@@ -22,15 +23,25 @@ internal sealed class JournalConnections(SqliteJournalFiles files) : DataContext
     private static readonly string Pragmas =
         $"{SqliteFile.SyncPragmas}; PRAGMA journal_size_limit={WriteAheadLog.KeptBytes}; PRAGMA temp_store=MEMORY";
 
+    /// <summary>The pool's native handles that already have all settings.</summary>
+    private static readonly ConditionalWeakTable<sqlite3, object?> Configured = [];
+
     public static void OnOpened(DbConnection opened)
     {
         var connection = (SqliteConnection)opened;
-        var handle = connection.Handle;
+        var handle = connection.Handle!;
+        if (Configured.TryGetValue(handle, out _))
+        {
+            // Setting fullfsync again would expire the prepared statements. This pragma does not, and is too important to take on trust.
+            Check(raw.sqlite3_exec(handle, "PRAGMA synchronous=FULL"));
+            return;
+        }
 
         // Without a busy timeout, Microsoft.Data.Sqlite would sleep for 150 ms each time that another writer has the lock.
         Check(raw.sqlite3_busy_timeout(handle, connection.DefaultTimeout * 1000));
         Check(raw.sqlite3_wal_autocheckpoint(handle, CheckpointPages));
         Check(raw.sqlite3_exec(handle, Pragmas));
+        Configured.Add(handle, null);
 
         void Check(int result) => SqliteException.ThrowExceptionForRC(result, handle);
     }

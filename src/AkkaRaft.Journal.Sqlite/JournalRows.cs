@@ -19,8 +19,13 @@ internal sealed class JournalRows(SqliteConnection connection, string serverId)
     public bool HasTable() => Query("SELECT count(*) FROM sqlite_master WHERE name = 'journal' COLLATE NOCASE") is 1L;
 
     /// <summary>Returns the <c>ordering</c> of the server's last row, or 0.</summary>
-    public long LastOrdering() =>
-        Query("SELECT ordering FROM journal WHERE persistence_id = @id ORDER BY sequence_number DESC LIMIT 1") as long? ?? 0;
+    public long LastOrdering(PreparedStatements? prepared = null)
+    {
+        using var query = connection.CreateCommand();
+        query.CommandText = "SELECT ordering FROM journal WHERE persistence_id = @id ORDER BY sequence_number DESC LIMIT 1";
+        query.Parameters.AddWithValue("@id", serverId);
+        return prepared?.TryExecute(query) ?? query.ExecuteScalar() as long? ?? 0;
+    }
 
     /// <summary>Describes the Raft server that has written this journal, if that is another one.</summary>
     public string? OtherServer() =>

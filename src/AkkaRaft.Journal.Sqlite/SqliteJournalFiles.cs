@@ -35,6 +35,8 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
     /// </summary>
     public string PooledConnectionString { get; } = $"{connectionString};Mode=ReadWrite;Cache=Private;Pooling=True";
 
+    public PreparedStatements Statements { get; } = new();
+
     public static SqliteJournalFiles At(string file) => new(new SqliteConnectionStringBuilder { DataSource = file }.ConnectionString);
 
     /// <summary>Calls <see cref="SqliteFile.Prepare"/>. From then on, each write updates the end mark.</summary>
@@ -70,7 +72,7 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
                 _open.RequireInPlace();
             }
 
-            var last = _serverId is null ? 0 : new JournalRows(connection, _serverId).LastOrdering();
+            var last = _serverId is null ? 0 : new JournalRows(connection, _serverId).LastOrdering(Statements);
             if (last < _marked)
             {
                 throw new DataDamagedException(
@@ -131,6 +133,8 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
         using var scope = _maintenance.EnterScope();
         lock (_gate)
         {
+            Statements.Clear();
+
             // The pool's connections close after this one, so that the last of them merges the log, even a deleted one.
             _open?.Dispose();
             _open = null;

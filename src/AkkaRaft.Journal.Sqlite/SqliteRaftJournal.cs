@@ -29,5 +29,6 @@ internal sealed class SqliteRaftJournal : SqlRaftJournal
         .UseDataProvider(CachingProvider.Instance)
         .UseBeforeConnectionOpened(_ => _files.RequireInPlace())
         .UseAfterConnectionOpened(JournalConnections.OnOpened)
-        .UseInterceptor(new JournalConnections(_files));
+        .UseInterceptor(new JournalConnections(_files))
+        .UseInterceptor(_files.Statements);
 }

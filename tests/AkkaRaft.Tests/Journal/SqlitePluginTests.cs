@@ -17,6 +17,7 @@ using AkkaRaft.Wire;
 using LinqToDB;
 using LinqToDB.Interceptors;
 using Microsoft.Data.Sqlite;
+using SQLitePCL;
 using Proto = AkkaRaft.Wire.Proto;
 
 namespace AkkaRaft.Tests.Journal;
@@ -26,6 +27,10 @@ namespace AkkaRaft.Tests.Journal;
 public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
 {
     private const string Id = "node1";
+
+    // SQLITE_STMTSTATUS_REPREPARE and SQLITE_STMTSTATUS_RUN.
+    private const int RecompilationsCounter = 5;
+    private const int RunsCounter = 6;
 
     private readonly SqliteRaftJournal _sqlite;
     private readonly ConcurrentBag<Thread> _connectingThreads;
@@ -75,6 +80,36 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
         var inserts = _statements.Where(text => text.StartsWith("INSERT", StringComparison.Ordinal)).ToList();
         Assert.Equal(3, inserts.Count);
         Assert.All(inserts, text => Assert.Same(inserts[0], text));
+    }
+
+    [Fact]
+    public void The_statements_of_a_write_are_compiled_only_once()
+    {
+        var handle = InPool(connection => connection.Handle!);
+        handle.enable_sqlite3_next_stmt(true);
+
+        Write(1, 2, 3);
+        WriteTogether(4, 5);
+        WriteTogether(6, 7);
+
+        // These are the INSERT of two rows, that of one row, and the query for the end mark.
+        var statements = PreparedStatementsTests.StatementsOf(handle);
+        Assert.Equal([2, 3, 5], statements.Select(each => raw.sqlite3_stmt_status(each, RunsCounter, resetFlg: 0)).Order());
+        Assert.All(statements, each => Assert.Equal(0, raw.sqlite3_stmt_status(each, RecompilationsCounter, resetFlg: 0)));
+
+        _sqlite.Files!.ClosePool();
+        Assert.All(statements, each => Assert.True(each.IsClosed));
+    }
+
+    [Fact]
+    public void A_connection_that_the_journal_has_used_before_syncs_even_if_it_was_left_unsafe()
+    {
+        Write(1);
+        Assert.Equal(0L, InPool(connection => SqliteFile.Scalar(connection, "PRAGMA synchronous=OFF; PRAGMA synchronous")));
+
+        Write(2);
+
+        Assert.Equal(2L, InPool(connection => SqliteFile.Scalar(connection, "PRAGMA synchronous")));
     }
 
     [Fact]
@@ -444,6 +479,20 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
             ExpectMsg<WriteMessagesSuccessful>();
             ExpectMsg<WriteMessageSuccess>();
         }
+    }
+
+    private void WriteTogether(params long[] numbers)
+    {
+        _journal.Tell(new WriteMessages([.. numbers.Select(WriteOf)], TestActor, actorInstanceId: 1));
+        ExpectMsg<WriteMessagesSuccessful>();
+        Assert.All(numbers, _ => ExpectMsg<WriteMessageSuccess>());
+    }
+
+    private T InPool<T>(Func<SqliteConnection, T> use)
+    {
+        using var connection = new SqliteConnection(((SqliteJournalFiles)_sqlite.Files!).PooledConnectionString);
+        connection.Open();
+        return use(connection);
     }
 
     private void Replay() => _journal.Tell(new ReplayMessages(1, long.MaxValue, long.MaxValue, Id, TestActor));
