@@ -25,8 +25,8 @@ namespace AkkaRaft.Etcd.Transport;
 /// </summary>
 internal sealed class EtcdGate
 {
-    // Room for a login. A caller without a token can send nothing else.
-    private const int MaxUnauthenticatedBytes = 16 * 1024;
+    /// <summary>Room for a login. A caller without a token can send nothing else.</summary>
+    public const int MaxUnauthenticatedBytes = 16 * 1024;
 
     /// <summary>How many calls a new client may begin while its first token is being checked.</summary>
     private const int MaxPendingCalls = 128;

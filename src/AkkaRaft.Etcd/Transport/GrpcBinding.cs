@@ -1,5 +1,6 @@
 using AkkaRaft.Etcd.Services;
 using Google.Protobuf;
+using Google.Protobuf.Reflection;
 using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
@@ -35,7 +36,7 @@ internal sealed class GrpcBinding(MethodTable table) : IServiceMethodProvider<Et
         foreach (var (descriptor, method) in table.Methods)
         {
             var parser = descriptor.InputType.Parser.WithDiscardUnknownFields(true);
-            var marshaller = new Marshaller<IMessage>(Write, source => Read(parser, source));
+            var marshaller = new Marshaller<IMessage>(Write, source => Read(descriptor.InputType, parser, source));
 
             // A single request is read as a stream too. Otherwise gRPC reports an invalid frame as an exception of the handler.
             var type = descriptor.IsServerStreaming ? MethodType.DuplexStreaming : MethodType.ClientStreaming;
@@ -71,11 +72,13 @@ internal sealed class GrpcBinding(MethodTable table) : IServiceMethodProvider<Et
         target.Complete();
     }
 
-    private static IMessage Read(MessageParser parser, DeserializationContext source)
+    private static IMessage Read(MessageDescriptor type, MessageParser parser, DeserializationContext source)
     {
         try
         {
-            return parser.ParseFrom(source.PayloadAsReadOnlySequence());
+            var payload = source.PayloadAsReadOnlySequence();
+            ListLimit.Check(payload, type);
+            return parser.ParseFrom(payload);
         }
         catch (InvalidProtocolBufferException failure)
         {

@@ -12,6 +12,8 @@ internal sealed class GrpcRequests(EtcdServer server, IAsyncStreamReader<IMessag
     /// <summary>A message begins with one byte of flags and its length.</summary>
     private const int HeaderBytes = sizeof(byte) + sizeof(uint);
 
+    private const byte CompressedFlag = 1;
+
     private readonly HttpContext _http = call.GetHttpContext();
     private readonly Reservation _reservation = server.ReservationFor(call.GetHttpContext());
 
@@ -19,6 +21,7 @@ internal sealed class GrpcRequests(EtcdServer server, IAsyncStreamReader<IMessag
     {
         while (await NextAsync(cancellationToken) is { } request)
         {
+            _reservation.OnUploaded();
             yield return request;
         }
     }
@@ -37,6 +40,7 @@ internal sealed class GrpcRequests(EtcdServer server, IAsyncStreamReader<IMessag
             throw new RpcException(new(StatusCode.Internal, "grpc: exactly one request is expected"));
         }
 
+        _reservation.OnUploaded();
         return request;
     }
 
@@ -54,10 +58,17 @@ internal sealed class GrpcRequests(EtcdServer server, IAsyncStreamReader<IMessag
             var body = _http.Request.BodyReader;
             var received = (await body.ReadAtLeastAsync(HeaderBytes, cancellation)).Buffer;
             var size = LengthOf(received);
+            var isCompressed = received.FirstSpan is [CompressedFlag, ..];
 
             // Consume nothing, but leave examined what that read may have examined. Kestrel has told the client that it may replace
             // those bytes. If they counted again, Kestrel could close the connection with FLOW_CONTROL_ERROR.
             body.AdvanceTo(received.Start, examined: received.GetPosition(Math.Min(received.Length, HeaderBytes - 1)));
+
+            if (isCompressed)
+            {
+                // gRPC would inflate it before any limit of ours applies. A few kilobytes could then take megabytes, even without a login.
+                throw new RpcException(new(StatusCode.Unimplemented, "grpc: compressed requests are not supported. Turn compression off"));
+            }
 
             var max = server.Options.MaxMessageBytes;
             if (size > max)
@@ -71,7 +82,7 @@ internal sealed class GrpcRequests(EtcdServer server, IAsyncStreamReader<IMessag
                 return null;
             }
 
-            _reservation.OnRead(requests.Current.CalculateSize());
+            _reservation.OnRead(Reservation.SizeOf(requests.Current));
             return requests.Current;
         }
         catch (Exception failure) when (failure is InvalidDataException or IOException)

@@ -27,7 +27,8 @@ internal static class JsonRequests
         while (await NextAsync() is { } message)
         {
             body.BeginDocument();
-            reservation.OnRead(message.CalculateSize());
+            reservation.OnRead(Reservation.SizeOf(message));
+            reservation.OnUploaded();
             yield return message;
         }
 
@@ -35,7 +36,13 @@ internal static class JsonRequests
         {
             try
             {
-                return await documents.MoveNextAsync() ? ReadMessage(documents.Current, type) : null;
+                if (!await documents.MoveNextAsync())
+                {
+                    return null;
+                }
+
+                ListLimit.Check(documents.Current);
+                return ReadMessage(documents.Current, type);
             }
             catch (Exception failure) when (failure is JsonException or FormatException or OverflowException or InvalidOperationException)
             {

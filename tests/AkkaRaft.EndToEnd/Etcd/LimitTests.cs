@@ -33,6 +33,20 @@ public sealed class LimitTests(LimitedNode node) : IDisposable
         Assert.Equal(largest, Assert.Single((await _etcd.ListAsync("v")).Kvs).Value.Length);
     }
 
+    /// <summary>Regression: callers without a login could make a node run out of memory with requests that gRPC inflated.</summary>
+    [Fact]
+    public async Task A_compressed_request_is_refused_and_passes_without_compression()
+    {
+        const string advice = "grpc: compressed requests are not supported. Turn compression off";
+        var put = PutOf("compressed", size: 100_000);
+        var withGzip = new Metadata { { "grpc-internal-encoding-request", "gzip" } };
+
+        await AssertFailsAsync(StatusCode.Unimplemented, advice, _etcd.Kv.PutAsync(put, withGzip).ResponseAsync);
+
+        Assert.Empty((await _etcd.ListAsync("compressed")).Kvs);
+        await _etcd.Kv.PutAsync(put);
+    }
+
     [Fact]
     public async Task A_json_stream_limits_each_request_but_not_their_sum()
     {

@@ -45,6 +45,7 @@ public sealed class RequestBudgetTests
         call.MaxRequestBodySize = 16 * 1024;
 
         call.Reservation.OnReading(8 * MB);
+        call.Reservation.OnRead(16 * 1024);
 
         Assert.Equal(8, Fill(NewCall).Count);
     }
@@ -61,17 +62,17 @@ public sealed class RequestBudgetTests
     }
 
     [Fact]
-    public void A_full_budget_passes_a_small_request_but_not_a_large_one_that_was_compressed()
+    public void A_full_budget_passes_a_small_request_but_not_one_that_is_larger_than_expected()
     {
         Fill(NewCall);
         var small = NewCall().Reservation;
-        var compressed = NewCall().Reservation;
+        var larger = NewCall().Reservation;
 
         small.OnReading(1000);
         small.OnRead(1000);
-        compressed.OnReading(1000);
+        larger.OnReading(1000);
 
-        Assert.Throws<RpcException>(() => compressed.OnRead(MB));
+        Assert.Throws<RpcException>(() => larger.OnRead(MB));
     }
 
     [Fact]
@@ -93,11 +94,27 @@ public sealed class RequestBudgetTests
         stalled.Reservation.OnReading(MB);
         waiting.Reservation.OnReading(MB);
         waiting.Reservation.OnRead(MB);
+        waiting.Reservation.OnUploaded();
+
+        // This client has sent its whole request, but never ends the stream.
+        var unended = NewCall();
+        unended.Reservation.OnRead(MB);
 
         stalled.Timer.FireIfDue();
+        unended.Timer.FireIfDue();
         waiting.Timer.FireIfDue();
 
-        Assert.Equal((true, false), (stalled.IsAborted, waiting.IsAborted));
+        Assert.Equal((true, true, false), (stalled.IsAborted, unended.IsAborted, waiting.IsAborted));
+    }
+
+    [Fact]
+    public void A_full_budget_rejects_a_put_of_a_few_kilobytes_and_a_short_transaction_with_many_compares()
+    {
+        var txn = new TxnRequest { Compare = { Enumerable.Repeat(new Compare(), 1000) } };
+        Fill(NewCall);
+
+        Assert.Throws<RpcException>(() => NewCall().Reservation.OnReading(5000));
+        Assert.Throws<RpcException>(() => NewCall().Reservation.OnRead(Reservation.SizeOf(txn)));
     }
 
     [Fact]
