@@ -32,7 +32,7 @@ internal sealed class JournalConnections(SqliteJournalFiles files) : DataContext
         var handle = connection.Handle!;
         if (Configured.TryGetValue(handle, out _))
         {
-            // Setting fullfsync again would expire the prepared statements. This pragma does not, and is too important to take on trust.
+            // Durability depends on this pragma, so it is set each time. Setting fullfsync again would expire the prepared statements.
             Check(raw.sqlite3_exec(handle, "PRAGMA synchronous=FULL"));
             return;
         }

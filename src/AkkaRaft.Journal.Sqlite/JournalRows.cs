@@ -24,7 +24,12 @@ internal sealed class JournalRows(SqliteConnection connection, string serverId)
         using var query = connection.CreateCommand();
         query.CommandText = "SELECT ordering FROM journal WHERE persistence_id = @id ORDER BY sequence_number DESC LIMIT 1";
         query.Parameters.AddWithValue("@id", serverId);
-        return prepared?.TryExecute(query) ?? query.ExecuteScalar() as long? ?? 0;
+        if (prepared?.TryExecute(query) is { } ordering)
+        {
+            return ordering;
+        }
+
+        return query.ExecuteScalar() as long? ?? 0;
     }
 
     /// <summary>Describes the Raft server that has written this journal, if that is another one.</summary>

@@ -103,8 +103,10 @@ internal sealed class PreparedStatements : CommandInterceptor
             return statement;
         }
 
-        // The pool closes idle handles. A statement without parameters has its values in its text, so it will not run again.
+        // The pool closes idle handles.
         Discard(isObsolete: each => each.IsClosed);
+
+        // A statement without parameters has its values in its text, so it will not run again.
         if (_statements.Count == MaxStatements || command.Parameters.Count == 0)
         {
             return null;
