@@ -300,6 +300,11 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         }
 
         RecordContact(source, now);
+        if (_calls.NeedsLeader)
+        {
+            _contacts.LeaveLeaderlessNode(status, now);
+        }
+
         if (status.Role == RaftRole.Leader && status.Server == Leader.Id)
         {
             _lastAnswer = now;

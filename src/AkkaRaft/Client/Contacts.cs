@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
@@ -22,6 +23,7 @@ internal sealed class Contacts : IServerView
     private readonly Associations _associations;
     private readonly DialResults _dials;
     private readonly Routes _routes;
+    private readonly AssociationMonitor _leaderless;
     private readonly Address _ownAddress;
     private readonly bool _hasGivenGateway;
     private readonly Dictionary<string, Contact> _byPath = [];
@@ -43,6 +45,7 @@ internal sealed class Contacts : IServerView
         _associations.LiftsQuarantines |= settings.LiftQuarantine;
         _dials = DialResults.Of(context.System);
         _routes = new Routes(settings.Gateway);
+        _leaderless = new AssociationMonitor(settings.ReconnectAfter);
         _hasGivenGateway = settings.Gateway is not null;
         _ownAddress = ((ExtendedActorSystem)context.System).Provider.DefaultAddress;
         foreach (var path in contactPaths)
@@ -270,6 +273,24 @@ internal sealed class Contacts : IServerView
         {
             var address = members.Find(member => member.Id == status.Leader)?.Address;
             Leader.Learn(status.Server, status.Term, status.Leader, address, status.UnresponsiveMembers);
+        }
+    }
+
+    /// <summary>
+    /// Reconnects to a balancer whose node keeps having no leader. That node may be cut off from the others, and still answer this client.
+    /// </summary>
+    public void LeaveLeaderlessNode(RaftStatus status, TimeSpan now)
+    {
+        var alias = Address.TryParse(status.Address, out var node) ? _routes.AliasOf(node) : null;
+
+        // A node without a leader is still useful while it relays the leader's answers.
+        if (status.Role == RaftRole.Leader || (alias is not null && status.Leader is not null))
+        {
+            _leaderless.RecordContact();
+        }
+        else if (alias is not null && _leaderless.Asked(now, echoes: 0) == ContactGap.Long)
+        {
+            _associations.Redial(alias, $"it leads to {status.Server}, which has no leader");
         }
     }
 

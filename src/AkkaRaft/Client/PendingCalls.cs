@@ -41,6 +41,8 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
 
     public int Count => Queued.Count + Waiting.Count + Sent.Count;
 
+    public bool NeedsLeader => Waiting.Concat(Sent.Values).Any(call => call.NeedsLeader);
+
     /// <summary>The id of the latest attempt.</summary>
     public long LastId { get; set; }
 

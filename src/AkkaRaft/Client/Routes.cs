@@ -43,8 +43,11 @@ internal sealed class Routes(Gateway? given)
         }
 
         // An alias of the member itself saves a hop.
-        return _leadsTo.FirstOrDefault(pair => pair.Value == member).Key ?? route.Gateway;
+        return AliasOf(member) ?? route.Gateway;
     }
+
+    /// <summary>Returns an alias whose current connection leads to this node, or null.</summary>
+    public Address? AliasOf(Address node) => _leadsTo.FirstOrDefault(pair => pair.Value == node && pair.Key != node).Key;
 
     /// <summary>Whether a probe that goes through a gateway should also try the member's own address.</summary>
     public bool IsWorthDialing(Address member, TimeSpan now) => !UsesAlias || now - _routes[member].SilentSince >= GatewayTimeout;

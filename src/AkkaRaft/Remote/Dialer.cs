@@ -31,7 +31,7 @@ internal sealed class Dialer(HostNames names, DialResults results, Func<IPEndPoi
             {
                 using var lookup = WithTimeout(deadline);
                 addresses = await names.ResolveAsync(remote.Host, lookup.Token).ConfigureAwait(false);
-                return await ConnectToAnyAsync(addresses, remote.Port!.Value, deadline).ConfigureAwait(false);
+                return await ConnectToAnyAsync(results.InOrder(remote, addresses), remote.Port!.Value, deadline).ConfigureAwait(false);
             }
             catch (Exception cause) when (cause is SocketException or OperationCanceledException)
             {

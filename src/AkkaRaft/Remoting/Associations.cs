@@ -138,11 +138,18 @@ internal sealed class Associations : IExtension
             return false;
         }
 
-        BoundedLog.For(_system, typeof(Associations)).Info("Reconnecting to {Node}: requests or replies do not arrive", node);
-        Remember(_endedHereAt, node, Now);
-        _endpoints.Close(node, connection.Reader);
-        _system.EventStream.Publish(new ConnectionClosed(node));
+        Close(node, connection, "requests or replies do not arrive");
         return true;
+    }
+
+    /// <summary>Closes a working connection to a balancer or a name, so that the next one may lead to another node.</summary>
+    public void Redial(Address alias, string why)
+    {
+        if (ConnectionTo(alias) is { } connection)
+        {
+            _dials.Rotate(alias);
+            Close(alias, connection, why);
+        }
     }
 
     /// <summary>
@@ -203,6 +210,14 @@ internal sealed class Associations : IExtension
         }
 
         return connection;
+    }
+
+    private void Close(Address node, Connection connection, string why)
+    {
+        BoundedLog.For(_system, typeof(Associations)).Info("Reconnecting to {Node}: {Why}", node, why);
+        Remember(_endedHereAt, node, Now);
+        _endpoints.Close(node, connection.Reader);
+        _system.EventStream.Publish(new ConnectionClosed(node));
     }
 
     private void Suspect(Address node) => Remember(_suspectedAt, node, Now);

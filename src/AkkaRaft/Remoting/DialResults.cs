@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
@@ -29,6 +30,7 @@ internal sealed class DialResults(ActorSystem system)
 
     private readonly ConcurrentDictionary<Endpoint, Result> _results = new();
     private readonly ConcurrentDictionary<Endpoint, string> _logged = new();
+    private readonly ConcurrentDictionary<Endpoint, int> _rotations = new();
 
     /// <summary>Whether the transport reports its attempts itself. It knows more than Akka's events say.</summary>
     public bool IsFedByTransport { get; set; }
@@ -62,6 +64,16 @@ internal sealed class DialResults(ActorSystem system)
 
     /// <summary>Returns the advertised address of the node that an address leads to. If that is unknown, returns the argument.</summary>
     public Address NodeAt(Address dialed) => _results.GetValueOrDefault(new Endpoint(dialed))?.Advertised ?? dialed;
+
+    /// <summary>Makes later connections to a name begin with the next of its addresses.</summary>
+    public void Rotate(Address node) => _rotations.AddOrUpdate(new Endpoint(node), 1, static (_, rotations) => rotations + 1);
+
+    /// <summary>Returns the addresses of a node's name in the order in which to try them.</summary>
+    public IPAddress[] InOrder(Address node, IPAddress[] addresses)
+    {
+        var first = _rotations.GetValueOrDefault(new Endpoint(node)) % Math.Max(1, addresses.Length);
+        return [.. addresses[first..], .. addresses[..first]];
+    }
 
     /// <summary>Forgets a failure, because one of the two ends has connected.</summary>
     public void OnAssociated(Address node)
@@ -123,6 +135,7 @@ internal sealed class DialResults(ActorSystem system)
         {
             _results.Clear();
             _logged.Clear();
+            _rotations.Clear();
         }
 
         _results[new Endpoint(node)] = result;

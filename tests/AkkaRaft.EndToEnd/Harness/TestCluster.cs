@@ -64,6 +64,7 @@ internal sealed class TestCluster : IAsyncDisposable
         _nodes = [.. ClusterFiles.Write(
             Folder, [.. ports.Take(options.Nodes)], Folder, _options.ClusterId, $"{Overrides}\n{options.Tls?.Overrides}",
             options.Tls is not null, options.Journal)];
+        ListeningPorts = [.. ports.Skip(options.WithNetwork ? options.Nodes : 0).Take(options.Nodes)];
         if (options.WithNetwork)
         {
             _network = new TestNetwork(AssociateFrame.Identify(Nodes.Index().ToDictionary(at => ports[at.Index], at => at.Item.Name)));
@@ -87,6 +88,9 @@ internal sealed class TestCluster : IAsyncDisposable
 
     /// <summary>The nodes' contact points.</summary>
     public IReadOnlyList<string> Contacts => [.. Nodes.Select(node => node.Contact)];
+
+    /// <summary>The ports that the first nodes listen on. A connection to one of them bypasses the <see cref="Network"/>.</summary>
+    public IReadOnlyList<int> ListeningPorts { get; }
 
     /// <summary>Where etcd clients reach the nodes, as <c>http://127.0.0.1:PORT</c>.</summary>
     public IReadOnlyList<string> EtcdUrls => [.. _etcdPorts.Select(port => $"http://127.0.0.1:{port}")];

@@ -18,5 +18,8 @@ public sealed class ForwardedPort : IDisposable
         _network.Add(Target, Port, targetPort);
     }
 
+    /// <summary>Sends the next connections to another port, and keeps the open ones, as a balancer does after a failed check.</summary>
+    public void Redirect(int targetPort) => _network.Redirect(Target, targetPort);
+
     public void Dispose() => _network.Dispose();
 }

@@ -10,7 +10,6 @@ internal sealed class NodeProxy : IDisposable
     private readonly TestNetwork _network;
     private readonly IdentifyCaller _identify;
     private readonly string _node;
-    private readonly int _listeningPort;
     private readonly Socket _listener;
     private readonly CancellationTokenSource _stopped = new();
     private readonly ConcurrentDictionary<ProxiedConnection, bool> _connections = new();
@@ -20,12 +19,15 @@ internal sealed class NodeProxy : IDisposable
         _network = network;
         _identify = identify;
         _node = node;
-        _listeningPort = listeningPort;
+        ListeningPort = listeningPort;
         _listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         _listener.Bind(new IPEndPoint(IPAddress.Loopback, publicPort));
         _listener.Listen();
         _ = AcceptAsync();
     }
+
+    /// <summary>Where the next connection goes.</summary>
+    public int ListeningPort { get; set; }
 
     /// <summary>The connections that nodes have opened to this one.</summary>
     public IEnumerable<ProxiedConnection> Connections => _connections.Keys;
@@ -97,7 +99,7 @@ internal sealed class NodeProxy : IDisposable
         var homeward = _network.Link(_node, caller.Name);
         await outward.PassableAsync(_stopped.Token);
         await homeward.PassableAsync(_stopped.Token);
-        await far.ConnectAsync(new IPEndPoint(IPAddress.Loopback, _listeningPort), _stopped.Token);
+        await far.ConnectAsync(new IPEndPoint(IPAddress.Loopback, ListeningPort), _stopped.Token);
         var connection = new ProxiedConnection(near, far, outward, homeward);
         await connection.StartWithAsync(caller.FirstBytes);
         return connection;

@@ -28,6 +28,15 @@ public sealed class TestNetwork(IdentifyCaller identify) : IDisposable
     public void Add(string node, int publicPort, int listeningPort) =>
         _proxies[new NodeProxy(this, identify, node, publicPort, listeningPort)] = node;
 
+    /// <summary>Sends a node's next connections to another port. The open ones stay.</summary>
+    public void Redirect(string node, int listeningPort)
+    {
+        foreach (var (proxy, _) in _proxies.Where(proxy => proxy.Value == node))
+        {
+            proxy.ListeningPort = listeningPort;
+        }
+    }
+
     /// <summary>Closes the proxies of a node that has gone.</summary>
     public void Remove(string node)
     {

@@ -41,6 +41,26 @@ public sealed class DialerTests : IDisposable
     }
 
     [Fact]
+    public async Task After_each_rotation_a_name_leads_to_its_next_address()
+    {
+        IPAddress[] addresses = [Dead, Closed, Alive];
+        List<IPAddress> dialed = [];
+        var dialer = new Dialer(new HostNames(_ => Task.FromResult(addresses)), DialResults.Of(_system), (endpoint, _) =>
+        {
+            dialed.Add(endpoint.Address);
+            return Task.FromResult(_connected);
+        });
+
+        for (var attempt = 0; attempt < 4; attempt++)
+        {
+            await dialer.ConnectAsync(Node, _deadline.Token);
+            DialResults.Of(_system).Rotate(Node);
+        }
+
+        Assert.Equal([Dead, Closed, Alive, Dead], dialed);
+    }
+
+    [Fact]
     public async Task A_node_that_has_moved_is_found_within_the_same_attempt()
     {
         Answer(Dead);
