@@ -186,7 +186,7 @@ public sealed class KeyValueStore
         var keys = State.Keys;
         State.Watchers.WakeAll(keys.Revision + 1);
         keys.Revision = history.ContinueAfter(keys.Revision);
-        keys.CompactedRevision = keys.Revision;
+        State.Compactor.CompactTo(keys.Revision);
         Auth.Tokens.Clear();
     }
 

@@ -35,12 +35,11 @@ internal sealed class LocalWatch : IDisposable
     /// <summary>Adds the events of whole revisions to the list. It releases the lock between the pages of a large revision.</summary>
     public WatchProgress Read(List<Event> events)
     {
-        var first = _watcher.NextRevision;
         while (true)
         {
             using var scope = _local.Enter(out var store);
             var keys = store.State.Keys;
-            if (_watcher.NextRevision < keys.CompactedRevision)
+            if (!store.State.Compactor.TryResume(_watcher))
             {
                 return new WatchProgress(WatchOutcome.Compacted, keys.CompactedRevision);
             }
@@ -57,6 +56,7 @@ internal sealed class LocalWatch : IDisposable
                 return new WatchProgress(WatchOutcome.Denied, keys.Revision);
             }
 
+            var first = _watcher.NextRevision;
             _watcher.Read(keys, events);
             var isWithinFirstRevision = _watcher.Skip > 0 && _watcher.NextRevision == first;
             if (!isWithinFirstRevision)

@@ -46,11 +46,42 @@ internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
         ? metadata.Limits.HistoryBytes
         : long.CreateSaturating((Int128)metadata.Limits.HistoryBytes + metadata.LargeDeletes.Sum(delete => delete.Bytes));
 
+    /// <summary>Compacts for a client, or because the history has a gap. Every watch from an earlier revision fails from now on.</summary>
+    public void CompactTo(long revision)
+    {
+        keys.CompactedRevision = revision;
+        metadata.OwnCompaction = null;
+    }
+
+    /// <summary>
+    /// Whether a watcher can go on. If only the store's own compaction has overtaken it, and none of its keys changed in the compacted
+    /// revisions, it moves to the first revision that is left. etcd would still have them all.
+    /// </summary>
+    public bool TryResume(Watcher watcher)
+    {
+        var from = watcher.NextRevision;
+        if (from >= keys.CompactedRevision)
+        {
+            return true;
+        }
+
+        if (metadata.OwnCompaction is not { } own || from < own.From || MayHaveChanged(watcher.Range, from, own))
+        {
+            return false;
+        }
+
+        watcher.SkipTo(keys.CompactedRevision);
+        return true;
+    }
+
     /// <summary>
     /// Notes whether the limits have overtaken a client's compaction. Call this when a client asks for one, even if it is refused.
     /// </summary>
     public void OnRequested(long revision)
     {
+        // The client expects earlier watches to fail, even if the store has been quicker.
+        metadata.OwnCompaction?.From = Math.Max(metadata.OwnCompaction.From, revision);
+
         // A client that repeats its own compaction has missed nothing.
         if (revision <= _requestedCompaction)
         {
@@ -85,14 +116,45 @@ internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
         Trim(Math.Clamp(excessBytes, MinTrimBytesPerTimeEntry, MaxTrimBytesPerTimeEntry));
     }
 
+    /// <summary>Call this before the store advances <see cref="VersionedKeys.CompactedRevision"/> by itself.</summary>
+    private OwnCompaction BeginOwnCompaction() => metadata.OwnCompaction ??= new() { From = keys.CompactedRevision };
+
     private void Trim(long budgetBytes)
     {
+        if (!keys.NeedsTrim(MaxOldVersionBytes))
+        {
+            return;
+        }
+
         var before = keys.CompactedRevision;
-        keys.Trim(MaxOldVersionBytes, budgetBytes);
+        keys.Trim(MaxOldVersionBytes, budgetBytes, new DeletedKeys(BeginOwnCompaction().Deleted));
         if (keys.CompactedRevision > before)
         {
             _ownCompaction = keys.CompactedRevision;
         }
+    }
+
+    /// <summary>Whether a range may have changed between a revision and the start of the history.</summary>
+    private bool MayHaveChanged(KeyRange range, long from, OwnCompaction own)
+    {
+        var seen = 0L;
+        foreach (var record in keys.BeforeHistory(range))
+        {
+            // Commands wait meanwhile, so this looks at no more keys than a command may.
+            seen++;
+            if (record.Head.ModRevision >= from || seen > metadata.Limits.MaxKeysPerWrite)
+            {
+                return true;
+            }
+
+            // A single key that has kept its version was not deleted, whatever happened to its neighbors.
+            if (range.End.IsEmpty && record.HasHead)
+            {
+                return false;
+            }
+        }
+
+        return new DeletedKeys(own.Deleted).MayInclude(range, from);
     }
 
     private static ServerProblem Describe(Overtaken last, OperatorCommands commands) => new(
@@ -138,6 +200,7 @@ internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
 
         while (checkpoints is [var oldest, ..] && metadata.Now - oldest.Time >= age)
         {
+            BeginOwnCompaction();
             _ownCompaction = Math.Max(_ownCompaction, oldest.Revision);
             keys.CompactedRevision = Math.Max(keys.CompactedRevision, oldest.Revision);
             checkpoints.RemoveAt(0);

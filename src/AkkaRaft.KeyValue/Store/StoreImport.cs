@@ -99,7 +99,7 @@ internal sealed class StoreImport(StoreState state)
         // There is no history, so a watch from any revision of the source must fail as compacted.
         state.Watchers.WakeAll(keys.Revision + 1);
         keys.Revision = Math.Max(keys.Revision, Math.Max(finish.Revision, keys.LatestLoadedRevision)) + 1;
-        keys.CompactedRevision = keys.Revision;
+        state.Compactor.CompactTo(keys.Revision);
         state.Metadata.RunningImport = null;
         return new Ok();
     }
@@ -136,14 +136,11 @@ internal sealed class StoreImport(StoreState state)
     private void Clear()
     {
         var former = state.Keys;
-        var empty = new VersionedKeys(former.Changes.Next)
-        {
-            Revision = former.Revision,
-            CompactedRevision = former.Changes.Count > 0 ? former.Revision + 1 : former.CompactedRevision,
-        };
-        empty.Revision = Math.Max(empty.Revision, empty.CompactedRevision);
+        var compacted = former.Changes.Count > 0 ? former.Revision + 1 : former.CompactedRevision;
+        var empty = new VersionedKeys(former.Changes.Next) { Revision = Math.Max(former.Revision, compacted) };
         state.Watchers.WakeAll(former.Revision + 1);
         state.Leases.Clear();
         state.Reset(state.Metadata, empty, state.Leases);
+        state.Compactor.CompactTo(compacted);
     }
 }

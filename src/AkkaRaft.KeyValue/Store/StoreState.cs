@@ -95,7 +95,7 @@ internal sealed class StoreState
         }
 
         // The compactor frees the memory in steps.
-        Keys.CompactedRevision = revision;
+        Compactor.CompactTo(revision);
         return new Ok();
     }
 

@@ -57,6 +57,11 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
         return isNewest ? Scan(Tree, range) : ScanAt(range, revision);
     }
 
+    /// <summary>The versions and tombstones of a range as they were just before <see cref="CompactedRevision"/>.</summary>
+    /// <remarks>It lacks the tombstones that have been freed. A key that did not exist yet has no head.</remarks>
+    public IEnumerable<KeyRecord> BeforeHistory(KeyRange range) =>
+        WithTombstones(range).Select(newest => VersionAt(newest, CompactedRevision - 1));
+
     /// <summary>Writes a version or a tombstone at <see cref="Revision"/>, and returns the head of the previous version.</summary>
     /// <remarks>A large value is not copied, so the caller must never change it.</remarks>
     public KeyHead Write(ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value, long lease, KeyEventKind kind)
@@ -133,7 +138,7 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
     }
 
     /// <summary>Frees compacted changes, and compacts further while old versions exceed the limit. The budget limits the pause.</summary>
-    public void Trim(long maxOldVersionBytes, long budgetBytes)
+    public void Trim(long maxOldVersionBytes, long budgetBytes, DeletedKeys deleted)
     {
         for (var left = MaxChangesPerTrim; left > 0 && budgetBytes > 0 && NeedsTrim(maxOldVersionBytes); left--)
         {
@@ -143,6 +148,7 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
                 // The key was deleted and never set again, so no read can need its tombstone.
                 var tombstone = Tombstones.Remove(oldest.Previous.Key);
                 Hash -= KeyRecord.Of(tombstone).Hash;
+                deleted.Add(oldest.Previous.Key, oldest.Revision);
             }
 
             CompactedRevision = Math.Max(CompactedRevision, oldest.Revision + 1);

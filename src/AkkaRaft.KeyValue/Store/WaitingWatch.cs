@@ -32,7 +32,7 @@ internal sealed class WaitingWatch : BlockingQuery
             return new KeysWatched { NextRevision = keys.Revision + 1 };
         }
 
-        if (_watcher.NextRevision < keys.CompactedRevision)
+        if (!_state.Compactor.TryResume(_watcher))
         {
             return new KeysWatched { CompactedRevision = keys.CompactedRevision };
         }

@@ -56,6 +56,13 @@ internal sealed class Watcher(KeyRange range, long fromRevision, Action wake)
         Skip = (int)(number - keys.FirstChangeFrom(NextRevision));
     }
 
+    /// <summary>Advances a watcher that is not waiting to a revision. No earlier change matched its range.</summary>
+    public void SkipTo(long revision)
+    {
+        NextRevision = revision;
+        Skip = 0;
+    }
+
     /// <summary>Wakes the watcher and advances it to a revision. No earlier change matched its range.</summary>
     public void Continue(long revision)
     {

@@ -12,7 +12,7 @@ namespace AkkaRaft.EndToEnd.Kubernetes;
 public sealed class ImportTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
-    private readonly IReadOnlyList<int> _ports = Ports.Free(3);
+    private readonly IReadOnlyList<int> _ports = Ports.Free(2);
 
     private string Url => $"http://127.0.0.1:{_ports[0]}";
 
@@ -21,7 +21,7 @@ public sealed class ImportTests : IDisposable
     [FactWith(SystemPackage.KubeApiServer, SystemPackage.Etcd)]
     public async Task Kubernetes_finds_every_object_with_its_old_resource_version()
     {
-        using var etcd = await StartEtcdAsync(Url);
+        using var etcd = await StartEtcdAsync(_folder.Path, Url);
         List<string> before;
         using (var server = await KubeApiServer.StartAsync([Url]))
         {
@@ -48,7 +48,7 @@ public sealed class ImportTests : IDisposable
         var url = Url.Replace("http:", "https:");
         string[] client = ["--cacert", tls.FileOf("ca.pem"), "--cert", tls.FileOf("client.pem"), "--key", tls.FileOf("client.key")];
         string[] server = ["--cert-file", tls.FileOf("node1.pem"), "--key-file", tls.FileOf("node1.key"), "--trusted-ca-file", client[1]];
-        using var etcd = await StartEtcdAsync(url, server, client);
+        using var etcd = await StartEtcdAsync(_folder.Path, url, server, client);
         var lease = (await EtcdctlAsync(url, [.. client, "lease", "grant", "3600"])).Split(' ')[1];
         foreach (var command in new[]
         {
@@ -62,7 +62,7 @@ public sealed class ImportTests : IDisposable
         await using var cluster = await TestCluster.StartWithEtcdAsync(nodes: 1, NoElections);
         string[] options = ["--etcd-cacert", client[1], "--etcd-cert", client[3], "--etcd-key", client[5]];
         (await ImportAsync(cluster, url, options)).AssertRefused(1, "user name is empty", "Pass --etcd-user");
-        var endpoints = $"127.0.0.1:{_ports[2]},{url}";
+        var endpoints = $"127.0.0.1:{_ports[1]},{url}";
         var printed = (await ImportAsync(cluster, endpoints, [.. options, "--etcd-user", "root:secret"])).AssertSucceeded();
 
         Assert.Contains("2 keys and 1 leases of revision 6. The store is at revision 7.", printed);
@@ -81,7 +81,7 @@ public sealed class ImportTests : IDisposable
         await using var cluster = await TestCluster.StartWithEtcdAsync(nodes: 1, NoElections + "akkaraft.limits.quota = 500KiB");
         var store = cluster.Session.KeyValue;
         (await ImportAsync(cluster, Url)).AssertRefused(1, "cannot be read", "Check the URL");
-        using var etcd = await StartEtcdAsync(Url);
+        using var etcd = await StartEtcdAsync(_folder.Path, Url);
         await InParallelAsync(10, i => EtcdctlAsync(Url, "put", $"key{i}", new string('x', 100_000)));
 
         (await ImportAsync(cluster, Url)).AssertRefused(1, "database space exceeded", "Nothing was imported.");
@@ -98,25 +98,4 @@ public sealed class ImportTests : IDisposable
 
     private static async Task<List<string>> VersionsAsync(KubeApiServer server) =>
         [.. (await server.GetAsync("/api/v1/namespaces/moving/configmaps")).Items().Select(item => $"{item.Name()} {item.Version()}")];
-
-    private async Task<RunningProgram> StartEtcdAsync(string url, string[]? server = null, string[]? client = null)
-    {
-        var peer = $"http://127.0.0.1:{_ports[1]}";
-        var etcd = new RunningProgram(
-            _folder.Path,
-            [
-                "etcd", $"--listen-client-urls={url}", $"--advertise-client-urls={url}", $"--listen-peer-urls={peer}",
-                $"--initial-advertise-peer-urls={peer}", $"--initial-cluster=default={peer}", "--bcrypt-cost=4", .. server ?? [],
-            ]);
-        try
-        {
-            await etcd.UntilAsync("etcd is ready", async () => (await TryEtcdctlAsync(url, [.. client ?? [], "get", "any"])).ExitCode == 0);
-            return etcd;
-        }
-        catch
-        {
-            etcd.Dispose();
-            throw;
-        }
-    }
 }

@@ -121,7 +121,7 @@ public sealed class WatchTests
         }
 
         _store.Set("quiet", "no more");
-        Assert.NotEqual(0, _store.Watch("quiet", 1).CompactedRevision);
+        Assert.NotEqual(0, _store.Watch("", 1).CompactedRevision);
         var next = Assert.IsType<StoreRequest>(Assert.Single(woken)).Body;
         Assert.Equal("no more", Assert.Single(_store.Query(next).As<KeysWatched>().Events).Kv.Value.ToStringUtf8());
     }
