@@ -1,6 +1,7 @@
 using System.CommandLine;
 using AkkaRaft.EndToEnd.Compatibility;
 using AkkaRaft.EndToEnd.Effects;
+using AkkaRaft.EndToEnd.Hosts;
 using AkkaRaft.EndToEnd.PowerLoss;
 using AkkaRaft.EndToEnd.Regions;
 using AkkaRaft.EndToEnd.Tables;
@@ -8,6 +9,7 @@ using AkkaRaft.EndToEnd.Tables;
 var command = new RootCommand("Tools for contributors, and the hosts that the end-to-end tests start.")
 {
     PowerLossCommand.Create(), RecordCommand.Create(), AlarmHostCommand.Create(), WebHostCommand.Create(), WarehouseHostCommand.Create(),
+    DiscoveredHostCommand.Create(),
 };
 
 // The hosts handle signals themselves.

@@ -10,7 +10,7 @@ namespace AkkaRaft.Sharding.Tests;
 [Trait("Lane", "nightly-repairs")]
 public sealed class DowningTests : IAsyncLifetime
 {
-    private const string Advice = "Restart it once all nodes are ready";
+    private const string Advice = "Restart it once Raft is ready on all nodes";
 
     private DowningCluster Nodes { get; } = new();
 

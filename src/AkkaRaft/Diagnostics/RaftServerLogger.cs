@@ -98,7 +98,7 @@ internal sealed class RaftServerLogger(BoundedLog log, RaftSettings settings, Lo
             other.History.ToString("x"),
             history.ToString("x"));
 
-    public void Finds(string servers) => log.Info("{0} term unknown: discovered {1}", _server, servers);
+    public void Finds(ServerId server, string address) => log.Info("{0} term unknown: discovered {1} at {2}", _server, server, address);
 
     public void RefusedMemberChange(Term term, string why) => Warning(term, "refused a membership change: {Why}", why);
 

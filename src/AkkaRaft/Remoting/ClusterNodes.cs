@@ -30,7 +30,7 @@ internal sealed class ClusterNodes(ActorSystem system, string role) : IServerNod
                          IsOlder = member.IsOlderThan(self),
                      };
         return self.HasRole(role)
-            ? [new ServerNode(self.Address, self.UniqueAddress.Uid) { IsSelf = true, IsSettled = true }, .. others]
+            ? [new ServerNode(self.Address, self.UniqueAddress.Uid) { IsSettled = true }, .. others]
             : [.. others];
     }
 }

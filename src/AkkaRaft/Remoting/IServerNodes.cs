@@ -12,4 +12,4 @@ internal interface IServerNodes
 }
 
 /// <summary>An Akka.Cluster node that may run a server. <c>IsSettled</c> means that it is reachable and not about to leave.</summary>
-internal sealed record ServerNode(Address Address, long Uid, bool IsSelf = false, bool IsSettled = false, bool IsOlder = false);
+internal sealed record ServerNode(Address Address, long Uid, bool IsSettled = false, bool IsOlder = false);

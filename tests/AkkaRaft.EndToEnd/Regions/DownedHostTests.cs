@@ -8,7 +8,7 @@ namespace AkkaRaft.EndToEnd.Regions;
 [Trait("Lane", "nightly-repairs")]
 public sealed class DownedHostTests : IDisposable
 {
-    private const string Advice = "Restart it once all nodes are ready";
+    private const string Advice = "Restart it once Raft is ready on all nodes";
 
     private readonly TemporaryFolder _folder = new();
     private readonly TestTls _tls = new(new TestAuthority("Downing"));
@@ -49,11 +49,29 @@ public sealed class DownedHostTests : IDisposable
         await AwaitAnswerAsync(3, "health", "Healthy");
     }
 
-    private void Start(params int[] nodes)
+    [Fact]
+    public async Task Two_nodes_that_return_at_new_addresses_find_the_downed_third_and_each_other()
+    {
+        Start(1, 2, 3);
+        await AwaitAnswerAsync(3, "members", "3");
+        await AwaitAnswerAsync(3, "health", "Healthy");
+        Kill(1, 2);
+        await _hosts[3].PrintsAsync(Advice);
+
+        // Each gets other seed nodes, so that they do not meet in Akka.Cluster.
+        StartAt(Ports.Row(2 * FrontEnd), 1);
+        StartAt(Ports.Row(2 * FrontEnd), 2);
+
+        await Eventually.IsTrueAsync("all nodes to be ready", async () => (await GroupsAsync()).ExitCode == 0);
+    }
+
+    private void Start(params int[] nodes) => StartAt(_firstPort, nodes);
+
+    private void StartAt(int firstPort, params int[] nodes)
     {
         foreach (var node in nodes)
         {
-            string[] command = ["dotnet", typeof(WebHostCommand).Assembly.Location, Name, $"{node}", $"{_firstPort}", _tls.Folder];
+            string[] command = ["dotnet", typeof(WebHostCommand).Assembly.Location, Name, $"{node}", $"{firstPort}", _tls.Folder];
             _hosts[node] = new RunningProgram(_folder.Path, command);
         }
     }

@@ -5,7 +5,7 @@ namespace AkkaRaft.Server.Peers;
 /// <summary>Chooses between the address that discovery found for a server and the one in the log. The newer one wins.</summary>
 internal sealed class AddressChoice
 {
-    /// <summary>What the log said while discovery still saw each server's node.</summary>
+    /// <summary>What the log said while each server still answered discovery.</summary>
     private readonly Dictionary<ServerId, string?> _outdated = [];
 
     public string? AddressOf(ServerId id, FoundServers servers, string? logged)
@@ -23,7 +23,7 @@ internal sealed class AddressChoice
             return found.Address;
         }
 
-        // A server may still run on a node that Akka.Cluster has forgotten, and a downed node forgets all others.
+        // A server that is only silent may still be where it was found.
         var logIsOlder = logged is null || _outdated.GetValueOrDefault(id) == logged;
         return logIsOlder ? found.Address : logged;
     }

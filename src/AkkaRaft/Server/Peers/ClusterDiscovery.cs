@@ -1,10 +1,12 @@
+using System.Collections.Concurrent;
 using Akka.Actor;
+using AkkaRaft.Core;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Remoting;
 
 namespace AkkaRaft.Server.Peers;
 
-/// <summary>Finds the members' addresses through Akka.Cluster. Only the log decides membership.</summary>
+/// <summary>Finds the members' addresses through Akka.Cluster and through each other. Only the log decides membership.</summary>
 internal sealed class ClusterDiscovery
 {
     /// <summary>The discovered servers. <c>ServerFinder</c> replaces the value when an address changes; any thread may read it.</summary>
@@ -14,9 +16,12 @@ internal sealed class ClusterDiscovery
     {
         var self = settings.Members.First(member => member.Id == settings.ServerId);
         var table = new ServerTable(self, settings.ClusterId, settings.ReconnectAfter, settings.MemberProbeTimeout);
-        Found = table.Found;
+        Found = table.Found(TimeSpan.Zero);
         Finder = Props.Create(() => new ServerFinder(settings, nodes, path, table, this)).WithMailbox(GuardedMailbox.Id);
     }
 
     public Props Finder { get; }
+
+    /// <summary>Unexpected addresses from which members seem to have sent messages. <c>ServerFinder</c> takes and checks them.</summary>
+    public ConcurrentDictionary<ServerId, Address> Senders { get; } = new();
 }

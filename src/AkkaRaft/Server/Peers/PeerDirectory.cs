@@ -106,13 +106,20 @@ internal sealed class PeerDirectory(
     /// <summary>Whether this sender may be the server with this id. Only the address of a member is checked.</summary>
     public bool MatchesSender(ServerId id, IActorRef sender)
     {
-        if (PeerOf(id) is not { Address.HasGlobalScope: true } peer || !server.Protocol.Configuration.IsMember(id))
+        var peer = PeerOf(id);
+        var address = sender.Path.Address;
+        if (address == peer?.Address || !server.Protocol.Configuration.IsMember(id))
         {
             return true;
         }
 
-        var address = sender.Path.Address;
-        return address == peer.Address || address == peer.LeadsFrom;
+        // The member may have moved. With TLS, the transport admits its messages only from a member's certificate.
+        if (discovery is not null && address.HasGlobalScope)
+        {
+            discovery.Senders[id] = address;
+        }
+
+        return peer is not { Address.HasGlobalScope: true } || address == peer.LeadsFrom;
     }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
@@ -19,6 +20,7 @@ internal sealed class ServerFinder(RaftSettings settings, IServerNodes nodes, st
     private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(1);
 
     private readonly RaftServerLogger _logger = new(BoundedLog.For(Context), settings, LogLevel.InfoLevel);
+    private readonly Address _ownNode = ((ExtendedActorSystem)Context.System).Provider.DefaultAddress;
     private int _turn;
     private int _refusals;
     private TimeSpan _nextReview;
@@ -48,7 +50,13 @@ internal sealed class ServerFinder(RaftSettings settings, IServerNodes nodes, st
     private void OnPoll()
     {
         Timers.StartSingleTimer(nameof(PollNodes), new PollNodes(), Interval);
-        table.Update(nodes.Current());
+        table.Update(nodes.Current(), Now);
+        foreach (var (id, sender) in discovery.Senders)
+        {
+            discovery.Senders.TryRemove(id, out _);
+            table.OnSender(sender, Now);
+        }
+
         foreach (var node in table.TakeDue(Now, Interval))
         {
             Context.ActorSelection(node + path).Tell(new GetStatus());
@@ -63,8 +71,8 @@ internal sealed class ServerFinder(RaftSettings settings, IServerNodes nodes, st
 
     private void OnProbeAnswer(RaftStatus answer)
     {
-        var address = Sender.Path.Address;
-        if (address.HasGlobalScope && $"{address}" != answer.Address)
+        var address = Sender.Path.Address.HasGlobalScope ? Sender.Path.Address : _ownNode;
+        if ($"{address}" != answer.Address)
         {
             // The name of that node now leads to another one.
             return;
@@ -72,9 +80,9 @@ internal sealed class ServerFinder(RaftSettings settings, IServerNodes nodes, st
 
         table.OnAnswer(address, answer, RaftMember.AddressIn(address, path), Now);
         PublishFound();
-        if (table.Double is { IsOlder: true } other)
+        if (table.Double is { } other)
         {
-            var why = $"the server at {other.Address} is already running with that id. Give each server its own id";
+            var why = $"the server at {other} is already running with that id. Give each server its own id";
             Context.Parent.Tell(new ServerRefused(new RaftConfigurationException("akka-raft.server-id", $"'{settings.ServerId}'", why)));
             Context.Stop(Self);
         }
@@ -82,19 +90,23 @@ internal sealed class ServerFinder(RaftSettings settings, IServerNodes nodes, st
 
     private void PublishFound()
     {
-        var found = table.Found;
+        var found = table.Found(Now);
         if (found.Servers.SequenceEqual(discovery.Found.Servers))
         {
             return;
         }
 
-        var news = found.Servers.Except(discovery.Found.Servers).Select(pair =>
-            $"{pair.Key} {(pair.Value.IsPresent ? "at" : "no longer at")} {pair.Value.Address}");
-        _logger.Finds(string.Join(", ", news));
+        foreach (var (id, server) in found.Servers.Where(pair => pair.Value.Address != AddressKnownFor(pair.Key)))
+        {
+            _logger.Finds(id, server.Address);
+        }
+
         discovery.Found = found;
         _refusals = 0;
         _nextReview = TimeSpan.Zero;
     }
+
+    private string? AddressKnownFor(ServerId id) => discovery.Found.Servers.GetValueOrDefault(id)?.Address;
 
     /// <summary>After a rejected change, backs off and tries another change.</summary>
     private void OnAnswers(Answers answers)

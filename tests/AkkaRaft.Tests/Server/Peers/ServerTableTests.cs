@@ -10,40 +10,47 @@ namespace AkkaRaft.Tests.Server.Peers;
 /// <summary>How the nodes' answers determine the addresses of servers.</summary>
 public sealed class ServerTableTests
 {
+    private const long History = 7;
+
+    private static readonly ServerId Self = new("node1");
     private static readonly ServerId Other = new("node2");
+    private static readonly ServerNode Own = new(Address.Parse("akka.tcp://app@10.0.0.9:5001"), 9) { IsSettled = true };
     private static readonly ServerNode First = new(Address.Parse("akka.tcp://app@10.0.0.1:5001"), 1) { IsSettled = true };
     private static readonly ServerNode Second = new(Address.Parse("akka.tcp://app@10.0.0.2:5001"), 2) { IsSettled = true };
 
     private readonly ServerTable _table = new(
-        new RaftMember(new ServerId("node1"), "akka.tcp://app@10.0.0.9:5001"), "kv", TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(3));
+        new RaftMember(Self, $"{Own.Address}"), "kv", TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(3));
 
     private readonly AddressChoice _addresses = new();
+    private TimeSpan _now;
 
-    private FoundServer? Found => _table.Found.Servers.GetValueOrDefault(Other);
+    private FoundServer? Found => _table.Found(_now).Servers.GetValueOrDefault(Other);
 
     [Fact]
     public void A_server_stays_where_it_was_found_while_its_node_answers()
     {
-        _table.Update([First, Second]);
-        Answer(First, 0);
+        PollAt(0, First, Second);
+        Answer(First);
+        PollAt(1, First, Second);
+        Answer(First);
 
-        Answer(Second, 1);
-        Answer(First, 1.1);
-        Answer(Second, 3);
+        PollAt(2.5, First, Second);
+        Answer(Second);
         Assert.Equal($"{First.Address}", Found?.Address);
 
-        Answer(Second, 4.1);
+        PollAt(3.5, First, Second);
+        Answer(Second);
         Assert.Equal($"{Second.Address}", Found?.Address);
     }
 
     [Fact]
-    public void A_server_is_found_elsewhere_at_once_when_its_node_is_unreachable()
+    public void A_server_is_found_elsewhere_at_once_when_its_node_runs_another_one()
     {
-        _table.Update([First, Second]);
-        Answer(First, 0);
-        _table.Update([First with { IsSettled = false }, Second]);
+        PollAt(0, First, Second);
+        Answer(First);
+        Answer(First, StatusOf(new ServerId("node3")));
 
-        Answer(Second, 1);
+        Answer(Second);
 
         Assert.Equal($"{Second.Address}", Found?.Address);
     }
@@ -53,11 +60,11 @@ public sealed class ServerTableTests
     {
         const string older = "akka.tcp://app@10.0.0.3:5001";
         const string newer = "akka.tcp://app@10.0.0.4:5001";
-        _table.Update([First]);
-        Answer(First, 0);
+        PollAt(0, First);
+        Answer(First);
         Assert.Equal($"{First.Address}", AddressOf(logged: older));
 
-        _table.Update([]);
+        PollAt(1);
 
         Assert.Equal($"{First.Address}", AddressOf(logged: older));
         Assert.Equal($"{First.Address}", AddressOf(logged: null));
@@ -67,22 +74,66 @@ public sealed class ServerTableTests
     [Fact]
     public void Servers_of_another_cluster_and_servers_that_are_not_running_are_not_found()
     {
-        _table.Update([First, Second]);
+        PollAt(0, First, Second);
 
-        _table.OnAnswer(First.Address, new() { ClusterId = "other", Server = Other }, $"{First.Address}", TimeSpan.Zero);
-        _table.OnAnswer(
-            Second.Address, new() { ClusterId = "kv", Server = Other, DownReason = "it failed" }, $"{Second.Address}", TimeSpan.Zero);
+        Answer(First, StatusOf(Other) with { ClusterId = "other" });
+        Answer(Second, StatusOf(Other) with { DownReason = "it failed" });
 
         Assert.Null(Found);
+    }
+
+    [Theory]
+    [InlineData(History, true)]
+    [InlineData(0, true)]
+    [InlineData(History + 1, false)]
+    public void The_sender_of_a_message_counts_once_it_has_answered_and_has_no_other_history(long history, bool counts)
+    {
+        PollAt(0, Own);
+        Answer(Own, StatusOf(Self));
+
+        _table.OnSender(First.Address, _now);
+        Assert.Null(Found);
+        Assert.Equal([First.Address], PollAt(0.25, Own));
+        Answer(First, StatusOf(Other) with { History = history });
+
+        Assert.Equal(counts, Found is not null);
+    }
+
+    [Fact]
+    public void An_address_is_asked_for_as_long_as_a_member_lists_it()
+    {
+        PollAt(0, Own, First);
+        Answer(Own, StatusOf(Self));
+
+        Answer(First, StatusOf(new ServerId("node3")) with { Members = [new RaftMember(Other, $"{Second.Address}")] });
+
+        Assert.Contains(Second.Address, PollAt(1, Own, First));
+        Assert.DoesNotContain(Second.Address, PollAt(20, Own, First));
+    }
+
+    [Theory]
+    [InlineData(false, true, true)]
+    [InlineData(true, false, false)]
+    [InlineData(false, false, false)]
+    [InlineData(true, true, false)]
+    public void Outside_of_Akka_Cluster_a_server_leaves_its_id_to_a_double_that_alone_has_a_leader(bool own, bool other, bool leaves)
+    {
+        for (var second = 0; second <= 3; second++)
+        {
+            Assert.Null(_table.Double);
+            PollAt(second, Own);
+            Answer(Own, StatusOf(Self) with { Leader = own ? Other : null });
+            _table.OnSender(First.Address, _now);
+            Answer(First, StatusOf(Self) with { Leader = other ? Other : null });
+        }
+
+        Assert.Equal(leaves ? First.Address : null, _table.Double);
     }
 
     [Fact]
     public void A_node_that_does_not_answer_is_asked_more_and_more_rarely()
     {
-        _table.Update([First]);
-
-        var asked = Enumerable.Range(0, 200)
-            .Where(tenth => _table.TakeDue(TimeSpan.FromSeconds(tenth / 10.0), TimeSpan.FromSeconds(1)).Count > 0);
+        var asked = Enumerable.Range(0, 200).Where(tenth => PollAt(tenth / 10.0, First).Count > 0);
 
         Assert.Equal([0, 10, 30, 70, 120, 170], asked);
     }
@@ -105,8 +156,17 @@ public sealed class ServerTableTests
         Assert.Null(found.ChangeTo(moved, turn: 0));
     }
 
-    private void Answer(ServerNode node, double seconds) => _table.OnAnswer(
-        node.Address, new() { ClusterId = "kv", Server = Other }, $"{node.Address}", TimeSpan.FromSeconds(seconds));
+    private static RaftStatus StatusOf(ServerId server) => new() { ClusterId = "kv", Server = server, History = History };
 
-    private string? AddressOf(string? logged) => _addresses.AddressOf(Other, _table.Found, logged);
+    private IReadOnlyList<Address> PollAt(double seconds, params ServerNode[] members)
+    {
+        _now = TimeSpan.FromSeconds(seconds);
+        _table.Update(members, _now);
+        return _table.TakeDue(_now, TimeSpan.FromSeconds(1));
+    }
+
+    private void Answer(ServerNode node, RaftStatus? status = null) =>
+        _table.OnAnswer(node.Address, status ?? StatusOf(Other), $"{node.Address}", _now);
+
+    private string? AddressOf(string? logged) => _addresses.AddressOf(Other, _table.Found(_now), logged);
 }
