@@ -22,9 +22,7 @@ internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
     // Long enough to last from one compaction of Kubernetes to the next, which come every five minutes.
     private const long WarningLifeMilliseconds = 60 * 60 * 1000;
 
-    // These only lead to a warning, so they are not replicated.
-    private long _ownCompaction;
-    private long _requestedCompaction;
+    // This only leads to a warning, so it is not replicated.
     private volatile Overtaken? _overtaken;
 
     /// <summary>
@@ -79,17 +77,16 @@ internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
     /// </summary>
     public void OnRequested(long revision)
     {
-        // The client expects earlier watches to fail, even if the store has been quicker.
-        metadata.OwnCompaction?.From = Math.Max(metadata.OwnCompaction.From, revision);
-
         // A client that repeats its own compaction has missed nothing.
-        if (revision <= _requestedCompaction)
+        if (revision <= (metadata.OwnCompaction?.From ?? keys.CompactedRevision))
         {
             return;
         }
 
-        _requestedCompaction = revision;
-        _overtaken = revision >= _ownCompaction ? null : new(revision, _ownCompaction, Environment.TickCount64 + WarningLifeMilliseconds);
+        // The client expects earlier watches to fail, even if the store has been quicker.
+        metadata.OwnCompaction?.From = revision;
+        var compacted = keys.CompactedRevision;
+        _overtaken = revision >= compacted ? null : new(revision, compacted, Environment.TickCount64 + WarningLifeMilliseconds);
     }
 
     public void OnLimitsChanged() => _overtaken = null;
@@ -121,16 +118,9 @@ internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
 
     private void Trim(long budgetBytes)
     {
-        if (!keys.NeedsTrim(MaxOldVersionBytes))
+        if (keys.NeedsTrim(MaxOldVersionBytes))
         {
-            return;
-        }
-
-        var before = keys.CompactedRevision;
-        keys.Trim(MaxOldVersionBytes, budgetBytes, new DeletedKeys(BeginOwnCompaction().Deleted));
-        if (keys.CompactedRevision > before)
-        {
-            _ownCompaction = keys.CompactedRevision;
+            keys.Trim(MaxOldVersionBytes, budgetBytes, new DeletedKeys(BeginOwnCompaction().Deleted));
         }
     }
 
@@ -201,7 +191,6 @@ internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
         while (checkpoints is [var oldest, ..] && metadata.Now - oldest.Time >= age)
         {
             BeginOwnCompaction();
-            _ownCompaction = Math.Max(_ownCompaction, oldest.Revision);
             keys.CompactedRevision = Math.Max(keys.CompactedRevision, oldest.Revision);
             checkpoints.RemoveAt(0);
         }
