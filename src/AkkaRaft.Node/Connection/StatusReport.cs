@@ -80,6 +80,7 @@ internal static class StatusReport
 
     public static Table ToTable(IReadOnlyList<NodeReport> all)
     {
+        var leader = all.LatestLeader()?.Status;
         List<Column> columns =
         [
             new("node", report => Markup.Escape(report.Status?.Server.Value ?? report.Name)),
@@ -88,7 +89,7 @@ internal static class StatusReport
             new("role", RoleOf),
             new("term", Figure(status => status.Term)),
             new("last index", Figure(status => status.LastLogIndex)),
-            new("lag", report => report.Status is { DownReason: null } ? LagOf(report, all)?.ToString() : null),
+            new("lag", report => report.Status is { DownReason: null } ? LagOf(report, leader)?.ToString() : null),
             new("commit", Figure(status => status.CommitIndex)),
             new("applied", Figure(status => status.LastApplied)),
             new("snapshot", Figure(status => status.SnapshotIndex.Value > 0 ? $"{status.SnapshotIndex}" : null)),
@@ -150,7 +151,7 @@ internal static class StatusReport
             member = report.Status is { DownReason: null } status ? MembershipOf(status) : null,
             term = report.Status?.Term.Value,
             lastIndex = report.Status?.LastLogIndex.Value,
-            lag = LagOf(report, all),
+            lag = LagOf(report, all.LatestLeader()?.Status),
             commit = report.Status?.CommitIndex.Value,
             applied = report.Status?.LastApplied.Value,
             snapshot = report.Status?.SnapshotIndex.Value,
@@ -178,6 +179,15 @@ internal static class StatusReport
     public static string InstallText(MemberStatus progress) => $"is receiving a snapshot at index {progress.Installing!.LastIncludedIndex}:"
         + $" {progress.InstalledBytes / Mebibyte:0.0} of {progress.Installing.SizeBytes / Mebibyte:0.0} MiB";
 
+    /// <summary>The committed entries that a node has not applied. Without its own answer, only the entries that it lacks count.</summary>
+    public static long? LagOf(NodeReport report, RaftStatus? leader) => (leader, report.Status) switch
+    {
+        (null, _) => null,
+        (_, { DownReason: null } own) when own.History == leader.History => Math.Max(0, leader.CommitIndex - own.LastApplied),
+        _ when ProgressOf(report, leader) is { MatchIndex.Value: > 0 } progress => Math.Max(0, leader.LastLogIndex - progress.MatchIndex),
+        _ => null,
+    };
+
     public static string RoleOf(NodeReport report) => report.Status switch
     {
         null => report.Ended is { } ended ? $"[red]{Markup.Escape(ended)}[/]" : "[grey]no answer[/]",
@@ -197,11 +207,6 @@ internal static class StatusReport
         answering = summary.Answering,
         quorum = summary.HasQuorum,
     };
-
-    private static long? LagOf(NodeReport report, IReadOnlyList<NodeReport> all) =>
-        all.LatestLeader()?.Status is { } leader && ProgressOf(report, leader) is { MatchIndex.Value: > 0 } progress
-            ? Math.Max(0, leader.LastLogIndex - progress.MatchIndex)
-            : null;
 
     private static MemberStatus? ProgressOf(NodeReport report, RaftStatus? leader) =>
         leader?.Progress.FirstOrDefault(member => member.Id.Value == (report.Status?.Server.Value ?? report.Name));

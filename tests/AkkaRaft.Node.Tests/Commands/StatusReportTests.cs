@@ -75,7 +75,7 @@ public sealed class StatusReportTests
         Assert.Equal("No node answers.", ClusterSummary.Of([Silent("node1")]).ToText());
 
     [Fact]
-    public void A_followers_lag_is_what_the_leader_has_and_the_follower_has_not_confirmed()
+    public void A_silent_followers_lag_is_what_the_leader_has_and_the_follower_has_not_confirmed()
     {
         var leader = Report("node1", RaftRole.Leader, term: 3);
         leader = leader with
@@ -89,7 +89,7 @@ public sealed class StatusReportTests
 
         var nodes = JsonDocument.Parse(StatusReport.ToJson([leader, Silent("node2"), Silent("node3")])).RootElement.GetProperty("nodes");
 
-        Assert.Equal([null, 7, null], nodes.EnumerateArray().Select(node =>
+        Assert.Equal([0, 7, null], nodes.EnumerateArray().Select(node =>
             node.GetProperty("lag").ValueKind == JsonValueKind.Null ? null : (long?)node.GetProperty("lag").GetInt64()));
     }
 

@@ -22,8 +22,8 @@ internal static class MemberCommand
         var noWait = Parameters.Flag("--no-wait", "Do not wait for the member to catch up. It still becomes a voter afterwards.");
         return new Command("member", "Shows and changes the members of a running cluster.")
         {
-            ClientCall.Define("list", "Shows the members according to the leader.", [], async call =>
-                Write(await call.NewView().LeaderStatusAsync(), call.Json), RegionScope.OneGroup),
+            ClientCall.Define("list", "Shows the members according to the leader, with their lag and their health.", [], async call =>
+                await WriteAsync(call, await call.NewView().LeaderStatusAsync()), RegionScope.OneGroup),
             ClientCall.Define("add", addHelp, [name, address, learner, noWait], call =>
             {
                 var change = new AddMember(IdIn(call), AddressIn(call), Incarnation: 0, call.Get(learner));
@@ -55,12 +55,14 @@ internal static class MemberCommand
         var status = untilVoter
             ? await WorkProgress.ShowAsync(call.Json, progress => view.UntilVoterAsync(change.Id, progress))
             : await view.LeaderStatusAsync();
-        Write(status, call.Json);
+        await WriteAsync(call, status);
     }
 
-    private static void Write(RaftStatus status, bool json)
+    private static async Task WriteAsync(ClientCall call, RaftStatus status)
     {
-        if (json)
+        var answers = await Task.WhenAll(status.Members.Select(member => AskAsync(call, member, status)));
+        var reports = answers.ToDictionary(report => new ServerId(report.Name));
+        if (call.Json)
         {
             Console.WriteLine(JsonSerializer.Serialize(new
             {
@@ -75,23 +77,47 @@ internal static class MemberCommand
                     leads = member.Id == status.Server,
                     answers = !status.UnresponsiveMembers.Contains(member.Id),
                     lastIndex = LastIndexOf(member.Id, status)?.Value,
+                    lag = StatusReport.LagOf(reports[member.Id], status),
+                    healthy = reports[member.Id].Status is { } own ? !FaultsOf(own).Any() : (bool?)null,
                     hasData = !status.MembersWithoutData.Contains(member.Id),
                 }),
             }));
             return;
         }
 
-        var table = new Table().Border(TableBorder.Rounded).AddColumns("name", "address", "role", "last index", "state");
+        var table = new Table().Border(TableBorder.Rounded).AddColumns("name", "address", "role", "last index", "lag", "state");
         foreach (var member in status.Members)
         {
             var role = member.Id == status.Server ? "leader" : RoleOf(member.Id, status);
+            var lag = StatusReport.LagOf(reports[member.Id], status);
             table.AddRow(
                 Markup.Escape(member.Id.Value), Markup.Escape(member.Address), role, LastIndexOf(member.Id, status)?.ToString() ?? "-",
-                Markup.Escape(StateOf(member.Id, status)));
+                lag?.ToString() ?? "-", Markup.Escape(StateOf(member.Id, status, reports[member.Id].Status, lag)));
         }
 
         StatusReport.Write(table);
+        foreach (var fault in answers.Select(report => report.Status).OfType<RaftStatus>().SelectMany(FaultsOf).Distinct())
+        {
+            Console.WriteLine($"Error: {fault}");
+        }
     }
+
+    /// <summary>The leader knows which entries a member has. Only the member knows what it has applied, and whether it serves.</summary>
+    private static async Task<NodeReport> AskAsync(ClientCall call, RaftMember member, RaftStatus leader)
+    {
+        var own = member.Id == leader.Server ? leader : null;
+        if (own is null && member.Address.Length > 0 && !leader.UnresponsiveMembers.Contains(member.Id))
+        {
+            own = await StatusReport.ReachAsync(call.Client, ContactPoint.Parse(member.Address), call.ConnectTimeout);
+        }
+
+        // From this machine, the member's address may lead to another server.
+        return new NodeReport(member.Address, member.Id.Value, own?.Server == member.Id ? own : null);
+    }
+
+    private static IEnumerable<string> FaultsOf(RaftStatus own) => own.DownReason is { } why
+        ? [$"{own.Server} is down: {why}"]
+        : own.Problems.Where(problem => problem.MakesUnhealthy).Select(problem => problem.Description);
 
     private static string RoleOf(ServerId member, RaftStatus status) => status.Learners.Contains(member) ? "learner" : "voter";
 
@@ -100,13 +126,16 @@ internal static class MemberCommand
         ? status.LastLogIndex
         : status.Progress.FirstOrDefault(progress => progress.Id == member && progress.MatchIndex.Value > 0)?.MatchIndex;
 
-    private static string StateOf(ServerId member, RaftStatus status) => status.Progress.FirstOrDefault(each => each.Id == member) switch
-    {
-        _ when status.MembersWithoutData.Contains(member) => "has lost its data and is rejoining",
-        _ when status.UnresponsiveMembers.Contains(member) => "does not answer",
-        { Installing: not null } installing => StatusReport.InstallText(installing),
-        { MatchIndex.Value: 0 } => "has not answered the new leader yet",
-        { } progress when progress.MatchIndex < status.CommitIndex => "catching up",
-        _ => "up to date",
-    };
+    private static string StateOf(ServerId member, RaftStatus status, RaftStatus? own, long? lag) =>
+        status.Progress.FirstOrDefault(each => each.Id == member) switch
+        {
+            _ when status.MembersWithoutData.Contains(member) => "has lost its data and is rejoining",
+            _ when status.UnresponsiveMembers.Contains(member) => "does not answer",
+            { Installing: not null } installing => StatusReport.InstallText(installing),
+            _ when own is not null && FaultsOf(own).Any() => "unhealthy",
+            { MatchIndex.Value: 0 } => "has not answered the new leader yet",
+            var progress when lag > 0 || progress?.MatchIndex < status.CommitIndex => "catching up",
+            _ when own is null => "has all entries, but does not answer this command",
+            _ => "up to date",
+        };
 }
