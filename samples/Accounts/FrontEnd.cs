@@ -1,7 +1,5 @@
 using Akka.Hosting;
 using Akka.Remote.Hosting;
-using AkkaRaft;
-using AkkaRaft.Core;
 using AkkaRaft.Dashboard;
 using AkkaRaft.Hosting;
 using AkkaRaft.Sharding;
@@ -31,8 +29,9 @@ internal static class FrontEnd
         builder.Services.AddRaftRegion();
 
         var app = builder.Build();
+        app.Use(RaftErrors.AnswerAsync);
         app.MapRaftDashboard();
-        var api = app.MapGroup("/accounts").AddEndpointFilter(ExplainFailuresAsync);
+        var api = app.MapGroup("/accounts").AddEndpointFilter(RefuseInvalidNamesAsync);
         api.MapGet("/", async (RaftRegion accounts, CancellationToken token) => (await accounts.ListAsync(cancellationToken: token)).Ids);
         api.MapGet("/{name}", (RaftRegion accounts, string name, CancellationToken token) =>
             accounts.QueryAsync(name, new Balance(), token));
@@ -60,20 +59,15 @@ internal static class FrontEnd
         await app.WaitForShutdownAsync();
     }
 
-    private static async ValueTask<object?> ExplainFailuresAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
+    private static async ValueTask<object?> RefuseInvalidNamesAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
     {
         try
         {
             return await next(context);
         }
-        catch (Exception wrong) when (wrong is ArgumentException or ProposalRejectedException { Reason: RejectionReason.InvalidCommand })
+        catch (ArgumentException wrong)
         {
             return Results.Problem(wrong.Message, statusCode: StatusCodes.Status400BadRequest);
-        }
-        catch (RaftRequestException failure)
-        {
-            // The message says whether the command may have been applied.
-            return Results.Problem(failure.Message, statusCode: StatusCodes.Status503ServiceUnavailable);
         }
     }
 }

@@ -21,6 +21,7 @@ builder.Services.AddRaftClient().AddProblemDetails().AddAkka("seats", akka => ak
 var app = builder.Build();
 var raft = app.Services.GetRequiredService<RaftClient>();
 app.UseExceptionHandler(new ExceptionHandlerOptions { StatusCodeSelector = StatusOf });
+app.Use(RaftErrors.AnswerAsync);
 app.MapGet("/seats", (CancellationToken token) => raft.QueryAsync(new Reservations(), token));
 app.MapPost("/seats/{seat}/hold", (string seat, string guest, CancellationToken token, int seconds = 600) =>
     TryAsync(new Hold(seat, guest) { Seconds = seconds }, token));
@@ -40,13 +41,8 @@ await app.RunAsync();
 async Task<IResult> TryAsync(SeatCommand command, CancellationToken token) =>
     await raft.ProposeAsync(command, token) ? Results.NoContent() : Results.Conflict();
 
-static int StatusOf(Exception failure) => failure switch
-{
-    ProposalRejectedException { Reason: AkkaRaft.Core.RejectionReason.InvalidCommand } => StatusCodes.Status400BadRequest,
-    EventsCompactedException => StatusCodes.Status410Gone,
-    RaftRequestException => StatusCodes.Status503ServiceUnavailable,
-    _ => StatusCodes.Status500InternalServerError,
-};
+static int StatusOf(Exception failure) =>
+    failure is EventsCompactedException ? StatusCodes.Status410Gone : StatusCodes.Status500InternalServerError;
 
 // Runs on the leader, at least once for each booking. A mail service would use the id to drop a repeat.
 // To see a handler fail, book for a guest that is not a mail address, and run:    akkaraft handler list --contact seats@127.0.0.1:6211

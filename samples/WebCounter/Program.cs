@@ -31,6 +31,7 @@ builder.Services.AddAkka("counter", akka =>
 builder.Services.AddRaftClient().AddHealthChecks().AddRaft();
 
 var app = builder.Build();
+app.Use(RaftErrors.AnswerAsync);
 app.MapHealthChecks("/livez", new() { Predicate = check => check.Tags.Contains("live") });
 app.MapHealthChecks("/readyz", new() { Predicate = check => check.Tags.Contains("ready") });
 app.MapGet("/counter", (RaftClient raft, CancellationToken token) => raft.QueryAsync(new Read(), token));
@@ -48,7 +49,7 @@ internal sealed record Read : CounterQuery, IReturns<long>;
 internal sealed class Counter() : StateMachine<long, CounterCommand, CounterQuery>(0)
 {
     public override (long State, object? Result) Apply(long state, CounterCommand command) =>
-        command is Add(var amount) ? (state + amount, state + amount) : (state, null);
+        command is Add(var amount) ? checked((state + amount, state + amount)) : (state, null);
 
     public override object? Query(long state, CounterQuery query) => state;
 }

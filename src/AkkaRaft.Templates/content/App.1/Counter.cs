@@ -18,7 +18,7 @@ public sealed class Counter() : StateMachine<long, CounterCommand, CounterQuery>
 {
     public override (long State, object? Result) Apply(long state, CounterCommand command) => command switch
     {
-        Add add => (state + add.Amount, state + add.Amount),
+        Add add => checked((state + add.Amount, state + add.Amount)),
         _ => throw new ArgumentException($"{command} is not a command of the counter."),
     };
 

@@ -28,29 +28,11 @@ builder.Services.AddRaftClient();
 builder.Services.AddHealthChecks().AddRaft();
 
 var app = builder.Build();
+app.Use(RaftErrors.AnswerAsync);
 app.MapHealthChecks("/livez", new() { Predicate = check => check.Tags.Contains("live") });
 app.MapHealthChecks("/readyz", new() { Predicate = check => check.Tags.Contains("ready") });
 
 // The token is canceled when the caller leaves. Under overload, the cluster then serves those who still wait.
-app.MapGet("/counter", (RaftClient raft, CancellationToken token) => AnswerAsync(raft.QueryAsync(new Read(), token)));
-app.MapPost("/counter/{amount}", (RaftClient raft, long amount, CancellationToken token) =>
-    AnswerAsync(raft.ProposeAsync(new Add(amount), token)));
+app.MapGet("/counter", (RaftClient raft, CancellationToken token) => raft.QueryAsync(new Read(), token));
+app.MapPost("/counter/{amount}", (RaftClient raft, long amount, CancellationToken token) => raft.ProposeAsync(new Add(amount), token));
 app.Run();
-
-static async Task<IResult> AnswerAsync(Task<long> request)
-{
-    try
-    {
-        return Results.Ok(await request);
-    }
-    catch (RaftRequestException failure) when (failure is ProposalRejectedException or QueryFailedException)
-    {
-        // Nothing has changed, so the caller can try again.
-        return Results.Problem(failure.Message, statusCode: StatusCodes.Status503ServiceUnavailable);
-    }
-    catch (ProposalIndeterminateException failure)
-    {
-        // The command may still be applied, so trying again could add twice.
-        return Results.Problem(failure.Message, statusCode: StatusCodes.Status504GatewayTimeout);
-    }
-}

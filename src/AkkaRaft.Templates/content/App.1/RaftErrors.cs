@@ -1,0 +1,48 @@
+using AkkaRaft;
+using AkkaRaft.Core;
+using Microsoft.AspNetCore.Http;
+using static Microsoft.AspNetCore.Http.StatusCodes;
+
+/// <summary>Middleware that answers a failed command or query with a status that says whether to send it again.</summary>
+internal static class RaftErrors
+{
+    public static async Task AnswerAsync(HttpContext http, RequestDelegate next)
+    {
+        try
+        {
+            await next(http);
+        }
+        catch (RaftRequestException failure) when (!http.Response.HasStarted)
+        {
+            if (IsOverload(failure))
+            {
+                // A retry at once would add to the load.
+                http.Response.Headers.RetryAfter = "1";
+            }
+
+            await Results.Problem(failure.Message, statusCode: StatusOf(failure)).ExecuteAsync(http);
+        }
+    }
+
+    private static int StatusOf(RaftRequestException failure) => failure switch
+    {
+        // Accepts has refused the command, or the request is too large. It can never succeed.
+        ProposalRejectedException { Reason: RejectionReason.InvalidCommand or RejectionReason.TooLarge } => Status400BadRequest,
+        QueryFailedException { Reason: RejectionReason.InvalidCommand } => Status400BadRequest,
+
+        // Apply has thrown. The command had no effect, and would probably throw again.
+        CommandFailedException => Status422UnprocessableEntity,
+
+        // Nothing has changed, so the caller can try again.
+        ProposalRejectedException or QueryFailedException { IsFinal: false } => Status503ServiceUnavailable,
+
+        // The command may still be applied, so trying again could apply it twice.
+        ProposalIndeterminateException => Status504GatewayTimeout,
+
+        // For example, a query has thrown, or a command is applied but its result is too large. Trying again does not help.
+        _ => Status500InternalServerError,
+    };
+
+    private static bool IsOverload(RaftRequestException failure) => failure
+        is ProposalRejectedException { Reason: RejectionReason.Overloaded } or QueryFailedException { Reason: RejectionReason.Overloaded };
+}
