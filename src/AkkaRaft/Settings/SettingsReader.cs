@@ -60,8 +60,10 @@ internal sealed class SettingsReader(Config config, Func<string, string>? pathOf
         max,
         $"{what} from {SizeText(min)} to {SizeText(max)} is expected, such as 64KiB");
 
-    public IReadOnlyList<RaftMember> Members(string key) =>
-        Read(key, () => ReadMembers(Config.GetValue(key)), "{ id = address, ... } or [ { id = ..., address = ... }, ... ] or [ id, ... ] is expected");
+    public IReadOnlyList<RaftMember> Members(string key) => Read(
+        key,
+        () => ReadMembers(LastAssigned(Config.GetValue(key))),
+        "{ id = address, ... } or [ { id = ..., address = ... }, ... ] or [ id, ... ] is expected");
 
     public T Read<T>(string key, Func<T> read, string expected)
     {
@@ -90,8 +92,10 @@ internal sealed class SettingsReader(Config config, Func<string, string>? pathOf
     public static string Quote(Config source, string key) => source.GetValue(key) switch
     {
         null => "missing",
-        var value when value.IsString() => $"'{value.GetString()}'",
-        var value => string.Join(' ', value.ToString().Split('\n', StringSplitOptions.TrimEntries)),
+
+        // For any other key, Akka keeps using an object that a later value was meant to replace.
+        var value when key.EndsWith(".members", StringComparison.Ordinal) => Quote(LastAssigned(value)),
+        var value => Quote(value),
     };
 
     public static string ToText(TimeSpan time) =>
@@ -123,12 +127,22 @@ internal sealed class SettingsReader(Config config, Func<string, string>? pathOf
         return value.CompareTo(min) >= 0 && value.CompareTo(max) <= 0 ? value : throw Wrong(key, text);
     }
 
+    private static string Quote(HoconValue value) =>
+        value.IsString() ? $"'{value.GetString()}'" : string.Join(' ', value.ToString().Split('\n', StringSplitOptions.TrimEntries));
+
     // In Akka's HOCON, assigning a list or a substitution to a key that holds an object keeps both values, so use the last one.
+    private static HoconValue LastAssigned(HoconValue value) => value.Values.FindAll(part => part is not HoconLiteral) switch
+    {
+        [.., HoconSubstitution last] when value.IsObject() => LastAssigned(last.ResolvedValue),
+        [_, .., var last] when value.IsObject() => new HoconValue([last], adoptedFromFallback: false),
+        _ => value,
+    };
+
     private static RaftMember[] ReadMembers(HoconValue value) => value.Values.FindLast(part => part is not HoconLiteral) switch
     {
         HoconObject members => [.. members.Items.Select(pair => new RaftMember(new ServerId(pair.Key), pair.Value.GetString() ?? ""))],
-        HoconArray or HoconSubstitution when !value.IsObject() && value.IsArray() => [.. value.GetArray().Select(MemberOf)],
-        HoconArray list => [.. list.Select(MemberOf)],
+        HoconArray or HoconSubstitution when value.IsArray() => [.. value.GetArray().Select(MemberOf)],
+        HoconArray => [],
         HoconSubstitution substitution => ReadMembers(substitution.ResolvedValue),
         _ => throw new FormatException("The members must be a list or an object, not a string."),
     };

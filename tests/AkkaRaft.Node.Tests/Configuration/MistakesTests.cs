@@ -33,6 +33,22 @@ public sealed class MistakesTests : IDisposable
         Assert.Equal("node1", Assert.Single(NodeSettings.Load(NodeConfiguration.Load(node)).Server.Members).Id.Value);
     }
 
+    [Theory]
+    [InlineData("""akka-raft.members = [{ id = node1, address = "no address" }]""")]
+    [InlineData("""my.members = [{ id = node1, address = "no address" }]""" + "\nakka-raft.members = ${my.members} # A comment.")]
+    [InlineData("""my.members { node1 = "no address" }""" + "\nakka-raft.members = ${my.members}")]
+    [InlineData("""akka-raft.members = [{ id = node1, address = "127.0.0.1:4051" }, { id = b, address = "no address" }]""")]
+    [InlineData("""akka-raft.members = "no address" """)]
+    public void The_refusal_of_members_does_not_quote_those_of_an_included_file_that_they_replace(string own)
+    {
+        var node = _folder.File("node.conf", $"include \"node1.conf\"\n{own}");
+
+        var refusal = Assert.Throws<RaftConfigurationException>(() => NodeSettings.Load(NodeConfiguration.Load(node)));
+
+        Assert.Contains("no address", refusal.Message.Split(", but ")[0]);
+        Assert.DoesNotContain("node2", refusal.Message);
+    }
+
     /// <summary>Akka.NET 1.5.75 would ignore the substitution in both cases.</summary>
     [Theory]
     [InlineData("mine.crl = a\ntls.ca = b\ntls = ${mine}")]
