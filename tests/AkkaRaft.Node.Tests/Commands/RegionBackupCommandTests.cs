@@ -13,8 +13,7 @@ public sealed class RegionBackupCommandTests
         using var system = ActorSystem.Create("region", "akka.loglevel = OFF");
         var region = system.ActorOf(actor => actor.ReceiveAny((_, context) =>
             system.Scheduler.ScheduleTellOnce(TimeSpan.FromMilliseconds(200), context.Sender, "a late part", context.Self)));
-        using var silence = new CancellationTokenSource();
-        var command = new RegionBackupCommand(system.ActorSelection(region.Path), TimeSpan.FromMilliseconds(1), silence);
+        var command = new RegionBackupCommand(system.ActorSelection(region.Path), TimeSpan.FromMilliseconds(1), isUnreachable: () => false);
 
         Assert.Equal("a late part", await command.AskAsync<string>(new ReadBackup(1, Offset: 0, Length: 1)));
     }

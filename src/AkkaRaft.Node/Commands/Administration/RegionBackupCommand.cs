@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.Serialization;
 using System.Security.Cryptography;
 using Akka.Actor;
@@ -16,16 +17,22 @@ namespace AkkaRaft.Node.Commands.Administration;
 /// The command <c>backup</c> for a region. One of its nodes takes the backup, as it does on a schedule, because only a node can pause the
 /// event handlers. So the file has all regions of that host.
 /// </summary>
-internal sealed class RegionBackupCommand(ActorSelection region, TimeSpan timeout, CancellationTokenSource silence)
+/// <param name="region">The region's actor on that node.</param>
+/// <param name="timeout">How long a node that cannot be dialed may be silent. A stalled connection gets longer.</param>
+/// <param name="isUnreachable">Whether the last attempt to connect to the node has failed.</param>
+internal sealed class RegionBackupCommand(ActorSelection region, TimeSpan timeout, Func<bool> isUnreachable)
 {
     private readonly long _token = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
-    private readonly TimeSpan _timeout = timeout > BackupDownload.MaxStall ? timeout : BackupDownload.MaxStall;
+    private readonly TimeSpan _probeInterval = timeout < StatusReport.Timeout ? timeout : StatusReport.Timeout;
+
+    /// <summary>When any query last began or ended. On a slow link, the last parts of a window take longer than the timeout.</summary>
+    private long _activeAt;
 
     public static async Task RunAsync(ClientCall call, string name, string path)
     {
         var source = await RegionChoice.FindAsync(call, name);
-        using var silence = new CancellationTokenSource();
-        var command = new RegionBackupCommand(source.Actor, call.Timeout, silence);
+        var node = $"{source.Actor.Anchor.Path.Address}";
+        var command = new RegionBackupCommand(source.Actor, call.Timeout, () => StatusReport.WhyUnreachable(call.Client, node) is not null);
         try
         {
             var list = await command.AskAsync<StateMachineList>(new ListStateMachines());
@@ -38,6 +45,10 @@ internal sealed class RegionBackupCommand(ActorSelection region, TimeSpan timeou
                 $"{path}: backed up {contents}, {backup.SizeBytes} bytes from {source.Answer.Status.Node}, read back and checked."
                 + SnapshotCommands.LeftOutText(leftOut),
                 new { file = path, regions, sizeBytes = backup.SizeBytes, sha256 = backup.Checksum, leftOut });
+        }
+        catch (TimeoutException silent)
+        {
+            throw new NodeException(silent.Message, ExitCodes.Failure, silent) { Unresponsive = [node] };
         }
         catch (Exception failure) when (failure is IOException or InvalidDataException or UnauthorizedAccessException)
         {
@@ -57,43 +68,62 @@ internal sealed class RegionBackupCommand(ActorSelection region, TimeSpan timeou
         var taken = await AskAsync<BackupTaken>(new TakeBackup(_token));
         await BackupDownload.CopyAsync(
             taken, _token, AskAsync<BackupPart>, part => SnapshotCommands.SaveAsync(target, part, estimatedBytes: 0, progress), clock);
-        await AskAsync<BackupPart>(new DropBackup(_token));
+
+        // If only the answer to this is lost, the repeated query finds no backup. So any answer will do.
+        await SendAsync(new DropBackup(_token));
         target.Keep(path);
         return taken;
-    }
-
-    /// <summary>All queries share one timeout, which each answer restarts. On a slow link, the last parts of a window take long.</summary>
-    private async Task<object> SendAsync(IRaftWireMessage query)
-    {
-        silence.CancelAfter(_timeout);
-        var answer = await region.Ask<object>(query, silence.Token);
-        silence.CancelAfter(_timeout);
-        return answer;
     }
 
     /// <summary>Sends a query about the backup, and asks again for as long as the node answers that it is still writing.</summary>
     public async Task<T> AskAsync<T>(IRaftWireMessage query)
     {
-        try
+        var answer = await SendAsync(query);
+        while (answer is Raft.QueryFailed { TimedOut: true })
         {
-            var answer = await SendAsync(query);
-            while (answer is Raft.QueryFailed { TimedOut: true })
-            {
-                await Task.Delay(ClusterView.PollInterval);
-                answer = await SendAsync(query);
-            }
-
-            return answer switch
-            {
-                T expected => expected,
-                Raft.QueryFailed failed => throw new NodeException(failed.Message, ExitCodes.Failure),
-                _ => throw new NodeException($"The node has sent {answer} instead of a part of the backup.", ExitCodes.Failure),
-            };
+            await Task.Delay(ClusterView.PollInterval);
+            answer = await SendAsync(query);
         }
-        catch (OperationCanceledException silent)
+
+        return answer switch
         {
-            throw new NodeException(
-                $"The node has not answered for {_timeout.TotalSeconds:0.#} s, so no backup was saved.", ExitCodes.Failure, silent);
+            T expected => expected,
+            Raft.QueryFailed failed => throw new NodeException(failed.Message, ExitCodes.Failure),
+            _ => throw new NodeException($"The node has sent {answer} instead of a part of the backup.", ExitCodes.Failure),
+        };
+    }
+
+    /// <summary>Sends a query, and repeats it if it was lost with a connection.</summary>
+    /// <remarks>
+    /// The node answers in order. So a query is lost if a later, empty read is answered first. Repeating a query that is only late would
+    /// add a whole part to a link that is already too slow.
+    /// </remarks>
+    private async Task<object> SendAsync(IRaftWireMessage query)
+    {
+        Volatile.Write(ref _activeAt, Stopwatch.GetTimestamp());
+        var answer = region.Ask<object>(query);
+        while (await Task.WhenAny(answer, Task.Delay(_probeInterval)) != answer)
+        {
+            ThrowIfSilent();
+            using var overdue = new CancellationTokenSource(_probeInterval);
+            var probe = region.Ask<object>(new ReadBackup(_token, Offset: 0, Length: 0), overdue.Token);
+            await ((Task)probe).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (probe.IsCompletedSuccessfully && !answer.IsCompleted)
+            {
+                answer = region.Ask<object>(query);
+            }
+        }
+
+        Volatile.Write(ref _activeAt, Stopwatch.GetTimestamp());
+        return await answer;
+    }
+
+    private void ThrowIfSilent()
+    {
+        var limit = timeout > BackupDownload.MaxStall || isUnreachable() ? timeout : BackupDownload.MaxStall;
+        if (Stopwatch.GetElapsedTime(Volatile.Read(ref _activeAt)) > limit)
+        {
+            throw new TimeoutException($"The node has not answered for {limit.TotalSeconds:0.#} s, so no backup was saved.");
         }
     }
 }
