@@ -15,7 +15,7 @@ public sealed class InvariantViolationException : Exception
     private InvariantViolationException(SerializationInfo info, StreamingContext context)
         : base(info, context) => IsLostWrite = info.GetInt32(nameof(IsLostWrite)) == 1;
 
-    /// <summary>Whether the leader lacks committed entries of this server. A restart could then overwrite their only copy.</summary>
+    /// <summary>Whether the leader may lack committed entries of this server. A restart could then overwrite their only copy.</summary>
     public bool IsLostWrite { get; init; }
 
     /// <inheritdoc />

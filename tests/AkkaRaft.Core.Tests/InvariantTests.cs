@@ -18,7 +18,10 @@ public class InvariantTests
 
         var broken = Assert.Throws<InvariantViolationException>(() => scene.Receive(scene.Append(S2, 1, 1, LogFrom(2, 2))));
 
-        Assert.Equal("s1 has the committed entries up to 3, but entry 2 of the leader s2 contradicts them", broken.Message);
+        Assert.Equal(
+            "s1 has acknowledged writes that the other members have lost: it has the committed entries up to 3, but entry 2 of the leader"
+                + " s2 contradicts them",
+            broken.Message);
     }
 
     [Fact]
@@ -53,6 +56,23 @@ public class InvariantTests
 
         Assert.Equal(S2, alike.Server.Leader);
         Assert.True(Assert.Throws<InvariantViolationException>(() => other.Receive(probe)).IsLostWrite);
+    }
+
+    /// <summary>The follower still stops: its former leader may have committed the entry, and answered a client.</summary>
+    [Theory]
+    [InlineData(3, "s1 has acknowledged writes that the other members have lost")]
+    [InlineData(2, "s1 may have acknowledged writes that the other members lack")]
+    public void A_probe_that_differs_reports_a_loss_only_at_an_entry_that_is_known_to_be_committed(int commit, string verdict)
+    {
+        var leader = Scene.Leader(term: 3, log: [1, 2, 2]);
+        var probe = leader.HeartbeatTimeout().Sent<AppendEntries>().First() with { From = S2, To = S1 };
+        var follower = Scene.FollowerOf(S3, term: 2, log: [1, 2]);
+        follower.Receive(follower.Append(S3, 2, 2, [new LogEntry(I(3), T(2), Put("another"))], commit: commit));
+
+        var stop = Assert.Throws<InvariantViolationException>(() => follower.Receive(probe));
+
+        Assert.StartsWith(verdict, stop.Message);
+        Assert.True(stop.IsLostWrite);
     }
 
     /// <summary>If the hash changed, a rolling upgrade would make healthy followers stop.</summary>

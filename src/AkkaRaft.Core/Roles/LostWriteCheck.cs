@@ -18,7 +18,7 @@ internal static class LostWriteCheck
         // The old copy has also forgotten its vote, so one term can have had two leaders. Only the content tells their entries apart.
         if (HasAnotherPrevious(state.Log, request))
         {
-            throw Loss(state, committed, request.PrevLogIndex);
+            throw request.PrevLogIndex <= committed ? Loss(state, committed, request.PrevLogIndex) : PossibleLoss(state, request);
         }
 
         for (var i = 0; i < request.Entries.Count && request.Entries[i].Index <= committed; i++)
@@ -63,9 +63,16 @@ internal static class LostWriteCheck
     private static bool Differ(EntryPayload own, EntryPayload other) =>
         own is NoOp or Command or SessionCommand or OpenSession ? own != other : own.GetType() != other.GetType();
 
-    private static InvariantViolationException Loss(ServerState state, LogIndex committed, LogIndex index) => new(
-        $"{state.Id} has the committed entries up to {committed}, but entry {index} of the leader {state.Term.Leader} contradicts them")
-    {
-        IsLostWrite = true,
-    };
+    private static InvariantViolationException Loss(ServerState state, LogIndex committed, LogIndex index) => Stop(
+        $"{state.Id} has acknowledged writes that the other members have lost: it has the committed entries up to {committed}, but entry"
+        + $" {index} of the leader {state.Term.Leader} contradicts them");
+
+    /// <summary>
+    /// The follower cannot simply replace the entry. Its former leader may have committed it, and earlier entries may differ too.
+    /// </summary>
+    private static InvariantViolationException PossibleLoss(ServerState state, AppendEntries probe) => Stop(
+        $"{state.Id} may have acknowledged writes that the other members lack: the leader {state.Term.Leader} has another entry"
+        + $" {probe.PrevLogIndex} of term {probe.PrevLogTerm}, and it is not known whether either was committed");
+
+    private static InvariantViolationException Stop(string verdict) => new(verdict) { IsLostWrite = true };
 }

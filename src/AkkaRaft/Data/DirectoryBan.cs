@@ -15,9 +15,9 @@ internal static class DirectoryBan
         $"it is an outdated copy: {proof}. Replace the whole directory with the latest copy. If there is none, move it aside and start"
         + " the node with an empty one: it gets its data from the other nodes. Writes that exist only on this node will be lost";
 
-    public static string HasLostWrites(string proof) =>
-        $"it has acknowledged writes that the other members have lost: {proof}. One of them has probably started from an old copy of its"
-        + " disk. Keep this directory, and choose whose writes stay: see \"Lost writes\" in docs/guide/reference/disks.md";
+    public static string HasLostWrites(string verdict) =>
+        $"{verdict}. A member has probably started from an old copy of its disk. Keep this directory, and choose whose writes stay: see"
+        + " \"Lost writes\" in docs/guide/reference/disks.md";
 
     public static string Abandoned() =>
         "an operator has declared its node lost, and the region was recovered without it. It may have writes that the region lacks."

@@ -204,9 +204,9 @@ public sealed class SafeguardTests
 
         nodes.Launch(0);
 
-        await nodes.AwaitLogAsync("it has acknowledged writes that the other members have lost");
+        await nodes.AwaitLogAsync("has acknowledged writes that the other members have lost");
         await nodes.KillAsync(All);
-        Assert.Contains("it has acknowledged writes that the other members have lost", await nodes.RefusalAsync(0));
+        Assert.Contains("has acknowledged writes that the other members have lost", await nodes.RefusalAsync(0));
     }
 
     /// <summary>A region has other steps, which <c>NodeSafeguardTests</c> follows.</summary>
@@ -219,7 +219,7 @@ public sealed class SafeguardTests
         await using var nodes = Of(kind);
         await LoseWritesAsync(nodes);
         nodes.Launch(0);
-        await nodes.AwaitLogAsync("it has acknowledged writes that the other members have lost");
+        await nodes.AwaitLogAsync("has acknowledged writes that the other members have lost");
         await nodes.KillAsync(All);
         Array.ForEach(All, node => Directory.Move(nodes.DirectoryOf(node), nodes.PathOf($"old{node}")));
 
