@@ -18,9 +18,10 @@ switch (args)
 static async Task RunNodeAsync(string file)
 {
     using var system = ActorSystem.Create("app", Raft.CreateSetup(Raft.LoadConfig(file)));
-    await Raft.WhenStarted(Raft.Start(system, () => new Counter()));
+    var raft = Raft.Start(system, () => new Counter());
 
-    // At Ctrl-C, Akka's coordinated shutdown stops the server gracefully.
+    // At Ctrl-C, Akka's coordinated shutdown stops the server gracefully. If the server cannot go on, this throws the cause.
+    await Raft.WhenStopped(raft);
     await system.WhenTerminated;
 }
 

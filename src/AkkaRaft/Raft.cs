@@ -212,6 +212,27 @@ public sealed class Raft
     }
 
     /// <summary>
+    /// Waits until a server has stopped, for example with its actor system. Throws the cause if the server stays down until an operator
+    /// acts. The system's other actors keep running then, so await this to end a process that is useless without its server.
+    /// </summary>
+    /// <exception cref="RaftException">The data directory is outdated, banned or damaged, or the server could not start.</exception>
+    /// <exception cref="InvariantViolationException">The server's state violates the protocol.</exception>
+    /// <exception cref="IOException">A file of the data directory was deleted or replaced while in use.</exception>
+    public static async Task WhenStopped(IActorRef raft, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(raft);
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var refusal = raft.Ask<ServerRefused>(new AwaitRefusal(), Timeout.InfiniteTimeSpan, over.Token);
+        var first = await Task.WhenAny(refusal, raft.WatchAsync(over.Token)).ConfigureAwait(false);
+        await over.CancelAsync().ConfigureAwait(false);
+        cancellationToken.ThrowIfCancellationRequested();
+        if (first == refusal)
+        {
+            throw (await refusal.ConfigureAwait(false)).Cause;
+        }
+    }
+
+    /// <summary>
     /// Stops a server gracefully. A leader first transfers leadership, which takes at most two election timeouts. The server then waits for
     /// its pending writes for up to 3 seconds or one election timeout, whichever is longer. The system's coordinated shutdown does
     /// the same. Stopping the actor directly discards those writes.

@@ -43,6 +43,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
     private readonly BareMessages _bareMessages;
     private readonly ServerAvailability _availability = new();
     private readonly List<IActorRef> _awaitingStart = [];
+    private readonly List<IActorRef> _awaitingRefusal = [];
     private readonly CancellationTokenSource _repairing = new();
     private readonly RaftSettings _settings;
 
@@ -433,7 +434,10 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
             case AwaitStarted when _startOutcome is null:
                 _awaitingStart.Add(Sender);
                 break;
-            case AwaitStarted:
+            case AwaitRefusal when _startOutcome is not ServerRefused:
+                _awaitingRefusal.Add(Sender);
+                break;
+            case AwaitStarted or AwaitRefusal:
                 Sender.Tell(_startOutcome);
                 break;
             case GetLeadershipFeed:
@@ -537,6 +541,8 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         _repairing.Cancel();
         _logger.Refused(cause);
         Announce(new ServerRefused(cause));
+        _awaitingRefusal.ForEach(waiting => waiting.Tell(_startOutcome));
+        _awaitingRefusal.Clear();
         _setup.WhenRefused?.Invoke(_down, cause);
         Become(Refused);
     }
@@ -630,6 +636,8 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
 }
 
 internal sealed record AwaitStarted;
+
+internal sealed record AwaitRefusal : IDeadLetterSuppression;
 
 internal sealed record GetLeadershipFeed;
 
