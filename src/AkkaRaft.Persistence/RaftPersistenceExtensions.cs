@@ -75,7 +75,10 @@ public static class RaftPersistenceExtensions
         this AkkaConfigurationBuilder akka, string name, Action<AkkaPersistenceJournalBuilder>? journalBuilder = null)
     {
         ArgumentNullException.ThrowIfNull(akka);
-        return akka.WithRaftDefaults(RaftPersistence.NamespaceHocon(name)).WithJournal(new PluginOptions($"{name}-raft"), journalBuilder);
+        return akka
+            .WithRaftDefaults(RaftPersistence.NamespaceHocon(name))
+            .WithJournal(new PluginOptions($"{name}-raft"), journalBuilder)
+            .WithRaftStartCheck(system => RaftPersistence.Get(system));
     }
 
     /// <summary>A plugin sees only HOCON, and the client's health check sees only the options. Both must reach the same servers.</summary>

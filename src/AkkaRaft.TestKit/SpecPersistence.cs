@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using Akka.Configuration.Hocon;
 using Akka.Dispatch;
 using Akka.Persistence.Journal;
 using Akka.Persistence.Snapshot;
@@ -12,6 +13,8 @@ namespace AkkaRaft.TestKit;
 internal static class SpecPersistence
 {
     private const string Package = "AkkaRaft.Persistence";
+    private const string NoStore =
+        "the spec's cluster does not run that plugin's store. Pass stateMachine: RaftPersistence.CreateStateMachine";
 
     /// <summary>Returns the settings that select the plugins on Raft, or none if the cluster runs another state machine.</summary>
     public static Config DefaultsFor(Func<IStateMachine>? stateMachine)
@@ -40,6 +43,7 @@ internal static class SpecPersistence
             .WithFallback(DefaultPlugin<MemorySnapshotStore>(config, "snapshot-store", defaultId: "local", hasStore));
         if (!hasStore)
         {
+            RefuseSectionsOnRaft(own.Root, path: "");
             return plugins;
         }
 
@@ -47,6 +51,22 @@ internal static class SpecPersistence
             akka.persistence.raft.contact-points = [{{string.Join(", ", contactPoints.Select(address => $"\"{address}\""))}}]
             akka-raft.state-machines.persistence.client { cluster-id = "", dispatcher = {{Dispatchers.DefaultDispatcherId}} }
             """));
+    }
+
+    private static bool IsOnRaft(string pluginClass) => pluginClass.StartsWith($"{Package}.Plugins.", StringComparison.Ordinal);
+
+    /// <summary>The actors of a namespace name their plugins, whose sections can have any path. They would never recover.</summary>
+    private static void RefuseSectionsOnRaft(HoconValue section, string path)
+    {
+        foreach (var (key, value) in section.GetObject()?.Items ?? [])
+        {
+            if (key == "class" && value.GetString() is { } pluginClass && IsOnRaft(pluginClass))
+            {
+                throw new RaftConfigurationException(path + key, $"'{pluginClass}'", $"{NoStore}, or leave this section out");
+            }
+
+            RefuseSectionsOnRaft(value, $"{path}{key}.");
+        }
     }
 
     /// <summary>
@@ -58,11 +78,10 @@ internal static class SpecPersistence
         var key = $"akka.persistence.{kind}.plugin";
         var id = config.GetString(key) is { Length: > 0 } named ? named : $"akka.persistence.{kind}.{defaultId}";
         var ownClass = config.GetString($"{id}.class") ?? "";
-        var isOnRaft = id == $"akka.persistence.{kind}.raft" || ownClass.StartsWith($"{Package}.Plugins.", StringComparison.Ordinal);
+        var isOnRaft = id == $"akka.persistence.{kind}.raft" || IsOnRaft(ownClass);
         if (isOnRaft && !hasStore)
         {
-            var advice = $"Pass stateMachine: RaftPersistence.CreateStateMachine, or set it to akka.persistence.{kind}.inmem";
-            throw new RaftConfigurationException(key, $"'{id}'", $"the spec's cluster does not run that plugin's store. {advice}");
+            throw new RaftConfigurationException(key, $"'{id}'", $"{NoStore}, or set it to akka.persistence.{kind}.inmem");
         }
 
         // A spec may derive a plugin that fails on purpose.

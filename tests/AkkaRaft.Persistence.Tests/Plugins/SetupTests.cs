@@ -226,6 +226,10 @@ public sealed class SetupTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_namespace_without_a_store_or_a_client_stops_the_start() => Assert.Contains(
+        "call WithRaftPersistence or WithRaftPersistenceClient", await RefusalAsync(akka => akka.WithRaftPersistenceNamespace("audit")));
+
+    [Fact]
     public async Task Plain_HOCON_runs_a_server_and_a_client()
     {
         var system = _hosts.StartSystem(Raft.CreateSetup(PlainConfig(journal: "akka.persistence.journal.file-journal")));

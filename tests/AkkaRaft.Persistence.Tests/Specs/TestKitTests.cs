@@ -68,6 +68,17 @@ public sealed class TestKitTests() : RaftTestKit(stateMachine: RaftPersistence.C
         "Pass stateMachine: RaftPersistence.CreateStateMachine",
         Assert.Throws<RaftConfigurationException>(() => new LossyRun(seed: 1, stateMachine: null)).Message);
 
+    [Fact]
+    public async Task A_spec_whose_cluster_is_not_the_store_refuses_a_namespace_and_writes_once_it_is()
+    {
+        var refusal = Assert.Throws<RaftConfigurationException>(() => new AuditRun(stateMachine: null));
+
+        Assert.Contains("akka.persistence.journal.audit-raft", refusal.Message);
+        Assert.Contains("Pass stateMachine: RaftPersistence.CreateStateMachine", refusal.Message);
+        using var advised = new AuditRun(RaftPersistence.CreateStateMachine);
+        await advised.WriteAsync();
+    }
+
     [Theory]
     [Trait("Lane", "ci")]
     [InlineData(1)]
@@ -81,6 +92,16 @@ public sealed class TestKitTests() : RaftTestKit(stateMachine: RaftPersistence.C
         {
             using var run = new LossyRun(seed, RaftPersistence.CreateStateMachine);
             return await run.RunAsync();
+        }
+    }
+
+    private sealed class AuditRun(Func<IStateMachine>? stateMachine)
+        : RaftTestKit(stateMachine: stateMachine, config: RaftPersistence.NamespaceHocon("audit"))
+    {
+        public async Task WriteAsync()
+        {
+            var writer = await Await(Writer.StartAsync(Sys, "ann", "audit-raft"));
+            Assert.Equal(1, await Await(writer.PersistAsync("one")));
         }
     }
 
