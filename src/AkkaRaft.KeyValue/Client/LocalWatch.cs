@@ -39,11 +39,6 @@ internal sealed class LocalWatch : IDisposable
         {
             using var scope = _local.Enter(out var store);
             var keys = store.State.Keys;
-            if (!store.State.Compactor.TryResume(_watcher))
-            {
-                return new WatchProgress(WatchOutcome.Compacted, keys.CompactedRevision);
-            }
-
             if (store.Auth.Access.HasEnded(_permit.Login))
             {
                 return new WatchProgress(WatchOutcome.LoggedOut, keys.Revision);
@@ -54,6 +49,11 @@ internal sealed class LocalWatch : IDisposable
             if (hasChanges && store.Auth.IsEnabled && !store.Auth.Permissions.Allows(_permit.Login?.User ?? "", _permit.Keys))
             {
                 return new WatchProgress(WatchOutcome.Denied, keys.Revision);
+            }
+
+            if (!store.State.Compactor.TryResume(_watcher))
+            {
+                return new WatchProgress(WatchOutcome.Compacted, keys.CompactedRevision);
             }
 
             var first = _watcher.NextRevision;

@@ -6,6 +6,12 @@ namespace AkkaRaft.KeyValue.Store;
 /// <summary>Compacts old versions by size and by age, in steps that are short enough not to delay other commands.</summary>
 internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
 {
+    /// <summary>
+    /// How many versions of its keys are checked to resume a watch. That takes about a millisecond, during which commands wait, and
+    /// hundreds of watches may resume at once.
+    /// </summary>
+    public const int MaxVersionsPerResume = 10_000;
+
     /// <summary>How many more bytes a command frees than it has added, so that a backlog shrinks under load.</summary>
     private const int TrimBytesPerCommand = 4096;
     private const int MinTrimBytesPerTimeEntry = 1 << 20;
@@ -127,12 +133,22 @@ internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
     /// <summary>Whether a range may have changed between a revision and the start of the history.</summary>
     private bool MayHaveChanged(KeyRange range, long from, OwnCompaction own)
     {
-        var seen = 0L;
-        foreach (var record in keys.BeforeHistory(range))
+        var seen = 0;
+        foreach (var record in keys.VersionsIn(range))
         {
-            // Commands wait meanwhile, so this looks at no more keys than a command may.
             seen++;
-            if (record.Head.ModRevision >= from || seen > metadata.Limits.MaxKeysPerWrite)
+            if (seen > MaxVersionsPerResume)
+            {
+                return true;
+            }
+
+            // The watcher can still read this change.
+            if (record.Head.ModRevision >= keys.CompactedRevision)
+            {
+                continue;
+            }
+
+            if (record.Head.ModRevision >= from)
             {
                 return true;
             }

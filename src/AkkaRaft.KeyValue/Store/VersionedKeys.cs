@@ -57,10 +57,22 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
         return isNewest ? Scan(Tree, range) : ScanAt(range, revision);
     }
 
-    /// <summary>The versions and tombstones of a range as they were just before <see cref="CompactedRevision"/>.</summary>
-    /// <remarks>It lacks the tombstones that have been freed. A key that did not exist yet has no head.</remarks>
-    public IEnumerable<KeyRecord> BeforeHistory(KeyRange range) =>
-        WithTombstones(range).Select(newest => VersionAt(newest, CompactedRevision - 1));
+    /// <summary>The versions and tombstones of each key in a range, from its newest back to the last one that is compacted.</summary>
+    /// <remarks>It lacks the tombstones that have been freed. If a key did not exist before, its last record has no head.</remarks>
+    public IEnumerable<KeyRecord> VersionsIn(KeyRange range)
+    {
+        foreach (var newest in WithTombstones(range))
+        {
+            var record = newest;
+            while (record.Head.ModRevision >= CompactedRevision)
+            {
+                yield return record;
+                record = Changes[record.Head.Change].Previous;
+            }
+
+            yield return record;
+        }
+    }
 
     /// <summary>Writes a version or a tombstone at <see cref="Revision"/>, and returns the head of the previous version.</summary>
     /// <remarks>A large value is not copied, so the caller must never change it.</remarks>

@@ -93,15 +93,33 @@ public sealed class ResumedWatchTests
     }
 
     [Fact]
-    public void A_watch_of_more_keys_than_a_command_may_touch_is_canceled()
+    public void A_watch_is_canceled_if_it_has_too_many_keys_to_check()
     {
-        _store.With(ShortHistory with { MaxKeysPerWrite = 2 });
-        _store.Set("quiet/a", "x");
-        _store.Set("quiet/b1", "x");
-        var from = _store.Set("quiet/b2", "x").Revision + 1;
+        for (var key = 0; key < Compactor.MaxVersionsPerResume; key++)
+        {
+            _store.Set($"quiet/b{key}", "x");
+        }
+
+        var from = _store.Set("quiet/a", "x").Revision + 1;
         Compact();
 
         Assert.Empty(_store.Events("quiet/b", from));
+        Assert.NotEqual(0, _store.Watch("quiet/", from).CompactedRevision);
+    }
+
+    [Fact]
+    public void A_watch_is_canceled_if_its_key_has_too_many_versions_to_check()
+    {
+        var from = _store.Set("quiet/a", "x").Revision + 1;
+        Compact();
+        _store.With(new KeyValueLimits());
+        for (var version = 1; version < Compactor.MaxVersionsPerResume; version++)
+        {
+            _store.Set("quiet/a", "x");
+        }
+
+        Assert.Equal(0, _store.Watch("quiet/", from).CompactedRevision);
+        _store.Set("quiet/a", "x");
         Assert.NotEqual(0, _store.Watch("quiet/", from).CompactedRevision);
     }
 
