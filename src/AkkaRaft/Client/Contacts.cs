@@ -45,7 +45,9 @@ internal sealed class Contacts : IServerView
         _associations.LiftsQuarantines |= settings.LiftQuarantine;
         _dials = DialResults.Of(context.System);
         _routes = new Routes(settings.Gateway);
-        _leaderless = new AssociationMonitor(settings.ReconnectAfter);
+
+        // Closing a working connection loses the messages of other actors, and does not help if no node has a leader. So back off further.
+        _leaderless = new AssociationMonitor(settings.ReconnectAfter, maxFactor: 8);
         _hasGivenGateway = settings.Gateway is not null;
         _ownAddress = ((ExtendedActorSystem)context.System).Provider.DefaultAddress;
         foreach (var path in contactPaths)

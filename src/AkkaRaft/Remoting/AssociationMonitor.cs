@@ -16,10 +16,10 @@ internal enum ContactGap
 /// Decides when to check or replace an association. Akka.Remote can keep an association that the peer no longer reads from, without an
 /// error on either side. Only incoming messages prove that the association works.
 /// </summary>
-internal sealed class AssociationMonitor(TimeSpan timeout)
+/// <param name="timeout">How long to wait before the first reconnect. Each further one waits twice as long.</param>
+/// <param name="maxFactor">The longest wait, as a multiple of the timeout.</param>
+internal sealed class AssociationMonitor(TimeSpan timeout, int maxFactor = 4)
 {
-    private const int MaxFactor = 4;
-
     private int _factor = 1;
     private int _echoes;
     private TimeSpan? _checkedAt;
@@ -75,7 +75,7 @@ internal sealed class AssociationMonitor(TimeSpan timeout)
         // Checks are sent only along with requests, which may be far apart. Allow time for the check's reply before reconnecting.
         if (now - _since >= timeout * _factor && now - _checkedAt >= timeout / 4)
         {
-            _factor = Math.Min(_factor * 2, MaxFactor);
+            _factor = Math.Min(_factor * 2, maxFactor);
             _since = now;
             _checkedAt = null;
             return ContactGap.Long;

@@ -15,6 +15,17 @@ public sealed class AssociationMonitorTests
     }
 
     [Fact]
+    public void A_higher_limit_lets_the_pauses_double_once_more()
+    {
+        var watch = new AssociationMonitor(TimeSpan.FromSeconds(1), maxFactor: 8);
+        var requests = Enumerable.Range(0, 100).Select(quarter => TimeSpan.FromSeconds(quarter / 4.0));
+
+        var due = requests.Where(now => watch.Asked(now, echoes: 0) == ContactGap.Long);
+
+        Assert.Equal([1, 3, 7, 15, 23], due.Select(time => time.TotalSeconds));
+    }
+
+    [Fact]
     public void Sending_alone_keeps_nothing_alive_and_one_answer_does()
     {
         for (var at = 0; at < 10_000; at += 100)
