@@ -13,13 +13,17 @@ public sealed class RaftErrorsTests
     [Theory]
     [InlineData(RejectionReason.InvalidCommand, 400, "")]
     [InlineData(RejectionReason.TooLarge, 400, "")]
+    [InlineData(RejectionReason.Unreadable, 500, "")]
+    [InlineData(RejectionReason.WrongCluster, 500, "")]
     [InlineData(RejectionReason.NoLeaderKnown, 503, "")]
+    [InlineData(RejectionReason.EventBacklog, 503, "1")]
     [InlineData(RejectionReason.Overloaded, 503, "1")]
     public async Task A_rejected_command_may_be_sent_again_only_if_it_can_succeed(RejectionReason reason, int status, string retryAfter) =>
         Assert.Equal((status, retryAfter), await AnswerToAsync(new ProposalRejectedException(reason, "why", None)));
 
     [Theory]
     [InlineData(RejectionReason.InvalidCommand, false, 400, "")]
+    [InlineData(RejectionReason.WrongCluster, false, 500, "")]
     [InlineData(null, true, 500, "")]
     [InlineData(null, false, 503, "")]
     [InlineData(RejectionReason.Overloaded, false, 503, "1")]

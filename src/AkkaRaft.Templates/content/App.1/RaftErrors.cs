@@ -33,6 +33,10 @@ internal static class RaftErrors
         // Apply has thrown. The command had no effect, and would probably throw again.
         CommandFailedException => Status422UnprocessableEntity,
 
+        // The deployment is wrong, and only an operator can change that.
+        ProposalRejectedException { Reason: RejectionReason.Unreadable or RejectionReason.WrongCluster } => Status500InternalServerError,
+        QueryFailedException { Reason: RejectionReason.Unreadable or RejectionReason.WrongCluster } => Status500InternalServerError,
+
         // Nothing has changed, so the caller can try again.
         ProposalRejectedException or QueryFailedException { IsFinal: false } => Status503ServiceUnavailable,
 
@@ -44,5 +48,6 @@ internal static class RaftErrors
     };
 
     private static bool IsOverload(RaftRequestException failure) => failure
-        is ProposalRejectedException { Reason: RejectionReason.Overloaded } or QueryFailedException { Reason: RejectionReason.Overloaded };
+        is ProposalRejectedException { Reason: RejectionReason.Overloaded or RejectionReason.EventBacklog }
+        or QueryFailedException { Reason: RejectionReason.Overloaded };
 }
