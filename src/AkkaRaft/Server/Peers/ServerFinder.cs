@@ -21,6 +21,7 @@ internal sealed class ServerFinder(RaftSettings settings, IServerNodes nodes, st
 
     private readonly RaftServerLogger _logger = new(BoundedLog.For(Context), settings, LogLevel.InfoLevel);
     private readonly Address _ownNode = ((ExtendedActorSystem)Context.System).Provider.DefaultAddress;
+    private readonly Associations _associations = Associations.Of(Context.System, settings.LiftQuarantine);
     private int _turn;
     private int _refusals;
     private TimeSpan _nextReview;
@@ -59,6 +60,8 @@ internal sealed class ServerFinder(RaftSettings settings, IServerNodes nodes, st
 
         foreach (var node in table.TakeDue(Now, Interval))
         {
+            // Akka.Cluster quarantines a node that it removes, although its server may still run.
+            _associations.LiftQuarantine(node);
             Context.ActorSelection(node + path).Tell(new GetStatus());
         }
 

@@ -24,6 +24,9 @@ internal sealed class ServerTable(RaftMember self, string clusterId, TimeSpan re
     private readonly Dictionary<ServerId, Sighting> _servers = [];
     private RaftStatus? _own;
 
+    /// <summary>This server's history. While it has none, that of a server in Akka.Cluster, or else 0.</summary>
+    private long _history;
+
     /// <summary>A node with a better claim to this server's id. It is set only if that lasts long enough to rule out a restart.</summary>
     public Address? Double { get; private set; }
 
@@ -99,6 +102,11 @@ internal sealed class ServerTable(RaftMember self, string clusterId, TimeSpan re
         }
 
         node.OnAnswer(answer.Server, askAt: now + RefreshInterval);
+        if (answer.History != 0 && (from == self.Node || _history == 0))
+        {
+            _history = answer.History;
+        }
+
         if (from == self.Node)
         {
             _own = answer;
@@ -117,7 +125,7 @@ internal sealed class ServerTable(RaftMember self, string clusterId, TimeSpan re
         }
 
         // This is how two servers that have both moved find each other through a third.
-        foreach (var member in answer.Members.Where(member => member.Address.Length > 0 && answer.History == _own?.History))
+        foreach (var member in answer.Members.Where(member => member.Address.Length > 0 && answer.History == _history))
         {
             Hint(member.Node, now);
         }
@@ -129,7 +137,7 @@ internal sealed class ServerTable(RaftMember self, string clusterId, TimeSpan re
     /// </summary>
     private bool Counts(RaftStatus answer, ProbedNode node)
     {
-        var sharesHistory = _own is { History: not 0 } && (answer.History == _own.History || answer.History == 0);
+        var sharesHistory = _history != 0 && (answer.History == _history || answer.History == 0);
         return answer.ClusterId == clusterId && answer.DownReason is null && (node.Member is not null || sharesHistory);
     }
 

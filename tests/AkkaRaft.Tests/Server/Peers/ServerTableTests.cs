@@ -131,6 +131,20 @@ public sealed class ServerTableTests
     }
 
     [Fact]
+    public void A_server_without_data_finds_its_double_through_the_list_of_a_member()
+    {
+        for (var second = 0; second <= 3; second++)
+        {
+            PollAt(second, Own, First);
+            Answer(Own, StatusOf(Self) with { History = 0 });
+            Answer(First, StatusOf(Other) with { Members = [new RaftMember(Self, $"{Second.Address}")] });
+            Answer(Second, StatusOf(Self) with { Leader = Other });
+        }
+
+        Assert.Equal(Second.Address, _table.Double);
+    }
+
+    [Fact]
     public void A_node_that_does_not_answer_is_asked_more_and_more_rarely()
     {
         var asked = Enumerable.Range(0, 200).Where(tenth => PollAt(tenth / 10.0, First).Count > 0);
