@@ -12,7 +12,7 @@ internal static class DownedNode
     /// </summary>
     public const string Description =
         "Akka.Cluster has downed this node. Its replicas keep working, but it runs no Sharding or Singletons. Restart it once Raft is"
-        + " ready on all nodes, even if they have not joined Akka.Cluster";
+        + " ready on all nodes that have their data, even if they have not joined Akka.Cluster";
 
     /// <summary>
     /// Whether Akka.Cluster has downed this node. A graceful shutdown also stops Akka.Cluster, but does not count. Thread-safe.

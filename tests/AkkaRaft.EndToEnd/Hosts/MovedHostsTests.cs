@@ -54,6 +54,24 @@ public sealed class MovedHostsTests : IDisposable
     }
 
     [Fact]
+    public async Task The_advice_of_a_downed_host_also_works_if_another_returns_without_its_data()
+    {
+        var hosts = await FormAsync();
+        var survivor = hosts[0];
+        Kill(hosts[1..]);
+        await AwaitAnswerAsync(survivor, "health", "Restart it once Raft is ready on all nodes that have their data");
+        Directory.Delete(Path.Combine(_folder.Path, "node3"), recursive: true);
+
+        var restarted = NewPort();
+        var withData = Start("node2", NewPort(), survivor.Port, restarted);
+        var empty = Start("node3", NewPort(), survivor.Port, restarted);
+        await AwaitReadyAsync([survivor, withData]);
+        Assert.Equal(0, await survivor.Process.TerminateAsync());
+
+        await AwaitWholeClusterAsync([Start("node1", restarted, restarted), withData, empty]);
+    }
+
+    [Fact]
     public async Task Hosts_that_are_all_downed_go_on_writing_and_can_be_restarted_one_by_one()
     {
         var hosts = await ReturnAtOnceAsync();
@@ -96,6 +114,28 @@ public sealed class MovedHostsTests : IDisposable
 
         await copy.Process.PrintsAsync($"the server at {AddressAt(hosts[2].Port)} is already running with that id");
         Assert.DoesNotContain(hosts, host => host.Process.Output.Contains($"node3 at {AddressAt(port)}"));
+        await AwaitReadyAsync(hosts);
+        await AwaitWritesAsync(hosts);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_empty_server_leaves_its_id_to_a_downed_one_that_still_runs(bool joinsBeforeTheRemoval)
+    {
+        var hosts = await FormAsync();
+        using var elsewhere = new TemporaryFolder();
+        Signals.Pause(hosts[2].Process.Id);
+        await AwaitAnswerAsync(hosts[0], "members", "2");
+        Signals.Resume(hosts[2].Process.Id);
+        if (!joinsBeforeTheRemoval)
+        {
+            await AwaitAnswerAsync(hosts[2], "health", DownedNode.Description);
+        }
+
+        var empty = StartIn(elsewhere.Path, "node3", NewPort(), hosts[0].Port);
+
+        await empty.Process.PrintsAsync($"the server at {AddressAt(hosts[2].Port)} is already running with that id");
         await AwaitReadyAsync(hosts);
         await AwaitWritesAsync(hosts);
     }

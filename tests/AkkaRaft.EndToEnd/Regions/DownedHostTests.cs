@@ -59,21 +59,39 @@ public sealed class DownedHostTests : IDisposable
         await _hosts[3].PrintsAsync(Advice);
 
         // Each gets other seed nodes, so that they do not meet in Akka.Cluster.
-        StartAt(Ports.Row(2 * FrontEnd), 1);
-        StartAt(Ports.Row(2 * FrontEnd), 2);
+        StartAt(Ports.Row(2 * FrontEnd), node: 1);
+        StartAt(Ports.Row(2 * FrontEnd), node: 2);
 
         await Eventually.IsTrueAsync("all nodes to be ready", async () => (await GroupsAsync()).ExitCode == 0);
     }
 
-    private void Start(params int[] nodes) => StartAt(_firstPort, nodes);
-
-    private void StartAt(int firstPort, params int[] nodes)
+    [Fact]
+    public async Task A_node_that_has_lost_its_disk_is_replaced_after_the_downed_one_has_restarted()
     {
-        foreach (var node in nodes)
-        {
-            string[] command = ["dotnet", typeof(WebHostCommand).Assembly.Location, Name, $"{node}", $"{firstPort}", _tls.Folder];
-            _hosts[node] = new RunningProgram(_folder.Path, command);
-        }
+        Start(1, 2, 3);
+        await AwaitAnswerAsync(3, "members", "3");
+        await AwaitAnswerAsync(3, "health", "Healthy");
+        Kill(1, 2);
+        await _hosts[3].PrintsAsync(Advice);
+        Directory.Delete(Path.Combine(_folder.Path, "node1"), recursive: true);
+
+        Start(2);
+        await Eventually.IsTrueAsync("every group to have a leader", async () =>
+            (await GroupsAsync()).Output is var groups && groups.Contains("2 of 3 working voters") && !groups.Contains("no leader"));
+        Assert.Equal(0, await _hosts[3].TerminateAsync());
+        Kill(3);
+        Start(3);
+        StartAt(_firstPort, node: 1, "--join");
+
+        await Eventually.IsTrueAsync("all nodes to be ready", async () => (await GroupsAsync()).ExitCode == 0);
+    }
+
+    private void Start(params int[] nodes) => Array.ForEach(nodes, node => StartAt(_firstPort, node));
+
+    private void StartAt(int firstPort, int node, params string[] options)
+    {
+        string[] command = ["dotnet", typeof(WebHostCommand).Assembly.Location, Name, $"{node}", $"{firstPort}", _tls.Folder, .. options];
+        _hosts[node] = new RunningProgram(_folder.Path, command);
     }
 
     private void Kill(params int[] nodes)

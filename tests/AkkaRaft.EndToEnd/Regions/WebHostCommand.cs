@@ -28,11 +28,12 @@ internal static class WebHostCommand
         var node = new Argument<int>("NODE") { Description = "1 to 4." };
         var port = new Argument<int>("PORT") { Description = "The first of eight ports." };
         var certificates = new Argument<string>("CERTIFICATES") { Description = "The folder with the certificates." };
-        var command = new Command(Name) { node, port, certificates };
+        var join = new Option<bool>("--join") { Description = "Join the region with an empty directory." };
+        var command = new Command(Name) { node, port, certificates, join };
         command.Hidden = true;
         command.SetAction(async parsed =>
         {
-            await RunAsync(parsed.GetValue(node), parsed.GetValue(port), parsed.GetRequiredValue(certificates));
+            await RunAsync(parsed.GetValue(node), parsed.GetValue(port), parsed.GetRequiredValue(certificates), parsed.GetValue(join));
             return Environment.ExitCode;
         });
         return command;
@@ -40,11 +41,11 @@ internal static class WebHostCommand
 
     public static string UrlOf(int node, int firstPort) => $"http://127.0.0.1:{firstPort + FrontEnd + node - 1}";
 
-    private static async Task RunAsync(int node, int firstPort, string certificates)
+    private static async Task RunAsync(int node, int firstPort, string certificates, bool join)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Services.AddHealthChecks().AddRaft();
-        builder.Services.AddAkka("web", akka => Configure(akka, node, firstPort, certificates));
+        builder.Services.AddAkka("web", akka => Configure(akka, node, firstPort, certificates, join));
         var app = builder.Build();
         app.MapGet("/members", (Akka.Actor.ActorSystem system) =>
             Cluster.Get(system).State.Members.Count(member => member.Status == Akka.Cluster.MemberStatus.Up));
@@ -56,7 +57,7 @@ internal static class WebHostCommand
         await app.RunAsync(UrlOf(node, firstPort));
     }
 
-    private static void Configure(AkkaConfigurationBuilder akka, int node, int firstPort, string certificates)
+    private static void Configure(AkkaConfigurationBuilder akka, int node, int firstPort, string certificates, bool join)
     {
         var own = Path.Combine(certificates, node == FrontEnd ? "client" : $"node{node}");
         string[] seeds = [.. Enumerable.Range(firstPort, 3).Select(port => $"akka.ssl.tcp://web@127.0.0.1:{port}")];
@@ -69,7 +70,12 @@ internal static class WebHostCommand
         if (node != FrontEnd)
         {
             var extractor = HashCodeMessageExtractor.Create(4, _ => null);
-            akka.WithRaftRegion<Counter>("counters", extractor, region => region.UseSqlite($"node{node}").Role = Role);
+            akka.WithRaftRegion<Counter>("counters", extractor, region =>
+            {
+                region.UseSqlite($"node{node}");
+                region.Role = Role;
+                region.Join = join;
+            });
         }
     }
 }
