@@ -12,8 +12,10 @@ namespace AkkaRaft.EndToEnd.Etcd;
 public sealed class DotnetEtcdTests
 {
     /// <summary>The client resumes after the last revision that it has seen. Its callbacks for events never learn of a cancellation.</summary>
-    [Fact]
-    public async Task A_quiet_watch_that_resumes_after_a_compaction_is_logged_and_can_begin_again()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_quiet_watch_survives_a_restart_or_is_logged_and_can_begin_again(bool clientCompacts)
     {
         await using var cluster = await TestCluster.StartWithEtcdAsync(nodes: 1, "akkaraft.limits.history-size = 1MiB");
         using var etcd = new EtcdClient(cluster.EtcdUrls[0]);
@@ -25,15 +27,24 @@ public sealed class DotnetEtcdTests
             await etcd.PutAsync("busy", new string('x', 100_000));
         }
 
+        if (clientCompacts)
+        {
+            await etcd.CompactAsync(new CompactionRequest { Revision = (await etcd.GetAsync("quiet")).Header.Revision });
+        }
+
         await cluster.KillAsync(0);
         cluster.StartNode(0);
-        await responses.Reader.ReadAllAsync(deadline.Token).FirstAsync(response => response.Canceled);
-        await ReadAndWatchAsync();
-        await etcd.PutAsync("quiet", "changed");
+        if (clientCompacts)
+        {
+            await responses.Reader.ReadAllAsync(deadline.Token).FirstAsync(response => response.Canceled);
+            await ReadAndWatchAsync();
+        }
+
+        await cluster.SetAsync("quiet", "changed");
 
         var next = await responses.Reader.ReadAllAsync(deadline.Token).FirstAsync(response => response.Events.Count > 0);
         Assert.Equal("changed", next.Events[0].Kv.Value.ToStringUtf8());
-        Assert.Contains("Canceled a watch", cluster.LastLines(0));
+        Assert.Equal(clientCompacts, cluster.LastLines(0).Contains("Canceled a watch"));
 
         async Task ReadAndWatchAsync()
         {
