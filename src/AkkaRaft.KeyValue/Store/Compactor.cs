@@ -7,8 +7,8 @@ namespace AkkaRaft.KeyValue.Store;
 internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
 {
     /// <summary>
-    /// How many versions of its keys are checked to resume a watch. That takes about a millisecond, during which commands wait, and
-    /// hundreds of watches may resume at once.
+    /// How many versions of its keys are checked to resume a watch. Commands wait during the check, and hundreds of watches may
+    /// resume at once.
     /// </summary>
     public const int MaxVersionsPerResume = 10_000;
 

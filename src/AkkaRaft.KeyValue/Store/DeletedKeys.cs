@@ -66,7 +66,7 @@ internal readonly struct DeletedKeys(IList<DeletedSpan> spans)
         return low;
     }
 
-    /// <summary>Merges the neighbors that share the longest prefixes, so that deletes in one busy folder do not cover the others.</summary>
+    /// <summary>Merges the neighbors that share the longest prefixes, so that deletes under a busy prefix do not cover others.</summary>
     private void MergeClosestHalf()
     {
         DeletedSpan[] former = [.. spans];

@@ -52,11 +52,7 @@ public sealed class DownedHostTests : IDisposable
     [Fact]
     public async Task Two_nodes_that_return_at_new_addresses_find_the_downed_third_and_each_other()
     {
-        Start(1, 2, 3);
-        await AwaitAnswerAsync(3, "members", "3");
-        await AwaitAnswerAsync(3, "health", "Healthy");
-        Kill(1, 2);
-        await _hosts[3].PrintsAsync(Advice);
+        await LeaveOnlyTheThirdAsync();
 
         // Each gets other seed nodes, so that they do not meet in Akka.Cluster.
         StartAt(Ports.Row(2 * FrontEnd), node: 1);
@@ -68,11 +64,7 @@ public sealed class DownedHostTests : IDisposable
     [Fact]
     public async Task A_node_that_has_lost_its_disk_is_replaced_after_the_downed_one_has_restarted()
     {
-        Start(1, 2, 3);
-        await AwaitAnswerAsync(3, "members", "3");
-        await AwaitAnswerAsync(3, "health", "Healthy");
-        Kill(1, 2);
-        await _hosts[3].PrintsAsync(Advice);
+        await LeaveOnlyTheThirdAsync();
         Directory.Delete(Path.Combine(_folder.Path, "node1"), recursive: true);
 
         Start(2);
@@ -84,6 +76,16 @@ public sealed class DownedHostTests : IDisposable
         StartAt(_firstPort, node: 1, "--join");
 
         await Eventually.IsTrueAsync("all nodes to be ready", async () => (await GroupsAsync()).ExitCode == 0);
+    }
+
+    /// <summary>Starts three nodes, kills two, and waits until Akka.Cluster has downed the third.</summary>
+    private async Task LeaveOnlyTheThirdAsync()
+    {
+        Start(1, 2, 3);
+        await AwaitAnswerAsync(3, "members", "3");
+        await AwaitAnswerAsync(3, "health", "Healthy");
+        Kill(1, 2);
+        await _hosts[3].PrintsAsync(Advice);
     }
 
     private void Start(params int[] nodes) => Array.ForEach(nodes, node => StartAt(_firstPort, node));

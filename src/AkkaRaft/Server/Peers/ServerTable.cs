@@ -15,6 +15,7 @@ internal sealed class ServerTable(RaftMember self, string clusterId, TimeSpan re
 
     /// <summary>How often a server that answers is asked again, for the addresses that it knows.</summary>
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(1);
+
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
 
     /// <summary>How long a node outside of Akka.Cluster is asked after its last hint. Each status that lists it is a hint.</summary>
