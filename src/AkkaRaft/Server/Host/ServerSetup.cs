@@ -34,9 +34,10 @@ internal sealed record ServerSetup(RaftSettings Settings)
     /// <summary>
     /// Where the server remembers how far it has applied. A server without a directory forgets its mark with the process.
     /// </summary>
+    /// <remarks>The server opens the slot, and its state machine writes to it. Their threads may ask for it at the same moment.</remarks>
     public MarkSlot Mark
     {
-        get => field ??= Data is null ? new MarkSlot { IsVolatile = true } : new MarkSlot(OpenMarks);
+        get => field ?? LazyInitializer.EnsureInitialized(ref field, CreateMark);
         init;
     }
 
@@ -98,6 +99,8 @@ internal sealed record ServerSetup(RaftSettings Settings)
 
     private static string ContactOf(ActorSystem system, IActorRef supervisor) =>
         supervisor.Path.ToStringWithAddress(((ExtendedActorSystem)system).Provider.DefaultAddress);
+
+    private MarkSlot CreateMark() => Data is null ? new MarkSlot { IsVolatile = true } : new MarkSlot(OpenMarks);
 
     private MarkFile OpenMarks() => _marks ??= new MarkFile(Data!.Path, MarkFile.CurrentBoot());
 }
