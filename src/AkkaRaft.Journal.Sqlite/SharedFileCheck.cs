@@ -91,7 +91,7 @@ internal static class SharedFileCheck
             // SQLite also takes a URI, such as file:raft.db?mode=rw.
             var name = SqliteFile.NameOf(connectionString);
             var path = name.StartsWith(UriScheme, StringComparison.Ordinal) ? name[UriScheme.Length..].Split('?')[0] : name;
-            return Path.GetFullPath(path) == file;
+            return FileNames.PathComparer.Equals(Path.GetFullPath(path), file);
         }
         catch (Exception failure) when (failure is ArgumentException or FormatException or OverflowException)
         {

@@ -77,7 +77,8 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
     /// <summary>Returns why another region of the backup would not get its state from it, which would break their sagas.</summary>
     private static string? WhyNotRestored(HostedRegion other, string path, string checksum)
     {
-        if (other.Options is not { RestoreFrom: { } option, DataDirectory: { } directory } || Path.GetFullPath(option) != path)
+        if (other.Options is not { RestoreFrom: { } option, DataDirectory: { } directory }
+            || !FileNames.PathComparer.Equals(Path.GetFullPath(option), path))
         {
             return $"it also has the region '{other.Name}', whose {nameof(RaftRegionOptions.RestoreFrom)} does not name this file";
         }

@@ -101,7 +101,7 @@ internal sealed class DataDirectory : IDisposable
     public IReadOnlyList<OtherJournal> KnownJournals(string forSqlite, string forFileJournal) =>
     [
         new(Combine(Path, "raft.db"), forSqlite),
-        new(Combine(Path, "file-journal", Owner.Server), forFileJournal),
+        new(Combine(Path, "file-journal", FileNames.Of(Owner.Server)), forFileJournal),
     ];
 
     /// <summary>Checks the journal, or creates it. A failure leaves the directory locked, for a repair or a retry.</summary>
@@ -328,7 +328,7 @@ internal sealed class DataDirectory : IDisposable
     /// </summary>
     private void RefuseOtherJournal()
     {
-        var own = OwnJournal().Select(WithoutLinks).ToList();
+        var own = OwnJournal().Select(WithoutLinks).ToHashSet(FileNames.PathComparer);
         if (OtherJournals().FirstOrDefault(other => other.HasData && !own.Contains(WithoutLinks(other.Path))) is { } found)
         {
             var advice = Journal.Files is { } files && files.Exists(Owner.Server)

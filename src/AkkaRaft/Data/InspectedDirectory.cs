@@ -43,7 +43,7 @@ internal sealed record InspectedDirectory(
     public static InspectedDirectory Of(
         string path, DirectoryIdentity identity, InspectedJournal journal, string snapshots, Func<string, InspectedSnapshot> readSnapshot)
     {
-        var files = Directory.Exists(snapshots) ? Directory.GetFiles(snapshots, $"*{SnapshotFolder.Ending}") : [];
+        var files = FileNames.In(snapshots, SnapshotFolder.Ending);
         Array.Sort(files, StringComparer.Ordinal);
         return new InspectedDirectory(path, identity, journal, [.. files.Select(readSnapshot)]);
     }

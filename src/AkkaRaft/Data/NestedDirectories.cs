@@ -19,7 +19,8 @@ internal static class NestedDirectories
     /// <summary>Returns which directory is in the way, or null. The path is full, and has no links.</summary>
     public static string? WhyNested(string path, DirectoryIdentity owner)
     {
-        if (ParentsOf(path).FirstOrDefault(parent => Locked.Values.Contains(parent) || OwnerOf(parent) is not null) is { } outer)
+        var locked = Locked.Values.ToHashSet(FileNames.PathComparer);
+        if (ParentsOf(path).FirstOrDefault(parent => locked.Contains(parent) || OwnerOf(parent) is not null) is { } outer)
         {
             return $"it is inside the data directory {outer}";
         }
@@ -27,7 +28,7 @@ internal static class NestedDirectories
         // A mount point cannot be renamed, so an operator may have moved the owner's former files into a folder of it.
         var files = Directory.Exists(path) ? Directory.GetFiles(path, DirectoryIdentity.FileName, Below) : [];
         var others = files.Select(DiskSync.ParentOf).Where(folder => OwnerOf(folder) is { } other && other.Cluster != owner.Cluster);
-        var inner = others.Concat(Locked.Values).FirstOrDefault(folder => ParentsOf(folder).Contains(path));
+        var inner = others.Concat(locked).FirstOrDefault(folder => ParentsOf(folder).Contains(path, FileNames.PathComparer));
         return inner is null ? null : $"it contains the data directory {inner}";
     }
 

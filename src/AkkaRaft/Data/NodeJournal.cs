@@ -2,6 +2,7 @@ using System.Reflection;
 using Akka.Configuration;
 using AkkaRaft.Journal.Files;
 using AkkaRaft.Settings;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Data;
 
@@ -152,7 +153,7 @@ internal static class NodeJournal
 
         if (config.GetString($"{FilePlugin}.directory") is { Length: > 0 } folder)
         {
-            others.Add(new OtherJournal(Path.Combine(folder, directory.Owner.Server), forFileJournal));
+            others.Add(new OtherJournal(Path.Combine(folder, FileNames.Of(directory.Owner.Server)), forFileJournal));
         }
 
         return others;

@@ -136,7 +136,7 @@ internal sealed class SnapshotFileReader : ForwardStream
         return length;
     }
 
-    private static LinkedFile FromProto(Wire.Proto.LinkedFile file) => LinkedFile.IsValidName(file.Name)
+    private static LinkedFile FromProto(Wire.Proto.LinkedFile file) => FileNames.IsPortable(file.Name)
         ? new LinkedFile(file.Name, ProtoReader.Number(file.SizeBytes), Convert.ToHexStringLower(file.Checksum.Span), file.IsShared)
         : throw new InvalidDataException("The snapshot lists a file whose name is not valid.");
 

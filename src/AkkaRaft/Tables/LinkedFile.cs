@@ -9,9 +9,5 @@ namespace AkkaRaft.Tables;
 /// <param name="IsShared">Whether snapshots and working copies have hard links to it (<see cref="IStorageEngine.IsImmutable"/>).</param>
 internal sealed record LinkedFile(string Name, long SizeBytes, string Checksum, bool IsShared)
 {
-    /// <summary>Whether a name from a peer or from a file stays inside its folder.</summary>
-    public static bool IsValidName(string name) =>
-        name is [not '.', ..] && name.All(each => char.IsAsciiLetterOrDigit(each) || each is '.' or '-' or '_');
-
     public KnownFile In(string folder) => new(Path.Combine(folder, Name), SizeBytes, Checksum);
 }

@@ -111,11 +111,11 @@ public sealed class FailedWriteTests : JournalProbe
     }
 
     [Fact]
-    public void A_persistence_id_that_is_not_text_or_too_long_for_a_folder_is_refused()
+    public void A_persistence_id_that_is_not_text_or_too_long_is_refused()
     {
         Refused("half a character: \ud800", "");
-        Refused(new string('n', 201), "needs 201 characters");
-        WriteTexts(new string('n', 200), 1, 1);
+        Refused(new string('n', 256), "has 256 characters");
+        WriteTexts(new string('€', 255), 1, 1);
 
         void Refused(string id, string why)
         {

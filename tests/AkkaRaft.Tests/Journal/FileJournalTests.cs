@@ -56,7 +56,7 @@ public sealed class FileJournalTests : JournalProbe
     [Fact]
     public void Ids_have_logs_of_their_own()
     {
-        string[] ids = ["p-1", "p/1", "P-1", ".", "..", "p 1", "ä"];
+        string[] ids = ["p-1", "p/1", "P-1", ".", "..", "p 1", "p_1", "p-1.", "nul", "com1.log", "ä"];
         foreach (var id in ids)
         {
             Write(id, 1, $"of {id}");
@@ -65,6 +65,18 @@ public sealed class FileJournalTests : JournalProbe
         Reopen();
 
         Assert.All(ids, id => Assert.Equal((1L, $"of {id}"), Assert.Single(Replay(id).Replayed)));
+    }
+
+    /// <summary>macOS adds such a file for each one that it puts into an archive, or copies to another file system.</summary>
+    [Fact]
+    public void The_attributes_of_a_segment_from_macOS_are_not_damage()
+    {
+        Write(Id, 1, "event");
+        File.WriteAllText(Path.Combine(LogFolder(Id), $"._{Path.GetFileName(Segments(Id)[0])}"), "attributes");
+
+        Reopen();
+
+        Assert.Equal((1L, "event"), Assert.Single(Replay(Id).Replayed));
     }
 
     [Fact]

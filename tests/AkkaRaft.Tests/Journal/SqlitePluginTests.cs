@@ -184,6 +184,8 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
         Assert.Contains("the plugin carts", Assert.Throws<RaftJournalException>(() => RefuseShared(carts)).Message);
         var asUri = $"carts.connection-string = {HoconText.Quote($"Filename=file:{Database}?mode=rw")}";
         Assert.Contains("the plugin carts", Assert.Throws<RaftJournalException>(() => RefuseShared(asUri)).Message);
+        var respelled = $"carts.connection-string = {HoconText.Quote($"Filename={Folders.Respelled(Database)}")}";
+        Assert.Contains("the plugin carts", Assert.Throws<RaftJournalException>(() => RefuseShared(respelled)).Message);
         Execute("CREATE TABLE customers (name)");
         Assert.Contains("the table 'customers'", Assert.Throws<RaftJournalException>(Prepare).Message);
 

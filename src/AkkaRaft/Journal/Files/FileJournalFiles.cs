@@ -18,7 +18,7 @@ internal sealed class FileJournalFiles(string directory) : IJournalFiles
         .Where(log => !Path.GetFileName(log).Contains(IJournalFiles.SetAsideMark, StringComparison.Ordinal))
         .Where(log => LogFolder.Files(log).Length > 0)
         .Select(Path.GetFileName)
-        .FirstOrDefault(owner => owner != serverId);
+        .FirstOrDefault(owner => owner != FileNames.Of(serverId));
 
     public IEnumerable<string> PathsOf(string serverId) => [LogFolder.Of(directory, serverId)];
 

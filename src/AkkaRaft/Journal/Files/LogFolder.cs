@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using AkkaRaft.Storage;
 
 namespace AkkaRaft.Journal.Files;
@@ -9,34 +8,20 @@ internal static class LogFolder
 {
     private const string Ending = ".segment";
 
-    // Most file systems allow 255 characters. This leaves room for the suffix of a folder that a repair sets aside.
-    private const int MaxNameLength = 200;
+    /// <summary>The longest id. As UTF-8, it fits into a <see cref="SegmentHeader"/>.</summary>
+    private const int MaxIdLength = 255;
 
-    /// <summary>A strict encoding. It rejects unpaired surrogates, which would map different persistence ids to one folder.</summary>
-    private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
-
-    /// <summary>Returns a log's folder. Unusual characters and a leading dot are escaped, so that no id can leave the directory.</summary>
-    public static string Of(string directory, string persistenceId)
-    {
-        var name = new StringBuilder();
-        foreach (var part in Utf8.GetBytes(persistenceId))
-        {
-            var isPlain = char.IsAsciiLetterOrDigit((char)part) || part is (byte)'-' or (byte)'_' || (part == '.' && name.Length > 0);
-            name.Append(isPlain ? ((char)part).ToString() : $"%{part:X2}");
-        }
-
-        return name.Length is > 0 and <= MaxNameLength
-            ? Path.Combine(directory, name.ToString())
-            : throw new ArgumentException(
-                $"The persistence id '{persistenceId}' needs {name.Length} characters for its folder name;"
-                + $" 1 to {MaxNameLength} are allowed.");
-    }
+    /// <summary>Returns a log's folder.</summary>
+    public static string Of(string directory, string persistenceId) => persistenceId.Length is > 0 and <= MaxIdLength
+        ? Path.Combine(directory, FileNames.Of(persistenceId))
+        : throw new ArgumentException(
+            $"The persistence id '{persistenceId}' has {persistenceId.Length} characters; 1 to {MaxIdLength} are allowed.");
 
     public static string SegmentPath(string folder, long segment) => Path.Combine(folder, $"{segment:D10}{Ending}");
 
     public static string EndMarkPath(string folder) => Path.Combine(folder, "end");
 
-    public static string[] Files(string folder) => Directory.Exists(folder) ? Directory.GetFiles(folder, "*" + Ending) : [];
+    public static string[] Files(string folder) => FileNames.In(folder, Ending);
 
     /// <summary>The segment files in order. Throws unless their numbers are consecutive.</summary>
     public static IReadOnlyList<string> Segments(string folder)

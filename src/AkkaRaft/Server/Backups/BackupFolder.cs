@@ -13,7 +13,7 @@ internal sealed class BackupFolder(RaftSettings settings, string owner)
     private const string TimeFormat = "yyyyMMdd'T'HHmmss.fff'Z'";
 
     private readonly string _directory = Path.GetFullPath(settings.BackupDirectory);
-    private readonly string _prefix = $"{settings.ClusterId}@{owner}@";
+    private readonly string _prefix = $"{FileNames.Of(settings.ClusterId)}@{FileNames.Of(owner)}@";
 
     /// <summary>
     /// Whether the folder lacks a backup from the last interval. The schedule follows the files, so that a server that restarts often still
@@ -30,7 +30,8 @@ internal sealed class BackupFolder(RaftSettings settings, string owner)
     public DurableFile Begin()
     {
         DiskSync.CreateDirectory(_directory);
-        return new DurableFile(Path.Combine(_directory, $"{settings.ClusterId}@{settings.ServerId}@unfinished"));
+        var name = $"{FileNames.Of(settings.ClusterId)}@{FileNames.Of(settings.ServerId.Value)}@unfinished";
+        return new DurableFile(Path.Combine(_directory, name));
     }
 
     /// <summary>
