@@ -56,6 +56,9 @@ internal static class SqliteFile
         CREATE INDEX IF NOT EXISTS tags_persistence_id_sequence_nr_idx ON tags (persistence_id, sequence_nr);
         """;
 
+    /// <summary>Outside Windows, SQLite has a limit of its own. It adds endings to the path for its other files.</summary>
+    private static readonly int MaxPathLength = (OperatingSystem.IsWindows() ? WindowsPath.MaxLength : 512) - "-journal".Length;
+
     public static string PathIn(string directory) => Path.Combine(directory, "raft.db");
 
     public static string NameOf(string connectionString) => new SqliteConnectionStringBuilder(connectionString).DataSource;
@@ -71,6 +74,12 @@ internal static class SqliteFile
         {
             throw new RaftJournalException(
                 $"The journal {file} is a URI, whose parameters can turn off locks and syncs. Set Data Source to a plain path.");
+        }
+
+        if (Path.GetFullPath(file).Length > MaxPathLength)
+        {
+            throw new RaftJournalException(
+                $"The journal {file} has a path of over {MaxPathLength} characters, which SQLite cannot open. Choose a shorter one.");
         }
 
         try

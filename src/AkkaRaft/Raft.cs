@@ -23,6 +23,7 @@ using AkkaRaft.Server.Host;
 using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Protocol;
 using AkkaRaft.Settings;
+using AkkaRaft.Storage;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft;
@@ -382,6 +383,15 @@ public sealed class Raft
         {
             throw new RaftConfigurationException(
                 "akka-raft.snapshot-directory", "empty", "UseStateOnDisk keeps the rows there. Choose a folder");
+        }
+
+        // The engine's longest path is that of a snapshot's file, so it would fail long after the start.
+        const int maxLength = WindowsPath.MaxLength - SnapshotFolder.MaxRowsPathLength;
+        if (OperatingSystem.IsWindows() && Path.GetFullPath(settings.SnapshotDirectory).Length > maxLength)
+        {
+            throw new RaftConfigurationException(
+                "akka-raft.snapshot-directory", $"'{settings.SnapshotDirectory}'",
+                $"on Windows, UseStateOnDisk needs a full path of at most {maxLength} characters. Choose a shorter one");
         }
 
         if (settings.StateMachineDispatcher == "akka.remote.default-remote-dispatcher")

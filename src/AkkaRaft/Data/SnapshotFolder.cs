@@ -16,6 +16,10 @@ namespace AkkaRaft.Data;
 internal sealed partial class SnapshotFolder(string directory, FileStream lockFile) : IDisposable
 {
     public const string Ending = ".snapshot";
+
+    /// <summary>The most that a folder of rows and one of the engine's files add to the directory's path.</summary>
+    public const int MaxRowsPathLength = 79;
+
     private const string RowsEnding = ".rows";
     private const string UnfinishedEnding = ".unfinished";
     private const string ReceivedEnding = ".part";

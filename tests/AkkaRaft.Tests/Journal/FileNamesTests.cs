@@ -87,6 +87,22 @@ public sealed class FileNamesTests : IDisposable
         Assert.Contains("it is inside the data directory", refusal.Message);
     }
 
+    [Fact]
+    public void A_path_that_is_too_long_for_SQLite_is_refused_and_works_with_the_file_journal()
+    {
+        var path = Path.Combine([_folder.Path, .. Enumerable.Repeat(new string('d', 100), 5)]);
+        using (var withSqlite = Lock(path, SqliteRaftJournal.In(path)))
+        {
+            Assert.Contains("which SQLite cannot open", Assert.Throws<RaftJournalException>(withSqlite.OpenJournal).Message);
+        }
+
+        using var withFiles = Lock(path, new FilesRaftJournal(FileJournalFiles.Of(path)));
+        withFiles.OpenJournal();
+        withFiles.WriteIdentity();
+
+        Assert.True(withFiles.HasIdentity);
+    }
+
     private static DataDirectory Lock(string path, RaftJournal journal) =>
         DataDirectory.Lock(path, journal, new DirectoryIdentity(DirectoryIdentity.LatestFormat, "app", "Node1"), Assert.Fail);
 }
