@@ -86,6 +86,21 @@ internal sealed class TlsReader(TlsFiles files)
         }
     }
 
+    /// <summary>Reloads a certificate through PKCS #12, because Windows cannot use an in-memory key for TLS.</summary>
+    private static X509Certificate2 WithStoredKey(X509Certificate2 certificate, TlsFile keyFile)
+    {
+        try
+        {
+            return X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), password: null);
+        }
+        catch (CryptographicException failure)
+        {
+            // Windows puts the key into the user's profile, and macOS into a temporary keychain.
+            var problem = $"the operating system cannot store the key ({failure.Message})";
+            throw new TlsFileException(keyFile, problem, "an account that has a user profile and can write temporary files", failure);
+        }
+    }
+
     private byte[] BytesOf(TlsFile file, string expected) =>
         _contents[file].Problem is { } problem ? throw new TlsFileException(file, problem, expected) : _contents[file].Bytes;
 
@@ -149,9 +164,7 @@ internal sealed class TlsReader(TlsFiles files)
             using var whole = isEncrypted
                 ? X509Certificate2.CreateFromEncryptedPem(bare.ExportCertificatePem(), key, password)
                 : X509Certificate2.CreateFromPem(bare.ExportCertificatePem(), key);
-
-            // Reload the certificate through PKCS #12, because Windows cannot use an in-memory key for TLS.
-            chain[0] = X509CertificateLoader.LoadPkcs12(whole.Export(X509ContentType.Pkcs12), password: null);
+            chain[0] = WithStoredKey(whole, keyFile);
             return chain;
         }
         catch (CryptographicException failure) when (isEncrypted)
@@ -179,7 +192,9 @@ internal sealed class TlsReader(TlsFiles files)
         }
         catch (CryptographicException failure)
         {
-            var problem = $"it is not a PFX file, or {(password is null ? "it needs a password" : "the password is wrong")}";
+            // The operating system may also have failed to store the key, which only its own message says.
+            var problem = $"it is not a PFX file, or {(password is null ? "it needs a password" : "the password is wrong")}"
+                + $" ({failure.Message})";
             throw new TlsFileException(file, problem, expected, failure);
         }
 
