@@ -5,11 +5,15 @@ using System.Security.Cryptography.X509Certificates;
 namespace AkkaRaft.Testing;
 
 /// <summary>A certificate authority for tests.</summary>
+/// <remarks>It keeps its key apart from its certificate, because Wine cannot join them (<see cref="Wine.PemKeys"/>).</remarks>
 public sealed class TestAuthority : IDisposable
 {
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
     private const string ClientAuthentication = "1.3.6.1.5.5.7.3.2";
+    private const int RsaBits = 2048;
     private static readonly DateTimeOffset Begin = DateTimeOffset.UtcNow.AddDays(-30);
+    private readonly AsymmetricAlgorithm _key = NewKey();
+    private readonly X500DistinguishedName _name;
     private readonly X509Certificate2 _certificate;
     private readonly CertificateRevocationListBuilder _revoked = new();
 
@@ -17,24 +21,33 @@ public sealed class TestAuthority : IDisposable
     /// <param name="parent">The CA that signs this one, or null for a root.</param>
     public TestAuthority(string name, TestAuthority? parent = null)
     {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = RequestForCa($"CN={name}", key);
-        using var signed = parent?.Sign(request, End);
-        _certificate = signed?.CopyWithPrivateKey(key) ?? request.CreateSelfSigned(Begin, End);
+        _name = new X500DistinguishedName($"CN={name}");
+        _certificate = (parent ?? this).Sign(RequestForCa(), End);
     }
 
     /// <summary>The CA's certificate.</summary>
     public string Pem => _certificate.ExportCertificatePem();
 
     /// <summary>The CA's list of revoked certificates.</summary>
-    public string Crl =>
-        PemEncoding.WriteString(
-            "X509 CRL", _revoked.Build(_certificate, crlNumber: 1, NextUpdate, HashAlgorithmName.SHA256, thisUpdate: Begin));
+    public string Crl
+    {
+        get
+        {
+            var issuer = X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
+                _certificate, includeKeyIdentifier: true, includeIssuerAndSerial: false);
+            var list = _revoked.Build(_name, Signer, crlNumber: 1, NextUpdate, HashAlgorithmName.SHA256, issuer, thisUpdate: Begin);
+            return PemEncoding.WriteString("X509 CRL", list);
+        }
+    }
 
     /// <summary>When the CA promises its next list.</summary>
     public DateTimeOffset NextUpdate { get; set; } = End;
 
     private static DateTimeOffset End => Begin.AddDays(365);
+
+    private X509SignatureGenerator Signer => _key is RSA rsa
+        ? X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pkcs1)
+        : X509SignatureGenerator.CreateForECDsa((ECDsa)_key);
 
     /// <summary>Adds the first certificate of a PEM text to <see cref="Crl"/>.</summary>
     public void Revoke(string pem)
@@ -48,8 +61,7 @@ public sealed class TestAuthority : IDisposable
     /// <param name="expired">Whether the certificate expired yesterday.</param>
     public string Certify(TestAuthority authority, bool expired = false)
     {
-        using var key = authority._certificate.GetECDsaPrivateKey()!;
-        using var certificate = Sign(RequestForCa(authority._certificate.Subject, key), expired ? DateTimeOffset.UtcNow.AddDays(-1) : End);
+        using var certificate = Sign(authority.RequestForCa(), expired ? DateTimeOffset.UtcNow.AddDays(-1) : End);
         return certificate.ExportCertificatePem();
     }
 
@@ -61,8 +73,34 @@ public sealed class TestAuthority : IDisposable
     /// <param name="daysLeft">How long the certificate is valid otherwise.</param>
     public void Issue(string folder, string name, string host = "127.0.0.1", bool expired = false, int daysLeft = 30)
     {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
+        using var key = NewKey();
+        var until = DateTimeOffset.UtcNow.AddDays(expired ? -1 : daysLeft);
+        using var certificate = Sign(RequestFor(name, host, key), until);
+        File.WriteAllText(Path.Combine(folder, $"{name}.pem"), certificate.ExportCertificatePem());
+        File.WriteAllText(Path.Combine(folder, $"{name}.key"), key.ExportPkcs8PrivateKeyPem());
+    }
+
+    /// <summary>Writes <c>NAME.pfx</c> for 127.0.0.1, without a password. It has an RSA key, the only kind that Wine can load.</summary>
+    public void IssuePfx(string folder, string name)
+    {
+        using var key = RSA.Create(RsaBits);
+        using var certificate = Sign(RequestFor(name, "127.0.0.1", key), End);
+        using var whole = certificate.CopyWithPrivateKey(key);
+        File.WriteAllBytes(Path.Combine(folder, $"{name}.pfx"), whole.Export(X509ContentType.Pkcs12));
+    }
+
+    public void Dispose()
+    {
+        _certificate.Dispose();
+        _key.Dispose();
+    }
+
+    /// <summary>ECDSA is much quicker, but Wine's NCryptCreatePersistedKey knows only RSA.</summary>
+    private static AsymmetricAlgorithm NewKey() => Wine.IsRunning ? RSA.Create(RsaBits) : ECDsa.Create(ECCurve.NamedCurves.nistP256);
+
+    private static CertificateRequest RequestFor(string name, string host, AsymmetricAlgorithm key)
+    {
+        var request = new CertificateRequest(new X500DistinguishedName($"CN={name}"), new PublicKey(key), HashAlgorithmName.SHA256);
         var hosts = new SubjectAlternativeNameBuilder();
         foreach (var each in host.Split(','))
         {
@@ -79,17 +117,12 @@ public sealed class TestAuthority : IDisposable
         request.CertificateExtensions.Add(hosts.Build());
         request.CertificateExtensions.Add(
             new X509EnhancedKeyUsageExtension([new(ServerAuthentication), new(ClientAuthentication)], critical: false));
-        var until = DateTimeOffset.UtcNow.AddDays(expired ? -1 : daysLeft);
-        using var certificate = Sign(request, until);
-        File.WriteAllText(Path.Combine(folder, $"{name}.pem"), certificate.ExportCertificatePem());
-        File.WriteAllText(Path.Combine(folder, $"{name}.key"), key.ExportPkcs8PrivateKeyPem());
+        return request;
     }
 
-    public void Dispose() => _certificate.Dispose();
-
-    private static CertificateRequest RequestForCa(string subject, ECDsa key)
+    private CertificateRequest RequestForCa()
     {
-        var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest(_name, new PublicKey(_key), HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(
             new X509BasicConstraintsExtension(certificateAuthority: true, hasPathLengthConstraint: false, 0, critical: true));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
@@ -97,5 +130,5 @@ public sealed class TestAuthority : IDisposable
     }
 
     private X509Certificate2 Sign(CertificateRequest request, DateTimeOffset until) =>
-        request.Create(_certificate, Begin.AddDays(1), until, RandomNumberGenerator.GetBytes(8));
+        request.Create(_name, Signer, Begin, until, RandomNumberGenerator.GetBytes(8));
 }

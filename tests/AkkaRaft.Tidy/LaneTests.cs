@@ -84,7 +84,7 @@ public sealed partial class LaneTests
     private static IEnumerable<AttributeSyntax> AttributesOf(MemberDeclarationSyntax member) =>
         member.AttributeLists.SelectMany(list => list.Attributes);
 
-    [GeneratedRegex(@"^([a-z-]+) +\|", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^([a-z0-9-]+) +\|", RegexOptions.Multiline)]
     private static partial Regex PartPattern();
 
     [GeneratedRegex(@"<DefaultLaneProject Include=""\$\(MSBuildThisFileDirectory\)(.+/)\*\.csproj""")]

@@ -15,8 +15,10 @@ public enum SystemPackage
     Patroni,
     PostgreSql,
     PowerShell,
+    Qemu,
     Script,
     Strace,
+    Wine,
 }
 
 /// <summary>Finds the programs that system packages install.</summary>
@@ -24,6 +26,14 @@ internal static class SystemPackages
 {
     /// <summary>The interpreter that sees Debian's Python packages; another may come first on the PATH.</summary>
     public const string Python = "/usr/bin/python3";
+
+    public const string Qemu = "qemu-aarch64-static";
+
+    /// <summary>The C library, OpenSSL and the others that .NET needs under <see cref="Qemu"/>.</summary>
+    public static readonly string Arm64Libraries = Path.Combine(Checkout.Root, "artifacts/arm64/debian");
+
+    /// <summary>The script that runs a Windows program.</summary>
+    public static readonly string Wine = Path.Combine(Checkout.Root, ".ci/wine");
 
     private static readonly string[] Browsers = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
     private static readonly Lazy<bool> CanMount = new(SmallDisk.CanMount);
@@ -62,6 +72,8 @@ internal static class SystemPackages
             SystemPackage.Patroni => "Patroni is not installed (Debian: apt-get install patroni python3-etcd postgresql etcd-client).",
             SystemPackage.Mount => "Mounting a disk in memory takes Linux, root, and mount (Debian: apt-get install mount).",
             SystemPackage.PowerShell => "This takes Linux and pwsh (dotnet tool install --global PowerShell).",
+            SystemPackage.Qemu => "QEMU or the libraries for Arm64 are missing (.ci/install qemu).",
+            SystemPackage.Wine => "Wine or the .NET SDK for Windows is missing (.ci/install wine).",
             SystemPackage.Script => "script is not installed (Debian: apt-get install bsdutils).",
             _ => $"{package} is not installed (Debian: apt-get install {package.ToString().ToLowerInvariant()}).",
         };
@@ -78,6 +90,8 @@ internal static class SystemPackages
         SystemPackage.Patroni => HasModule("patroni") && HasModule("etcd") && PostgresFolder is not null && Find("etcdctl") is not null,
         SystemPackage.PostgreSql => PostgresFolder is not null,
         SystemPackage.PowerShell => OperatingSystem.IsLinux() && Find("pwsh") is not null,
+        SystemPackage.Qemu => Find(Qemu) is not null && Directory.Exists(Arm64Libraries),
+        SystemPackage.Wine => Directory.Exists(Path.Combine(Checkout.Root, "artifacts/wine/prefix")),
         _ => Find(package.ToString().ToLowerInvariant()) is not null,
     };
 

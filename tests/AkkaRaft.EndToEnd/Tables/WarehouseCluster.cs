@@ -16,15 +16,23 @@ internal sealed class WarehouseCluster : IAsyncDisposable
     private readonly TestHosts _local = new();
     private readonly TestAuthority _authority = new("warehouse");
     private readonly TestTls _tls;
+    private readonly WarehouseTls _tlsMode;
     private readonly RunningProgram?[] _hosts;
     private readonly string _hocon;
     private readonly List<Warehouse.Step> _steps = [];
 
     /// <param name="size">The number of members.</param>
     /// <param name="hocon">Settings under <c>akka-raft</c>.</param>
-    public WarehouseCluster(int size, string hocon)
+    /// <param name="tlsMode">Who presents a certificate.</param>
+    public WarehouseCluster(int size, string hocon, WarehouseTls tlsMode = WarehouseTls.Mutual)
     {
         _tls = new TestTls(_authority);
+        _tlsMode = tlsMode;
+        if (tlsMode == WarehouseTls.ServerOnly)
+        {
+            _authority.IssuePfx(_tls.Folder, IdOf(0));
+        }
+
         _hosts = new RunningProgram?[size];
         _hocon = hocon;
         Directory.CreateDirectory(_local.PathOf("content"));
@@ -46,7 +54,7 @@ internal sealed class WarehouseCluster : IAsyncDisposable
 
     public string SnapshotsOf(int node) => Path.Combine(DirectoryOf(node), "snapshots");
 
-    public string ContactOf(int node) => $"akka.ssl.tcp://app@127.0.0.1:{_local.PortOf(node)}";
+    public string ContactOf(int node) => $"{(_tlsMode == WarehouseTls.Off ? "akka.tcp" : "akka.ssl.tcp")}://app@127.0.0.1:{_local.PortOf(node)}";
 
     /// <summary>Starts all members, and waits until the first one leads.</summary>
     public async Task StartAllAsync()
@@ -56,7 +64,7 @@ internal sealed class WarehouseCluster : IAsyncDisposable
 
         // The client of an earlier cluster would stay with its history.
         await _local.StopAsync(0);
-        await _local.StartAsync(0, akka => WarehouseHostCommand.WithTls(akka, _tls.Folder, "client")
+        await _local.StartAsync(0, akka => WithClientTls(akka)
             .AddHocon(Raft.ClientConfig, HoconAddMode.Append)
             .AddHocon("akka.stdout-loglevel = OFF", HoconAddMode.Prepend)
             .WithRaftLogging()
@@ -85,7 +93,7 @@ internal sealed class WarehouseCluster : IAsyncDisposable
             akka-raft { listen-before-forming = 1ms, election-timeout-min = 2s, election-timeout-max = 3s, max-apply-delay = 1m }
             akka-raft { {{_hocon}} }
             """;
-        var options = Adjust(new WarehouseOptions(IdOf(node), members, DirectoryOf(node), _tls.Folder) { Hocon = hocon });
+        var options = Adjust(new WarehouseOptions(IdOf(node), members, DirectoryOf(node), _tls.Folder) { Hocon = hocon, Tls = _tlsMode });
         string[] host = ["dotnet", typeof(Warehouse).Assembly.Location, WarehouseHostCommand.Name, JsonSerializer.Serialize(options)];
         _hosts[node] = new RunningProgram(PathOf("content"), [.. prefix, .. host], Environment);
         return this[node];
@@ -183,4 +191,7 @@ internal sealed class WarehouseCluster : IAsyncDisposable
     }
 
     private static string IdOf(int node) => $"node{node + 1}";
+
+    private AkkaConfigurationBuilder WithClientTls(AkkaConfigurationBuilder akka) =>
+        _tlsMode == WarehouseTls.Off ? akka : WarehouseHostCommand.WithTls(akka, _tls.Folder, "client");
 }

@@ -48,7 +48,7 @@ public sealed class TlsFilesTests : IDisposable
         Assert.Single(refusal.Message.Split('\n'));
     }
 
-    [Fact]
+    [FactUnlessWineLacks(Wine.PemKeys)]
     public void A_node_whose_own_peers_would_refuse_it_does_not_start()
     {
         using var other = new TestAuthority("another CA");

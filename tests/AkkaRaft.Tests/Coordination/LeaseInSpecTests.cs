@@ -5,6 +5,7 @@ using AkkaRaft.Core.Messages;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Proto;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.Tests.Coordination;
 
@@ -62,7 +63,7 @@ public sealed class LeaseInSpecTests : LeaseTestKit
         Assert.True(held.Lost.IsCancellationRequested);
     }
 
-    [Fact]
+    [FactUnlessWineLacks(Wine.Pbkdf2)]
     public async Task A_login_takes_no_virtual_time()
     {
         var password = await Passwords.HashAsync("secret", default);

@@ -30,7 +30,7 @@ public sealed class TlsIdentityTests : IDisposable
         _authority.Dispose();
     }
 
-    [Fact]
+    [FactUnlessWineLacks(Wine.PemKeys)]
     public void A_new_certificate_is_taken_once_its_files_have_settled()
     {
         var oldKey = Read("node1.key");
@@ -49,7 +49,7 @@ public sealed class TlsIdentityTests : IDisposable
         Assert.False(_identity.Reload());
     }
 
-    [Theory]
+    [TheoryUnlessWineLacks(Wine.PemKeys)]
     [InlineData("ca.pem")]
     [InlineData("client-ca.pem")]
     [InlineData("crl.pem")]
@@ -72,7 +72,7 @@ public sealed class TlsIdentityTests : IDisposable
         Assert.Null(_identity.Failure);
     }
 
-    [Fact]
+    [FactUnlessWineLacks(Wine.PemKeys)]
     public void Half_of_a_second_CA_does_not_pass_for_a_file_with_one()
     {
         Write("ca.pem", $"{_authority.Pem}\n{_other.Pem[..100]}");
@@ -80,7 +80,7 @@ public sealed class TlsIdentityTests : IDisposable
         AssertKeptWith("the file is incomplete or damaged");
     }
 
-    [Fact]
+    [FactUnlessWineLacks(Wine.PemKeys)]
     public void A_certificate_that_peers_would_refuse_is_not_taken()
     {
         _other.Issue(_tls.Folder, "node1");
@@ -96,7 +96,7 @@ public sealed class TlsIdentityTests : IDisposable
         AssertKeptWith("expired on");
     }
 
-    [Fact]
+    [FactUnlessWineLacks(Wine.PemKeys)]
     public void A_CA_file_that_would_cut_the_node_off_or_make_clients_members_is_not_taken()
     {
         Write("ca.pem", _other.Pem);
@@ -106,7 +106,7 @@ public sealed class TlsIdentityTests : IDisposable
         AssertKeptWith("one CA for members, and another for clients");
     }
 
-    [Fact]
+    [FactUnlessWineLacks(Wine.PemKeys)]
     public void The_list_of_an_unrelated_CA_lets_no_revoked_certificate_in()
     {
         _tls.ClientAuthority!.Revoke(Read("app.pem"));
@@ -119,7 +119,7 @@ public sealed class TlsIdentityTests : IDisposable
         Assert.Single(_identity.Current.Revoked);
     }
 
-    [Fact]
+    [FactUnlessWineLacks(Wine.PemKeys)]
     public void A_wrong_certificate_does_not_hold_up_a_revocation()
     {
         _other.Issue(_tls.Folder, "node1");
@@ -130,7 +130,7 @@ public sealed class TlsIdentityTests : IDisposable
         Assert.Single(_identity.Current.Revoked);
     }
 
-    [Fact]
+    [FactUnlessWineLacks(Wine.PemKeys)]
     public void A_node_whose_own_certificate_is_revoked_says_so()
     {
         _authority.Revoke(Read("node1.pem"));
@@ -139,7 +139,7 @@ public sealed class TlsIdentityTests : IDisposable
         AssertKeptWith("peers refuse a node that presents a certificate that is revoked");
     }
 
-    [Fact]
+    [FactUnlessWineLacks(Wine.PemKeys)]
     public void The_CA_and_the_certificate_can_change_together()
     {
         Write("ca.pem", _other.Pem);
@@ -151,7 +151,7 @@ public sealed class TlsIdentityTests : IDisposable
         Assert.Equal("CN=another CA", _identity.Current.Own!.TargetCertificate.Issuer);
     }
 
-    [Fact]
+    [FactUnlessWineLacks(Wine.PemKeys)]
     public void A_certificate_is_sent_with_its_intermediate_CA()
     {
         using var intermediate = new TestAuthority("intermediate", _authority);
@@ -164,7 +164,7 @@ public sealed class TlsIdentityTests : IDisposable
         Assert.Equal("CN=intermediate", Assert.Single(_identity.Current.Own!.IntermediateCertificates).Subject);
     }
 
-    [Fact]
+    [FactUnlessWineLacks(Wine.PemKeys)]
     public void An_intermediate_certificate_in_the_nodes_own_file_is_reported_before_it_expires()
     {
         using var intermediate = new TestAuthority("intermediate", _authority);
@@ -176,7 +176,7 @@ public sealed class TlsIdentityTests : IDisposable
         Assert.Contains("CN=intermediate expires", CertificateInUse.WhatExpires([_identity], new("node1"), DateTimeOffset.UtcNow.AddDays(320)));
     }
 
-    [Fact]
+    [FactUnlessWineLacks(Wine.PemKeys)]
     public void A_revocation_list_that_is_overdue_is_reported_until_it_is_replaced()
     {
         _authority.NextUpdate = DateTimeOffset.UtcNow.AddDays(-1);
