@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using AkkaRaft.Tables;
 using RocksDbSharp;
 
@@ -77,15 +78,22 @@ internal sealed class RocksDbRows(RocksDbSharp.RocksDb database) : IRowDatabase
     public void Save(string folder)
     {
         WriteRecent();
+
+        // RocksDB reads paths as UTF-8. On Windows, Checkpoint.Save of the package (11.12) passes them in the ANSI code page.
+        var path = Marshal.StringToCoTaskMemUTF8(folder);
         try
         {
-            // This flushes the buffer. With a logSizeForFlush above 0, it would rely on the log and lose the latest writes.
+            // This flushes the buffer. With a log_size_for_flush above 0, it would rely on the log and lose the latest writes.
             using var checkpoint = database.Checkpoint();
-            checkpoint.Save(folder, logSizeForFlush: 0);
+            Native.Instance.rocksdb_checkpoint_create(checkpoint.Handle, path, log_size_for_flush: 0);
         }
         catch (RocksDbException cause)
         {
             throw FailureOf(cause);
+        }
+        finally
+        {
+            Marshal.FreeCoTaskMem(path);
         }
     }
 

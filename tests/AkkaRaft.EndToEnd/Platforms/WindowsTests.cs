@@ -52,6 +52,10 @@ public sealed class WindowsTests
         // It restores its own snapshot, and then takes others.
         cluster.Start(Moved, SystemPackages.Wine);
         await cluster.AssertRowsAsync(Moved);
+        await cluster.StepAsync(5);
+        var before = await cluster.Client.StatusAsync(cluster.ContactOf(Moved));
+        await cluster.Client.TakeSnapshotAsync(cluster.ContactOf(Moved));
+        await cluster.UntilAsync(Moved, "to take a snapshot", status => status.SnapshotIndex >= before.LastApplied);
         await cluster.StepAsync(70);
 
         // It installs the leader's snapshot.
@@ -63,7 +67,9 @@ public sealed class WindowsTests
         // It leads, and sends a snapshot.
         await cluster.Client.TransferLeadershipAsync(new ServerId("node3"));
         cluster.Kill(1);
-        await cluster.StepAsync(70);
+        var missed = (await cluster.Client.StatusAsync(cluster.ContactOf(Moved))).CommitIndex;
+        await cluster.StepUntilAsync(
+            "a compaction", async () => await cluster.StatusAsync(Moved) is { } now && now.CompactedIndex > missed);
         cluster.Start(1);
         await cluster.AssertRowsAsync(0, 1, Moved);
 
