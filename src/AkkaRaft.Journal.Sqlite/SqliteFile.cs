@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Text;
 using AkkaRaft.Storage;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
@@ -22,6 +23,9 @@ internal static class SqliteFile
     /// 16 KiB, small writes are slower: each commit writes at least three pages.
     /// </summary>
     private const int PageBytes = 8 * 1024;
+
+    /// <summary>The longest path that SQLite opens on Linux and macOS.</summary>
+    private const int MaxUnixPathBytes = 512;
 
     /// <summary>SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE.</summary>
     private const int NoCheckpointOnClose = 1006;
@@ -56,9 +60,6 @@ internal static class SqliteFile
         CREATE INDEX IF NOT EXISTS tags_persistence_id_sequence_nr_idx ON tags (persistence_id, sequence_nr);
         """;
 
-    /// <summary>Outside Windows, SQLite has a limit of its own. It adds endings to the path for its other files.</summary>
-    private static readonly int MaxPathLength = (OperatingSystem.IsWindows() ? WindowsPath.MaxLength : 512) - "-journal".Length;
-
     public static string PathIn(string directory) => Path.Combine(directory, "raft.db");
 
     public static string NameOf(string connectionString) => new SqliteConnectionStringBuilder(connectionString).DataSource;
@@ -76,12 +77,7 @@ internal static class SqliteFile
                 $"The journal {file} is a URI, whose parameters can turn off locks and syncs. Set Data Source to a plain path.");
         }
 
-        if (Path.GetFullPath(file).Length > MaxPathLength)
-        {
-            throw new RaftJournalException(
-                $"The journal {file} has a path of over {MaxPathLength} characters, which SQLite cannot open. Choose a shorter one.");
-        }
-
+        RequireShortPath(Path.GetFullPath(file));
         try
         {
             // This comes first, so that the checks and SQLite read only what is on disk.
@@ -132,6 +128,19 @@ internal static class SqliteFile
         command.Parameters.AddRange(parameters);
         var value = command.ExecuteScalar();
         return value is DBNull ? null : value;
+    }
+
+    /// <summary>SQLite itself would only say that it is unable to open the file.</summary>
+    private static void RequireShortPath(string file)
+    {
+        var longest = $"{file}-journal";
+        var excess = OperatingSystem.IsWindows()
+            ? longest.Length - WindowsPath.MaxLength
+            : Encoding.UTF8.GetByteCount(longest) - MaxUnixPathBytes;
+        if (excess > 0)
+        {
+            throw new RaftJournalException($"The journal {file} has a path which SQLite cannot open. Make it {excess} characters shorter.");
+        }
     }
 
     private static SqliteConnection Open(string connectionString)

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Messages;
+using AkkaRaft.Settings;
 using AkkaRaft.Storage;
 using AkkaRaft.Tables;
 using AkkaRaft.Wire;
@@ -136,7 +137,7 @@ internal sealed class SnapshotFileReader : ForwardStream
         return length;
     }
 
-    private static LinkedFile FromProto(Wire.Proto.LinkedFile file) => FileNames.IsPortable(file.Name)
+    private static LinkedFile FromProto(Wire.Proto.LinkedFile file) => PortableName.Matches(file.Name)
         ? new LinkedFile(file.Name, ProtoReader.Number(file.SizeBytes), Convert.ToHexStringLower(file.Checksum.Span), file.IsShared)
         : throw new InvalidDataException("The snapshot lists a file whose name is not valid.");
 

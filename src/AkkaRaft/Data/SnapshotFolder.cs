@@ -109,7 +109,8 @@ internal sealed partial class SnapshotFolder(string directory, FileStream lockFi
     public string? WhyForeign(string clusterId, IReadOnlyList<SnapshotMetadata> known, bool journalIsEmpty)
     {
         // An operator may have moved only the files aside. Their folders would be deleted as orphans.
-        foreach (var file in FilesExcept(known, Ending).Concat(journalIsEmpty ? RowsExcept(known) : []))
+        var files = FilesExcept(known, Ending).Where(file => !FileNames.IsAppleDouble(file));
+        foreach (var file in files.Concat(journalIsEmpty ? RowsExcept(known) : []))
         {
             if (journalIsEmpty)
             {
@@ -128,18 +129,16 @@ internal sealed partial class SnapshotFolder(string directory, FileStream lockFi
         return null;
     }
 
-    public void DeleteOrphans(IReadOnlyList<SnapshotMetadata> known)
-    {
-        FilesExcept(known, Ending, UnfinishedEnding, ReceivedEnding).ForEach(Delete);
-        DeleteFolders([.. RowsExcept(known), .. WorkFolder.AllIn(directory)]);
-    }
+    /// <returns>Why something is left, or null.</returns>
+    public string? DeleteOrphans(IReadOnlyList<SnapshotMetadata> known) =>
+        Delete(FilesExcept(known, Ending, UnfinishedEnding, ReceivedEnding), [.. RowsExcept(known), .. WorkFolder.AllIn(directory)]);
 
     /// <summary>Deletes old snapshots except <c>needed</c>. Newer snapshots are kept, because the journal may not list them yet.</summary>
-    public void DeleteAllBut(IReadOnlyList<SnapshotMetadata> needed)
+    /// <returns>Why something is left, or null.</returns>
+    public string? DeleteAllBut(IReadOnlyList<SnapshotMetadata> needed)
     {
         var newest = needed.Select(snapshot => snapshot.LastIncludedIndex.Value).DefaultIfEmpty().Max().ToString("d19");
-        FilesExcept(needed, Ending).FindAll(IsOlder).ForEach(Delete);
-        DeleteFolders(RowsExcept(needed).FindAll(IsOlder));
+        return Delete(FilesExcept(needed, Ending).FindAll(IsOlder), RowsExcept(needed).FindAll(IsOlder));
 
         bool IsOlder(string path) => string.CompareOrdinal(Path.GetFileName(path), newest) < 0;
     }
@@ -192,17 +191,21 @@ internal sealed partial class SnapshotFolder(string directory, FileStream lockFi
     private List<string> RowsExcept(IReadOnlyList<SnapshotMetadata> snapshots) =>
         [.. AllRowsIn(directory).Except(snapshots.Select(snapshot => RowsOf(PathOf(snapshot))))];
 
-    private void DeleteFolders(List<string> folders)
+    private string? Delete(List<string> files, List<string> folders)
     {
-        if (folders.Count > 0)
+        var failure = Deletion.OfEach(files, DeleteFile);
+        var unused = folders.Except(files.Where(File.Exists).Select(RowsOf)).ToList();
+        if (unused.Count == 0)
         {
-            // A power cut must not bring a snapshot's file back without its folder. That would look like damage.
-            DiskSync.SyncDirectory(directory);
-            folders.ForEach(folder => Directory.Delete(folder, recursive: true));
+            return failure;
         }
+
+        // A power cut must not bring a snapshot's file back without its folder. That would look like damage.
+        DiskSync.SyncDirectory(directory);
+        return Deletion.OfEach(unused, folder => Directory.Delete(folder, recursive: true)) ?? failure;
     }
 
-    private static void Delete(string file)
+    private static void DeleteFile(string file)
     {
         CrashPoint.Reached(CrashPoint.BeforeSnapshotDelete);
         File.Delete(file);

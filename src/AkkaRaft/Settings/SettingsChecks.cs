@@ -63,6 +63,11 @@ internal static class SettingsChecks
     {
         reader.Require(IsName(settings.ClusterId), "akka-raft.cluster-id", $"{NameText} is expected");
         reader.Require(IsName(settings.ServerId.Value), "akka-raft.server-id", $"{NameText} is expected");
+
+        // HOCON files usually make the id a part of the data directory's path.
+        reader.Require(
+            PortableName.Matches(settings.ServerId.Value), "akka-raft.server-id",
+            "it cannot name a folder on every system. Avoid a dot at either end, and the devices of Windows, such as nul or com1");
         CheckMembers(reader, settings);
         var protocol = settings.Protocol;
         reader.Require(
@@ -139,10 +144,14 @@ internal static class SettingsChecks
     private static void CheckMembers(SettingsReader reader, RaftSettings settings)
     {
         HashSet<ServerId> ids = [];
+        HashSet<string> folders = new(StringComparer.OrdinalIgnoreCase);
         foreach (var (id, _) in settings.Members)
         {
             reader.Require(IsName(id.Value), MembersKey, $"'{id}' is not {NameText}");
             reader.Require(ids.Add(id), MembersKey, $"{id} appears more than once. Give each server its own id");
+            reader.Require(
+                folders.Add(id.Value), MembersKey,
+                $"{id} differs from another id only in case, so they would share a folder on Windows and macOS. Rename one of them");
         }
 
         if (settings.Discovery == MemberDiscovery.Cluster)

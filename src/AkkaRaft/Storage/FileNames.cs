@@ -1,11 +1,11 @@
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.RegularExpressions;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Storage;
 
 /// <summary>Names files so that a directory that was written on Linux, macOS or Windows also opens on the others.</summary>
-internal static partial class FileNames
+internal static class FileNames
 {
     /// <summary>As long as a server id. The name of a backup has two ids, and most file systems allow 255 characters.</summary>
     private const int MaxReadableLength = 64;
@@ -25,7 +25,7 @@ internal static partial class FileNames
     /// <exception cref="ArgumentException">The id is not valid Unicode.</exception>
     public static string Of(string id)
     {
-        if (IsPortable(id) && id.Length <= MaxReadableLength && !id.Any(char.IsAsciiLetterUpper))
+        if (PortableName.Matches(id) && id.Length <= MaxReadableLength && !id.Any(char.IsAsciiLetterUpper))
         {
             return id;
         }
@@ -35,22 +35,10 @@ internal static partial class FileNames
         return $"{string.Concat(readable)}~{hash[..HashDigits]}";
     }
 
-    /// <summary>
-    /// Whether a name is that of an ordinary file on every system, and stays inside its folder. Windows drops a final dot, and takes
-    /// <c>nul</c> or <c>com1.log</c> for a device.
-    /// </summary>
-    public static bool IsPortable(string name) => name is [not '.', ..] and [.., not '.']
-        && name.All(each => char.IsAsciiLetterOrDigit(each) || each is '.' or '-' or '_')
-        && !Device().IsMatch(name);
+    /// <summary>Returns our files in a folder that have an ending, or none if the folder is missing.</summary>
+    public static string[] In(string folder, string ending) =>
+        Directory.Exists(folder) ? [.. Directory.GetFiles(folder, $"*{ending}").Where(file => !IsAppleDouble(file))] : [];
 
-    /// <summary>
-    /// Returns the files in a folder that have an ending, or none if the folder is missing. It leaves out <c>._NAME</c>, which holds the
-    /// attributes of <c>NAME</c> in a copy or an archive that was made on macOS.
-    /// </summary>
-    public static string[] In(string folder, string ending) => Directory.Exists(folder)
-        ? [.. Directory.GetFiles(folder, $"*{ending}").Where(file => !Path.GetFileName(file).StartsWith("._", StringComparison.Ordinal))]
-        : [];
-
-    [GeneratedRegex(@"^(con|prn|aux|nul|com[0-9]|lpt[0-9])(\.|\z)", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex Device();
+    /// <summary>Whether a file is a <c>._NAME</c>. macOS adds one with the attributes of <c>NAME</c> to a copy or an archive.</summary>
+    public static bool IsAppleDouble(string path) => Path.GetFileName(path).StartsWith("._", StringComparison.Ordinal);
 }

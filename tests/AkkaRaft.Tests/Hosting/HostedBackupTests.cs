@@ -165,7 +165,7 @@ public sealed class HostedBackupTests : IDisposable
         string Keep(DateTimeOffset time)
         {
             using var file = folder.Begin();
-            return folder.Keep(file, time, history: 1);
+            return folder.Keep(file, time, history: 1, out _);
         }
     }
 

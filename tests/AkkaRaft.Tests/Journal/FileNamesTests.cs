@@ -3,6 +3,7 @@ using AkkaRaft.Data;
 using AkkaRaft.Journal.Files;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Server.Backups;
+using AkkaRaft.Settings;
 using AkkaRaft.Storage;
 using AkkaRaft.Testing;
 using AkkaRaft.Tests.Wire;
@@ -37,7 +38,7 @@ public sealed class FileNamesTests : IDisposable
     [InlineData("CURRENT.", false)]
     [InlineData("../CURRENT", false)]
     [InlineData("", false)]
-    public void A_snapshot_lists_only_portable_names(string name, bool isPortable) => Assert.Equal(isPortable, FileNames.IsPortable(name));
+    public void A_snapshot_lists_only_portable_names(string name, bool isPortable) => Assert.Equal(isPortable, PortableName.Matches(name));
 
     [Fact]
     public void Servers_whose_ids_differ_in_case_keep_their_own_backups()
@@ -49,10 +50,25 @@ public sealed class FileNamesTests : IDisposable
 
         using var first = folders[0].Begin();
         using var second = folders[1].Begin();
-        folders[0].Keep(first, now, history: 1);
-        folders[1].Keep(second, now, history: 1);
+        folders[0].Keep(first, now, history: 1, out _);
+        folders[1].Keep(second, now, history: 1, out _);
 
         Assert.Equal(2, Directory.GetFiles(_folder.Path).Distinct(StringComparer.OrdinalIgnoreCase).Count());
+    }
+
+    /// <summary>Only Windows refuses to delete an open file.</summary>
+    [Fact]
+    public void A_backup_succeeds_although_another_program_has_an_old_one_open()
+    {
+        var folder = new BackupFolder(StoredValues.Settings with { BackupDirectory = _folder.Path, BackupsToKeep = 1 }, "node1");
+        using var old = folder.Begin();
+        using var scanner = File.OpenRead(folder.Keep(old, DateTimeOffset.UtcNow.AddHours(-1), history: 1, out _));
+        using var next = folder.Begin();
+
+        var path = folder.Keep(next, DateTimeOffset.UtcNow, history: 1, out var whyOldStays);
+
+        Assert.True(File.Exists(path));
+        Assert.Equal(OperatingSystem.IsWindows(), whyOldStays is not null);
     }
 
     [Fact]
@@ -87,10 +103,12 @@ public sealed class FileNamesTests : IDisposable
         Assert.Contains("it is inside the data directory", refusal.Message);
     }
 
-    [Fact]
-    public void A_path_that_is_too_long_for_SQLite_is_refused_and_works_with_the_file_journal()
+    [Theory]
+    [InlineData('d', 100)]
+    [InlineData('李', 60)]
+    public void A_path_that_is_too_long_for_SQLite_is_refused_and_works_with_the_file_journal(char letter, int nameLength)
     {
-        var path = Path.Combine([_folder.Path, .. Enumerable.Repeat(new string('d', 100), 5)]);
+        var path = Path.Combine([_folder.Path, .. Enumerable.Repeat(new string(letter, nameLength), 5)]);
         using (var withSqlite = Lock(path, SqliteRaftJournal.In(path)))
         {
             Assert.Contains("which SQLite cannot open", Assert.Throws<RaftJournalException>(withSqlite.OpenJournal).Message);

@@ -30,6 +30,7 @@ public sealed class DiscoverySettingsTests
     [InlineData("akka.cluster.roles = [web]", "akka.cluster.roles is [web]", "it must include 'raft'")]
     [InlineData("akka-raft.members = [{ id = node1, address = \"akka.tcp://app@127.0.0.1:1\" }]", "akka-raft.members is", "only ids")]
     [InlineData("akka-raft.members = [node1, node1]", "akka-raft.members is", "node1 appears more than once")]
+    [InlineData("akka-raft.members = [node1, Node1]", "akka-raft.members is", "Node1 differs from another id only in case")]
     [InlineData("akka-raft.server-id = node9", "akka-raft.server-id is 'node9'", "akka-raft.members has only node1, node2, node3")]
     [InlineData("akka-raft.discovery = static", "akka-raft.members is", "only with akka-raft.discovery = cluster")]
     [InlineData("akka.remote.dot-netty.tcp.public-hostname = localhost", "public-hostname is 'localhost'", "'127.0.0.1'")]

@@ -131,6 +131,8 @@ public sealed class SettingsTests
     [Theory]
     [InlineData("akka-raft.cluster-id = \"\"", "akka-raft.cluster-id", "a name of")]
     [InlineData("akka-raft.server-id = \"no good\"", "akka-raft.server-id", "'no good'")]
+    [InlineData("akka-raft.server-id = nul", "akka-raft.server-id", "cannot name a folder")]
+    [InlineData("akka-raft.server-id = \"node1.\"", "akka-raft.server-id", "cannot name a folder")]
     [InlineData("akka-raft.server-id = node9", "akka-raft.server-id", "node1, node2, node3")]
     [InlineData("akka-raft.members.node3 = \"akka.tcp://raft@127.0.0.1:5001\"", "akka-raft.members", "the same address")]
     [InlineData("akka-raft.members.node3 = \"not an address\"", "akka-raft.members", "'not an address'")]

@@ -38,7 +38,11 @@ internal sealed class BackupFolder(RaftSettings settings, string owner)
     /// Keeps a finished backup, deletes the oldest ones of its history, and returns its path. Backups of other histories stay: a cluster
     /// that lost its disks and began again, empty, must not delete the last copies of the data.
     /// </summary>
-    public string Keep(DurableFile file, DateTimeOffset time, long history)
+    /// <param name="file">The backup.</param>
+    /// <param name="time">When it was begun.</param>
+    /// <param name="history">The history of its data.</param>
+    /// <param name="whyOldStays">Why an old backup could not be deleted, or null. The next backup tries again.</param>
+    public string Keep(DurableFile file, DateTimeOffset time, long history, out string? whyOldStays)
     {
         var suffix = $"@{history:x}{Ending}";
         var name = NameOf(time) + suffix;
@@ -47,11 +51,8 @@ internal sealed class BackupFolder(RaftSettings settings, string owner)
 
         // Only older ones count. Two nodes that finish at once would otherwise delete each other's backup.
         var older = Names().Where(other => string.CompareOrdinal(other, name) < 0 && other.EndsWith(suffix, StringComparison.Ordinal));
-        foreach (var old in older.OrderDescending(StringComparer.Ordinal).Skip(settings.BackupsToKeep - 1))
-        {
-            File.Delete(Path.Combine(_directory, old));
-        }
-
+        var obsolete = older.OrderDescending(StringComparer.Ordinal).Skip(settings.BackupsToKeep - 1);
+        whyOldStays = Deletion.OfEach(obsolete, old => File.Delete(Path.Combine(_directory, old)));
         return path;
     }
 

@@ -90,8 +90,13 @@ internal sealed class BackupScheduler : ReceiveActor, IWithTimers
                 return new BackupEnded(Failure: null);
             }
 
-            var path = _folder.Keep(file, now, history);
+            var path = _folder.Keep(file, now, history, out var whyOldStays);
             _logger.Info("{Server} wrote the backup {Path}, {Contents}", _settings.ServerId.Value, path, contents);
+            if (whyOldStays is not null)
+            {
+                _logger.Warning("{Server} cannot delete an old backup: {Why}", _settings.ServerId.Value, whyOldStays);
+            }
+
             return new BackupEnded(Failure: null);
         }
         catch (Exception cause)

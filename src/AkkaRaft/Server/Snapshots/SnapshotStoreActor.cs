@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
+using Akka.Event;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Data;
@@ -84,7 +85,11 @@ internal sealed class SnapshotStoreActor : ReceiveActor
             return new SnapshotsOpened(refusal, []);
         }
 
-        _folder.DeleteOrphans(open.Known);
+        if (_folder.DeleteOrphans(open.Known) is { } failure)
+        {
+            BoundedLog.For(Context).Warning("{Folder} has leftover files. The next start tries to delete them again. {Why}", path, failure);
+        }
+
         var rowReader = RowCheck.IsRequestedIn(path) ? engine : null;
         var errors = open.Known.Reverse().Select(snapshot => _folder.WhatIsWrongWith(snapshot, rowReader))
             .TakeWhile(why => why is not null).OfType<string>().ToList();
@@ -173,8 +178,7 @@ internal sealed class SnapshotStoreActor : ReceiveActor
             _sent.Remove(snapshot);
         }
 
-        Folder.DeleteAllBut(compact.Keep);
-        return new SnapshotsPruned(Failure: null);
+        return new SnapshotsPruned(Folder.DeleteAllBut(compact.Keep));
     }
 
     private void ForgetReceived()

@@ -34,6 +34,31 @@ public sealed class SnapshotFolderTests : IDisposable
         Assert.Matches("Check that the journal's settings .* move the snapshots aside.* last copy.* same error, keep the files", why);
     }
 
+    /// <summary>Only Windows refuses to delete an open file.</summary>
+    [Fact]
+    public void A_file_that_another_program_has_open_does_not_keep_the_others()
+    {
+        using var folder = SnapshotFolder.Open(_directory.FullName);
+        SnapshotMetadata[] old = [Write(folder, 1, '0'), Write(folder, 2, '0'), Write(folder, 3, '0')];
+        var rows = Directory.CreateDirectory(SnapshotFolder.RowsOf(folder.PathOf(old[1])));
+        using var scanner = File.OpenRead(folder.PathOf(old[1]));
+
+        var failure = folder.DeleteOrphans([Write(folder, 9, '0')]);
+
+        Assert.Equal(OperatingSystem.IsWindows() ? [old[1]] : [], old.Where(snapshot => File.Exists(folder.PathOf(snapshot))));
+        Assert.Equal(OperatingSystem.IsWindows(), Directory.Exists(rows.FullName));
+        Assert.Equal(OperatingSystem.IsWindows(), failure is not null);
+    }
+
+    [Fact]
+    public void The_attributes_of_a_snapshot_from_macOS_are_not_a_snapshot()
+    {
+        using var folder = SnapshotFolder.Open(_directory.FullName);
+        File.WriteAllText(Path.Combine(_directory.FullName, $"._5{SnapshotFolder.Ending}"), "attributes");
+
+        Assert.Null(folder.WhyForeign("spec", [], journalIsEmpty: true));
+    }
+
     private static SnapshotMetadata Write(SnapshotFolder folder, long index, char digit)
     {
         var snapshot = new SnapshotMetadata(new LogIndex(index), new Term(1), ClusterConfiguration.Empty, 0, new string(digit, 32));
