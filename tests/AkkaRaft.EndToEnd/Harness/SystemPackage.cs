@@ -29,8 +29,11 @@ internal static class SystemPackages
 
     public const string Qemu = "qemu-aarch64-static";
 
+    /// <summary>Where <c>.ci/install</c> puts what must stay outside the checkout.</summary>
+    public static readonly string Cache = Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache/akkaraft");
+
     /// <summary>The C library, OpenSSL and the others that .NET needs under <see cref="Qemu"/>.</summary>
-    public static readonly string Arm64Libraries = Path.Combine(Checkout.Root, "artifacts/arm64/debian");
+    public static readonly string Arm64Libraries = Path.Combine(Cache, "arm64/debian");
 
     /// <summary>The script that runs a Windows program.</summary>
     public static readonly string Wine = Path.Combine(Checkout.Root, ".ci/wine");
@@ -91,7 +94,7 @@ internal static class SystemPackages
         SystemPackage.PostgreSql => PostgresFolder is not null,
         SystemPackage.PowerShell => OperatingSystem.IsLinux() && Find("pwsh") is not null,
         SystemPackage.Qemu => Find(Qemu) is not null && Directory.Exists(Arm64Libraries),
-        SystemPackage.Wine => Directory.Exists(Path.Combine(Checkout.Root, "artifacts/wine/prefix")),
+        SystemPackage.Wine => Directory.Exists(Path.Combine(Cache, "wine/prefix")),
         _ => Find(package.ToString().ToLowerInvariant()) is not null,
     };
 

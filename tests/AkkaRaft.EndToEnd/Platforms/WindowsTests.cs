@@ -18,7 +18,7 @@ public sealed class WindowsTests
     {
         using var checkout = new CheckoutCopy();
         var port = Ports.Row(3);
-        var tools = Path.Combine(Checkout.Root, "artifacts/wine/powershell");
+        var tools = Path.Combine(SystemPackages.Cache, "wine/powershell");
         var pwsh = Directory.GetFiles(tools, "pwsh.dll", SearchOption.AllDirectories).Single(file => file.EndsWith("/win/pwsh.dll"));
         var command = $"'{SystemPackages.Wine}' dotnet '{pwsh}' -NoProfile -ExecutionPolicy RemoteSigned -File run-cluster.ps1"
             + $" --port {port} --etcd-port 0 --no-dashboard";
