@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 namespace AkkaRaft.Settings;
 
 /// <summary>
-/// A name that is that of an ordinary file on every system, and stays inside its folder. Windows drops a final dot, and takes <c>nul</c>
-/// or <c>com1.log</c> for a device.
+/// Checks that a name is a valid file name on every system, and cannot leave its folder. Windows drops a trailing dot, and treats
+/// <c>nul</c> and <c>com1.log</c> as devices.
 /// </summary>
 internal static partial class PortableName
 {

@@ -43,7 +43,7 @@ public sealed class WindowsTests
     {
         await using var cluster = new WarehouseCluster(size: 3, FrequentSnapshots, WarehouseTls.Off);
 
-        // A user's folder on Windows has the user's name, and no code page has both of these.
+        // A user's folder on Windows has the user's name, which need not be ASCII.
         var parent = cluster.PathOf("Jürgen 李");
         cluster.Adjust = options => options with { Directory = Path.Combine(parent, options.Id), UsesFileJournal = usesFileJournal };
         await cluster.StartAllAsync();
@@ -80,7 +80,7 @@ public sealed class WindowsTests
         Assert.Empty(Directory.GetFileSystemEntries(parent, "*.damaged-*", SearchOption.AllDirectories));
     }
 
-    /// <summary>Wine does not limit the length of a path, so this shows the refusal and not its cause.</summary>
+    /// <summary>This tests the refusal, and not the limit of Windows that makes it necessary.</summary>
     [FactWith(SystemPackage.Wine)]
     public async Task A_host_refuses_a_path_for_its_rows_that_RocksDB_could_not_open()
     {
