@@ -12,7 +12,7 @@ try {
     $stale = $true
     if (Test-Path $program) {
         $built = (Get-Item $program).LastWriteTimeUtc
-        $stale = $null -ne (Get-ChildItem -Path src, Directory.* -Recurse -File `
+        $stale = $null -ne (Get-ChildItem -Path src, build, Directory.* -Recurse -File `
             -Include *.cs, *.csproj, *.props, *.targets, *.proto, *.conf, *.js, *.css, *.html |
             Where-Object { $_.FullName -notmatch '[\\/](bin|obj)[\\/]' -and $_.LastWriteTimeUtc -gt $built } | Select-Object -First 1)
     }

@@ -7,7 +7,7 @@ cd "$here"
 output=src/AkkaRaft.Node/bin/Release/net10.0
 program=$output/akkaraft
 
-if [ ! -x "$program" ] || [ -n "$(find src Directory.* \
+if [ ! -x "$program" ] || [ -n "$(find src build Directory.* \
     \( -name bin -o -name obj \) -prune -o \
     \( -name '*.cs' -o -name '*.csproj' -o -name '*.props' -o -name '*.targets' -o -name '*.proto' -o -name '*.conf' \
     -o -name '*.js' -o -name '*.css' -o -name '*.html' \) \

@@ -8,11 +8,11 @@ namespace AkkaRaft.Tidy;
 /// <summary>Each test is in exactly one lane, and something runs that lane. A test without the trait is in the default lane.</summary>
 public sealed partial class LaneTests
 {
-    /// <summary>Directory.Solution.targets looks for smoke tests only here.</summary>
+    /// <summary>build/Lanes.targets looks for smoke tests only here.</summary>
     private const string SmokeProject = "tests/AkkaRaft.Node.Tests/";
 
     private static readonly string[] DefaultLaneProjects =
-        [.. ProjectPattern().Matches(Repository.Read("Directory.Solution.targets")).Select(match => match.Groups[1].Value)];
+        [.. ProjectPattern().Matches(Repository.Read("build/Lanes.targets")).Select(match => match.Groups[1].Value)];
 
     private static readonly string[] NightlyLanes =
         [.. PartPattern().Matches(Repository.Read(".ci/nightly")).Select(match => $"nightly-{match.Groups[1].Value}")];
@@ -46,14 +46,14 @@ public sealed partial class LaneTests
     [InlineData("""[Trait("Lane", "ci")] class C { [Theory, Trait("Lane", "nightly-kills")] void T() { } }""", "several lanes")]
     [InlineData("""class C { TestHosts _hosts; [Fact] void T() { } }""", "starts hosts or other programs")]
     [InlineData("""class C { [FactWith(SystemPackage.Strace)] void T() { } }""", "starts hosts or other programs")]
-    [InlineData("""class C { [Fact] void T() { } }""", "Directory.Solution.targets")]
+    [InlineData("""class C { [Fact] void T() { } }""", "build/Lanes.targets")]
     public void A_test_in_no_lane_or_in_the_wrong_one_is_found(string code, string fault) =>
         Assert.Contains(fault, FaultOf(Assert.Single(TestsIn("tests/Other/C.cs", code))));
 
     private static string? FaultOf(Test test) => test.Lanes switch
     {
         [] when test.UsesHarness => "starts hosts or other programs, so it needs a lane (docs/internals/testing.md)",
-        [] when !DefaultLaneProjects.Any(test.Path.StartsWith) => "needs a lane, or its project must be in Directory.Solution.targets",
+        [] when !DefaultLaneProjects.Any(test.Path.StartsWith) => "needs a lane, or its project must be in build/Lanes.targets",
         [] or ["ci"] => null,
         ["smoke"] when test.Path.StartsWith(SmokeProject) => null,
         [var lane] => NightlyLanes.Contains(lane) ? null : $"is in the lane '{lane}', which nothing runs. See .ci/nightly",
@@ -87,7 +87,7 @@ public sealed partial class LaneTests
     [GeneratedRegex(@"^([a-z0-9-]+) +\|", RegexOptions.Multiline)]
     private static partial Regex PartPattern();
 
-    [GeneratedRegex(@"<DefaultLaneProject Include=""\$\(MSBuildThisFileDirectory\)(.+/)\*\.csproj""")]
+    [GeneratedRegex(@"<DefaultLaneProject Include=""\$\(MSBuildProjectDirectory\)/(.+/)\*\.csproj""")]
     private static partial Regex ProjectPattern();
 
     [GeneratedRegex("^(TestHosts?|AkkaClusterSystems|(Test|Tls|Remote|Discovery|Region|Host|Sharded|Downing)Cluster|(Three|Region)Nodes"
