@@ -25,13 +25,13 @@ internal enum UnhealthyReasons
     /// <summary>The server is healthy.</summary>
     None = 0,
 
-    /// <summary>The journal has confirmed no write for <see cref="RaftOptions.MaxWriteStall"/>.</summary>
+    /// <summary>The journal has confirmed no write for <see cref="ProtocolOptions.MaxWriteStall"/>.</summary>
     JournalStalled = 1,
 
     /// <summary>The disk is full.</summary>
     DiskFull = 2,
 
-    /// <summary>A committed entry has waited for the state machine for <see cref="RaftOptions.MaxApplyDelay"/>.</summary>
+    /// <summary>A committed entry has waited for the state machine for <see cref="ProtocolOptions.MaxApplyDelay"/>.</summary>
     ApplyLagging = 4,
 
     /// <summary>The state machine has halted at an entry that it cannot apply.</summary>

@@ -2,7 +2,7 @@ using System.ComponentModel.DataAnnotations;
 using System.Net;
 using AkkaRaft.Etcd.Transport;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Security;
+using AkkaRaft.Transport;
 using Grpc.AspNetCore.Server.Model;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Hosting;
-using AkkaRaft.Remote.Tls;
 using AkkaRaft.Settings;
+using AkkaRaft.Transport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 

@@ -6,12 +6,10 @@ using Akka.Event;
 using Akka.Hosting;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Rules;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Server;
-using AkkaRaft.Server.Health;
-using AkkaRaft.Server.Host;
 using AkkaRaft.Settings;
-using AkkaRaft.Storage;
+using AkkaRaft.StateMachines;
 
 namespace AkkaRaft.Hosting;
 

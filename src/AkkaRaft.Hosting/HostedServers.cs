@@ -5,10 +5,9 @@ using Akka.Configuration;
 using Akka.DependencyInjection;
 using Akka.Hosting;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
-using AkkaRaft.Security;
-using AkkaRaft.Server.Health;
+using AkkaRaft.Server;
 using AkkaRaft.Settings;
+using AkkaRaft.Transport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -94,7 +93,7 @@ internal sealed class HostedServers : Setup
     }
 
     /// <summary>Adds a region and its health checks. AkkaRaft.Sharding calls this for each of its regions.</summary>
-    public void AddRegion(string name, HostHealth health, AkkaConfigurationBuilder akka)
+    public void AddRegion(string name, HealthProbes health, AkkaConfigurationBuilder akka)
     {
         _regions.Add(name);
         Add(RaftHealth.Of(name, RegionRequest.ActorNameOf(name), health), akka);

@@ -5,11 +5,9 @@ using Akka.Event;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
-using AkkaRaft.Remoting;
-using AkkaRaft.Security;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Server;
-using AkkaRaft.Server.Health;
-using AkkaRaft.Storage;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Hosting;
 
@@ -30,7 +28,7 @@ internal sealed class HostedStart
     /// <param name="system">The host's actor system.</param>
     /// <param name="health">The health checks of the server or the region.</param>
     /// <param name="cannotStart">Logs a failure, and returns the exception for the host.</param>
-    public HostedStart(ActorSystem system, HostHealth health, Func<Exception, RaftStartException> cannotStart)
+    public HostedStart(ActorSystem system, HealthProbes health, Func<Exception, RaftStartException> cannotStart)
     {
         _system = system;
         _host = new HostFailures(system);

@@ -1,9 +1,8 @@
 using Akka.Actor;
 using Akka.Hosting;
 using Akka.Remote.Transport.DotNetty;
-using AkkaRaft.Remote;
-using AkkaRaft.Remote.Tls;
 using AkkaRaft.Settings;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Hosting;
 

@@ -1,17 +1,17 @@
 using Akka.Hosting;
-using AkkaRaft.Server.Health;
+using AkkaRaft.Server;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Hosting;
 
 /// <summary>A health check of a server or a region: liveness if the kind is <c>live</c>, readiness if it is <c>ready</c>.</summary>
-internal sealed class RaftHealth(string name, string actorName, HostHealth health, string kind) : IAkkaHealthCheck, IHealthCheck
+internal sealed class RaftHealth(string name, string actorName, HealthProbes health, string kind) : IAkkaHealthCheck, IHealthCheck
 {
     public string Name => $"{actorName}-{kind}";
 
     public string[] Tags => ["raft", kind, name];
 
-    public static RaftHealth[] Of(string name, string actorName, HostHealth health) =>
+    public static RaftHealth[] Of(string name, string actorName, HealthProbes health) =>
         [new(name, actorName, health, "live"), new(name, actorName, health, "ready")];
 
     public Task<HealthCheckResult> CheckHealthAsync(AkkaHealthCheckContext context, CancellationToken cancellationToken = default) =>

@@ -3,8 +3,8 @@ using Akka.Event;
 using Akka.Hosting.Logging;
 using Akka.Remote;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Remoting;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
+using AkkaRaft.Transport;
 using Microsoft.Extensions.Logging;
 using LogLevel = Microsoft.Extensions.Logging.LogLevel;
 

@@ -1,5 +1,5 @@
 using Akka.Hosting;
-using AkkaRaft.Remote.Tls;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Hosting;
 

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Security;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Hosting;
 

@@ -1,6 +1,6 @@
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.Journal.Sqlite;

@@ -1,4 +1,4 @@
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 using Microsoft.Data.Sqlite;
 using static AkkaRaft.Journal.Sqlite.SqliteFile;
 

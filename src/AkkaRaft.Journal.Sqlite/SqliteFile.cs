@@ -1,6 +1,6 @@
 using System.Data.Common;
 using System.Text;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.Journal.Sqlite;

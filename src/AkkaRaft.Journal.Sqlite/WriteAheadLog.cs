@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 
 namespace AkkaRaft.Journal.Sqlite;
 

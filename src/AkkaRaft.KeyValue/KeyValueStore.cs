@@ -8,8 +8,8 @@ using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 using AkkaRaft.KeyValue.Wire;
 using AkkaRaft.Messages;
-using AkkaRaft.Rules;
-using AkkaRaft.Security;
+using AkkaRaft.StateMachines;
+using AkkaRaft.Transport;
 using AkkaRaft.Wire;
 using Google.Protobuf;
 
@@ -53,7 +53,7 @@ public sealed class KeyValueStore
             + $" or raise the quota or the memory limit. Then run {_commands.Quote("limits --clear-alarm")}"
         : null;
 
-    int Storage.IHasStateFormat.StateFormat => StoreSnapshot.Format;
+    int Data.IHasStateFormat.StateFormat => StoreSnapshot.Format;
 
     bool IAttachedStateMachine.HasUsers => Auth.IsEnabled;
 

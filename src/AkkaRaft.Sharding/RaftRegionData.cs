@@ -1,6 +1,7 @@
 using AkkaRaft.Data;
+using AkkaRaft.FileSystem;
+using AkkaRaft.Journal;
 using AkkaRaft.Sharding.Hosting;
-using AkkaRaft.Storage;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.Sharding;

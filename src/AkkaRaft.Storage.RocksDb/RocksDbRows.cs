@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Tables;
 using RocksDbSharp;
 

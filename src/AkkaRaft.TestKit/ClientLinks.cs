@@ -3,8 +3,8 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
 using AkkaRaft.TestKit.Time;
+using AkkaRaft.Transport;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.TestKit;

@@ -5,8 +5,8 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
 using AkkaRaft.TestKit.Time;
+using AkkaRaft.Transport;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.TestKit;

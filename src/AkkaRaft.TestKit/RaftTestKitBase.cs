@@ -7,8 +7,7 @@ using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Messages;
-using AkkaRaft.Server.Applying;
-using AkkaRaft.Server.Host;
+using AkkaRaft.Server;
 using AkkaRaft.TestKit.Time;
 using AkkaRaft.Wire;
 

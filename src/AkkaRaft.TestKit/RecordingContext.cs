@@ -1,4 +1,4 @@
-using AkkaRaft.Rules;
+using AkkaRaft.StateMachines;
 using AkkaRaft.Tables;
 
 namespace AkkaRaft.TestKit;

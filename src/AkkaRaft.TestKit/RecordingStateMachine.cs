@@ -1,8 +1,8 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Messages;
-using AkkaRaft.Rules;
-using AkkaRaft.Server.Applying;
+using AkkaRaft.Server;
+using AkkaRaft.StateMachines;
 
 namespace AkkaRaft.TestKit;
 

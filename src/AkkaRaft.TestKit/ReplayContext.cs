@@ -1,5 +1,5 @@
 using AkkaRaft.Messages;
-using AkkaRaft.Rules;
+using AkkaRaft.StateMachines;
 using AkkaRaft.Tables;
 using AkkaRaft.Wire;
 using AkkaRaft.Wire.Json;

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
-using AkkaRaft.Rules;
+using AkkaRaft.StateMachines;
 
 namespace AkkaRaft.TestKit;
 

@@ -2,8 +2,8 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
 using AkkaRaft.TestKit.Time;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.TestKit;
 

@@ -1,9 +1,9 @@
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Replicated;
+using AkkaRaft.Data;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Server;
-using AkkaRaft.Server.Host;
-using AkkaRaft.Storage;
 using AkkaRaft.TestKit.Time;
 using AkkaRaft.Wire;
 

@@ -8,8 +8,8 @@ using AkkaRaft.Core.Log;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
 using AkkaRaft.Settings;
+using AkkaRaft.Transport;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft;

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using AkkaRaft.Core;
 using AkkaRaft.Data;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 
 namespace AkkaRaft;
 

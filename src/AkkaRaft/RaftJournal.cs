@@ -5,8 +5,9 @@ using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using AkkaRaft.Core;
 using AkkaRaft.Data;
+using AkkaRaft.FileSystem;
+using AkkaRaft.Journal;
 using AkkaRaft.Settings;
-using AkkaRaft.Storage;
 
 namespace AkkaRaft;
 

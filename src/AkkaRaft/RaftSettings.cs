@@ -59,7 +59,7 @@ public sealed record RaftSettings
     internal bool KeepBackgroundGcAlive { get; init; }
 
     /// <summary>The protocol's settings.</summary>
-    internal RaftOptions Protocol { get; init; } = new();
+    internal ProtocolOptions Protocol { get; init; } = new();
 
     /// <summary>The journal plugin's configuration path; empty for Akka's default one.</summary>
     internal string JournalPluginId { get; init; } = "";
@@ -229,7 +229,7 @@ public sealed record RaftSettings
         return this with { StorageEngine = engine, Protocol = Protocol with { SnapshotEntries = entries } };
     }
 
-    private static RaftOptions ReadProtocol(SettingsReader reader) => new()
+    private static ProtocolOptions ReadProtocol(SettingsReader reader) => new()
     {
         ElectionTimeoutMin = reader.Time("akka-raft.election-timeout-min"),
         ElectionTimeoutMax = reader.Time("akka-raft.election-timeout-max"),

@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote;
-using AkkaRaft.Security;
 using AkkaRaft.Settings;
+using AkkaRaft.Transport;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft;

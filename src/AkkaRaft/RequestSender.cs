@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Remote;
-using AkkaRaft.Remoting;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft;
 

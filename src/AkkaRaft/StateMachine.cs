@@ -3,7 +3,7 @@ using System.Runtime.ExceptionServices;
 using System.Runtime.Serialization;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
-using AkkaRaft.Rules;
+using AkkaRaft.StateMachines;
 using AkkaRaft.Wire.Json;
 
 namespace AkkaRaft;

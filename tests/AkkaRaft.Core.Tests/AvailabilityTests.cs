@@ -7,7 +7,7 @@ namespace AkkaRaft.Core.Tests;
 /// <summary>Elections on faulty networks, with the timers running.</summary>
 public class AvailabilityTests
 {
-    private static readonly TimeSpan OneTimeout = new RaftOptions().ElectionTimeoutMax;
+    private static readonly TimeSpan OneTimeout = new ProtocolOptions().ElectionTimeoutMax;
 
     [Fact]
     public void With_only_part_of_the_links_there_is_at_most_one_change_of_leader_in_a_minute()
@@ -110,8 +110,8 @@ public class AvailabilityTests
     [InlineData(false)]
     public void A_higher_term_with_a_shorter_log_does_not_block_a_mixed_cluster(bool theLaggardAsksFirst)
     {
-        var with = new RaftOptions();
-        var without = new RaftOptions { PreVote = false };
+        var with = new ProtocolOptions();
+        var without = new ProtocolOptions { PreVote = false };
         var cluster = new ScriptedCluster(
             3,
             id => id == S3 == theLaggardAsksFirst ? with : without,
@@ -147,7 +147,7 @@ public class AvailabilityTests
     [Fact]
     public void Two_candidates_at_once_split_the_votes_and_one_of_them_wins_in_a_later_term()
     {
-        var cluster = new ScriptedCluster(4, new RaftOptions { PreVote = false });
+        var cluster = new ScriptedCluster(4, new ProtocolOptions { PreVote = false });
         cluster.ElectionTimeout(S1);
         cluster.ElectionTimeout(S2);
         cluster.Deliver(message => message is RequestVote && (message.From, message.To) is ({ Value: "s1" }, { Value: "s3" }));

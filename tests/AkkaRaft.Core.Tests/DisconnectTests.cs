@@ -36,7 +36,7 @@ public class DisconnectTests
         {
             foreach (var seed in Enumerable.Range(0, 50))
             {
-                var follower = new RaftServer(server, [], Disk(cluster, 1, null, []), new RaftOptions(), (ulong)seed);
+                var follower = new RaftServer(server, [], Disk(cluster, 1, null, []), new ProtocolOptions(), (ulong)seed);
                 follower.Step(new Started(TimeSpan.Zero));
                 follower.Step(new MessageReceived(TimeSpan.Zero, AppendTo(server)));
 
@@ -230,7 +230,7 @@ public class DisconnectTests
     private static IReadOnlyList<RaftEffect> Elapse(Scene scene) => scene.Step(new TimerElapsed(scene.Now, RaftTimer.Election));
 
     /// <summary>A follower that has lost the connection to its leader (s2 by default) and has started a pre-vote.</summary>
-    private static Scene Asking(RaftOptions? options = null, ServerId? lost = null)
+    private static Scene Asking(ProtocolOptions? options = null, ServerId? lost = null)
     {
         var scene = Scene.FollowerOf(lost ?? S2, term: 1, options: options);
         Disconnect(scene, lost ?? S2);

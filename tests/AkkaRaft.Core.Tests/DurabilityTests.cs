@@ -154,7 +154,7 @@ public class DurabilityTests
             cluster.Elect(S1);
             cluster.StallDisk(slow);
             cluster.Propose(S1, 1);
-            cluster.RunFor(2 * new RaftOptions().ElectionTimeoutMax);
+            cluster.RunFor(2 * new ProtocolOptions().ElectionTimeoutMax);
             cluster.ResumeDisk(slow);
             cluster.RunFor(TimeSpan.FromSeconds(1));
 

@@ -10,7 +10,7 @@ namespace AkkaRaft.Core.Tests;
 /// <summary>Terms, votes and candidates (sections 5.1, 5.2 and 5.4.1), with pre-vote and check-quorum off, as in the paper.</summary>
 public class ElectionTests
 {
-    private static readonly RaftOptions Plain = Settings with { PreVote = false, CheckQuorum = false };
+    private static readonly ProtocolOptions Plain = Settings with { PreVote = false, CheckQuorum = false };
 
     [Fact]
     public void Without_a_leader_a_follower_campaigns_and_asks_when_its_own_vote_is_durable()

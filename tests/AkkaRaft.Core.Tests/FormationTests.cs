@@ -191,7 +191,7 @@ public class FormationTests
     [Fact]
     public void An_operator_can_have_the_cluster_formed_without_a_member_which_joins_later()
     {
-        var cluster = new ScriptedCluster(3, _ => new RaftOptions(), incarnations: id => id.Value[1] - '0', isNew: true);
+        var cluster = new ScriptedCluster(3, _ => new ProtocolOptions(), incarnations: id => id.Value[1] - '0', isNew: true);
         cluster.Crash(S3);
         cluster.RunFor(TimeSpan.FromSeconds(5));
         Assert.Empty(cluster.Leaders());
@@ -315,7 +315,7 @@ public class FormationTests
 
     private static ScriptedCluster NewCluster()
     {
-        var cluster = new ScriptedCluster(3, _ => new RaftOptions(), incarnations: id => 10 * (id.Value[1] - '0'), isNew: true);
+        var cluster = new ScriptedCluster(3, _ => new ProtocolOptions(), incarnations: id => 10 * (id.Value[1] - '0'), isNew: true);
         cluster.RunFor(TimeSpan.FromSeconds(2));
         return cluster;
     }

@@ -159,7 +159,7 @@ public class IncarnationTests
     [Fact]
     public void A_wiped_member_is_admitted_again_catches_up_and_votes()
     {
-        var cluster = new ScriptedCluster(3, _ => new RaftOptions(), incarnations: id => id.Value[1] - '0', isNew: true);
+        var cluster = new ScriptedCluster(3, _ => new ProtocolOptions(), incarnations: id => id.Value[1] - '0', isNew: true);
         cluster.RunFor(TimeSpan.FromSeconds(2));
         var leader = Assert.Single(cluster.Leaders());
         var wiped = leader == S3 ? S2 : S3;
@@ -193,7 +193,7 @@ public class IncarnationTests
     [Fact]
     public void A_rolling_loss_of_all_disks_loses_nothing_if_each_member_votes_before_the_next_one_is_wiped()
     {
-        var options = new RaftOptions { SnapshotEntries = 5 };
+        var options = new ProtocolOptions { SnapshotEntries = 5 };
         var cluster = new ScriptedCluster(3, _ => options, incarnations: id => id.Value[1] - '0', isNew: true);
         cluster.RunFor(TimeSpan.FromSeconds(2));
         cluster.Propose(cluster.Leaders().Single(), 1, 2, 3);

@@ -10,7 +10,7 @@ namespace AkkaRaft.Core.Tests;
 public class InstallTests
 {
     /// <summary>A snapshot of 100 bytes is sent in chunks of 10, at most two at a time.</summary>
-    private static readonly RaftOptions SmallParts = Settings with { SnapshotChunkBytes = 10, MinSnapshotChunksInFlight = 2 };
+    private static readonly ProtocolOptions SmallParts = Settings with { SnapshotChunkBytes = 10, MinSnapshotChunksInFlight = 2 };
 
     private static readonly SnapshotMetadata Nine = Snapshot(9, 1, Members(3), size: 30);
 
@@ -359,7 +359,7 @@ public class InstallTests
     /// <summary>S3 is so far behind that no other server still has the entries it needs.</summary>
     private static ScriptedCluster Lagging(out ServerId leader)
     {
-        var options = new RaftOptions { SnapshotEntries = 5, SnapshotChunkBytes = 10, MinSnapshotChunksInFlight = 3 };
+        var options = new ProtocolOptions { SnapshotEntries = 5, SnapshotChunkBytes = 10, MinSnapshotChunksInFlight = 3 };
         var cluster = new ScriptedCluster(3, id => id == S3 ? options with { Priority = -1 } : options);
         cluster.RunFor(TimeSpan.FromSeconds(2));
         cluster.Isolate(S3);
@@ -375,7 +375,7 @@ public class InstallTests
     }
 
     /// <summary>A leader in term 2 whose log starts after entry 9 of term 1. S2 has the leader's first entry of term 2.</summary>
-    private static Scene LeaderBehindSnapshot(RaftOptions? options = null)
+    private static Scene LeaderBehindSnapshot(ProtocolOptions? options = null)
     {
         var disk = Disk(Members(3), 1, null, [1]);
         disk.Replay(new SnapshotRecorded(Nine, Installed: true));

@@ -8,7 +8,7 @@ namespace AkkaRaft.Core.Tests;
 /// <summary>How often a large state is written, and what a restart leaves undone.</summary>
 public class LargeStateTests
 {
-    private static readonly RaftOptions Paced = Settings with { SnapshotEntries = 1, SnapshotGrowth = 1, SnapshotCatchUpEntries = 0 };
+    private static readonly ProtocolOptions Paced = Settings with { SnapshotEntries = 1, SnapshotGrowth = 1, SnapshotCatchUpEntries = 0 };
 
     [Fact]
     public void A_snapshot_waits_until_the_log_has_grown_in_proportion_to_the_last_one()

@@ -111,7 +111,7 @@ public class LearnerCampaignTests
         AssertDoesNotCampaign(scene);
     }
 
-    private static Scene Learner(RaftOptions? options = null) =>
+    private static Scene Learner(ProtocolOptions? options = null) =>
         new(Disk(new ClusterConfiguration([S2, S3, S4], [], [S1], []), 2, null, 1, 2), options);
 
     private static void AssertDoesNotCampaign(Scene scene)

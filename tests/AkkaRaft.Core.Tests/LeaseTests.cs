@@ -8,7 +8,7 @@ namespace AkkaRaft.Core.Tests;
 /// <summary>Lease reads (dissertation, section 6.4.1). An election timeout of 200 ms and a drift of 10% leave a lease of 163 ms.</summary>
 public class LeaseTests
 {
-    private static readonly RaftOptions Leases = Settings with { LeaseReads = true };
+    private static readonly ProtocolOptions Leases = Settings with { LeaseReads = true };
 
     [Fact]
     public void A_leader_that_recently_heard_from_a_quorum_serves_reads_at_once()
@@ -151,7 +151,7 @@ public class LeaseTests
     }
 
     /// <summary>A leader whose lease has just started.</summary>
-    private static Scene LeaderWithLease(RaftOptions? options = null)
+    private static Scene LeaderWithLease(ProtocolOptions? options = null)
     {
         var scene = Scene.ReadyLeader(options: options ?? Leases);
         scene.Accept(S2, 1, scene.HeartbeatTimeout().Sent<AppendEntries>().First().HeartbeatSequence);

@@ -29,7 +29,7 @@ public class ReplacementTests
     [Fact]
     public void Each_member_is_replaced_by_a_new_one_while_the_cluster_takes_proposals()
     {
-        var cluster = new ScriptedCluster(3, new RaftOptions { SnapshotEntries = 4 });
+        var cluster = new ScriptedCluster(3, new ProtocolOptions { SnapshotEntries = 4 });
         cluster.RunFor(TimeSpan.FromSeconds(2));
         var request = 0;
         for (var number = 1; number <= 3; number++)
@@ -51,7 +51,7 @@ public class ReplacementTests
     [Fact]
     public void A_new_member_that_is_restarted_while_it_catches_up_becomes_a_voter_all_the_same()
     {
-        var cluster = new ScriptedCluster(3, new RaftOptions { SnapshotEntries = 4, SnapshotChunkBytes = 10 });
+        var cluster = new ScriptedCluster(3, new ProtocolOptions { SnapshotEntries = 4, SnapshotChunkBytes = 10 });
         cluster.RunFor(TimeSpan.FromSeconds(2));
         for (var request = 1; request <= 20; request++)
         {

@@ -159,7 +159,7 @@ public class ReplicationTests
     [Fact]
     public void The_reply_to_the_next_heartbeat_makes_up_for_a_lost_reply()
     {
-        var cluster = new ScriptedCluster(2, new RaftOptions { MaxInFlight = 1 });
+        var cluster = new ScriptedCluster(2, new ProtocolOptions { MaxInFlight = 1 });
         cluster.Elect(S1);
         cluster.Propose(S1, 1);
         cluster.Deliver(message => message is AppendEntries);
@@ -176,7 +176,7 @@ public class ReplicationTests
     [Fact]
     public void A_window_full_of_lost_requests_does_not_stay_full()
     {
-        var cluster = new ScriptedCluster(2, new RaftOptions { MaxInFlight = 2 });
+        var cluster = new ScriptedCluster(2, new ProtocolOptions { MaxInFlight = 2 });
         cluster.Elect(S1);
         cluster.Propose(S1, 1);
         cluster.Propose(S1, 2);

@@ -10,7 +10,7 @@ namespace AkkaRaft.Core.Tests;
 public class SkipTests
 {
     private static readonly SkipEntry Skip = new(I(2));
-    private static readonly RaftOptions Snapshots = Settings with { SnapshotEntries = 1, SnapshotGrowth = 0, SnapshotCatchUpEntries = 0 };
+    private static readonly ProtocolOptions Snapshots = Settings with { SnapshotEntries = 1, SnapshotGrowth = 0, SnapshotCatchUpEntries = 0 };
 
     [Fact]
     public void A_rebuild_begins_at_the_last_snapshot_and_has_the_committed_decisions()
@@ -163,7 +163,7 @@ public class SkipTests
         Assert.Equal(RejectionReason.NotCaughtUp, Assert.IsType<Rejection>(Assert.Single(effects.OfType<Reply>()).Failure).Reason);
     }
 
-    private static Scene FailedFollower(RaftOptions? options = null)
+    private static Scene FailedFollower(ProtocolOptions? options = null)
     {
         var scene = Scene.Follower(log: [1, 1], options: options);
         scene.Receive(scene.Append(S2, 2, 1, Nothing, commit: 2));

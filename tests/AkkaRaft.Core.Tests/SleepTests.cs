@@ -8,7 +8,7 @@ namespace AkkaRaft.Core.Tests;
 /// <summary>An idle group stops its heartbeats and timers, and relies on the links between its nodes.</summary>
 public class SleepTests
 {
-    private static readonly RaftOptions Sleeping = Settings with { Sleeps = true };
+    private static readonly ProtocolOptions Sleeping = Settings with { Sleeps = true };
 
     [Fact]
     public void A_leader_sleeps_once_its_followers_have_confirmed_the_commit_index()
@@ -159,7 +159,7 @@ public class SleepTests
     private static long RoundOf(IReadOnlyList<RaftEffect> effects) =>
         effects.OfType<Send>().Select(send => send.Message).OfType<AppendEntries>().First().HeartbeatSequence;
 
-    private static Scene LinkedFollower(RaftOptions options)
+    private static Scene LinkedFollower(ProtocolOptions options)
     {
         var scene = Scene.FollowerOf(S2, options: options);
         Link(scene, S2, S3);

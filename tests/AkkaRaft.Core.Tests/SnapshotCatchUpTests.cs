@@ -8,8 +8,8 @@ namespace AkkaRaft.Core.Tests;
 /// <summary>How many entries before the last snapshot stay in memory, while the journal reaches back to the previous snapshot.</summary>
 public class SnapshotCatchUpTests
 {
-    private static readonly RaftOptions EachThreeEntries = WithoutNotices with { SnapshotEntries = 3, SnapshotCatchUpEntries = 1 };
-    private static readonly RaftOptions BySize = EachThreeEntries with { SnapshotCatchUpEntries = 4, SnapshotCatchUpBytes = 0 };
+    private static readonly ProtocolOptions EachThreeEntries = WithoutNotices with { SnapshotEntries = 3, SnapshotCatchUpEntries = 1 };
+    private static readonly ProtocolOptions BySize = EachThreeEntries with { SnapshotCatchUpEntries = 4, SnapshotCatchUpBytes = 0 };
 
     [Fact]
     public void After_the_first_snapshot_memory_releases_entries_that_the_journal_keeps()

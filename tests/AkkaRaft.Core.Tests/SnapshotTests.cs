@@ -9,7 +9,7 @@ namespace AkkaRaft.Core.Tests;
 /// <summary>When a snapshot is taken, and what can be discarded once it is on disk (section 7; dissertation, section 5.1).</summary>
 public class SnapshotTests
 {
-    private static readonly RaftOptions EachThreeEntries = WithoutNotices with { SnapshotEntries = 3 };
+    private static readonly ProtocolOptions EachThreeEntries = WithoutNotices with { SnapshotEntries = 3 };
 
     /// <summary>Regression: its snapshot had an empty member list (simulation seed 300385).</summary>
     [Fact]
@@ -319,7 +319,7 @@ public class SnapshotTests
     [Fact]
     public void Servers_that_are_killed_again_and_again_come_back_from_snapshots_and_trimmed_journals()
     {
-        var cluster = new ScriptedCluster(3, new RaftOptions { SnapshotEntries = 5 });
+        var cluster = new ScriptedCluster(3, new ProtocolOptions { SnapshotEntries = 5 });
         var request = 0;
         for (var round = 0; round < 12; round++)
         {
@@ -341,7 +341,7 @@ public class SnapshotTests
     [Fact]
     public void A_server_whose_last_snapshot_is_damaged_begins_with_the_one_before()
     {
-        var cluster = new ScriptedCluster(1, new RaftOptions { SnapshotEntries = 3 });
+        var cluster = new ScriptedCluster(1, new ProtocolOptions { SnapshotEntries = 3 });
         cluster.RunFor(TimeSpan.FromSeconds(1));
         for (var request = 1; request <= 8; request++)
         {

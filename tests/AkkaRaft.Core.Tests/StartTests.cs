@@ -37,7 +37,7 @@ public class StartTests
     [Fact]
     public void Settings_that_make_no_sense_are_refused()
     {
-        RaftOptions[] nonsense =
+        ProtocolOptions[] nonsense =
         [
             Settings with { HeartbeatInterval = TimeSpan.Zero },
             Settings with { ElectionTimeoutMin = TimeSpan.FromMilliseconds(49) },
@@ -78,7 +78,7 @@ public class StartTests
 
         static string Run()
         {
-            var scene = Scene.Leader(members: 5, options: new RaftOptions());
+            var scene = Scene.Leader(members: 5, options: new ProtocolOptions());
             var effects = scene.Propose(1, 2, 3).Concat(scene.DiskCatchesUp()).Concat(scene.Accept(S2, 4)).Concat(scene.Accept(S3, 4));
             return string.Join("\n", effects.Concat(scene.ElectionTimeout()).Select(EffectText.Of));
         }

@@ -53,7 +53,7 @@ public class TimerTests
     [Fact]
     public void Each_timeout_is_drawn_again_between_the_bounds()
     {
-        var options = new RaftOptions();
+        var options = new ProtocolOptions();
         var waits = Enumerable.Range(0, 200).Select(seed =>
         {
             var server = new RaftServer(S1, [], Disk(Members(3)), options, (ulong)seed);

@@ -10,7 +10,7 @@ namespace AkkaRaft.Core.Tests;
 /// <summary>An unhealthy leader hands over, an unhealthy follower declines, and both send their clients elsewhere.</summary>
 public class UnhealthyServerTests
 {
-    private static readonly RaftOptions Impatient = Settings with { MaxApplyDelay = TimeSpan.FromMilliseconds(400) };
+    private static readonly ProtocolOptions Impatient = Settings with { MaxApplyDelay = TimeSpan.FromMilliseconds(400) };
 
     /// <summary>The leader needs 200 ms for each of 20 committed entries, so the follower never has a backlog.</summary>
     [Theory]

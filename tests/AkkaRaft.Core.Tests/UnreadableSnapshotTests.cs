@@ -9,7 +9,7 @@ namespace AkkaRaft.Core.Tests;
 /// <summary>A snapshot on the leader's disk turns out to be corrupt when the leader tries to send it to a follower.</summary>
 public class UnreadableSnapshotTests
 {
-    private static readonly RaftOptions SmallParts = Settings with { SnapshotChunkBytes = 10, MinSnapshotChunksInFlight = 2 };
+    private static readonly ProtocolOptions SmallParts = Settings with { SnapshotChunkBytes = 10, MinSnapshotChunksInFlight = 2 };
 
     private static readonly SnapshotMetadata Nine = Snapshot(9, 1, Members(3), size: 30);
 

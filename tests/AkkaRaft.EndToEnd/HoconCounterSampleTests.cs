@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
+using AkkaRaft.Data;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;

@@ -6,15 +6,15 @@ using Akka.Remote.Transport;
 namespace AkkaRaft.Sharding.Tests;
 
 /// <summary>A TCP transport whose links a test can cut. Akka's own adapter changes the protocol, which a region refuses.</summary>
-internal sealed class CuttableTransport : Transport
+internal sealed class CuttableTransport : Akka.Remote.Transport.Transport
 {
-    private readonly Transport _tcp;
+    private readonly Akka.Remote.Transport.Transport _tcp;
     private readonly Links _links;
 
     public CuttableTransport(ActorSystem system, Config config)
     {
         var type = Type.GetType("Akka.Remote.Transport.DotNetty.TcpTransport, Akka.Remote", throwOnError: true)!;
-        _tcp = (Transport)Activator.CreateInstance(type, system, config)!;
+        _tcp = (Akka.Remote.Transport.Transport)Activator.CreateInstance(type, system, config)!;
         _links = system.Settings.Setup.Get<Links>().Value;
         System = system;
         Config = config;

@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Cluster;
 using AkkaRaft.Data;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Hosting;
-using AkkaRaft.Storage;
 using AkkaRaft.Testing;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Diagnostics.HealthChecks;

@@ -2,8 +2,8 @@ using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using AkkaRaft.Core;
 using AkkaRaft.Messages;
-using AkkaRaft.Rules;
 using AkkaRaft.Sharding.Entities;
+using AkkaRaft.StateMachines;
 
 namespace AkkaRaft.Sharding.Tests;
 

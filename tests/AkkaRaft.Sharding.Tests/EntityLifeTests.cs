@@ -1,9 +1,9 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
-using AkkaRaft.Rules;
 using AkkaRaft.Sharding.Entities;
 using AkkaRaft.Sharding.Wire;
+using AkkaRaft.StateMachines;
 using AkkaRaft.Wire;
 using Proto = AkkaRaft.Sharding.Wire.Proto;
 

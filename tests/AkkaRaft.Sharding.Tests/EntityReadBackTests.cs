@@ -1,5 +1,5 @@
-using AkkaRaft.Rules;
 using AkkaRaft.Sharding.Entities;
+using AkkaRaft.StateMachines;
 
 namespace AkkaRaft.Sharding.Tests;
 

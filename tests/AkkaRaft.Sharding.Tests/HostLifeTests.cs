@@ -6,7 +6,7 @@ using Akka.Actor.Dsl;
 using Akka.Cluster.Sharding;
 using Akka.Configuration;
 using AkkaRaft.Core;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Testing;
 using AkkaRaft.Wire;
 

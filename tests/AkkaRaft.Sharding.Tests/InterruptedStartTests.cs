@@ -5,9 +5,9 @@ using Akka.Configuration;
 using Akka.Hosting;
 using Akka.Persistence;
 using AkkaRaft.Core;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Hosting;
 using AkkaRaft.Messages;
-using AkkaRaft.Storage;
 using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -139,7 +139,7 @@ public sealed class NodeTests
     [Theory]
     [Trait("Lane", "nightly-repairs")]
     [InlineData("Akka.Actor.HashedWheelTimerScheduler, Akka")]
-    [InlineData("AkkaRaft.Remote.DeadlineScheduler, AkkaRaft")]
+    [InlineData("AkkaRaft.Transport.DeadlineScheduler, AkkaRaft")]
     public async Task The_groups_of_a_paused_node_move_on_and_it_catches_up(string scheduler)
     {
         await using var cluster = new RegionCluster { Hocon = $"akka.scheduler.implementation = \"{scheduler}\"" };

@@ -9,8 +9,8 @@ using Akka.Remote;
 using Akka.Remote.Hosting;
 using AkkaRaft.Core;
 using AkkaRaft.Hosting;
-using AkkaRaft.Remote;
 using AkkaRaft.Testing;
+using AkkaRaft.Transport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 

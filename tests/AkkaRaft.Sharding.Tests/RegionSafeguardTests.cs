@@ -1,6 +1,6 @@
 using Akka.Hosting;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Hosting;
-using AkkaRaft.Storage;
 using AkkaRaft.Testing;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 

@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Text.RegularExpressions;
 using ArchUnitNET.Domain;
 using ArchUnitNET.Domain.Dependencies;
 using ArchUnitNET.Loader;
@@ -20,16 +21,21 @@ public sealed class ArchitectureTests
 
     private static readonly Architecture Code = new ArchLoader().LoadAssemblies([.. Packages.Select(Assembly.Load)]).Build();
 
+    /// <summary>The folder of each type of <c>AkkaRaft.Server</c>, which is one namespace.</summary>
+    private static readonly Dictionary<string, string> ServerFolders = (
+        from path in Repository.Sources("src/AkkaRaft/Server")
+        from declaration in Regex.Matches(Repository.Read(path), @"(?m)^internal (?:\w+ )*(?:class|record|struct|interface|enum) (\w+)")
+        select KeyValuePair.Create($"AkkaRaft.Server.{declaration.Groups[1].Value}", FolderOf(path))).ToDictionary();
+
     [Theory]
     [InlineData(
         "AkkaRaft.Core",
         "Admission", "Membership", "Log", "Messages", "Identity", "Replicated", "Snapshots", "Leader", "Links", "Decisions", "Roles")]
     [InlineData(
         "AkkaRaft",
-        "Messages", "Settings", "Diagnostics", "Security", "Dispatch", "Storage", "Wire.Json", "Wire", "Remoting", "Remote.Tls",
-        "Remote", "Client", "Tables", "Journal.Files", "Data", "Rules", "Server.Protocol", "Server.Persistence", "Server.Peers",
-        "Server.Host", "Server.Snapshots", "Server.Backups", "Server.Events", "Server.Requests", "Server.Applying", "Server.Health",
-        "Server")]
+        "Messages", "Settings", "Diagnostics", "Dispatch", "FileSystem", "Wire.Json", "Wire", "Transport", "Client", "Tables", "Journal",
+        "Journal.Files", "Data", "StateMachines", "Server.Protocol", "Server.Journaling", "Server.Peers", "Server.Setup",
+        "Server.Snapshots", "Server.Backups", "Server.Events", "Server.Requests", "Server.Applying", "Server.Health", "Server")]
     [InlineData("AkkaRaft.KeyValue", "Store", "Auth", "Wire", "Client")]
     [InlineData("AkkaRaft.Persistence", "Store", "Client", "Plugins")]
     [InlineData("AkkaRaft.Etcd", "Services", "Watches", "Transport")]
@@ -42,16 +48,14 @@ public sealed class ArchitectureTests
     public void A_folder_uses_only_the_folders_before_it(string package, params string[] folders)
     {
         var order = folders.Select(folder => $"{package}.{folder}").ToList();
-        var existing = Repository.Sources($"src/{package}")
-            .Select(path => path["src/".Length..path.LastIndexOf('/')].Replace('/', '.'))
-            .Where(folder => folder != package && folder != Engine);
+        var existing = Repository.Sources($"src/{package}").Select(FolderOf).Where(folder => folder != package && folder != Engine);
         Assert.Equal(order.Order(), existing.Distinct().Order());
 
         Findings.AssertNone((
             from type in Code.Types
-            let position = order.IndexOf(type.Namespace?.FullName ?? "")
+            let position = order.IndexOf(FolderOf(type))
             from dependency in type.Dependencies
-            where position >= 0 && order.IndexOf(dependency.Target.Namespace?.FullName ?? "") > position
+            where position >= 0 && !dependency.Target.IsGenericParameter && order.IndexOf(FolderOf(dependency.Target)) > position
             select $"{type.FullName} uses {dependency.Target.FullName}").Distinct());
     }
 
@@ -88,11 +92,11 @@ public sealed class ArchitectureTests
             from type in Code.Types
             from call in type.Dependencies.OfType<MethodCallDependency>()
             where call.Target.FullName == $"{Engine}.ProtocolView" && call.TargetMember.Name == "get_Role()"
-            select type.FullName).Distinct().ToList();
+            select type).Distinct().ToList();
 
         // The status reports the role. This shows that the search finds a caller.
-        Assert.Contains("AkkaRaft.Server.Health.StatusReporter", callers);
-        Findings.AssertNone(callers.Where(caller => caller.StartsWith("AkkaRaft.Server.Requests.", StringComparison.Ordinal)));
+        Assert.Contains("AkkaRaft.Server.StatusReporter", callers.Select(caller => caller.FullName));
+        Findings.AssertNone(callers.Where(caller => FolderOf(caller) == "AkkaRaft.Server.Requests").Select(caller => caller.FullName));
     }
 
     [Fact]
@@ -137,6 +141,13 @@ public sealed class ArchitectureTests
     public void The_kit_knows_no_test_framework() => Assert.DoesNotContain(
         Assembly.Load("AkkaRaft.TestKit").GetReferencedAssemblies(),
         reference => reference.Name!.Contains("xunit", StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>The folders within <c>Transport</c> only sort its files, and may use each other.</summary>
+    private static string FolderOf(string path) =>
+        path.StartsWith("src/AkkaRaft/Transport/") ? "AkkaRaft.Transport" : path["src/".Length..path.LastIndexOf('/')].Replace('/', '.');
+
+    private static string FolderOf(IType type) =>
+        ServerFolders.GetValueOrDefault(type.FullName.Split('+', '`')[0]) ?? type.Namespace?.FullName ?? "";
 
     private static bool IsOurs(AssemblyName assembly) => assembly.Name!.StartsWith("AkkaRaft", StringComparison.Ordinal);
 }

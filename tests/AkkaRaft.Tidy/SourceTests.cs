@@ -31,13 +31,13 @@ public class SourceTests
     [Fact]
     public void All_code_logs_through_BoundedLog() => Findings.AssertNone(
         Repository.Sources("src")
-            .Where(path => !path.StartsWith("src/AkkaRaft/Remote/") && !path.EndsWith("/BoundedLog.cs"))
+            .Where(path => !path.EndsWith("/TcpTransport.cs") && !path.EndsWith("/BoundedLog.cs"))
             .SelectMany(path => SourceRules.Matching(path, Repository.Read(path), @"GetLogger\(|[sS]ystem\.Log\b")));
 
     [Fact]
     public void Only_DiskSync_syncs_files() => Findings.AssertNone(
         Repository.Sources("src")
-            .Where(path => path != "src/AkkaRaft/Storage/DiskSync.cs")
+            .Where(path => path != "src/AkkaRaft/FileSystem/DiskSync.cs")
             .SelectMany(path => SourceRules.Syncs(path, Repository.Read(path))));
 
     [Theory]
@@ -53,14 +53,14 @@ public class SourceTests
     [Fact]
     public void Only_DiskSync_renames_files() => Findings.AssertNone(
         Repository.Sources("src")
-            .Where(path => path is not "src/AkkaRaft/Storage/DiskSync.cs")
+            .Where(path => path is not "src/AkkaRaft/FileSystem/DiskSync.cs")
             .SelectMany(path => SourceRules.Matching(path, Repository.Read(path), @"\b(File|Directory)\.(Move|Replace)\(")));
 
     /// <summary>On Windows, <see cref="DriveInfo"/> refuses a share, and measures the wrong disk for a mounted folder.</summary>
     [Fact]
     public void Only_FreeSpace_measures_disks() => Findings.AssertNone(
         Repository.Sources("src")
-            .Where(path => path != "src/AkkaRaft/Storage/FreeSpace.cs")
+            .Where(path => path != "src/AkkaRaft/FileSystem/FreeSpace.cs")
             .SelectMany(path => SourceRules.Matching(path, Repository.Read(path), @"\bDriveInfo\b")));
 
     [Fact]

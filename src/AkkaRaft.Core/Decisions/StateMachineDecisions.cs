@@ -39,7 +39,7 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
 
     private bool HasVotersForActivation => state.Configuration.Voters.Length >= state.Machine.Profile.MinVotersForActivation;
 
-    public void OnRequest(Decide request)
+    public void OnRequest(SubmitAdminEntry request)
     {
         if (_pending is not null)
         {
@@ -215,5 +215,5 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
     }
 
     /// <summary>A request that waits for the members' reports of a round.</summary>
-    private sealed record OpenDecision(Decide Request, TimeSpan AskedAt, long Round);
+    private sealed record OpenDecision(SubmitAdminEntry Request, TimeSpan AskedAt, long Round);
 }

@@ -15,7 +15,7 @@ internal enum StopPhase
     /// <summary>The server has finished, and may end.</summary>
     Finished,
 
-    /// <summary>The server's work has taken longer than <see cref="RaftOptions.MaxWriteStall"/>. The server should end anyway.</summary>
+    /// <summary>The server's work has taken longer than <see cref="ProtocolOptions.MaxWriteStall"/>. The server should end anyway.</summary>
     TimedOut,
 }
 

@@ -72,7 +72,7 @@ internal sealed class HealthMonitor(ServerState state)
                 return false;
             }
 
-            // A decision can take as long as members are down. Reads would pile up behind the entry all that time.
+            // Skipping a failed command can wait for a member that is down. Reads would pile up behind the entry all that time.
             if (reasons.HasFlag(UnhealthyReasons.ApplyLagging) && state.Failures.AwaitsDecision)
             {
                 return false;

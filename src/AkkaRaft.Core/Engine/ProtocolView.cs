@@ -16,7 +16,7 @@ internal sealed class ProtocolView(
     public ServerId Id => state.Id;
 
     /// <summary>The protocol's settings.</summary>
-    public RaftOptions Options => state.Options;
+    public ProtocolOptions Options => state.Options;
 
     /// <summary>The id of the server's data directory.</summary>
     public long Incarnation => state.History.Identity.Incarnation;
@@ -141,7 +141,7 @@ internal sealed class ProtocolView(
     /// <summary>On a leader, the other members sorted by name; otherwise empty.</summary>
     public IReadOnlyList<MemberStatus> Progress => (server.Role as LeaderState)?.Followers.Statuses() ?? [];
 
-    /// <summary>Whether the server has stopped its election timer and its heartbeats. See <see cref="RaftOptions.Sleeps"/>.</summary>
+    /// <summary>Whether the server has stopped its election timer and its heartbeats. See <see cref="ProtocolOptions.Sleeps"/>.</summary>
     public bool IsAsleep => Options.Sleeps && server.Role.IsAsleep;
 
     /// <summary>Whether this follower relies on the link to its leader's node. If so, the shell must check that node's claims.</summary>

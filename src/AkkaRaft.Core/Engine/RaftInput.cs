@@ -135,7 +135,7 @@ internal sealed record ReportReceived(TimeSpan Now, StateReport Report) : RaftIn
 /// An operator requests a <see cref="SkipEntry"/> or <see cref="ActivateVersion"/>. The leader appends it once every member has agreed. It
 /// is never forwarded.
 /// </summary>
-internal sealed record Decide(TimeSpan Now, RequestId Request, EntryPayload Decision) : RaftInput(Now);
+internal sealed record SubmitAdminEntry(TimeSpan Now, RequestId Request, EntryPayload Decision) : RaftInput(Now);
 
 // Health, forming and stopping.
 
@@ -175,13 +175,13 @@ internal sealed record Stopping(TimeSpan Now) : RaftInput(Now);
 internal sealed record Bootstrap(TimeSpan Now, ClusterConfiguration Initial) : RaftInput(Now);
 
 /// <summary>
-/// For <see cref="RaftOptions.Sleeps"/>: the peers whose nodes have a working link to this one. The server relies on those links instead
+/// For <see cref="ProtocolOptions.Sleeps"/>: the peers whose nodes have a working link to this one. The server relies on those links instead
 /// of heartbeats. With any other peer, it uses its timeouts as usual.
 /// </summary>
 internal sealed record LinksChanged(TimeSpan Now, IReadOnlySet<ServerId> Linked) : RaftInput(Now);
 
-/// <summary>For <see cref="RaftOptions.Sleeps"/>: the leader's node says that it does not lead this group in the given term.</summary>
+/// <summary>For <see cref="ProtocolOptions.Sleeps"/>: the leader's node says that it does not lead this group in the given term.</summary>
 internal sealed record LeaderGone(TimeSpan Now, Term Term) : RaftInput(Now);
 
-/// <summary>For <see cref="RaftOptions.Sleeps"/>: a member does not follow this server, and asks for a heartbeat.</summary>
+/// <summary>For <see cref="ProtocolOptions.Sleeps"/>: a member does not follow this server, and asks for a heartbeat.</summary>
 internal sealed record LeaderMissed(TimeSpan Now) : RaftInput(Now);

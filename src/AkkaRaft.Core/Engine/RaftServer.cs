@@ -38,7 +38,7 @@ internal sealed class RaftServer
     /// <param name="stateMachine">The state machine's code and settings. Without it, every exception halts the state machine.</param>
     /// <exception cref="ArgumentOutOfRangeException">A setting is out of range.</exception>
     public RaftServer(
-        ServerId id, IEnumerable<ServerId> members, PersistentState state, RaftOptions options, ulong seed, long incarnation = 0,
+        ServerId id, IEnumerable<ServerId> members, PersistentState state, ProtocolOptions options, ulong seed, long incarnation = 0,
         long newHistory = 0, StateMachineProfile? stateMachine = null)
     {
         options.Check();

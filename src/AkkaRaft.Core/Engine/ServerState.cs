@@ -17,7 +17,7 @@ internal sealed class ServerState
     private TimeSpan _resumedAt;
 
     public ServerState(
-        ServerIdentity identity, RaftOptions options, StateMachineProfile stateMachine, PersistentState persisted, SeededRandom random)
+        ServerIdentity identity, ProtocolOptions options, StateMachineProfile stateMachine, PersistentState persisted, SeededRandom random)
     {
         Options = options;
         History = new HistoryState(this, identity, persisted);
@@ -47,7 +47,7 @@ internal sealed class ServerState
 
     public ServerId Id => History.Identity.Id;
 
-    public RaftOptions Options { get; }
+    public ProtocolOptions Options { get; }
 
     public TimeSpan Now { get; set; }
 
@@ -226,7 +226,7 @@ internal sealed class ServerState
     /// The index after which the log in memory begins. The entries that the last snapshot covers serve only followers that lag a
     /// little. They are not loaded if the log has grown far beyond them.
     /// </summary>
-    private static LogIndex BaseOf(PersistentState persisted, RaftOptions options) =>
+    private static LogIndex BaseOf(PersistentState persisted, ProtocolOptions options) =>
         persisted.Snapshot is { LastIncludedIndex: var last } && persisted.LastIndex - last > 2L * options.SnapshotCatchUpEntries
             ? last
             : persisted.LastIncludedIndex;

@@ -9,7 +9,7 @@ namespace AkkaRaft.Core.Links;
 /// </summary>
 /// <remarks>A node is named by a <see cref="ServerId"/> of its own. Not thread-safe.</remarks>
 /// <param name="options">A link is down after the minimum election timeout without a heartbeat.</param>
-internal sealed class NodeLinks(RaftOptions options)
+internal sealed class NodeLinks(ProtocolOptions options)
 {
     private readonly Dictionary<ServerId, Link> _links = [];
     private readonly Dictionary<int, Standing> _standings = [];

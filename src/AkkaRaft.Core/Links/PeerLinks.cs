@@ -4,7 +4,7 @@ using AkkaRaft.Core.Membership;
 namespace AkkaRaft.Core.Links;
 
 /// <summary>
-/// What the links between nodes say about this server's peers. It is empty unless <see cref="RaftOptions.Sleeps"/>. Links replace only
+/// What the links between nodes say about this server's peers. It is empty unless <see cref="ProtocolOptions.Sleeps"/>. Links replace only
 /// heartbeats, so a wrong link can delay an election, but never affects safety.
 /// </summary>
 internal sealed class PeerLinks(ServerState state)

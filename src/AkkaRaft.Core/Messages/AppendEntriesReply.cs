@@ -27,7 +27,7 @@ public sealed record AppendEntriesReply(
     LogIndex ConflictIndex,
     Term ConflictTerm) : RaftMessage(From, To, Term)
 {
-    /// <summary>The follower's <see cref="RaftOptions.Priority"/>.</summary>
+    /// <summary>The follower's <see cref="ProtocolOptions.Priority"/>.</summary>
     public int Priority { get; init; }
 
     /// <summary>How well the follower would do as the leader.</summary>

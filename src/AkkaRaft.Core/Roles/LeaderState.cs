@@ -141,8 +141,8 @@ internal sealed class LeaderState : RoleState, IOwnEntries
             case ChangeMembers change:
                 AppendConfiguration(_membership.Accept(change), change.Request);
                 break;
-            case Decide decide:
-                _decisions.OnRequest(decide);
+            case SubmitAdminEntry submit:
+                _decisions.OnRequest(submit);
                 break;
             case Stopping:
                 _transfers.OnRequest(new TransferLeadership(State.Now, Request: null, Target: null, Forwarded: true));

@@ -59,8 +59,8 @@ internal abstract class RoleState(ServerState state, RaftServer server)
             case ChangeMembers change:
                 State.ForwardOrReject(change.Request, change.Forwarded);
                 break;
-            case Decide decide:
-                State.ForwardOrReject(decide.Request, forwarded: true);
+            case SubmitAdminEntry submit:
+                State.ForwardOrReject(submit.Request, forwarded: true);
                 break;
             case MessageReceived { Message: PreVoteReply or RequestVoteReply or AppendEntriesReply or InstallSnapshotReply }:
             case MessageReceived { Message: TimeoutNow or ReadIndexRequest or ReadIndexReply }:

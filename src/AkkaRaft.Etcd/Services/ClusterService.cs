@@ -2,7 +2,7 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Etcd.Proto;
 using AkkaRaft.KeyValue.Client;
-using AkkaRaft.Server.Requests;
+using AkkaRaft.Server;
 using Grpc.Core;
 
 namespace AkkaRaft.Etcd.Services;

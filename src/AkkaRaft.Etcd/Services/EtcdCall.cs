@@ -3,7 +3,7 @@ using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 using AkkaRaft.Messages;
-using AkkaRaft.Security;
+using AkkaRaft.Transport;
 using Google.Protobuf;
 using Grpc.AspNetCore.Server;
 using Microsoft.AspNetCore.Http;

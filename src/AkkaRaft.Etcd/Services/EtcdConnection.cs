@@ -1,5 +1,5 @@
 using System.Net;
-using AkkaRaft.Security;
+using AkkaRaft.Transport;
 using Microsoft.AspNetCore.Http;
 
 namespace AkkaRaft.Etcd.Services;

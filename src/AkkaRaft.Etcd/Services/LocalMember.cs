@@ -3,7 +3,7 @@ using System.Text;
 using AkkaRaft.Core;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
-using AkkaRaft.Rules;
+using AkkaRaft.StateMachines;
 
 namespace AkkaRaft.Etcd.Services;
 

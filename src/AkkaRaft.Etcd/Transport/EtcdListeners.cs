@@ -1,5 +1,5 @@
 using System.Net;
-using AkkaRaft.Security;
+using AkkaRaft.Transport;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 

@@ -5,7 +5,7 @@ using AkkaRaft.Etcd.Services;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
-using AkkaRaft.Security;
+using AkkaRaft.Transport;
 using Google.Protobuf;
 using Grpc.AspNetCore.Server;
 using Grpc.Core;

@@ -1,5 +1,5 @@
 using System.Net;
-using AkkaRaft.Security;
+using AkkaRaft.Transport;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 

@@ -5,7 +5,7 @@ using System.Text.Json.Nodes;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Etcd.Services;
 using AkkaRaft.KeyValue.Proto;
-using AkkaRaft.Security;
+using AkkaRaft.Transport;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;

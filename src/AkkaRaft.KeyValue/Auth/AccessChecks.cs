@@ -1,7 +1,7 @@
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 using AkkaRaft.Messages;
-using AkkaRaft.Security;
+using AkkaRaft.Transport;
 using Google.Protobuf;
 
 namespace AkkaRaft.KeyValue.Auth;

@@ -4,7 +4,7 @@ using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 using AkkaRaft.Messages;
-using AkkaRaft.Rules;
+using AkkaRaft.StateMachines;
 using Google.Protobuf;
 
 namespace AkkaRaft.KeyValue.Client;

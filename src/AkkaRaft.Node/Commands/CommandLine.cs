@@ -6,7 +6,7 @@ using AkkaRaft.Node.Commands.Import;
 using AkkaRaft.Node.Commands.Keys;
 using AkkaRaft.Node.Commands.Monitoring;
 using AkkaRaft.Node.Errors;
-using AkkaRaft.Remote.Tls;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Node.Commands;
 

@@ -2,8 +2,8 @@ using System.Net;
 using Akka.Configuration;
 using AkkaRaft.Etcd;
 using AkkaRaft.KeyValue.Store;
-using AkkaRaft.Remote.Tls;
 using AkkaRaft.Settings;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Node.Configuration;
 

@@ -1,6 +1,6 @@
 using Akka.Configuration;
-using AkkaRaft.Remote;
 using AkkaRaft.Settings;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Node.Configuration;
 

@@ -4,8 +4,7 @@ using AkkaRaft.Client;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Client;
-using AkkaRaft.Remote;
-using AkkaRaft.Remote.Tls;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Node.Connection;
 

@@ -4,8 +4,8 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Node.Errors;
-using AkkaRaft.Remoting;
 using AkkaRaft.Settings;
+using AkkaRaft.Transport;
 using Spectre.Console;
 
 namespace AkkaRaft.Node.Connection;

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Actor.Internal;
 using Akka.Actor.Setup;
 using Akka.Configuration;
-using AkkaRaft.Remote.Tls;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Node.Connection;
 

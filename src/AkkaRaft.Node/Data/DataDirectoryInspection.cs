@@ -1,8 +1,8 @@
 using AkkaRaft.Data;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Terminal;
 using AkkaRaft.Sharding.Hosting;
-using AkkaRaft.Storage;
 
 namespace AkkaRaft.Node.Data;
 

@@ -1,11 +1,11 @@
 using AkkaRaft.Core.Log;
 using AkkaRaft.Data;
+using AkkaRaft.FileSystem;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Wire;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Terminal;
-using AkkaRaft.Storage;
 
 namespace AkkaRaft.Node.Data;
 

@@ -1,6 +1,7 @@
 using AkkaRaft.Data;
+using AkkaRaft.FileSystem;
+using AkkaRaft.Journal;
 using AkkaRaft.Node.Errors;
-using AkkaRaft.Storage;
 
 namespace AkkaRaft.Node.Data;
 

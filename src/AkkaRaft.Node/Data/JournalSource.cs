@@ -1,7 +1,8 @@
+using AkkaRaft.FileSystem;
+using AkkaRaft.Journal;
 using AkkaRaft.Journal.Files;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Errors;
-using AkkaRaft.Storage;
 
 namespace AkkaRaft.Node.Data;
 

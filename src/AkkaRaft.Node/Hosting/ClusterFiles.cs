@@ -1,7 +1,8 @@
+using AkkaRaft.Data;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Errors;
-using AkkaRaft.Storage;
 using static AkkaRaft.Settings.HoconFile;
 
 namespace AkkaRaft.Node.Hosting;

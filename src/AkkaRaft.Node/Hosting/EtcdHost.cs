@@ -5,7 +5,7 @@ using AkkaRaft.Etcd;
 using AkkaRaft.Etcd.Transport;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Errors;
-using AkkaRaft.Security;
+using AkkaRaft.Transport;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;

@@ -2,8 +2,8 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using AkkaRaft.Remote.Tls;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
+using AkkaRaft.Transport;
 using static AkkaRaft.Settings.HoconFile;
 
 namespace AkkaRaft.Node.Hosting;

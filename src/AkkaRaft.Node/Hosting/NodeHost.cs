@@ -9,10 +9,8 @@ using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Observer;
 using AkkaRaft.Node.Terminal;
-using AkkaRaft.Remote.Tls;
-using AkkaRaft.Security;
 using AkkaRaft.Server;
-using AkkaRaft.Server.Host;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Node.Hosting;
 

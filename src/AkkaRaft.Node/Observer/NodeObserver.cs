@@ -7,7 +7,7 @@ using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Errors;
-using AkkaRaft.Server.Host;
+using AkkaRaft.Server;
 using Google.Protobuf;
 
 namespace AkkaRaft.Node.Observer;

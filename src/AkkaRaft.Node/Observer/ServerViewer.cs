@@ -7,7 +7,7 @@ using AkkaRaft.Core.Log;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
-using AkkaRaft.Server.Protocol;
+using AkkaRaft.Server;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.Node.Observer;

@@ -3,12 +3,12 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Node.Observer;
 
 /// <summary>Records sent messages for the dashboard, cuts links, and delays messages in slow motion.</summary>
-internal sealed class SlowNetwork(ActorSystem system, RaftOptions protocol) : IInterceptor, IDisposable
+internal sealed class SlowNetwork(ActorSystem system, ProtocolOptions protocol) : IInterceptor, IDisposable
 {
     /// <summary>The most messages in one report to the dashboard. A page could not animate more.</summary>
     private const int MaxSent = 200;

@@ -1,4 +1,4 @@
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 
 namespace AkkaRaft.Node.Terminal;
 

@@ -5,7 +5,7 @@ using AkkaRaft.Sharding.Placement;
 namespace AkkaRaft.Sharding.Decisions;
 
 /// <summary>What the decisions of a node know about the other nodes. The links keep it up to date, or the simulator does.</summary>
-internal abstract class KnownNodes(NodeId self, RaftOptions protocol)
+internal abstract class KnownNodes(NodeId self, ProtocolOptions protocol)
 {
     public NodeId Self => self;
 

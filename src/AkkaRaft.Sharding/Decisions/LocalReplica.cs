@@ -1,6 +1,6 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Membership;
-using AkkaRaft.Server.Host;
+using AkkaRaft.Server;
 using AkkaRaft.Sharding.Placement;
 
 namespace AkkaRaft.Sharding.Decisions;

@@ -8,7 +8,7 @@ namespace AkkaRaft.Sharding.Decisions;
 /// <param name="Protocol">The settings that all groups have in common.</param>
 /// <param name="StateMachineVersion">The latest version of the state machine that this node's code supports.</param>
 /// <param name="Peers">The other nodes, and the clock.</param>
-internal sealed record NodeContext(RaftRegionOptions Options, RaftOptions Protocol, int StateMachineVersion, KnownNodes Peers)
+internal sealed record NodeContext(RaftRegionOptions Options, ProtocolOptions Protocol, int StateMachineVersion, KnownNodes Peers)
 {
     public NodeId Self => Peers.Self;
 

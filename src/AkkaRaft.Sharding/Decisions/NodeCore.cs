@@ -1,6 +1,6 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Links;
-using AkkaRaft.Server.Host;
+using AkkaRaft.Server;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Wire.Proto;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Rules;
+using AkkaRaft.StateMachines;
 using AkkaRaft.Wire.Json;
 
 namespace AkkaRaft.Sharding.Entities;

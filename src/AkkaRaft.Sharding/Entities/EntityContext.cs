@@ -1,5 +1,5 @@
 using AkkaRaft.Messages;
-using AkkaRaft.Rules;
+using AkkaRaft.StateMachines;
 
 namespace AkkaRaft.Sharding.Entities;
 

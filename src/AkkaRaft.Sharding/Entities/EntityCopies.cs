@@ -1,6 +1,6 @@
 using System.Text.Json;
 using AkkaRaft.Core.Engine;
-using AkkaRaft.Rules;
+using AkkaRaft.StateMachines;
 using AkkaRaft.Wire.Json;
 
 namespace AkkaRaft.Sharding.Entities;

@@ -3,8 +3,8 @@ using Akka.Cluster;
 using Akka.Event;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Hosting;
-using AkkaRaft.Remoting;
 using AkkaRaft.Sharding.Wire;
+using AkkaRaft.Transport;
 using Proto = AkkaRaft.Sharding.Wire.Proto;
 
 namespace AkkaRaft.Sharding.Hosting;

@@ -11,10 +11,7 @@ using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Hosting;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
-using AkkaRaft.Rules;
-using AkkaRaft.Security;
-using AkkaRaft.Server.Events;
+using AkkaRaft.Server;
 using AkkaRaft.Settings;
 using AkkaRaft.Sharding.Client;
 using AkkaRaft.Sharding.Entities;
@@ -22,6 +19,8 @@ using AkkaRaft.Sharding.Journal;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Node;
 using AkkaRaft.Sharding.Placement;
+using AkkaRaft.StateMachines;
+using AkkaRaft.Transport;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.Sharding.Hosting;
@@ -222,7 +221,7 @@ internal sealed class HostedRegion(
         }
 
         // Mistakes in the commands and the handlers must stop the start, and not each group.
-        EventHandlerHost.Bind(settings, new StateMachineFactory(CreateEntities, links.Codec));
+        EventHandlerManager.Bind(settings, new StateMachineFactory(CreateEntities, links.Codec));
         var data = RegionData.Lock(start, name, options.DataDirectory!, Config.Storage!);
         return new NodeSetup(links)
         {

@@ -8,12 +8,11 @@ using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Hosting;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
-using AkkaRaft.Security;
-using AkkaRaft.Server.Backups;
+using AkkaRaft.Server;
 using AkkaRaft.Settings;
 using AkkaRaft.Sharding.Client;
 using AkkaRaft.Sharding.Links;
+using AkkaRaft.Transport;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.Sharding.Hosting;

@@ -4,9 +4,9 @@ using System.Text;
 using Akka.Event;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Server.Backups;
+using AkkaRaft.FileSystem;
+using AkkaRaft.Server;
 using AkkaRaft.Sharding.Links;
-using AkkaRaft.Storage;
 
 namespace AkkaRaft.Sharding.Hosting;
 

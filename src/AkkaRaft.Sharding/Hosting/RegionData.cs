@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Hosting;
 using AkkaRaft.Messages;
 using AkkaRaft.Sharding.Decisions;
@@ -10,7 +11,6 @@ using AkkaRaft.Sharding.Journal;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Node;
 using AkkaRaft.Sharding.Placement;
-using AkkaRaft.Storage;
 
 namespace AkkaRaft.Sharding.Hosting;
 

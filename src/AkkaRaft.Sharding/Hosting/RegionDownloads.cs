@@ -3,10 +3,10 @@ using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Messages;
-using AkkaRaft.Server.Backups;
+using AkkaRaft.Server;
 using AkkaRaft.Sharding.Links;
-using AkkaRaft.Storage;
 
 namespace AkkaRaft.Sharding.Hosting;
 

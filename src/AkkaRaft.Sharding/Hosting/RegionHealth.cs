@@ -1,6 +1,6 @@
 using Akka.Actor;
 using AkkaRaft.Hosting;
-using AkkaRaft.Server.Health;
+using AkkaRaft.Server;
 using AkkaRaft.Sharding.Node;
 
 namespace AkkaRaft.Sharding.Hosting;
@@ -10,9 +10,9 @@ namespace AkkaRaft.Sharding.Hosting;
 /// A new region forms only when all members run it, so a rolling update that adds one cannot wait for it. It only warns if the host has
 /// something older, whose own check then decides when the update goes on.
 /// </remarks>
-internal sealed class RegionHealth(HostedRegion region) : HostHealth
+internal sealed class RegionHealth(HostedRegion region) : HealthProbes
 {
-    protected override async Task<HostCondition> AskAsync(IActorRef node)
+    protected override async Task<HealthFacts> AskAsync(IActorRef node)
     {
         var condition = await ConditionOfAsync(node).ConfigureAwait(false);
         if (!condition.IsNew || !await HasOlderAsync(region.Running.System).ConfigureAwait(false))
@@ -22,10 +22,10 @@ internal sealed class RegionHealth(HostedRegion region) : HostHealth
 
         var why = condition.WaitReason ?? "its groups are electing their first leaders";
         var notice = $"'{region.Name}' takes no commands on this host yet: {why}";
-        return new HostCondition([]) { Notice = notice, Warnings = condition.Warnings };
+        return new HealthFacts([]) { Notice = notice, Warnings = condition.Warnings };
     }
 
-    private static Task<HostCondition> ConditionOfAsync(IActorRef node) => node.Ask<HostCondition>(new GetCondition(), Timeout);
+    private static Task<HealthFacts> ConditionOfAsync(IActorRef node) => node.Ask<HealthFacts>(new GetCondition(), Timeout);
 
     /// <summary>Whether the host has a single group, or a region that is not new. One that is still starting fails its own check.</summary>
     private async Task<bool> HasOlderAsync(ActorSystem system)

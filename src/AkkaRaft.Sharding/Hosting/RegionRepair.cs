@@ -2,12 +2,12 @@ using System.Runtime.Serialization;
 using Akka;
 using Akka.Actor;
 using AkkaRaft.Data;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Messages;
 using AkkaRaft.Settings;
 using AkkaRaft.Sharding.Journal;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
-using AkkaRaft.Storage;
 
 namespace AkkaRaft.Sharding.Hosting;
 

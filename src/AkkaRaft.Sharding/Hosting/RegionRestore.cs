@@ -4,11 +4,11 @@ using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Replicas;
-using AkkaRaft.Storage;
 
 namespace AkkaRaft.Sharding.Hosting;
 

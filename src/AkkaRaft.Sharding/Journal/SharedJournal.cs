@@ -5,9 +5,10 @@ using Akka.Persistence;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
-using AkkaRaft.Server.Persistence;
+using AkkaRaft.FileSystem;
+using AkkaRaft.Journal;
+using AkkaRaft.Server;
 using AkkaRaft.Sharding.Wire;
-using AkkaRaft.Storage;
 using AkkaRaft.Wire;
 using Proto = AkkaRaft.Sharding.Wire.Proto;
 

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Cluster;
-using AkkaRaft.Remoting;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Sharding.Links;
 

@@ -1,7 +1,7 @@
 using Akka.Actor;
-using AkkaRaft.Remoting;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Placement;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Sharding.Links;
 

@@ -2,11 +2,11 @@ using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Core.Links;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Remoting;
 using AkkaRaft.Settings;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Wire;
+using AkkaRaft.Transport;
 using Proto = AkkaRaft.Sharding.Wire.Proto;
 
 namespace AkkaRaft.Sharding.Links;

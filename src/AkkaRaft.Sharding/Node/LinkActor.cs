@@ -4,13 +4,13 @@ using Akka.Event;
 using AkkaRaft.Client;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
-using AkkaRaft.Remoting;
 using AkkaRaft.Sharding.Client;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Replicas;
 using AkkaRaft.Sharding.Wire;
+using AkkaRaft.Transport;
 using AkkaRaft.Wire;
 using Proto = AkkaRaft.Sharding.Wire.Proto;
 

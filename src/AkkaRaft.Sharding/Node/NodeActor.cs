@@ -7,19 +7,16 @@ using AkkaRaft.Core.Messages;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Messages;
-using AkkaRaft.Security;
 using AkkaRaft.Server;
-using AkkaRaft.Server.Backups;
-using AkkaRaft.Server.Health;
-using AkkaRaft.Server.Persistence;
 using AkkaRaft.Sharding.Client;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Journal;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Replicas;
-using AkkaRaft.Storage;
+using AkkaRaft.Transport;
 using AkkaRaft.Wire;
 using Proto = AkkaRaft.Sharding.Wire.Proto;
 
@@ -73,7 +70,7 @@ internal sealed class NodeActor : LinkActor
         _replicas = new ReplicaActors(Context, setup, _core.Replicas, _services);
         _placement = new PlacementClient(ClientOf(RegionGroup.Placement));
         _admission = new NodeAdmission(setup, Peers);
-        _condition = new NodeCondition(setup, _core, Peers, new HostProblems(system, setup, Log));
+        _condition = new NodeCondition(setup, _core, Peers, new NodeProblems(system, setup, Log));
         _metrics = new RegionMetrics(_core.Replicas, Peers, series);
 
         // From clients outside the region.
@@ -557,8 +554,8 @@ internal sealed class NodeActor : LinkActor
     protected override string? WaitReason() =>
         Serving is null ? Peers.WithCauses(_admission.WaitReason, Peers.Cluster.Seeds.Concat(Peers.Cluster.Others())) : null;
 
-    private HostCondition ConditionWhileWaiting() =>
-        HostCondition.Waiting(_admission.WaitReason) with { IsNew = IsUnformed, Warnings = [.. _condition.Problems.All] };
+    private HealthFacts ConditionWhileWaiting() =>
+        HealthFacts.Waiting(_admission.WaitReason) with { IsNew = IsUnformed, Warnings = [.. _condition.Problems.All] };
 
     private NodeView View(Proto.ReportRequest request)
     {

@@ -1,16 +1,16 @@
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Remoting;
-using AkkaRaft.Server.Health;
+using AkkaRaft.Server;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Replicas;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Sharding.Node;
 
 /// <summary>Describes a node for the health checks.</summary>
-internal sealed class NodeCondition(NodeSetup setup, NodeCore core, PeerNodes peers, HostProblems ofHost)
+internal sealed class NodeCondition(NodeSetup setup, NodeCore core, PeerNodes peers, NodeProblems ofNode)
 {
     public const string OneCopy =
         $"the region has one copy of its data, because {nameof(RaftRegionOptions.SingleNode)} is set. Do not use that in production";
@@ -30,7 +30,7 @@ internal sealed class NodeCondition(NodeSetup setup, NodeCore core, PeerNodes pe
     private bool _isEstablished = setup.Map is not null;
     private TimeSpan _nextCount;
 
-    public ReportedProblems Problems => ofHost.Reported;
+    public ReportedProblems Problems => ofNode.Reported;
 
     public string? JournalFailure => Describe(ProblemKind.JournalFails);
 
@@ -43,7 +43,7 @@ internal sealed class NodeCondition(NodeSetup setup, NodeCore core, PeerNodes pe
     public bool IsReady(PlacementMap map) =>
         WaitReason(map) is null && core.Health.TakesEntries && core.Replicas.All.All(IsReady);
 
-    public HostCondition Describe(PlacementMap map) => new([.. core.Replicas.All.Select(Describe)])
+    public HealthFacts Describe(PlacementMap map) => new([.. core.Replicas.All.Select(Describe)])
     {
         WaitReason = WaitReason(map) ?? WhyCatchingUp(),
         Warnings = [.. Problems.All],
@@ -75,7 +75,7 @@ internal sealed class NodeCondition(NodeSetup setup, NodeCore core, PeerNodes pe
         }
 
         Problems.Update(ProblemKind.Downed, peers.Cluster.IsDowned ? DownedNode.Description : null);
-        ofHost.OnTick();
+        ofNode.OnTick();
     }
 
     /// <summary>Whether the node has just formed an empty region, whose groups are still electing their first leaders.</summary>
@@ -169,7 +169,7 @@ internal sealed class NodeCondition(NodeSetup setup, NodeCore core, PeerNodes pe
                 { HasRun: true } when JournalFailure is { } why => $"the replica of {group} is being restarted: {why}",
                 { HasRun: true } => $"the replica of {group} has failed, and is being restarted",
                 _ when isArriving => $"the replica of {group} is starting",
-                _ => HostHealth.Starting,
+                _ => HealthProbes.Starting,
             },
         };
     }

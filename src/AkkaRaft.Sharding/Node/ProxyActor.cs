@@ -3,11 +3,10 @@ using Akka.Event;
 using Akka.Remote;
 using AkkaRaft.Client;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
-using AkkaRaft.Security;
-using AkkaRaft.Server.Health;
+using AkkaRaft.Server;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
+using AkkaRaft.Transport;
 using Proto = AkkaRaft.Sharding.Wire.Proto;
 
 namespace AkkaRaft.Sharding.Node;
@@ -20,7 +19,7 @@ internal sealed class ProxyActor : LinkActor
 {
     private readonly LinkSetup _setup;
     private readonly IReadOnlyList<Address> _contacts;
-    private readonly HostProblems _problems;
+    private readonly NodeProblems _problems;
 
     /// <summary>The last node that has refused this actor system because of a quarantine, or null.</summary>
     private Address? _quarantinedBy;
@@ -33,7 +32,7 @@ internal sealed class ProxyActor : LinkActor
     {
         _setup = setup;
         _contacts = contacts;
-        _problems = new HostProblems(Context.System, setup, Log);
+        _problems = new NodeProblems(Context.System, setup, Log);
         Receive<ThisActorSystemQuarantinedEvent>(refused => _quarantinedBy = refused.RemoteAddress);
         Receive<GetNodeView>(get => Sender.Tell(View(get.Request)));
         Receive<IsReady>(_ => Sender.Tell(ReachesAllGroups));
@@ -180,11 +179,11 @@ internal sealed class ProxyActor : LinkActor
     private bool ReachesMajority(GroupPlacement group) => group.All.Count(replica => Peers.IsUp(replica.Node)) > group.Replicas.Length / 2;
 
     /// <summary>Describes the groups by the links alone. Whether they have leaders is in the health checks of their nodes.</summary>
-    private HostCondition Describe()
+    private HealthFacts Describe()
     {
         if (WaitReason() is { } why)
         {
-            return HostCondition.Waiting(why) with { IsNew = Client.Map is null };
+            return HealthFacts.Waiting(why) with { IsNew = Client.Map is null };
         }
 
         var map = Client.Map!;
@@ -196,7 +195,7 @@ internal sealed class ProxyActor : LinkActor
         var notice = silent.Count > 0
             ? Peers.WithCauses($"there is no answer from {string.Join(", ", silent)}{QuarantineAdvice()}", others: [])
             : null;
-        return new HostCondition([.. groups]) { Notice = notice };
+        return new HealthFacts([.. groups]) { Notice = notice };
     }
 
     private NodeView View(Proto.ReportRequest request)

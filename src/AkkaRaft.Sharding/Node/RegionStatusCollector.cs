@@ -1,11 +1,11 @@
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Remoting;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Replicas;
 using AkkaRaft.Sharding.Wire;
+using AkkaRaft.Transport;
 using Proto = AkkaRaft.Sharding.Wire.Proto;
 
 namespace AkkaRaft.Sharding.Node;

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Runtime.Serialization;
 using Akka.Actor;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Sharding.Wire;
-using AkkaRaft.Storage;
 using AkkaRaft.Wire;
 using Proto = AkkaRaft.Sharding.Wire.Proto;
 

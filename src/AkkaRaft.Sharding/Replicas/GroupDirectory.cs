@@ -1,7 +1,6 @@
 using Akka.Actor;
 using AkkaRaft.Core;
-using AkkaRaft.Server.Peers;
-using AkkaRaft.Server.Protocol;
+using AkkaRaft.Server;
 
 namespace AkkaRaft.Sharding.Replicas;
 

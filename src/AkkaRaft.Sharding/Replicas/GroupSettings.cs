@@ -88,7 +88,7 @@ internal static class GroupSettings
 
     public static string NameOf(string region, int group) => group == RegionGroup.Placement ? $"{region}-placement" : $"{region}-{group}";
 
-    private static RaftOptions ProtocolOf(RaftOptions common, int group)
+    private static ProtocolOptions ProtocolOf(ProtocolOptions common, int group)
     {
         // Groups under the same load would otherwise all take their snapshots at the same moment.
         var seed = group - RegionGroup.Placement + 1;

@@ -5,13 +5,11 @@ using AkkaRaft.Core.Admission;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Server.Host;
-using AkkaRaft.Server.Peers;
-using AkkaRaft.Server.Protocol;
+using AkkaRaft.FileSystem;
+using AkkaRaft.Server;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
-using AkkaRaft.Storage;
 
 namespace AkkaRaft.Sharding.Replicas;
 

@@ -1,12 +1,12 @@
 using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Rules;
 using AkkaRaft.Server;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Journal;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
+using AkkaRaft.StateMachines;
 
 namespace AkkaRaft.Sharding.Replicas;
 

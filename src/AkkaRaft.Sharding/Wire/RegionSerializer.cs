@@ -1,7 +1,7 @@
 using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Serialization;
-using AkkaRaft.Remoting;
+using AkkaRaft.Transport;
 using AkkaRaft.Wire;
 using Google.Protobuf;
 

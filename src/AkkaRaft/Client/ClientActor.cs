@@ -3,7 +3,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Client;
 

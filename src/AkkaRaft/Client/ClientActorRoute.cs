@@ -1,7 +1,7 @@
 using Akka.Actor;
 using AkkaRaft.Core.Identity;
-using AkkaRaft.Remoting;
 using AkkaRaft.Settings;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Client;
 

@@ -3,8 +3,8 @@ using Akka.Event;
 using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
 using AkkaRaft.Settings;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Client;
 

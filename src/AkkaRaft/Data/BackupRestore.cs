@@ -1,7 +1,7 @@
 using Akka.Actor;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 
 namespace AkkaRaft.Data;
 

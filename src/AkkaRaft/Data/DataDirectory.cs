@@ -1,7 +1,8 @@
 using Akka.Configuration;
 using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
+using AkkaRaft.Journal;
 using static System.IO.Path;
 
 namespace AkkaRaft.Data;

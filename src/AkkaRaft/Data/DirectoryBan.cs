@@ -1,5 +1,5 @@
 using System.Text;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 
 namespace AkkaRaft.Data;
 

@@ -4,8 +4,9 @@ using Akka.Configuration;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
+using AkkaRaft.FileSystem;
+using AkkaRaft.Journal;
 using AkkaRaft.Messages;
-using AkkaRaft.Storage;
 
 namespace AkkaRaft.Data;
 

@@ -1,7 +1,7 @@
 using System.Runtime.Serialization;
 using System.Security.Cryptography;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 using Google.Protobuf;
 
 namespace AkkaRaft.Data;

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 
 namespace AkkaRaft.Data;
 

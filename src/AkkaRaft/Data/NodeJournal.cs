@@ -1,8 +1,8 @@
 using System.Reflection;
 using Akka.Configuration;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Journal.Files;
 using AkkaRaft.Settings;
-using AkkaRaft.Storage;
 
 namespace AkkaRaft.Data;
 

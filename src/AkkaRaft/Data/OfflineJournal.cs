@@ -1,7 +1,8 @@
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
+using AkkaRaft.Journal;
 
 namespace AkkaRaft.Data;
 

@@ -2,7 +2,7 @@ using System.IO.Compression;
 using System.Runtime.Serialization;
 using System.Security.Cryptography;
 using System.Text.Json;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 
 namespace AkkaRaft.Data;
 

@@ -1,9 +1,9 @@
 using Akka.Actor;
 using AkkaRaft.Core;
-using AkkaRaft.Remoting;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Settings;
-using AkkaRaft.Storage;
 using AkkaRaft.Tables;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Data;
 

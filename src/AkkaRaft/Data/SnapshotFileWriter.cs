@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.Text;
 using AkkaRaft.Core.Replicated;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Messages;
-using AkkaRaft.Storage;
 using AkkaRaft.Tables;
 using AkkaRaft.Wire;
 using Google.Protobuf;

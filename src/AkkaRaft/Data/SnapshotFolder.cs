@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Tables;
 using Google.Protobuf;
 

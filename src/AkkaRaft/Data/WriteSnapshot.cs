@@ -1,7 +1,7 @@
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Messages;
-using AkkaRaft.Storage;
 using AkkaRaft.Tables;
 
 namespace AkkaRaft.Data;

@@ -1,10 +1,8 @@
 using Akka.Actor;
 using AkkaRaft.Data;
-using AkkaRaft.Remoting;
-using AkkaRaft.Server.Health;
-using AkkaRaft.Server.Host;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Settings;
-using AkkaRaft.Storage;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Server;
 

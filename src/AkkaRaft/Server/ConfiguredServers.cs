@@ -6,8 +6,8 @@ using Akka.Configuration;
 using Akka.Event;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Remote.Tls;
 using AkkaRaft.Settings;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Server;
 

@@ -1,6 +1,5 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
-using AkkaRaft.Server.Protocol;
 
 namespace AkkaRaft.Server;
 

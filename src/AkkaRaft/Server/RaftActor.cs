@@ -8,17 +8,8 @@ using AkkaRaft.Core.Messages;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
-using AkkaRaft.Rules;
-using AkkaRaft.Security;
-using AkkaRaft.Server.Applying;
-using AkkaRaft.Server.Health;
-using AkkaRaft.Server.Host;
-using AkkaRaft.Server.Peers;
-using AkkaRaft.Server.Persistence;
-using AkkaRaft.Server.Protocol;
-using AkkaRaft.Server.Requests;
-using AkkaRaft.Server.Snapshots;
+using AkkaRaft.StateMachines;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Server;
 
@@ -49,7 +40,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private readonly IReplica? _replica;                // Null, unless this is one of the many servers on a region's node.
     private readonly ServerStart _start;                // Prepares the protocol after the replay.
 
-    private readonly RaftOptions _options;
+    private readonly ProtocolOptions _options;
     private readonly ServerSetup _setup;
     private RaftRole _behavior = RaftRole.Follower;
     private bool _isFinishing;

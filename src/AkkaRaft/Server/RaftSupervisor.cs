@@ -5,18 +5,10 @@ using AkkaRaft.Core.Engine;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
-using AkkaRaft.Rules;
-using AkkaRaft.Server.Backups;
-using AkkaRaft.Server.Events;
-using AkkaRaft.Server.Health;
-using AkkaRaft.Server.Host;
-using AkkaRaft.Server.Peers;
-using AkkaRaft.Server.Persistence;
-using AkkaRaft.Server.Protocol;
-using AkkaRaft.Server.Requests;
-using AkkaRaft.Storage;
+using AkkaRaft.StateMachines;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Server;
 
@@ -82,7 +74,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         _leadership = new LeadershipFeed(Context.System.EventStream, settings.ClusterId, settings.ServerId);
         _asks = new PendingAsks(settings, stateMachines.Codec, Context, Timers, setup.Hooks.InterceptReply);
         _bareMessages = new BareMessages(settings.ServerId, _logger);
-        _down = StatusWhileDown(HostHealth.Starting);
+        _down = StatusWhileDown(HealthProbes.Starting);
         setup.Hooks.Status?.Supervisor = () => _down;
         if (settings.KeepBackgroundGcAlive)
         {
@@ -113,7 +105,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
     public static Props PropsOf(ServerSetup setup, StateMachineFactory stateMachines)
     {
         // Check the handlers here, so that a mistake reaches the caller of Raft.Start.
-        var eventHandlers = EventHandlerHost.PropsOf(setup, stateMachines);
+        var eventHandlers = EventHandlerManager.PropsOf(setup, stateMachines);
         return Props.Create(() => new RaftSupervisor(setup, stateMachines, eventHandlers))
             .WithDispatcher(setup.Settings.Dispatcher).WithMailbox(GuardedMailbox.Id);
     }
@@ -171,7 +163,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
                 // The server's silence would look like a hang.
                 Sender.Tell(new StatusAnswer(0, _down));
                 break;
-            case GetStatus request when _down.DownReason != HostHealth.Starting:
+            case GetStatus request when _down.DownReason != HealthProbes.Starting:
                 // After a failure, the replay waits for as long as the disk does. Operators need the cause meanwhile.
                 Sender.Tell(new StatusAnswer(request.Id, _down));
                 break;
@@ -296,7 +288,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         switch (message)
         {
             case Repaired:
-                _down = StatusWhileDown(HostHealth.Starting);
+                _down = StatusWhileDown(HealthProbes.Starting);
                 BecomeStarting();
                 break;
             case RepairFailed failed:

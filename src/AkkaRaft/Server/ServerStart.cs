@@ -11,13 +11,7 @@ using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
-using AkkaRaft.Rules;
-using AkkaRaft.Server.Applying;
-using AkkaRaft.Server.Host;
-using AkkaRaft.Server.Peers;
-using AkkaRaft.Server.Persistence;
-using AkkaRaft.Server.Protocol;
-using AkkaRaft.Server.Snapshots;
+using AkkaRaft.StateMachines;
 
 namespace AkkaRaft.Server;
 

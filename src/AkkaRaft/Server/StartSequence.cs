@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.Data;
-using AkkaRaft.Server.Health;
 
 namespace AkkaRaft.Server;
 
@@ -12,7 +11,7 @@ namespace AkkaRaft.Server;
 /// <param name="health">The owner's health checks.</param>
 /// <param name="config">The settings of the owner's actor system, which need not exist yet.</param>
 /// <param name="stopping">Cancelled when the owner begins to stop. It ends each wait.</param>
-internal sealed class StartSequence(HostHealth health, Config config, CancellationToken stopping)
+internal sealed class StartSequence(HealthProbes health, Config config, CancellationToken stopping)
 {
     /// <summary>A journal that is down is tried each second, but the log gets its failure only about once a minute.</summary>
     private const int AttemptsPerWarning = 60;
@@ -123,6 +122,6 @@ internal sealed class StartSequence(HostHealth health, Config config, Cancellati
     {
         // The owner has been running during the wait. If it has begun to stop, nothing would stop the actor gracefully.
         stopping.ThrowIfCancellationRequested();
-        health.Wait(HostHealth.Starting);
+        health.Wait(HealthProbes.Starting);
     }
 }

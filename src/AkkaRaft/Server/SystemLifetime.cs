@@ -5,9 +5,9 @@ using Akka.Event;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
-using AkkaRaft.Security;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Settings;
-using AkkaRaft.Storage;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Server;
 

@@ -209,7 +209,7 @@ internal static class AkkaChecks
             reader.Text($"{Tcp}.byte-order").ToLowerInvariant() is "little-endian" or "big-endian",
             $"{Tcp}.byte-order",
             "little-endian or big-endian is expected");
-        var transport = ClassNames.Check<Transport>(reader, $"{Tcp}.transport-class")!;
+        var transport = ClassNames.Check<Akka.Remote.Transport.Transport>(reader, $"{Tcp}.transport-class")!;
         if (hasRemoting && transport.Namespace == typeof(DotNettySslSetup).Namespace)
         {
             reader.Size(SettingsChecks.FrameKey, min: SmallestFrameBytes, max: int.MaxValue);

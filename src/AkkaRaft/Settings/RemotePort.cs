@@ -12,14 +12,14 @@ internal static class RemotePort
 
     private const string MutualKey = $"{AkkaChecks.Tcp}.ssl.require-mutual-authentication";
     private const string SuppressKey = $"{AkkaChecks.Tcp}.ssl.suppress-validation";
-    private const string ConsentKey = "akka-raft.allow-plaintext";
+    private const string AllowPlaintextKey = "akka-raft.allow-plaintext";
 
     /// <summary>
     /// Checks the values of the port's own keys. They are read only later or on a public address, but a mistake must stop any start.
     /// </summary>
     public static void CheckValues(SettingsReader reader)
     {
-        reader.Switch(ConsentKey);
+        reader.Switch(AllowPlaintextKey);
         reader.Number(TotalKey);
         reader.Number(PendingKey);
     }
@@ -27,19 +27,19 @@ internal static class RemotePort
     public static bool HasTls(Config config) => config.GetBoolean(TlsKey);
 
     /// <summary>Returns the setting that lets anyone in, or null if callers need a valid certificate.</summary>
-    public static PortOpening? WhyOpen(Config config)
+    public static InsecureSetting? WhyOpen(Config config)
     {
         if (!HasTls(config))
         {
-            return new PortOpening(TlsKey, "off", "Turn TLS on");
+            return new InsecureSetting(TlsKey, "off", "Turn TLS on");
         }
 
         if (!config.GetBoolean(MutualKey, @default: true))
         {
-            return new PortOpening(MutualKey, "off", $"Set {MutualKey} = on");
+            return new InsecureSetting(MutualKey, "off", $"Set {MutualKey} = on");
         }
 
-        return config.GetBoolean(SuppressKey) ? new PortOpening(SuppressKey, "on", $"Set {SuppressKey} = off") : null;
+        return config.GetBoolean(SuppressKey) ? new InsecureSetting(SuppressKey, "on", $"Set {SuppressKey} = off") : null;
     }
 
     /// <summary>
@@ -47,15 +47,15 @@ internal static class RemotePort
     /// port is.
     /// </summary>
     /// <exception cref="RaftConfigurationException">The user has not allowed that.</exception>
-    public static void RequireConsent(SettingsReader reader, PortOpening opening, string where)
+    public static void RequireAllowPlaintext(SettingsReader reader, InsecureSetting insecure, string where)
     {
-        if (!reader.Switch(ConsentKey))
+        if (!reader.Switch(AllowPlaintextKey))
         {
             throw new RaftConfigurationException(
-                opening.Key, opening.Value, $"{where}, which is not loopback. {opening.Remedy}, or set {ConsentKey} = on");
+                insecure.Key, insecure.Value, $"{where}, which is not loopback. {insecure.Remedy}, or set {AllowPlaintextKey} = on");
         }
     }
 }
 
 /// <summary>A setting that opens a port to anyone, and how to close it.</summary>
-internal sealed record PortOpening(string Key, string Value, string Remedy);
+internal sealed record InsecureSetting(string Key, string Value, string Remedy);

@@ -250,7 +250,7 @@ internal static class SettingsChecks
         reader.Config.HasPath(key) ? reader.Config.GetStringList(key) : [];
 
     /// <summary>Refuses the settings of Akka that would delay a server's heartbeats.</summary>
-    private static void CheckTiming(SettingsReader reader, RaftOptions protocol)
+    private static void CheckTiming(SettingsReader reader, ProtocolOptions protocol)
     {
         var tick = reader.Config.GetTimeSpan(AkkaChecks.TickKey, AkkaChecks.ShortestTick);
         var isFine = tick <= AkkaChecks.ShortestTick || 2 * tick <= protocol.ElectionTimeoutMin || !AkkaChecks.HasTicks(reader.Config);
@@ -272,9 +272,9 @@ internal static class SettingsChecks
         var bound = ReadHost(reader, HostKey) ?? throw new RaftConfigurationException(HostKey, "missing or empty", expected);
         publicHost ??= bound;
         var isPublic = !NodeAddress.IsLoopback(publicHost) || !NodeAddress.IsLoopback(bound);
-        if (isPublic && RemotePort.WhyOpen(reader.Config) is { } opening)
+        if (isPublic && RemotePort.WhyOpen(reader.Config) is { } insecure)
         {
-            RemotePort.RequireConsent(reader, opening, $"{self} listens on {bound} and is reached at {publicHost}");
+            RemotePort.RequireAllowPlaintext(reader, insecure, $"{self} listens on {bound} and is reached at {publicHost}");
         }
     }
 

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 
 namespace AkkaRaft.Tables;
 

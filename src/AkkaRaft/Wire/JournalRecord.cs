@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using AkkaRaft.Core;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 using Google.Protobuf;
 
 namespace AkkaRaft.Wire;

@@ -6,8 +6,8 @@ using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Messages;
-using AkkaRaft.Storage;
 using Google.Protobuf;
 using Riok.Mapperly.Abstractions;
 

@@ -9,7 +9,7 @@ using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.Benchmarks.Persistence;
 using AkkaRaft.Hosting;
 using AkkaRaft.Persistence;
-using AkkaRaft.Remote;
+using AkkaRaft.Transport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

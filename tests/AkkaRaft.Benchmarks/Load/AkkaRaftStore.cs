@@ -1,7 +1,7 @@
 using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Connection;
-using AkkaRaft.Remote.Tls;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Benchmarks.Load;
 

@@ -51,7 +51,7 @@ public class DueEntriesTests
         var automatic = Leader(profile with { ActivatesVersions = true });
         var manual = Leader(profile);
         automatic.Apply();
-        manual.Step(new Decide(manual.Now, R(1), new ActivateVersion(2)));
+        manual.Step(new SubmitAdminEntry(manual.Now, R(1), new ActivateVersion(2)));
 
         List<RaftEffect> ofLeader = [.. SupportsVersion(automatic, S2), .. SupportsVersion(automatic, S3)];
         List<RaftEffect> ofOperator = [.. SupportsVersion(manual, S2), .. SupportsVersion(manual, S3)];

@@ -89,7 +89,7 @@ public class FailedCommandTests
     {
         var scene = FailedLeader();
         scene.Step(new ApplyThrew(scene.Now, Failure(2)));
-        scene.Step(new Decide(scene.Now, R(1), new SkipEntry(I(2))));
+        scene.Step(new SubmitAdminEntry(scene.Now, R(1), new SkipEntry(I(2))));
         Send(scene, Held(S3));
 
         Assert.Equal([new SkipEntry(I(2))], Decisions(Send(scene, Failed(S2, Ours) with { FailedAt = I(1) })));
@@ -441,7 +441,7 @@ public class FailedCommandTests
     }
 
     /// <summary>The server has received the log since it started, and both followers have all of it.</summary>
-    private static Scene FailedLeader(long first = Ours, long second = Ours, long leaderApplied = 0, RaftOptions? options = null)
+    private static Scene FailedLeader(long first = Ours, long second = Ours, long leaderApplied = 0, ProtocolOptions? options = null)
     {
         var scene = Leader(first, second, leaderApplied, options);
         scene.Step(new Applied(scene.Now, I(1)));
@@ -459,7 +459,7 @@ public class FailedCommandTests
         return scene;
     }
 
-    private static Scene Leader(long first, long second, long leaderApplied, RaftOptions? options)
+    private static Scene Leader(long first, long second, long leaderApplied, ProtocolOptions? options)
     {
         var scene = new Scene(Disk(Members(3), term: 2), (options ?? Settings) with { PreVote = false }, stateMachine: Profile);
         LogEntry[] log =

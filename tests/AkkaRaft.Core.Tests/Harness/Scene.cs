@@ -11,7 +11,7 @@ internal sealed class Scene
 {
     private long _issued;
 
-    public Scene(PersistentState disk, RaftOptions? options = null, ClusterConfiguration? members = null, long incarnation = 0,
+    public Scene(PersistentState disk, ProtocolOptions? options = null, ClusterConfiguration? members = null, long incarnation = 0,
         long newHistory = 0, StateMachineProfile? stateMachine = null)
     {
         Core = new RaftServer(S1, members?.Members ?? [], disk, options ?? Settings, seed: 1, incarnation, newHistory, stateMachine);
@@ -27,11 +27,11 @@ internal sealed class Scene
     /// <summary>The effects of the server's start.</summary>
     public IReadOnlyList<RaftEffect> Opening { get; }
 
-    public static Scene Follower(int members = 3, long term = 1, ServerId? vote = null, long[]? log = null, RaftOptions? options = null) =>
+    public static Scene Follower(int members = 3, long term = 1, ServerId? vote = null, long[]? log = null, ProtocolOptions? options = null) =>
         new(Disk(Members(members), term, vote, log ?? []), options);
 
     /// <summary>A follower that has just heard from the leader of its term.</summary>
-    public static Scene FollowerOf(ServerId leader, int members = 3, long term = 1, long[]? log = null, RaftOptions? options = null)
+    public static Scene FollowerOf(ServerId leader, int members = 3, long term = 1, long[]? log = null, ProtocolOptions? options = null)
     {
         var scene = Follower(members, term, vote: null, log, options);
         var last = scene.Server.LastLogIndex;
@@ -40,7 +40,7 @@ internal sealed class Scene
     }
 
     /// <summary>A server that has just asked for pre-votes in the given term.</summary>
-    public static Scene PreCandidate(int members = 3, long term = 1, long[]? log = null, RaftOptions? options = null)
+    public static Scene PreCandidate(int members = 3, long term = 1, long[]? log = null, ProtocolOptions? options = null)
     {
         var scene = Follower(members, term, vote: null, log, options);
         scene.ElectionTimeout();
@@ -48,7 +48,7 @@ internal sealed class Scene
     }
 
     /// <summary>A candidate in the given term whose vote for itself is on disk.</summary>
-    public static Scene Candidate(int members = 3, long term = 2, long[]? log = null, RaftOptions? options = null)
+    public static Scene Candidate(int members = 3, long term = 2, long[]? log = null, ProtocolOptions? options = null)
     {
         var scene = Follower(members, term - 1, vote: null, log, (options ?? Settings) with { PreVote = false });
         scene.ElectionTimeout();
@@ -57,7 +57,7 @@ internal sealed class Scene
     }
 
     /// <summary>A leader in the given term whose first entry is only on its own disk.</summary>
-    public static Scene Leader(int members = 3, long term = 2, long[]? log = null, RaftOptions? options = null)
+    public static Scene Leader(int members = 3, long term = 2, long[]? log = null, ProtocolOptions? options = null)
     {
         var scene = Candidate(members, term, log, options);
         for (var voter = 2; scene.Server.Role != RaftRole.Leader && voter <= members; voter++)
@@ -70,7 +70,7 @@ internal sealed class Scene
     }
 
     /// <summary>A leader whose first entry has reached all followers.</summary>
-    public static Scene SettledLeader(int members = 3, long term = 2, long[]? log = null, RaftOptions? options = null)
+    public static Scene SettledLeader(int members = 3, long term = 2, long[]? log = null, ProtocolOptions? options = null)
     {
         var scene = Leader(members, term, log, options);
         for (var follower = 2; follower <= members; follower++)
@@ -82,7 +82,7 @@ internal sealed class Scene
     }
 
     /// <summary>A leader whose first entry is committed and applied everywhere.</summary>
-    public static Scene ReadyLeader(int members = 3, long term = 2, long[]? log = null, RaftOptions? options = null)
+    public static Scene ReadyLeader(int members = 3, long term = 2, long[]? log = null, ProtocolOptions? options = null)
     {
         var scene = SettledLeader(members, term, log, options);
         scene.HeartbeatTimeout();
@@ -96,7 +96,7 @@ internal sealed class Scene
     }
 
     /// <summary>A follower that has just heard from the leader of its term, s2, and has applied all committed entries.</summary>
-    public static Scene ReadyFollower(int members = 3, long term = 1, long[]? log = null, long commit = 0, RaftOptions? options = null)
+    public static Scene ReadyFollower(int members = 3, long term = 1, long[]? log = null, long commit = 0, ProtocolOptions? options = null)
     {
         var scene = Follower(members, term, vote: null, log, options);
         var last = scene.Server.LastLogIndex;

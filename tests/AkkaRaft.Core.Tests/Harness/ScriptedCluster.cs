@@ -14,19 +14,19 @@ internal sealed partial class ScriptedCluster
     private readonly SortedDictionary<ServerId, ScriptedNode> _nodes = [];
     private readonly HashSet<(ServerId From, ServerId To)> _cut = [];
     private readonly Dictionary<RaftMessage, (long Incarnation, long History)> _senders = new(ReferenceEqualityComparer.Instance);
-    private readonly Func<ServerId, RaftOptions> _optionsOf;
+    private readonly Func<ServerId, ProtocolOptions> _optionsOf;
     private readonly ulong _seed;
     private Action<RaftMessage>? _onDelivery;
     private Func<RaftMessage, bool> _isLost = _ => false;
 
-    public ScriptedCluster(int members, RaftOptions? options = null, Func<ServerId, PersistentState>? disks = null, ulong seed = 1)
-        : this(members, _ => options ?? new RaftOptions { CommitNoticeDelay = TimeSpan.Zero }, disks, seed)
+    public ScriptedCluster(int members, ProtocolOptions? options = null, Func<ServerId, PersistentState>? disks = null, ulong seed = 1)
+        : this(members, _ => options ?? new ProtocolOptions { CommitNoticeDelay = TimeSpan.Zero }, disks, seed)
     {
     }
 
     public ScriptedCluster(
         int members,
-        Func<ServerId, RaftOptions> optionsOf,
+        Func<ServerId, ProtocolOptions> optionsOf,
         Func<ServerId, PersistentState>? disks = null,
         ulong seed = 1,
         Func<ServerId, long>? incarnations = null,
@@ -45,7 +45,7 @@ internal sealed partial class ScriptedCluster
     }
 
     /// <summary>Creates a cluster without servers.</summary>
-    public ScriptedCluster(Func<ServerId, RaftOptions> optionsOf, ulong seed)
+    public ScriptedCluster(Func<ServerId, ProtocolOptions> optionsOf, ulong seed)
     {
         _optionsOf = optionsOf;
         _seed = seed;

@@ -20,7 +20,7 @@ internal static class Story
     /// <summary>
     /// Every election timeout is 200 ms, so that a single server's effects do not depend on the seed. Commit notices are sent immediately.
     /// </summary>
-    public static readonly RaftOptions Settings = new()
+    public static readonly ProtocolOptions Settings = new()
     {
         CommitNoticeDelay = TimeSpan.Zero,
         ElectionTimeoutMin = TimeSpan.FromMilliseconds(200),
@@ -28,7 +28,7 @@ internal static class Story
     };
 
     /// <summary>For tests of the other effects of an applied entry: followers learn of it only from the next heartbeat.</summary>
-    public static readonly RaftOptions WithoutNotices = Settings with { CommitNoticeDelay = Settings.HeartbeatInterval };
+    public static readonly ProtocolOptions WithoutNotices = Settings with { CommitNoticeDelay = Settings.HeartbeatInterval };
 
     public static ServerId S(int number) => new($"s{number}");
 

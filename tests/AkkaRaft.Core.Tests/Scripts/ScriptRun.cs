@@ -7,7 +7,7 @@ namespace AkkaRaft.Core.Tests.Scripts;
 /// <summary>One run of a script. It records what its cluster does, and checks the paper's five properties after each step.</summary>
 internal sealed class ScriptRun
 {
-    private readonly Dictionary<ServerId, RaftOptions> _optionsOf = [];
+    private readonly Dictionary<ServerId, ProtocolOptions> _optionsOf = [];
     private long _requests;
     private long _shownEffects;
 
@@ -27,7 +27,7 @@ internal sealed class ScriptRun
     public List<RaftMessage> Late { get; } = [];
 
     /// <summary>The settings for servers that start from now on and have none of their own.</summary>
-    public RaftOptions Options { get; set; } = Story.Settings;
+    public ProtocolOptions Options { get; set; } = Story.Settings;
 
     public TimeSpan Now => Cluster.Now;
 
@@ -42,9 +42,9 @@ internal sealed class ScriptRun
 
     public RequestId NextRequest() => new(++_requests);
 
-    public RaftOptions OptionsOf(ServerId id) => _optionsOf.GetValueOrDefault(id, Options);
+    public ProtocolOptions OptionsOf(ServerId id) => _optionsOf.GetValueOrDefault(id, Options);
 
-    public void SetOptionsOf(ServerId id, RaftOptions options) => _optionsOf[id] = options;
+    public void SetOptionsOf(ServerId id, ProtocolOptions options) => _optionsOf[id] = options;
 
     public void Start(ServerId id)
     {

@@ -10,8 +10,8 @@ namespace AkkaRaft.Core.Tests.Scripts;
 /// <summary>The commands that set the stage: settings, servers and what is on their disks.</summary>
 internal static class ScriptSettings
 {
-    /// <summary>The properties of <see cref="RaftOptions"/>, as scripts write them: PreVote is pre-vote.</summary>
-    private static readonly Dictionary<string, PropertyInfo> Options = typeof(RaftOptions)
+    /// <summary>The properties of <see cref="ProtocolOptions"/>, as scripts write them: PreVote is pre-vote.</summary>
+    private static readonly Dictionary<string, PropertyInfo> Options = typeof(ProtocolOptions)
         .GetProperties(BindingFlags.Public | BindingFlags.Instance)
         .Where(property => property.CanWrite)
         .ToDictionary(property => Regex.Replace(property.Name, "(?<!^)([A-Z])", "-$1").ToLowerInvariant());
@@ -98,7 +98,7 @@ internal static class ScriptSettings
         run.Start(id);
     }
 
-    private static RaftOptions With(ScriptLine line, RaftOptions options)
+    private static ProtocolOptions With(ScriptLine line, ProtocolOptions options)
     {
         var (key, value) = line.Setting();
         if (!Options.TryGetValue(key, out var property))

@@ -7,7 +7,7 @@ using AkkaRaft.EndToEnd.Safeguards;
 using AkkaRaft.Etcd.Transport;
 using AkkaRaft.Messages;
 using AkkaRaft.Node.Connection;
-using AkkaRaft.Server.Requests;
+using AkkaRaft.Server;
 using AkkaRaft.Testing;
 using AkkaRaft.Testing.Network;
 

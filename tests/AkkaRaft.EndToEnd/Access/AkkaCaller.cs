@@ -7,9 +7,9 @@ using AkkaRaft.EndToEnd.Safeguards;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Messages;
 using AkkaRaft.Node.Connection;
-using AkkaRaft.Remoting;
-using AkkaRaft.Rules;
+using AkkaRaft.StateMachines;
 using AkkaRaft.Testing;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.EndToEnd.Access;
 

@@ -14,8 +14,8 @@ using AkkaRaft.KeyValue;
 using AkkaRaft.Messages;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Errors;
-using AkkaRaft.Remoting;
 using AkkaRaft.Testing;
+using AkkaRaft.Transport;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.EndToEnd.Access;

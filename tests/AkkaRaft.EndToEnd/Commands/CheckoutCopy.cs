@@ -16,6 +16,7 @@ internal sealed class CheckoutCopy : IDisposable
     {
         CopyFiles(_repository, Root);
         CopyTree(Path.Combine(_repository, "src"), Path.Combine(Root, "src"));
+        CopyTree(Path.Combine(_repository, "build"), Path.Combine(Root, "build"));
         CopyTree(Path.Combine(_repository, "hocon"), Path.Combine(Root, "hocon"));
     }
 

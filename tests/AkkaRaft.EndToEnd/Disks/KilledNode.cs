@@ -4,7 +4,7 @@ using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Connection;
-using AkkaRaft.Server.Host;
+using AkkaRaft.Server;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Disks;

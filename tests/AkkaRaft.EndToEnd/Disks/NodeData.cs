@@ -1,10 +1,10 @@
 using Akka.Configuration;
 using AkkaRaft.Data;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Data;
-using AkkaRaft.Storage;
 using AkkaRaft.Testing;
 using Microsoft.Data.Sqlite;
 

@@ -1,6 +1,6 @@
 using Akka.Configuration;
 using AkkaRaft.Data;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 
 namespace AkkaRaft.EndToEnd.Harness;
 

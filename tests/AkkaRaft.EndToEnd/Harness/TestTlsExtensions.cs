@@ -1,5 +1,5 @@
-using AkkaRaft.Remote.Tls;
 using AkkaRaft.Testing;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.EndToEnd.Harness;
 

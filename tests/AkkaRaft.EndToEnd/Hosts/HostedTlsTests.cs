@@ -6,9 +6,8 @@ using Akka.Hosting;
 using Akka.Remote.Hosting;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Hosting;
-using AkkaRaft.Remote;
-using AkkaRaft.Security;
 using AkkaRaft.Testing;
+using AkkaRaft.Transport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 

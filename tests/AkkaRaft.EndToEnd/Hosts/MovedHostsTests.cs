@@ -7,8 +7,8 @@ using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.EndToEnd.Machines;
 using AkkaRaft.Messages;
 using AkkaRaft.Node.Connection;
-using AkkaRaft.Remoting;
 using AkkaRaft.Testing;
+using AkkaRaft.Transport;
 using static AkkaRaft.EndToEnd.Hosts.DiscoveredHostCommand;
 
 namespace AkkaRaft.EndToEnd.Hosts;

@@ -3,9 +3,9 @@ using System.Net.Sockets;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.EndToEnd.Safeguards;
 using AkkaRaft.Node.Errors;
-using AkkaRaft.Remote;
 using AkkaRaft.Testing;
 using AkkaRaft.Testing.Network;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.EndToEnd.Operators;
 

@@ -2,11 +2,11 @@ using Akka.Configuration;
 using AkkaRaft.Data;
 using AkkaRaft.EndToEnd.Disks;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Journal.Files;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Data;
 using AkkaRaft.Node.Hosting;
-using AkkaRaft.Storage;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.PowerLoss;

@@ -4,9 +4,9 @@ using AkkaRaft.Data;
 using AkkaRaft.EndToEnd.Disks;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.EndToEnd.Hosts;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Configuration;
-using AkkaRaft.Storage;
 using AkkaRaft.Testing;
 using static AkkaRaft.EndToEnd.Safeguards.ThreeNodes;
 

@@ -1,7 +1,8 @@
+using AkkaRaft.Data;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.EndToEnd.Hosts;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Journal.Sqlite;
-using AkkaRaft.Storage;
 using AkkaRaft.Testing;
 using Microsoft.Data.Sqlite;
 

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using Akka.Hosting;
 using AkkaRaft.Hosting;
-using AkkaRaft.Remote.Tls;
+using AkkaRaft.Transport;
 using Microsoft.Extensions.Hosting;
 
 namespace AkkaRaft.EndToEnd.Tables;

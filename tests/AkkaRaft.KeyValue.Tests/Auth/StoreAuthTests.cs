@@ -2,7 +2,7 @@ using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 using AkkaRaft.Messages;
-using AkkaRaft.Rules;
+using AkkaRaft.StateMachines;
 using Google.Protobuf;
 using static AkkaRaft.KeyValue.Tests.TestStore;
 using Access = AkkaRaft.KeyValue.Proto.Permission.Types.Type;

@@ -1,7 +1,7 @@
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 using AkkaRaft.KeyValue.Wire;
-using AkkaRaft.Rules;
+using AkkaRaft.StateMachines;
 using static AkkaRaft.KeyValue.Tests.TestStore;
 
 namespace AkkaRaft.KeyValue.Tests.Store;

@@ -1,6 +1,6 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
-using AkkaRaft.Rules;
+using AkkaRaft.StateMachines;
 
 namespace AkkaRaft.Node.Tests.Commands;
 

@@ -1,7 +1,7 @@
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Hosting;
-using AkkaRaft.Remote.Tls;
 using AkkaRaft.Testing;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Node.Tests.Connection;
 

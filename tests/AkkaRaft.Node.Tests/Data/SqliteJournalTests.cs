@@ -5,9 +5,10 @@ using Akka.Persistence;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Data;
+using AkkaRaft.FileSystem;
+using AkkaRaft.Journal;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Configuration;
-using AkkaRaft.Storage;
 using AkkaRaft.Testing;
 using Microsoft.Data.Sqlite;
 

@@ -1,9 +1,9 @@
 using AkkaRaft.Data;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Hosting;
-using AkkaRaft.Storage;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.Node.Tests.Hosting;

@@ -67,7 +67,7 @@ public class GroupReporterTests
     {
         var stored = new PersistentState();
         Array.ForEach(journal, stored.Replay);
-        _server = new RaftServer(Follower, [], stored, new RaftOptions { Sleeps = true }, seed: 1);
+        _server = new RaftServer(Follower, [], stored, new ProtocolOptions { Sleeps = true }, seed: 1);
         Step(new Started(Now));
         Step(new LinksChanged(Now, new HashSet<ServerId> { Leader }));
     }

@@ -1,5 +1,5 @@
 using AkkaRaft.Core;
-using AkkaRaft.Server.Host;
+using AkkaRaft.Server;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Placement;
 

@@ -5,7 +5,7 @@ using AkkaRaft.Sharding.Placement;
 namespace AkkaRaft.Sharding.Tests.Decisions;
 
 /// <summary>What node 2 knows while it has no contact with any other node.</summary>
-internal sealed class NoPeers() : KnownNodes(new NodeId(2), new RaftOptions())
+internal sealed class NoPeers() : KnownNodes(new NodeId(2), new ProtocolOptions())
 {
     public TimeSpan Time { get; set; }
 

@@ -1,6 +1,6 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Membership;
-using AkkaRaft.Server.Host;
+using AkkaRaft.Server;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Wire.Proto;
@@ -22,7 +22,7 @@ public sealed class NodeHealthTests
     {
         var nodes = Enumerable.Range(1, 3).Select(node => new PlacedNode(new NodeId((uint)node), $"{node}", RegionNodeState.Active));
         var map = PlacementMap.First(history: 1, [.. nodes], Groups, restoredOn: new NodeId(1));
-        _core = new NodeCore(new NodeContext(Options, new RaftOptions(), StateMachineVersion: 1, _peers), map, stored: []);
+        _core = new NodeCore(new NodeContext(Options, new ProtocolOptions(), StateMachineVersion: 1, _peers), map, stored: []);
         _core.Start();
         _core.Replicas.All.ToList().ForEach(replica => _core.OnReport(replica, Empty));
     }
@@ -40,7 +40,7 @@ public sealed class NodeHealthTests
     [Fact]
     public void A_pause_of_the_process_is_no_stall_of_the_journal_but_a_write_that_keeps_waiting_is()
     {
-        var protocol = new RaftOptions();
+        var protocol = new ProtocolOptions();
 
         _core.Health.OnJournalChecked(waited: 2 * protocol.MaxWriteStall, hasFailed: false);
         Assert.Equal(NodeTrouble.None, _core.Health.Trouble);

@@ -11,7 +11,7 @@ public sealed class ReplicaTableTests
         [.. Enumerable.Range(1, 4).Select(node => new PlacedNode(new NodeId((uint)node), $"{node}", RegionNodeState.Active))];
 
     private readonly NodeContext _node =
-        new(new RaftRegionOptions { Groups = 1 }, new RaftOptions(), StateMachineVersion: 1, new NoPeers());
+        new(new RaftRegionOptions { Groups = 1 }, new ProtocolOptions(), StateMachineVersion: 1, new NoPeers());
     private readonly ReplicaTable _table;
 
     public ReplicaTableTests()

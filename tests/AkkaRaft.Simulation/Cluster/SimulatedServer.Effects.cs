@@ -86,7 +86,7 @@ internal sealed partial class SimulatedServer
 
         if (attempt.Payload is SkipEntry or ActivateVersion)
         {
-            Step(new Decide(LocalTime, new RequestId(request), attempt.Payload));
+            Step(new SubmitAdminEntry(LocalTime, new RequestId(request), attempt.Payload));
             return;
         }
 

@@ -45,7 +45,7 @@ internal sealed partial class SimulatedServer
     /// <param name="members">The members that it is configured with; none if it waits to be added.</param>
     /// <param name="options">The protocol's settings.</param>
     /// <param name="random">Its own source of randomness.</param>
-    public SimulatedServer(World world, int index, IReadOnlyList<ServerId> members, RaftOptions options, SimulationRandom random)
+    public SimulatedServer(World world, int index, IReadOnlyList<ServerId> members, ProtocolOptions options, SimulationRandom random)
     {
         _world = world;
         _random = random;
@@ -60,7 +60,7 @@ internal sealed partial class SimulatedServer
 
     public int Index { get; }
 
-    public RaftOptions Options { get; }
+    public ProtocolOptions Options { get; }
 
     public ServerId Id { get; }
 

@@ -120,10 +120,10 @@ internal sealed class Run
     /// <summary>
     /// Draws the settings that all servers share, including small limits. In some clusters, the servers differ in pre-vote.
     /// </summary>
-    private static Func<int, RaftOptions> DrawOptions(SimulationRandom random, CoreMutation mutation)
+    private static Func<int, ProtocolOptions> DrawOptions(SimulationRandom random, CoreMutation mutation)
     {
         var checkQuorum = random.Chance(0.9) || IsOfLeases(mutation);
-        var common = new RaftOptions
+        var common = new ProtocolOptions
         {
             PreVote = random.Chance(0.85) && mutation != CoreMutation.ForgetVoteAtRestart,
             CheckQuorum = checkQuorum,

@@ -15,7 +15,7 @@ internal sealed record WorldSettings
     public int Clients { get; init; }
 
     /// <summary>A server's settings, by its number from 0.</summary>
-    public Func<int, RaftOptions> OptionsOf { get; init; } = _ => new RaftOptions();
+    public Func<int, ProtocolOptions> OptionsOf { get; init; } = _ => new ProtocolOptions();
 
     /// <summary>The bug that is deliberately injected into the core.</summary>
     public CoreMutation Mutation { get; init; }

@@ -13,7 +13,7 @@ internal sealed class GroupWorld
 {
     public const int Groups = 6;
 
-    public static readonly RaftOptions Protocol = new()
+    public static readonly ProtocolOptions Protocol = new()
     {
         Sleeps = true,
         ForwardToLeader = false,

@@ -1,6 +1,6 @@
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
-using AkkaRaft.Server.Host;
+using AkkaRaft.Server;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Wire;

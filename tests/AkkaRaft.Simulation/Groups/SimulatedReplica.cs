@@ -4,7 +4,7 @@ using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Replicated;
-using AkkaRaft.Server.Host;
+using AkkaRaft.Server;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Wire;

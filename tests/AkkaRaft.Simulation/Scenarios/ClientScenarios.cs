@@ -22,7 +22,7 @@ internal static class ClientScenarios
         // Without check-quorum, the old leader still believes that it leads. The read itself has to detect that.
         foreach (var checkQuorum in new[] { true, false })
         {
-            var stage = script.Stage(3, new RaftOptions { CheckQuorum = checkQuorum }, salt: checkQuorum ? 1UL : 2UL);
+            var stage = script.Stage(3, new ProtocolOptions { CheckQuorum = checkQuorum }, salt: checkQuorum ? 1UL : 2UL);
             var old = stage.StartWithLeader();
             stage.Write(old, "x", "1");
             stage.Isolate(old);
@@ -54,7 +54,7 @@ internal static class ClientScenarios
 
     private static void LateHeartbeatAnswersProveNothing(Script script)
     {
-        var stage = script.Stage(3, new RaftOptions { CheckQuorum = false });
+        var stage = script.Stage(3, new ProtocolOptions { CheckQuorum = false });
         var answers = new List<AppendEntriesReply>();
         stage.World.Network.Drops = message =>
         {
@@ -88,7 +88,7 @@ internal static class ClientScenarios
     private static void FullLogRefusesAndDrains(Script script)
     {
         const int Bound = 5;
-        var stage = script.Stage(3, new RaftOptions { MaxUncommittedEntries = Bound }, clients: 12);
+        var stage = script.Stage(3, new ProtocolOptions { MaxUncommittedEntries = Bound }, clients: 12);
         var leader = stage.StartWithLeader();
         var term = leader.Core!.CurrentTerm;
         stage.World.Network.Drops = message => message is AppendEntries { Entries.Count: > 0 };
@@ -107,7 +107,7 @@ internal static class ClientScenarios
 
     private static void LargeCommandEntersNoLog(Script script)
     {
-        var stage = script.Stage(3, new RaftOptions { MaxCommandBytes = 1000 });
+        var stage = script.Stage(3, new ProtocolOptions { MaxCommandBytes = 1000 });
         var leader = stage.StartWithLeader();
         stage.AwaitCommonLeader();
         var length = leader.Log.LastIndex;

@@ -14,7 +14,7 @@ internal static class DecisionScenarios
 
     private static void DecisionsHoldAfterElectionJoinAndRestore(Script script, int snapshotEntries)
     {
-        var options = new RaftOptions { SnapshotEntries = snapshotEntries, SnapshotCatchUpEntries = 0, MaxBatchEntries = 1 };
+        var options = new ProtocolOptions { SnapshotEntries = snapshotEntries, SnapshotCatchUpEntries = 0, MaxBatchEntries = 1 };
         var stage = script.Stage(3, options, spares: 1);
         var (world, first) = (stage.World, stage.StartWithLeader());
         stage.Write(first, "x", "1");

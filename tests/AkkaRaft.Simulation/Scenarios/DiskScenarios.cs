@@ -26,7 +26,7 @@ internal static class DiskScenarios
         for (var round = 0; round < 60; round++)
         {
             var random = new SimulationRandom((ulong)round);
-            var options = new RaftOptions { SnapshotEntries = round % 3 == 0 ? 20 : 0 };
+            var options = new ProtocolOptions { SnapshotEntries = round % 3 == 0 ? 20 : 0 };
             var stage = script.Stage(round % 4 == 3 ? 5 : 3, options, salt: (ulong)round);
             var leader = stage.StartWithLeader();
             stage.StartClients();

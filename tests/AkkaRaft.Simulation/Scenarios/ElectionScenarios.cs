@@ -8,7 +8,7 @@ namespace AkkaRaft.Simulation;
 /// <summary>Elections and leadership.</summary>
 internal static class ElectionScenarios
 {
-    private static readonly RaftOptions Plain = new() { PreVote = false, CheckQuorum = false };
+    private static readonly ProtocolOptions Plain = new() { PreVote = false, CheckQuorum = false };
 
     public static readonly Scenario[] All =
     [
@@ -179,7 +179,7 @@ internal static class ElectionScenarios
         for (var mask = 0; mask < 8; mask++)
         {
             var with = mask;
-            var stage = script.Stage(3, optionsOf: index => new RaftOptions { PreVote = (with >> index & 1) != 0 }, salt: (ulong)mask);
+            var stage = script.Stage(3, optionsOf: index => new ProtocolOptions { PreVote = (with >> index & 1) != 0 }, salt: (ulong)mask);
             stage.Journal(0, 20);
             stage.Journal(1, 3, 1, 2, 3);
             stage.Journal(2, 3, 1, 2, 3);

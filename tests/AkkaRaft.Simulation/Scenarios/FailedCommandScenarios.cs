@@ -140,7 +140,7 @@ internal static class FailedCommandScenarios
     /// </summary>
     private static void FollowerNeverSnapshotsFailedCommand(Script script)
     {
-        var stage = QuietStage(script, CodeChanges.AtRandom, new RaftOptions { SnapshotEntries = 1 });
+        var stage = QuietStage(script, CodeChanges.AtRandom, new ProtocolOptions { SnapshotEntries = 1 });
         var leader = stage.StartWithLeader();
         var follower = stage.Others(leader).First();
         follower.HasSetting = true;
@@ -222,7 +222,7 @@ internal static class FailedCommandScenarios
     /// <summary>Regression: with few commands, the faulty member regained leadership before its successor had tried one.</summary>
     private static void PriorityWaitsUntilACommandSucceeds(Script script)
     {
-        var stage = script.Stage(3, optionsOf: index => new RaftOptions { Priority = index == 0 ? 1 : 0 }, acts: CodeChanges.AtRandom);
+        var stage = script.Stage(3, optionsOf: index => new ProtocolOptions { Priority = index == 0 ? 1 : 0 }, acts: CodeChanges.AtRandom);
         stage.World.Acting!.IsQuiet = true;
         var preferred = stage.Servers[0];
         stage.StartWithLeader();
@@ -243,7 +243,7 @@ internal static class FailedCommandScenarios
 
     private static void HaltedFollowerCatchesUpFromSnapshot(Script script)
     {
-        var options = new RaftOptions { MaxUnappliedEntries = 10, SnapshotEntries = 50, SnapshotCatchUpEntries = 0 };
+        var options = new ProtocolOptions { MaxUnappliedEntries = 10, SnapshotEntries = 50, SnapshotCatchUpEntries = 0 };
         var stage = QuietStage(script, CodeChanges.AtRandom, options);
         var leader = stage.StartWithLeader();
         var halted = stage.Others(leader).First();
@@ -300,7 +300,7 @@ internal static class FailedCommandScenarios
         stage.End();
     }
 
-    private static Stage QuietStage(Script script, CodeChanges code, RaftOptions? options = null)
+    private static Stage QuietStage(Script script, CodeChanges code, ProtocolOptions? options = null)
     {
         var stage = script.Stage(3, options, acts: code);
         stage.World.Acting!.IsQuiet = true;

@@ -70,7 +70,7 @@ internal static class InnocentScenarios
 
     private static void DeposedLeaderCrashesWithSnapshotAndWrongEntries(Script script)
     {
-        var stage = script.Stage(3, new RaftOptions { SnapshotEntries = 5 });
+        var stage = script.Stage(3, new ProtocolOptions { SnapshotEntries = 5 });
         var old = stage.StartWithLeader();
         stage.Isolate(old);
         stage.Ask(old, new WriteRegister("x", "wrong"));

@@ -6,7 +6,7 @@ namespace AkkaRaft.Simulation;
 /// <summary>Leases, leadership transfers, and leaders that run out of disk space.</summary>
 internal static class LeadScenarios
 {
-    private static readonly RaftOptions Leases = new() { LeaseReads = true, ElectionTimeoutMax = TimeSpan.FromMilliseconds(1000) };
+    private static readonly ProtocolOptions Leases = new() { LeaseReads = true, ElectionTimeoutMax = TimeSpan.FromMilliseconds(1000) };
 
     public static readonly Scenario[] All =
     [

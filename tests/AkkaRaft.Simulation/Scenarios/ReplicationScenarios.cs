@@ -21,7 +21,7 @@ internal static class ReplicationScenarios
     /// </summary>
     private static void Figure8(Script script)
     {
-        var stage = script.Stage(5, new RaftOptions { MaxBatchEntries = 1, CheckQuorum = false });
+        var stage = script.Stage(5, new ProtocolOptions { MaxBatchEntries = 1, CheckQuorum = false });
         stage.Journal(0, 3, 1, 2);
         stage.Journal(1, 3, 1, 2);
         stage.Journal(2, 3, 1);
@@ -58,7 +58,7 @@ internal static class ReplicationScenarios
 
     private static void LateAnswersLowerNothing(Script script)
     {
-        var stage = script.Stage(3, new RaftOptions { MaxBatchEntries = 2 });
+        var stage = script.Stage(3, new ProtocolOptions { MaxBatchEntries = 2 });
         var answers = new List<RaftMessage>();
         stage.World.Network.Drops = message =>
         {
@@ -99,7 +99,7 @@ internal static class ReplicationScenarios
 
     private static void AnswerCoversItsRequestOnly(Script script)
     {
-        var stage = script.Stage(3, new RaftOptions { MaxBatchEntries = 1 });
+        var stage = script.Stage(3, new ProtocolOptions { MaxBatchEntries = 1 });
         stage.Journal(0, 4, 1, 2, 4);
         stage.Journal(1, 4, 1, 1, 1, 1, 1, 1);
         stage.Journal(2, 4, 1, 2, 4);

@@ -14,7 +14,7 @@ internal static class SessionScenarios
 
     private static void RetryAfterFailoverAndSnapshotAppliesOnce(Script script)
     {
-        var stage = script.Stage(3, new RaftOptions { SnapshotEntries = 5 });
+        var stage = script.Stage(3, new ProtocolOptions { SnapshotEntries = 5 });
         var (old, lost) = LoseAnAnswer(stage);
         old.Stop("it is killed after its commit", restartAfter: 100 * Duration.Millisecond);
         stage.World.Network.CutClients(old.Index, -1);

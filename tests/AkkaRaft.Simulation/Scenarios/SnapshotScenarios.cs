@@ -21,7 +21,7 @@ internal static class SnapshotScenarios
     /// <summary>Each chunk takes longer than an election timeout to store, while the leader keeps taking newer snapshots.</summary>
     private static void SlowDiskFinishesItsSnapshot(Script script)
     {
-        var stage = script.Stage(3, new RaftOptions { SnapshotEntries = 3, SnapshotCatchUpEntries = 0, SnapshotChunkBytes = 16 });
+        var stage = script.Stage(3, new ProtocolOptions { SnapshotEntries = 3, SnapshotCatchUpEntries = 0, SnapshotChunkBytes = 16 });
         var leader = stage.StartWithLeader();
         var slow = stage.Others(leader).First();
         stage.Isolate(slow);
@@ -36,7 +36,7 @@ internal static class SnapshotScenarios
     /// <summary>A follower has missed more than the log holds. Each chunk of a snapshot will take it about 40 ms.</summary>
     private static (Stage Stage, SimulatedServer Leader, SimulatedServer Follower) WithSlowFollower(Script script, long maxLogBytes)
     {
-        var stage = script.Stage(3, new RaftOptions
+        var stage = script.Stage(3, new ProtocolOptions
         {
             SnapshotEntries = 10,
             SnapshotCatchUpEntries = 0,
@@ -117,7 +117,7 @@ internal static class SnapshotScenarios
     /// <summary>A learner was added while it was isolated, and the leader has since compacted its log.</summary>
     private static (Stage Stage, SimulatedServer Leader, SimulatedServer Learner) WithLearnerThatLacksACutLog(Script script)
     {
-        var stage = script.Stage(3, new RaftOptions { SnapshotEntries = 10 }, spares: 1);
+        var stage = script.Stage(3, new ProtocolOptions { SnapshotEntries = 10 }, spares: 1);
         var leader = stage.StartWithLeader();
         var learner = stage.Servers[3];
         stage.Isolate(learner);
@@ -162,7 +162,7 @@ internal static class SnapshotScenarios
 
     private static void InstallWhileTheLogIsCutConverges(Script script)
     {
-        var options = new RaftOptions { SnapshotEntries = 5, SnapshotChunkBytes = 16, MinSnapshotChunksInFlight = 1 };
+        var options = new ProtocolOptions { SnapshotEntries = 5, SnapshotChunkBytes = 16, MinSnapshotChunksInFlight = 1 };
         var stage = script.Stage(3, options);
         var conflicting = stage.Servers[2];
         stage.Journal(0, 3, 1, 2, 2);

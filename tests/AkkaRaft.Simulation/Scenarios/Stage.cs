@@ -16,7 +16,7 @@ internal sealed record Script(ulong Seed, Trace? Trace, CoreMutation Mutation = 
 {
     /// <summary>Creates a cluster that the scenario controls. Its clients send only scripted requests, until they are let loose.</summary>
     public Stage Stage(
-        int servers, RaftOptions? options = null, Func<int, RaftOptions>? optionsOf = null, int clients = 4, ulong salt = 0,
+        int servers, ProtocolOptions? options = null, Func<int, ProtocolOptions>? optionsOf = null, int clients = 4, ulong salt = 0,
         int spares = 0, CodeChanges? acts = null) =>
         new(new World(new WorldSettings
         {
@@ -25,7 +25,7 @@ internal sealed record Script(ulong Seed, Trace? Trace, CoreMutation Mutation = 
             Spares = spares,
             Acts = acts,
             Clients = clients,
-            OptionsOf = optionsOf ?? (_ => options ?? new RaftOptions()),
+            OptionsOf = optionsOf ?? (_ => options ?? new ProtocolOptions()),
             Trace = Trace,
             Mutation = Mutation,
         }));

@@ -12,7 +12,7 @@ internal static class SearchStages
     /// The paper's protocol: each timeout starts an election. Pre-vote and check-quorum only prevent elections, at the cost of many more
     /// states. Followers learn what to apply from heartbeats and later entries.
     /// </summary>
-    public static readonly RaftOptions Plain = new()
+    public static readonly ProtocolOptions Plain = new()
     {
         PreVote = false,
         CheckQuorum = false,
@@ -22,7 +22,7 @@ internal static class SearchStages
         CommitNoticeDelay = TimeSpan.FromMilliseconds(45),
     };
 
-    public static readonly RaftOptions Guarded = Plain with { PreVote = true, CheckQuorum = true };
+    public static readonly ProtocolOptions Guarded = Plain with { PreVote = true, CheckQuorum = true };
 
     public static Stage Empty(Script script)
     {
@@ -36,7 +36,7 @@ internal static class SearchStages
     /// <summary>Step (b) of figure 8 in the Raft paper, for three servers: two former leaders each have an entry of their own.</summary>
     public static Stage Diverged(Script script) => WithLogs(script, Plain with { MaxBatchEntries = 1 }, term: 3, [1, 2], [1], [1, 3]);
 
-    public static Stage Led(Script script, RaftOptions? options = null) => Elect(script.Stage(3, options ?? Plain, clients: 0));
+    public static Stage Led(Script script, ProtocolOptions? options = null) => Elect(script.Stage(3, options ?? Plain, clients: 0));
 
     /// <summary>Here n3 is a learner.</summary>
     public static Stage WithLearner(Script script)
@@ -62,10 +62,10 @@ internal static class SearchStages
         return stage;
     }
 
-    public static Stage OneBuild(Script script, RaftOptions? options = null) => Acting(script, CodeChanges.Never, options);
+    public static Stage OneBuild(Script script, ProtocolOptions? options = null) => Acting(script, CodeChanges.Never, options);
 
     /// <summary>All have the same build, but only n1 has the setting.</summary>
-    public static Stage SettingOnLeader(Script script, RaftOptions? options = null, bool halts = false)
+    public static Stage SettingOnLeader(Script script, ProtocolOptions? options = null, bool halts = false)
     {
         var stage = Acting(script, CodeChanges.AtRandom, options, halts);
         stage.Servers[0].HasSetting = true;
@@ -91,7 +91,7 @@ internal static class SearchStages
         return attempt;
     }
 
-    private static Stage Acting(Script script, CodeChanges code, RaftOptions? options, bool halts = false)
+    private static Stage Acting(Script script, CodeChanges code, ProtocolOptions? options, bool halts = false)
     {
         var stage = script.Stage(3, options ?? Plain, clients: 0, acts: code);
         var acting = stage.World.Acting!;
@@ -101,7 +101,7 @@ internal static class SearchStages
         return Elect(stage);
     }
 
-    private static Stage WithLogs(Script script, RaftOptions options, long term, params long[][] logs)
+    private static Stage WithLogs(Script script, ProtocolOptions options, long term, params long[][] logs)
     {
         var stage = script.Stage(3, options, clients: 0);
         foreach (var (server, log) in logs.Index())

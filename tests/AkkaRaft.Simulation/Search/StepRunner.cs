@@ -17,7 +17,7 @@ internal sealed class StepRunner
     [
         typeof(World), typeof(SimulatedServer), typeof(Histories), typeof(Attempt),
         typeof(Trace), typeof(StepChange), typeof(ActingWorkload), typeof(ServersOnDemand),
-        typeof(RaftOptions), typeof(ClusterConfiguration), typeof(LogEntry), typeof(EntryPayload), typeof(SnapshotMetadata),
+        typeof(ProtocolOptions), typeof(ClusterConfiguration), typeof(LogEntry), typeof(EntryPayload), typeof(SnapshotMetadata),
     ];
 
     private const int Unknown = -1;

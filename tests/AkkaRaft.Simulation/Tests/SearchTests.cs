@@ -50,7 +50,7 @@ public class SearchTests
     {
         using var trace = new Trace(keptLines: 1);
         var archive = new Archive(StepRunner.SharedTypes, zeroed: []);
-        var stage = new Script(Seed: 1, trace).Stage(3, new RaftOptions { SnapshotEntries = 10 }, acts: CodeChanges.Never);
+        var stage = new Script(Seed: 1, trace).Stage(3, new ProtocolOptions { SnapshotEntries = 10 }, acts: CodeChanges.Never);
         stage.World.Acting!.HasMutableState = true;
         stage.StartWithLeader();
         stage.StartClients();

@@ -31,7 +31,7 @@ public sealed class MutationTests(ITestOutputHelper output)
             "--subject store --seed 1 --minutes 4.2 --faults resets",
             @"Open files of node\d does not level off",
             new Edit(
-                "AkkaRaft/Remote/TcpConnection.cs",
+                "AkkaRaft/Transport/Tcp/TcpConnection.cs",
                 "_stream.Dispose();",
                 "if (IS_ON) { System.Runtime.InteropServices.GCHandle.Alloc(_stream); } else { _stream.Dispose(); }")),
     ];

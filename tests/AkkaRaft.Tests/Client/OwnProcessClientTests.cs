@@ -1,4 +1,4 @@
-using AkkaRaft.Tests.Remoting;
+using AkkaRaft.Tests.Transport;
 
 namespace AkkaRaft.Tests.Client;
 

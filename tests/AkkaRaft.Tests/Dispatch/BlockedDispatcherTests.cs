@@ -1,6 +1,6 @@
 using Akka.Actor;
 using AkkaRaft.Testing;
-using AkkaRaft.Tests.Remoting;
+using AkkaRaft.Tests.Transport;
 
 namespace AkkaRaft.Tests.Dispatch;
 

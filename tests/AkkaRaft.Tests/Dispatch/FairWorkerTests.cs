@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
 using AkkaRaft.Dispatch;
-using AkkaRaft.Remote;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Tests.Dispatch;
 

@@ -4,7 +4,7 @@ using Akka.Hosting;
 using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Hosting;
-using AkkaRaft.Server.Protocol;
+using AkkaRaft.Server;
 using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
 

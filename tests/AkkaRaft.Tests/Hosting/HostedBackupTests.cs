@@ -2,7 +2,7 @@ using Akka.Hosting;
 using AkkaRaft.Core;
 using AkkaRaft.Hosting;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Server.Backups;
+using AkkaRaft.Server;
 using AkkaRaft.Testing;
 using AkkaRaft.Tests.Server.Applying;
 using AkkaRaft.Tests.Wire;

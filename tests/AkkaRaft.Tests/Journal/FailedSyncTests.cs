@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Journal.Sqlite;
-using AkkaRaft.Storage;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.Tests.Journal;

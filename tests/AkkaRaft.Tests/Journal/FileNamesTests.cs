@@ -1,10 +1,10 @@
 using AkkaRaft.Core;
 using AkkaRaft.Data;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Journal.Files;
 using AkkaRaft.Journal.Sqlite;
-using AkkaRaft.Server.Backups;
+using AkkaRaft.Server;
 using AkkaRaft.Settings;
-using AkkaRaft.Storage;
 using AkkaRaft.Testing;
 using AkkaRaft.Tests.Wire;
 

@@ -1,8 +1,8 @@
 using Akka.Configuration;
 using AkkaRaft.Core;
 using AkkaRaft.Data;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Journal.Sqlite;
-using AkkaRaft.Storage;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.Tests.Journal;

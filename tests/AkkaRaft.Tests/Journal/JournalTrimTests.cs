@@ -1,7 +1,7 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
-using AkkaRaft.Server.Persistence;
+using AkkaRaft.Server;
 
 namespace AkkaRaft.Tests.Journal;
 

@@ -1,7 +1,8 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
-using AkkaRaft.Storage;
+using AkkaRaft.Data;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.Tests.Journal;

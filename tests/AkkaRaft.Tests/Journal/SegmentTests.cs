@@ -1,6 +1,7 @@
 using Akka.Configuration;
+using AkkaRaft.FileSystem;
+using AkkaRaft.Journal;
 using AkkaRaft.Journal.Files;
-using AkkaRaft.Storage;
 
 namespace AkkaRaft.Tests.Journal;
 

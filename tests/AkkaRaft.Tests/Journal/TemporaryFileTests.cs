@@ -1,4 +1,5 @@
-using AkkaRaft.Storage;
+using AkkaRaft.Data;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.Tests.Journal;

@@ -2,8 +2,8 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Messages;
-using AkkaRaft.Remoting;
 using AkkaRaft.TestKit;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Tests.Server;
 

@@ -1,5 +1,6 @@
-using AkkaRaft.Server.Host;
-using AkkaRaft.Storage;
+using AkkaRaft.Data;
+using AkkaRaft.FileSystem;
+using AkkaRaft.Server;
 using AkkaRaft.Tests.Wire;
 
 namespace AkkaRaft.Tests.Server;

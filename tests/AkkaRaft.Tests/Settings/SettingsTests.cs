@@ -47,7 +47,7 @@ public sealed class SettingsTests
     [Fact]
     public void The_defaults_of_the_protocol_are_those_of_the_core_with_longer_timeouts_and_snapshots()
     {
-        var expected = new RaftOptions
+        var expected = new ProtocolOptions
         {
             MaxCommandBytes = 128_000 - 4096,
             SnapshotEntries = 100_000,

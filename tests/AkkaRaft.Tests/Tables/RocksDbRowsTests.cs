@@ -1,4 +1,4 @@
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Storage.RocksDb;
 using AkkaRaft.Tables;
 using AkkaRaft.Testing;

@@ -2,13 +2,13 @@ using System.CommandLine;
 using System.Runtime.Serialization;
 using System.Text.Json;
 using AkkaRaft.Data;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Journal.Files;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Commands.Common;
 using AkkaRaft.Node.Data;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Sharding.Hosting;
-using AkkaRaft.Storage;
 
 namespace AkkaRaft.Node.Commands.Administration;
 

@@ -1,12 +1,12 @@
 using System.CommandLine;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Node.Commands.Common;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Data;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Terminal;
-using AkkaRaft.Storage;
 
 namespace AkkaRaft.Node.Commands.Administration;
 

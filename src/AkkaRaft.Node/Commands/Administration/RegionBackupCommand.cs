@@ -4,12 +4,12 @@ using System.Security.Cryptography;
 using Akka.Actor;
 using AkkaRaft.Client;
 using AkkaRaft.Data;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Messages;
 using AkkaRaft.Node.Commands.Common;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Terminal;
-using AkkaRaft.Storage;
 
 namespace AkkaRaft.Node.Commands.Administration;
 

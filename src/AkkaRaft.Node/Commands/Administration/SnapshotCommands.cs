@@ -1,11 +1,11 @@
 using System.CommandLine;
 using AkkaRaft.Client;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Node.Commands.Common;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Data;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Terminal;
-using AkkaRaft.Storage;
 
 namespace AkkaRaft.Node.Commands.Administration;
 

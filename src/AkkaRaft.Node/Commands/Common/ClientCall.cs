@@ -7,9 +7,8 @@ using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Errors;
-using AkkaRaft.Remote.Tls;
-using AkkaRaft.Remoting;
 using AkkaRaft.Settings;
+using AkkaRaft.Transport;
 using Spectre.Console;
 
 namespace AkkaRaft.Node.Commands.Common;

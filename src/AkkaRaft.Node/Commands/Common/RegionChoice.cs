@@ -6,9 +6,9 @@ using AkkaRaft.Client;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Node.Errors;
-using AkkaRaft.Remoting;
-using AkkaRaft.Server.Requests;
+using AkkaRaft.Server;
 using AkkaRaft.Settings;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Node.Commands.Common;
 

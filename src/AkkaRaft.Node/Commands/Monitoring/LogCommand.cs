@@ -3,13 +3,13 @@ using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using AkkaRaft.Core;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Messages;
 using AkkaRaft.Node.Commands.Administration;
 using AkkaRaft.Node.Commands.Common;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Data;
 using AkkaRaft.Node.Errors;
-using AkkaRaft.Storage;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.Node.Commands.Monitoring;

@@ -2,7 +2,7 @@ using Akka.Configuration;
 using Akka.Hosting;
 using AkkaRaft;
 using AkkaRaft.Hosting;
-using AkkaRaft.Remote;
+using AkkaRaft.Transport;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddAkka("app", akka =>

@@ -6,7 +6,7 @@ using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 using Akka.Serialization;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 
 namespace AkkaRaft.Journal.Files;
 

@@ -1,5 +1,5 @@
+using AkkaRaft.FileSystem;
 using AkkaRaft.Settings;
-using AkkaRaft.Storage;
 
 namespace AkkaRaft.Journal.Files;
 

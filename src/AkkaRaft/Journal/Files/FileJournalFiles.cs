@@ -1,5 +1,5 @@
 using Akka.Actor;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 
 namespace AkkaRaft.Journal.Files;
 

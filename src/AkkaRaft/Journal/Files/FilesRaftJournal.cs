@@ -1,6 +1,6 @@
 using AkkaRaft.Core;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Settings;
-using AkkaRaft.Storage;
 
 namespace AkkaRaft.Journal.Files;
 

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 
 namespace AkkaRaft.Journal.Files;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 
 namespace AkkaRaft.Journal.Files;
 

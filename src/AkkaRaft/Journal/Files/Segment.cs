@@ -1,4 +1,4 @@
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 using Microsoft.Win32.SafeHandles;
 
 namespace AkkaRaft.Journal.Files;

@@ -1,5 +1,5 @@
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 
 namespace AkkaRaft.Journal.Files;
 

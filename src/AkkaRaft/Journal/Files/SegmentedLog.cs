@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Security.Cryptography;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 
 namespace AkkaRaft.Journal.Files;
 

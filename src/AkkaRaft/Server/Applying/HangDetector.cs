@@ -1,7 +1,6 @@
 using AkkaRaft.Core;
-using AkkaRaft.Server.Protocol;
 
-namespace AkkaRaft.Server.Applying;
+namespace AkkaRaft.Server;
 
 /// <summary>
 /// Tells a state machine that hangs from one that is slow. A restart can help only if it has made no progress for a long time, and the

@@ -4,14 +4,11 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
-using AkkaRaft.Rules;
-using AkkaRaft.Server.Backups;
-using AkkaRaft.Server.Events;
-using AkkaRaft.Server.Requests;
 using AkkaRaft.Settings;
+using AkkaRaft.StateMachines;
+using AkkaRaft.Transport;
 
-namespace AkkaRaft.Server.Applying;
+namespace AkkaRaft.Server;
 
 /// <summary>
 /// Answers queries, and holds blocking queries until they have an answer. <c>due</c> lists the queries to rerun after the next batch of

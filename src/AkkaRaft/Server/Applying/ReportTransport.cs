@@ -2,11 +2,9 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Messages;
-using AkkaRaft.Rules;
-using AkkaRaft.Server.Peers;
-using AkkaRaft.Server.Protocol;
+using AkkaRaft.StateMachines;
 
-namespace AkkaRaft.Server.Applying;
+namespace AkkaRaft.Server;
 
 /// <summary>Carries the protocol's reports on the state machine between members. Digests and tokens travel with them.</summary>
 internal sealed class ReportTransport(RaftSettings settings, ServerContext server, PeerTransport peers, StateMachineFactory stateMachines)

@@ -4,12 +4,12 @@ using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Messages;
-using AkkaRaft.Rules;
-using AkkaRaft.Storage;
+using AkkaRaft.StateMachines;
 using AkkaRaft.Tables;
 
-namespace AkkaRaft.Server.Applying;
+namespace AkkaRaft.Server;
 
 /// <summary>Reads a snapshot into a new state machine, off the actor's thread.</summary>
 internal sealed class SnapshotRestorer(RaftSettings settings, StateMachineFactory stateMachines, TaskScheduler background)

@@ -1,8 +1,8 @@
 using Akka.Actor;
 using AkkaRaft.Messages;
-using AkkaRaft.Rules;
+using AkkaRaft.StateMachines;
 
-namespace AkkaRaft.Server.Applying;
+namespace AkkaRaft.Server;
 
 /// <summary>The result of a check of the state. <c>Problem</c> has the member's path and advice; it is null if the state is fine.</summary>
 internal sealed record StateChecked(string? Problem) : IMonitorMessage;

@@ -2,12 +2,9 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
-using AkkaRaft.Rules;
-using AkkaRaft.Server.Peers;
-using AkkaRaft.Server.Protocol;
-using AkkaRaft.Server.Requests;
+using AkkaRaft.StateMachines;
 
-namespace AkkaRaft.Server.Applying;
+namespace AkkaRaft.Server;
 
 /// <summary>Requests <see cref="CompareStates"/> entries and compares the members' digests at those entries.</summary>
 internal sealed class StateComparison(

@@ -5,7 +5,7 @@ using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Wire.Json;
 
-namespace AkkaRaft.Server.Applying;
+namespace AkkaRaft.Server;
 
 /// <summary>Computes state digests. Captured states are hashed in the background, one at a time.</summary>
 internal sealed class StateDigests(IActorRef server, TaskScheduler background)

@@ -9,17 +9,12 @@ using AkkaRaft.Core.Replicated;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
-using AkkaRaft.Rules;
-using AkkaRaft.Server.Backups;
-using AkkaRaft.Server.Events;
-using AkkaRaft.Server.Host;
-using AkkaRaft.Server.Requests;
-using AkkaRaft.Server.Snapshots;
-using AkkaRaft.Storage;
+using AkkaRaft.StateMachines;
+using AkkaRaft.Transport;
 
-namespace AkkaRaft.Server.Applying;
+namespace AkkaRaft.Server;
 
 /// <summary>
 /// Runs the user's state machine on its own mailbox and replies to clients directly. The core's <see cref="Applier{TAnswer}"/> decides what

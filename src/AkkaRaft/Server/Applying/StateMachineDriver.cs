@@ -4,14 +4,9 @@ using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Messages;
-using AkkaRaft.Rules;
-using AkkaRaft.Server.Backups;
-using AkkaRaft.Server.Events;
-using AkkaRaft.Server.Peers;
-using AkkaRaft.Server.Protocol;
-using AkkaRaft.Server.Requests;
+using AkkaRaft.StateMachines;
 
-namespace AkkaRaft.Server.Applying;
+namespace AkkaRaft.Server;
 
 /// <summary>Feeds the state machine's actor, reports its failures, and watches for hangs and diverged states.</summary>
 internal sealed class StateMachineDriver

@@ -3,7 +3,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Replicated;
 
-namespace AkkaRaft.Server.Applying;
+namespace AkkaRaft.Server;
 
 /// <summary>
 /// Bounds the mailbox of a slow state machine by holding messages back. Held messages use little memory, because they only refer to entries

@@ -1,6 +1,6 @@
 using AkkaRaft.Messages;
 
-namespace AkkaRaft.Server.Applying;
+namespace AkkaRaft.Server;
 
 /// <summary>A blocking query that has no answer yet. <c>number</c> orders queries with equal deadlines.</summary>
 internal sealed class WaitingQuery(QueryRequest query, TimeSpan until, long number)

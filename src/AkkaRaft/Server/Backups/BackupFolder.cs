@@ -1,7 +1,7 @@
 using System.Globalization;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 
-namespace AkkaRaft.Server.Backups;
+namespace AkkaRaft.Server;
 
 /// <summary>
 /// The scheduled backups of one server or region, named <c>CLUSTER@OWNER@TIME@HISTORY.backup</c>. No id contains an @, so owners can

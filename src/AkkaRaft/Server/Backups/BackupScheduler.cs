@@ -2,10 +2,10 @@ using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Messages;
-using AkkaRaft.Storage;
 
-namespace AkkaRaft.Server.Backups;
+namespace AkkaRaft.Server;
 
 /// <summary>Takes a backup every <c>akka-raft.backup-interval</c>, and reports the outcome to its parent.</summary>
 internal sealed class BackupScheduler : ReceiveActor, IWithTimers

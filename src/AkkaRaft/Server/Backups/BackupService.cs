@@ -1,10 +1,10 @@
 using Akka.Actor;
 using AkkaRaft.Dispatch;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Messages;
-using AkkaRaft.Rules;
-using AkkaRaft.Storage;
+using AkkaRaft.StateMachines;
 
-namespace AkkaRaft.Server.Backups;
+namespace AkkaRaft.Server;
 
 /// <summary>Serves backups. Backup requests are sent as queries, so a backup is as consistent as any other read.</summary>
 internal sealed class BackupService(RaftSettings settings, UserStateMachine user, ActorSystem system, ITimerScheduler timers, Action wake)

@@ -1,10 +1,10 @@
 using System.Security.Cryptography;
 using AkkaRaft.Client;
 using AkkaRaft.Data;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Messages;
-using AkkaRaft.Storage;
 
-namespace AkkaRaft.Server.Backups;
+namespace AkkaRaft.Server;
 
 /// <summary>
 /// Writes a captured state at the pace of its download. Only the latest bytes are kept, in a ring buffer, so a backup needs no disk space.

@@ -1,4 +1,4 @@
-namespace AkkaRaft.Server.Backups;
+namespace AkkaRaft.Server;
 
 /// <summary>What a <see cref="BackupScheduler"/> saves: the state of a server, or that of a whole region.</summary>
 internal interface IBackupSource

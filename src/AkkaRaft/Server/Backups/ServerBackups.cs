@@ -1,9 +1,8 @@
 using Akka.Actor;
 using AkkaRaft.Core;
-using AkkaRaft.Rules;
-using AkkaRaft.Server.Host;
+using AkkaRaft.StateMachines;
 
-namespace AkkaRaft.Server.Backups;
+namespace AkkaRaft.Server;
 
 /// <summary>Takes backups of a single server, as a client would.</summary>
 internal sealed class ServerBackups(ServerSetup setup, ActorSystem system, IActorRef supervisor, MemberTokens tokens) : IBackupSource

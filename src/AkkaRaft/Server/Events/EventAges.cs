@@ -1,4 +1,4 @@
-namespace AkkaRaft.Server.Events;
+namespace AkkaRaft.Server;
 
 /// <summary>
 /// Finds the events that are older than a limit, by noting the last position from time to time. An event's own time would not do, because

@@ -1,9 +1,9 @@
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Messages;
-using AkkaRaft.Rules;
+using AkkaRaft.StateMachines;
 using AkkaRaft.Wire;
 
-namespace AkkaRaft.Server.Events;
+namespace AkkaRaft.Server;
 
 /// <summary>
 /// Answers <see cref="ReadEvents"/>. A reader that has all events waits here, and costs nothing until there is a new one. The reader of one

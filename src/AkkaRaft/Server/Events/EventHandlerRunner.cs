@@ -5,7 +5,7 @@ using AkkaRaft.Core.Replicated;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 
-namespace AkkaRaft.Server.Events;
+namespace AkkaRaft.Server;
 
 /// <summary>
 /// Runs one event handler for one term of leadership, on the thread pool. It reads events from its own server as a client would, and

@@ -2,10 +2,9 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
-using AkkaRaft.Server.Protocol;
 using AkkaRaft.Settings;
 
-namespace AkkaRaft.Server.Events;
+namespace AkkaRaft.Server;
 
 /// <summary>The server's view of the event handlers: it reports their progress and their failures.</summary>
 internal sealed class EventHandlerTable(RaftSettings settings, ServerContext server)

@@ -3,11 +3,10 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
-using AkkaRaft.Rules;
-using AkkaRaft.Server.Protocol;
+using AkkaRaft.StateMachines;
 using AkkaRaft.Wire;
 
-namespace AkkaRaft.Server.Health;
+namespace AkkaRaft.Server;
 
 /// <summary>Reads pages of the log for operators. A page is small, because it is made on the server's thread.</summary>
 internal sealed class LogReader(RaftSettings settings, ServerContext server, StateMachineFactory stateMachines)

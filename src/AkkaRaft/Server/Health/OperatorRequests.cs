@@ -2,11 +2,8 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Messages;
-using AkkaRaft.Server.Protocol;
-using AkkaRaft.Server.Requests;
-using AkkaRaft.Server.Snapshots;
 
-namespace AkkaRaft.Server.Health;
+namespace AkkaRaft.Server;
 
 /// <summary>Answers the requests for this particular server, in any role: its status, its log, a snapshot and a formation.</summary>
 internal sealed class OperatorRequests(

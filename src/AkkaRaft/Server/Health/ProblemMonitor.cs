@@ -1,16 +1,11 @@
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Remoting;
-using AkkaRaft.Rules;
-using AkkaRaft.Security;
-using AkkaRaft.Server.Applying;
-using AkkaRaft.Server.Host;
-using AkkaRaft.Server.Peers;
-using AkkaRaft.Server.Protocol;
 using AkkaRaft.Settings;
+using AkkaRaft.StateMachines;
+using AkkaRaft.Transport;
 
-namespace AkkaRaft.Server.Health;
+namespace AkkaRaft.Server;
 
 /// <summary>
 /// Lists the server's lasting problems, logs when each begins and ends, and sends clients away while the server is unhealthy.

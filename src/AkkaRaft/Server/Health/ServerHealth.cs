@@ -3,14 +3,14 @@ using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
+using AkkaRaft.Transport;
 
-namespace AkkaRaft.Server.Health;
+namespace AkkaRaft.Server;
 
 /// <summary>The health of a host with a single server. To be ready, that server must also serve a linearizable read.</summary>
-internal sealed class ServerHealth : HostHealth
+internal sealed class ServerHealth : HealthProbes
 {
-    protected override async Task<HostCondition> AskAsync(IActorRef raft)
+    protected override async Task<HealthFacts> AskAsync(IActorRef raft)
     {
         var status = (await raft.Ask<StatusAnswer>(new GetHealth(), Timeout).ConfigureAwait(false)).Status;
         var server = new ServerCondition(status.Problems)
@@ -21,7 +21,7 @@ internal sealed class ServerHealth : HostHealth
                 ? WithCauses($"{status.Server} has no leader (role {status.Role}, term {status.Term})")
                 : null,
         };
-        return new HostCondition([server]) { WhyUnreadableAsync = () => WhyUnreadableAsync(raft, status) };
+        return new HealthFacts([server]) { WhyUnreadableAsync = () => WhyUnreadableAsync(raft, status) };
 
         string? WithCauses(string? why) => why is null ? null : DialResults.Append(why, status.ConnectionFailures);
     }

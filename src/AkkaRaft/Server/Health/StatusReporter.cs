@@ -2,15 +2,9 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
-using AkkaRaft.Server.Applying;
-using AkkaRaft.Server.Host;
-using AkkaRaft.Server.Peers;
-using AkkaRaft.Server.Persistence;
-using AkkaRaft.Server.Protocol;
-using AkkaRaft.Server.Snapshots;
+using AkkaRaft.Transport;
 
-namespace AkkaRaft.Server.Health;
+namespace AkkaRaft.Server;
 
 /// <summary>Collects the server's status from its parts, for clients and for the metrics.</summary>
 internal sealed class StatusReporter(

@@ -1,6 +1,6 @@
 using AkkaRaft.Core;
 
-namespace AkkaRaft.Server.Peers;
+namespace AkkaRaft.Server;
 
 /// <summary>Chooses between the address that discovery found for a server and the one in the log. The newer one wins.</summary>
 internal sealed class AddressChoice

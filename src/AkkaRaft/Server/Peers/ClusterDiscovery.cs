@@ -2,9 +2,9 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Dispatch;
-using AkkaRaft.Remoting;
+using AkkaRaft.Transport;
 
-namespace AkkaRaft.Server.Peers;
+namespace AkkaRaft.Server;
 
 /// <summary>Finds the members' addresses through Akka.Cluster and through each other. Only the log decides membership.</summary>
 internal sealed class ClusterDiscovery

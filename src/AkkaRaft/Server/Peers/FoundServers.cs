@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Membership;
 
-namespace AkkaRaft.Server.Peers;
+namespace AkkaRaft.Server;
 
 /// <summary>Where discovery has found each server. It is immutable, so any thread can read it.</summary>
 internal sealed record FoundServers(ImmutableSortedDictionary<ServerId, FoundServer> Servers)

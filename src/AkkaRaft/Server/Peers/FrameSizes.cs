@@ -1,9 +1,8 @@
 using AkkaRaft.Core;
 using AkkaRaft.Messages;
-using AkkaRaft.Server.Protocol;
 using AkkaRaft.Settings;
 
-namespace AkkaRaft.Server.Peers;
+namespace AkkaRaft.Server;
 
 /// <summary>
 /// Compares the members' frame sizes. A node closes the connection at a frame above its own limit, so a follower with a smaller limit than

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using AkkaRaft.Core;
 
-namespace AkkaRaft.Server.Peers;
+namespace AkkaRaft.Server;
 
 /// <summary>How a server reaches its peers, and what it knows about them.</summary>
 internal interface IPeerDirectory

@@ -2,9 +2,8 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Messages;
-using AkkaRaft.Server.Protocol;
 
-namespace AkkaRaft.Server.Peers;
+namespace AkkaRaft.Server;
 
 /// <summary>Drops messages of other clusters, for other servers, or from impostors, and counts them.</summary>
 internal sealed class MessageFilter(RaftSettings settings, ServerContext server, IPeerDirectory directory)

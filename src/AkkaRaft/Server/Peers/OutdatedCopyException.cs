@@ -1,4 +1,4 @@
-namespace AkkaRaft.Server.Peers;
+namespace AkkaRaft.Server;
 
 /// <summary>The cause of a refusal if a peer remembers more than this server's disk has. It concerns all servers on that disk.</summary>
 /// <param name="proof">What is missing.</param>

@@ -3,11 +3,10 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
-using AkkaRaft.Server.Protocol;
 using AkkaRaft.Settings;
+using AkkaRaft.Transport;
 
-namespace AkkaRaft.Server.Peers;
+namespace AkkaRaft.Server;
 
 /// <summary>
 /// Tracks the address and last contact of each peer. It never uses DeathWatch, because a failed remote watch quarantines the node. Messages

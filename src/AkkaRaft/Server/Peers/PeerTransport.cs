@@ -4,11 +4,9 @@ using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
-using AkkaRaft.Server.Persistence;
-using AkkaRaft.Server.Protocol;
+using AkkaRaft.Transport;
 
-namespace AkkaRaft.Server.Peers;
+namespace AkkaRaft.Server;
 
 /// <summary>Sends the protocol's messages to peers, and checks what arrives before the protocol sees it.</summary>
 internal sealed class PeerTransport(RaftSettings settings, ServerContext server, IPeerDirectory directory, ServerJournal journal)

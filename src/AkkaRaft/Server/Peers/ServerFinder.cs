@@ -3,10 +3,9 @@ using Akka.Event;
 using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
-using AkkaRaft.Server.Protocol;
+using AkkaRaft.Transport;
 
-namespace AkkaRaft.Server.Peers;
+namespace AkkaRaft.Server;
 
 /// <summary>
 /// Asks each node which server it runs. Publishing the id as an Akka.Cluster role instead would force users to configure it twice.

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using AkkaRaft.Core;
-using AkkaRaft.Remoting;
+using AkkaRaft.Transport;
 
-namespace AkkaRaft.Server.Peers;
+namespace AkkaRaft.Server;
 
 /// <summary>
 /// Maps servers to nodes. It asks the nodes of Akka.Cluster, and those that a hint names. Only a node's own answer counts, and a server

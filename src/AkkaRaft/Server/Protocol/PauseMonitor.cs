@@ -1,9 +1,9 @@
 using AkkaRaft.Core;
 
-namespace AkkaRaft.Server.Protocol;
+namespace AkkaRaft.Server;
 
 /// <summary>Warns about heartbeats that a pause of the process has delayed. Such a pause looks like a fault of the network.</summary>
-internal sealed class PauseMonitor(ServerContext server, RaftOptions options)
+internal sealed class PauseMonitor(ServerContext server, ProtocolOptions options)
 {
     private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(10);
 

@@ -2,10 +2,10 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 
-namespace AkkaRaft.Server.Protocol;
+namespace AkkaRaft.Server;
 
 /// <summary>Schedules the protocol's timers as messages to the server.</summary>
-internal sealed class ProtocolTimers(ServerContext server, RaftOptions options)
+internal sealed class ProtocolTimers(ServerContext server, ProtocolOptions options)
 {
     private readonly Dictionary<RaftTimer, RunningTimer> _running = [];
     private readonly PauseMonitor _pauses = new(server, options);

@@ -3,10 +3,10 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Tables;
 
-namespace AkkaRaft.Server.Protocol;
+namespace AkkaRaft.Server;
 
 /// <summary>
 /// What the parts of a server share: a view of the protocol's state, the clock, the timers, the logger and the line to the supervisor. The

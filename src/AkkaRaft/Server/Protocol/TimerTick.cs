@@ -1,6 +1,6 @@
 using AkkaRaft.Core.Engine;
 
-namespace AkkaRaft.Server.Protocol;
+namespace AkkaRaft.Server;
 
 /// <summary>The message that a server schedules to itself for one of the protocol's timers.</summary>
 internal abstract record TimerTick(RaftTimer Timer, TimeSpan Due);

@@ -2,14 +2,11 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
-using AkkaRaft.Rules;
-using AkkaRaft.Security;
-using AkkaRaft.Server.Host;
-using AkkaRaft.Server.Protocol;
+using AkkaRaft.StateMachines;
+using AkkaRaft.Transport;
 using AkkaRaft.Wire;
 
-namespace AkkaRaft.Server.Requests;
+namespace AkkaRaft.Server;
 
 /// <summary>
 /// Decides when a request must pass the <see cref="RequestGate"/>: on which server, and with how current a state. It also keeps reads away

@@ -3,7 +3,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 
-namespace AkkaRaft.Server.Requests;
+namespace AkkaRaft.Server;
 
 /// <summary>Tells the sender of a command or query that it must be wrapped in a <see cref="Raft.Request"/>.</summary>
 internal sealed class BareMessages(ServerId server, RaftServerLogger log)

@@ -1,9 +1,8 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Messages;
-using AkkaRaft.Server.Protocol;
 
-namespace AkkaRaft.Server.Requests;
+namespace AkkaRaft.Server;
 
 /// <summary>
 /// Takes queries through the protocol, which finds their read index, and then through the admission. All roles do that alike: the protocol

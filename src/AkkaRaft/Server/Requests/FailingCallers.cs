@@ -1,9 +1,8 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
-using AkkaRaft.Server.Protocol;
 
-namespace AkkaRaft.Server.Requests;
+namespace AkkaRaft.Server;
 
 /// <summary>
 /// Holds back callers whose commands keep throwing on a mutable state. All other commands wait while the state is rebuilt, so each caller

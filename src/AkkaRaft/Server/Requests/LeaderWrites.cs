@@ -5,13 +5,9 @@ using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
-using AkkaRaft.Rules;
-using AkkaRaft.Server.Events;
-using AkkaRaft.Server.Host;
-using AkkaRaft.Server.Peers;
-using AkkaRaft.Server.Protocol;
+using AkkaRaft.StateMachines;
 
-namespace AkkaRaft.Server.Requests;
+namespace AkkaRaft.Server;
 
 /// <summary>What a leader does with writes: it queues them, validates those that are admitted, and proposes the valid ones.</summary>
 internal sealed class LeaderWrites(
@@ -128,7 +124,7 @@ internal sealed class LeaderWrites(
             case ProposeRequest { Entry: CompareStates entry }:
                 return [new Propose(now, [new Proposal(pending.Add(write), entry, Forwarded: true)])];
             case ProposeRequest decision:
-                return [new Decide(now, pending.Add(decision), decision.Entry)];
+                return [new SubmitAdminEntry(now, pending.Add(decision), decision.Entry)];
             case TransferRequest transfer:
                 var id = pending.Add(transfer);
                 return [new TransferLeadership(now, id, transfer.Target, transfer.IsForwarded) { IsOptional = transfer.IsOptional }];

@@ -1,9 +1,8 @@
 using Akka.Actor;
 using AkkaRaft.Core.Membership;
-using AkkaRaft.Server.Protocol;
 using AkkaRaft.Settings;
 
-namespace AkkaRaft.Server.Requests;
+namespace AkkaRaft.Server;
 
 /// <summary>Rejects changes that would add an unusable voter: a wrong address, another cluster's server or a used data directory.</summary>
 internal static class MemberChecks

@@ -6,11 +6,11 @@ using AkkaRaft.Core.Admission;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
 using AkkaRaft.Settings;
+using AkkaRaft.Transport;
 using AkkaRaft.Wire;
 
-namespace AkkaRaft.Server.Requests;
+namespace AkkaRaft.Server;
 
 /// <summary>Acts as the client for each <see cref="Raft.Request"/>. Every request gets exactly one reply in bounded time.</summary>
 internal sealed class PendingAsks(

@@ -3,12 +3,9 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
-using AkkaRaft.Server.Host;
-using AkkaRaft.Server.Peers;
-using AkkaRaft.Server.Protocol;
+using AkkaRaft.Transport;
 
-namespace AkkaRaft.Server.Requests;
+namespace AkkaRaft.Server;
 
 /// <summary>Holds each request until the protocol decides its outcome. The state machine's actor sends the results.</summary>
 internal sealed class PendingRequests(ServerSetup setup, ServerContext server, IPeerDirectory directory)

@@ -5,10 +5,8 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Admission;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Messages;
-using AkkaRaft.Server.Host;
-using AkkaRaft.Server.Protocol;
 
-namespace AkkaRaft.Server.Requests;
+namespace AkkaRaft.Server;
 
 /// <summary>
 /// Passes commands and queries through the core's <see cref="AdmissionControl{T}"/>, and knows which of them this server has yet to answer.

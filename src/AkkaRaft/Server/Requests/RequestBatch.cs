@@ -2,12 +2,10 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
-using AkkaRaft.Security;
-using AkkaRaft.Server.Peers;
-using AkkaRaft.Server.Protocol;
+using AkkaRaft.Transport;
 using AkkaRaft.Wire;
 
-namespace AkkaRaft.Server.Requests;
+namespace AkkaRaft.Server;
 
 /// <summary>
 /// Checks the clients' requests that are in the mailbox, and collects them, so that they share one write and one round of replication.
@@ -65,7 +63,7 @@ internal sealed class RequestBatch(
         }
 
         // The count is only the client's claim, so it never affects a decision.
-        if (message.Shed > 0 && WhyNotHere(message) is null)
+        if (message.Shed > 0 && ValidateCluster(message) is null)
         {
             pending.Admission.OnRejected(Math.Min(message.Shed, settings.MaxPendingRequests));
         }
@@ -113,7 +111,7 @@ internal sealed class RequestBatch(
 
     private void Add(ClientRequest request, ClientMessage message)
     {
-        if ((WhyNotHere(message) ?? access.WhyDenied(request) ?? WhyNotStorable(request)) is { } rejection)
+        if ((ValidateCluster(message) ?? access.WhyDenied(request) ?? WhyNotStorable(request)) is { } rejection)
         {
             pending.Reject(request, rejection);
         }
@@ -133,7 +131,7 @@ internal sealed class RequestBatch(
     }
 
     /// <summary>Returns why this server handles none of a message's requests, or null.</summary>
-    private Rejection? WhyNotHere(ClientMessage message)
+    private Rejection? ValidateCluster(ClientMessage message)
     {
         if (message.ClusterId.Length > 0 && message.ClusterId != settings.ClusterId)
         {

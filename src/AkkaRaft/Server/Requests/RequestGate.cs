@@ -1,10 +1,9 @@
 using Akka.Actor;
 using AkkaRaft.Messages;
-using AkkaRaft.Rules;
-using AkkaRaft.Security;
-using AkkaRaft.Server.Host;
+using AkkaRaft.StateMachines;
+using AkkaRaft.Transport;
 
-namespace AkkaRaft.Server.Requests;
+namespace AkkaRaft.Server;
 
 /// <summary>
 /// Asks the state machine whether a caller may send a request, and records each refusal and each administrative act. A state machine

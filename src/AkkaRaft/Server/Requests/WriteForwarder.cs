@@ -1,10 +1,8 @@
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Messages;
-using AkkaRaft.Server.Peers;
-using AkkaRaft.Server.Protocol;
 
-namespace AkkaRaft.Server.Requests;
+namespace AkkaRaft.Server;
 
 /// <summary>
 /// Sends writes to the leader, which answers their clients itself. It does not validate them, because the leader may have newer code.

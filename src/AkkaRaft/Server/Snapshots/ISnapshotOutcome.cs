@@ -1,7 +1,7 @@
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 
-namespace AkkaRaft.Server.Snapshots;
+namespace AkkaRaft.Server;
 
 /// <summary>The reply to a snapshot request from the server's actor. Each request gets exactly one.</summary>
 internal interface ISnapshotOutcome;

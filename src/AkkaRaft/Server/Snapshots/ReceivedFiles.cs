@@ -1,9 +1,9 @@
 using AkkaRaft.Core.Log;
 using AkkaRaft.Data;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Tables;
 
-namespace AkkaRaft.Server.Snapshots;
+namespace AkkaRaft.Server;
 
 /// <summary>Splits the bytes of a snapshot into its files, and verifies each.</summary>
 internal sealed class ReceivedFiles(SnapshotFolder folder, SnapshotMetadata snapshot) : IDisposable

@@ -1,9 +1,9 @@
 using AkkaRaft.Core.Log;
 using AkkaRaft.Data;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Tables;
 
-namespace AkkaRaft.Server.Snapshots;
+namespace AkkaRaft.Server;
 
 /// <summary>
 /// Reads a snapshot for followers, as one sequence of bytes: its own file, and then the files that it lists. Each file is verified before

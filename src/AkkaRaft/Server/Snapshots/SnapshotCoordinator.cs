@@ -3,13 +3,10 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
-using AkkaRaft.Server.Host;
-using AkkaRaft.Server.Peers;
-using AkkaRaft.Server.Protocol;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Tables;
 
-namespace AkkaRaft.Server.Snapshots;
+namespace AkkaRaft.Server;
 
 /// <summary>Connects the protocol to the actors that capture, write and read snapshots.</summary>
 internal sealed class SnapshotCoordinator

@@ -6,10 +6,10 @@ using AkkaRaft.Core.Log;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
-using AkkaRaft.Storage;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Tables;
 
-namespace AkkaRaft.Server.Snapshots;
+namespace AkkaRaft.Server;
 
 /// <summary>Handles snapshot files on a dedicated thread. Writing a new snapshot is slow, so it runs on a second thread.</summary>
 #pragma warning disable CA1001 // An actor disposes of its fields in PostStop.

@@ -1,5 +1,5 @@
 using AkkaRaft.Messages;
-using AkkaRaft.Server.Backups;
+using AkkaRaft.Server;
 
 namespace AkkaRaft.Tests.Server.Applying;
 

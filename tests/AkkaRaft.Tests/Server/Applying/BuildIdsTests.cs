@@ -1,6 +1,6 @@
 using System.Reflection;
 using System.Reflection.Emit;
-using AkkaRaft.Rules;
+using AkkaRaft.StateMachines;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.Tests.Server.Applying;

@@ -3,8 +3,7 @@ using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Replicated;
-using AkkaRaft.Server.Applying;
-using AkkaRaft.Server.Requests;
+using AkkaRaft.Server;
 
 namespace AkkaRaft.Tests.Server.Applying;
 

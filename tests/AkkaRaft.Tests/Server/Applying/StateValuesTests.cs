@@ -3,7 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
-using AkkaRaft.Rules;
+using AkkaRaft.StateMachines;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.Server.Applying;

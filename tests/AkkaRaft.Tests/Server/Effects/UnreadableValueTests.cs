@@ -2,7 +2,7 @@ using System.Runtime.Serialization;
 using System.Text.Json.Serialization;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
-using AkkaRaft.Rules;
+using AkkaRaft.StateMachines;
 using AkkaRaft.TestKit;
 using AkkaRaft.Wire;
 

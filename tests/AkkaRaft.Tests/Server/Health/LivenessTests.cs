@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Persistence;
 using AkkaRaft.Messages;
-using AkkaRaft.Server.Health;
+using AkkaRaft.Server;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.Server.Health;

@@ -1,7 +1,7 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Messages;
-using AkkaRaft.Server.Requests;
+using AkkaRaft.Server;
 using AkkaRaft.TestKit;
 using AkkaRaft.TestKit.Time;
 using AkkaRaft.Tests.Diagnostics;

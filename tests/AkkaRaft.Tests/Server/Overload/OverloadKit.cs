@@ -4,7 +4,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Messages;
-using AkkaRaft.Server.Requests;
+using AkkaRaft.Server;
 using AkkaRaft.TestKit;
 using AkkaRaft.TestKit.Time;
 using AkkaRaft.Wire;

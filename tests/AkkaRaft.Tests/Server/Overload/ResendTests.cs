@@ -1,7 +1,7 @@
 using Akka.Actor;
 using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
 using AkkaRaft.TestKit.Time;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Tests.Server.Overload;
 

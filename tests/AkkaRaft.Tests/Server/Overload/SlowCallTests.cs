@@ -1,5 +1,5 @@
 using AkkaRaft.Core;
-using AkkaRaft.Server.Requests;
+using AkkaRaft.Server;
 
 namespace AkkaRaft.Tests.Server.Overload;
 

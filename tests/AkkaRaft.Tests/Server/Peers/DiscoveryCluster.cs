@@ -1,7 +1,7 @@
 using Akka.Actor;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Server.Protocol;
+using AkkaRaft.Server;
 using AkkaRaft.Testing;
 using AkkaRaft.Tests.Coordination;
 using AkkaCluster = Akka.Cluster.Cluster;

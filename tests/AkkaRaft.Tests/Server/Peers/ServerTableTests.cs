@@ -2,8 +2,8 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Membership;
-using AkkaRaft.Remoting;
-using AkkaRaft.Server.Peers;
+using AkkaRaft.Server;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Tests.Server.Peers;
 

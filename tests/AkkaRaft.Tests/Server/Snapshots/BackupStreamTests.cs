@@ -4,7 +4,7 @@ using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Data;
 using AkkaRaft.Messages;
-using AkkaRaft.Server.Backups;
+using AkkaRaft.Server;
 
 namespace AkkaRaft.Tests.Server.Snapshots;
 

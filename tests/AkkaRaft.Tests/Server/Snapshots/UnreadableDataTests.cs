@@ -4,10 +4,10 @@ using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Data;
+using AkkaRaft.FileSystem;
 using AkkaRaft.Journal.Files;
 using AkkaRaft.Messages;
-using AkkaRaft.Server.Snapshots;
-using AkkaRaft.Storage;
+using AkkaRaft.Server;
 using AkkaRaft.Testing;
 using AkkaRaft.Tests.Server.Effects;
 

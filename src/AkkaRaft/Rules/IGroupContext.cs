@@ -1,8 +1,0 @@
-namespace AkkaRaft.Rules;
-
-/// <summary>What a group of entities needs from its server's context, in addition to what any state machine can use.</summary>
-internal interface IGroupContext
-{
-    /// <summary>Cancels the timers whose names begin with a prefix, if the current command succeeds.</summary>
-    void CancelTimers(string prefix);
-}

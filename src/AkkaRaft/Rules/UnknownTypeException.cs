@@ -1,6 +1,0 @@
-using System.Runtime.Serialization;
-
-namespace AkkaRaft.Rules;
-
-/// <summary>A client sent a type that is not a command or query of this state machine.</summary>
-internal sealed class UnknownTypeException(string message) : SerializationException(message);

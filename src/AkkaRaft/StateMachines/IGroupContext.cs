@@ -1,0 +1,8 @@
+namespace AkkaRaft.StateMachines;
+
+/// <summary>What a group of entities needs from its server's context, in addition to what any state machine can use.</summary>
+internal interface IGroupContext
+{
+    /// <summary>Cancels the timers whose names begin with a prefix, if the current command succeeds.</summary>
+    void CancelTimers(string prefix);
+}
