@@ -4,10 +4,13 @@ namespace AkkaRaft.Core.Admission;
 /// Sizes a bulk transfer's unacknowledged bytes by the measured rate and round trip, like TCP Vegas. The window fills a long link, but
 /// leaves only a short queue in a narrow one, where heartbeats wait too. Not thread-safe.
 /// </summary>
-/// <param name="minBytes">The first and smallest size.</param>
+/// <param name="minBytes">The smallest size.</param>
 /// <param name="maxBytes">The largest size.</param>
 /// <param name="queueDelay">How much the transfer may add to the link's round trip.</param>
-internal sealed class SendWindow(long minBytes, long maxBytes, TimeSpan queueDelay)
+/// <param name="slowStart">
+/// Whether the window starts small and grows step by step. Turn it off if what does not fit is rejected, because it cannot wait for that.
+/// </param>
+internal sealed class SendWindow(long minBytes, long maxBytes, TimeSpan queueDelay, bool slowStart = true)
 {
     /// <summary>The most growth in one round trip. TCP's slow start grows no faster.</summary>
     private const int MaxGrowth = 2;
@@ -16,7 +19,7 @@ internal sealed class SendWindow(long minBytes, long maxBytes, TimeSpan queueDel
     private TimeSpan _baseRoundTrip;
 
     /// <summary>The current size.</summary>
-    public long LimitBytes { get; private set; } = Math.Min(minBytes, maxBytes);
+    public long LimitBytes { get; private set; } = slowStart ? Math.Min(minBytes, maxBytes) : maxBytes;
 
     /// <summary>The total size of the unacknowledged parts.</summary>
     public long InFlightBytes { get; private set; }
@@ -68,7 +71,7 @@ internal sealed class SendWindow(long minBytes, long maxBytes, TimeSpan queueDel
             _baseRoundTrip = roundTrip < 2 * queueDelay ? roundTrip : 2 * queueDelay;
         }
 
-        var growth = Math.Min((_baseRoundTrip + queueDelay) / roundTrip, MaxGrowth);
+        var growth = Math.Min((_baseRoundTrip + queueDelay) / roundTrip, slowStart ? MaxGrowth : double.MaxValue);
         var fitting = (long)(deliveredBytes * growth);
 
         // A part that was quick is no reason to shrink, even if the sender had little else to send.

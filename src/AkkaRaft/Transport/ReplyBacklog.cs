@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Remote;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Admission;
 using AkkaRaft.Messages;
 
 namespace AkkaRaft.Transport;
@@ -28,6 +29,7 @@ internal sealed class ReplyBacklog(IActorContext context)
     private static readonly TimeSpan Memory = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<string, Link> _links = [];
+    private long _lastProbe;
     private TimeSpan _sweptAt;
 
     private TimeSpan Now => context.System.Scheduler.MonotonicClock;
@@ -44,7 +46,7 @@ internal sealed class ReplyBacklog(IActorContext context)
         }
 
         var isFull = link.IsFull;
-        if (link.SentBytes - link.ProbedBytes >= BytesPerProbe || (isFull && Now - link.ProbedAt >= ProbeInterval))
+        if (link.UnprobedBytes >= BytesPerProbe || (isFull && Now - link.ProbedAt >= ProbeInterval))
         {
             Probe(link, receiver.Path.Address);
         }
@@ -55,7 +57,7 @@ internal sealed class ReplyBacklog(IActorContext context)
             return failure with { CorrelationId = reply.CorrelationId };
         }
 
-        link.SentBytes += reply switch
+        link.UnprobedBytes += reply switch
         {
             Raft.Answered { Result: Payload result } => result.Data.Length,
             Raft.Committed { Result: Payload result } => result.Data.Length,
@@ -72,9 +74,8 @@ internal sealed class ReplyBacklog(IActorContext context)
             return;
         }
 
-        link.Probes.RemoveAll(each => each.SentBytes <= probe.SentBytes);
-        link.ConfirmedBytes = probe.SentBytes;
-        link.LimitBytes = Math.Clamp(probe.BacklogBytes * (MaxDelay / (Now - probe.At)), 2 * BytesPerProbe, MaxBytes);
+        link.Probes.RemoveAll(each => each.Number <= probe.Number);
+        link.Window.OnAcknowledged(probe.Number, Now);
     }
 
     /// <summary>Asks for an actor that does not exist. A client may only send an answer without a reference.</summary>
@@ -87,9 +88,15 @@ internal sealed class ReplyBacklog(IActorContext context)
 
         // The id cannot be guessed, so only a system that has read the replies can answer.
         var id = $"{Guid.NewGuid()}";
-        link.Probes.Add(new SentProbe(id, Now, link.SentBytes, BacklogBytes: link.SentBytes - link.ConfirmedBytes));
-        link.ProbedBytes = link.SentBytes;
+        _lastProbe++;
+        link.Probes.Add(new SentProbe(id, _lastProbe));
         link.ProbedAt = Now;
+        if (link.UnprobedBytes > 0)
+        {
+            link.Window.OnSent(_lastProbe, link.UnprobedBytes, Now);
+            link.UnprobedBytes = 0;
+        }
+
         var nobody = ((ExtendedActorSystem)context.System).Provider.ResolveActorRef($"{address}/system/raft-probe");
         nobody.Tell(new Identify($"{id} {address}"), context.Self);
     }
@@ -127,25 +134,21 @@ internal sealed class ReplyBacklog(IActorContext context)
         }
     }
 
-    private sealed record SentProbe(string Id, TimeSpan At, long SentBytes, long BacklogBytes);
+    private sealed record SentProbe(string Id, long Number);
 
     private sealed class Link
     {
         public List<SentProbe> Probes { get; } = [];
 
-        public double LimitBytes { get; set; } = MaxBytes;
+        public SendWindow Window { get; } = new(minBytes: 2 * BytesPerProbe, MaxBytes, MaxDelay, slowStart: false);
 
-        public long SentBytes { get; set; }
-
-        public long ProbedBytes { get; set; }
-
-        public long ConfirmedBytes { get; set; }
+        public long UnprobedBytes { get; set; }
 
         public TimeSpan ProbedAt { get; set; }
 
         public TimeSpan UsedAt { get; set; }
 
         /// <summary>Counts only the bytes before the last probe. Later ones stay unconfirmed even on an idle link.</summary>
-        public bool IsFull => ProbedBytes - ConfirmedBytes >= LimitBytes;
+        public bool IsFull => !Window.HasRoom;
     }
 }
