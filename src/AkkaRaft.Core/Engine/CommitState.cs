@@ -3,7 +3,7 @@ using AkkaRaft.Core.Snapshots;
 
 namespace AkkaRaft.Core.Engine;
 
-internal readonly record struct WaitingRead(RequestId Request, TimeSpan Since);
+internal readonly record struct WaitingRead(IRequest Request, TimeSpan Since);
 
 /// <summary>Tracks the commit index and passes committed entries to the state machine (Raft paper, section 5.3).</summary>
 internal sealed class CommitState(ServerState state, LogIndex commitIndex)
@@ -213,7 +213,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     private Apply CollectCommitted(LogIndex first, LogIndex last, IProposers? proposers)
     {
         var entries = new LogEntry[last - first + 1];
-        var requests = new RequestId?[entries.Length];
+        var requests = new IRequest?[entries.Length];
         for (var i = 0; i < entries.Length; i++)
         {
             var entry = state.Log[first + i];

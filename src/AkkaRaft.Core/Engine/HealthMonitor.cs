@@ -156,7 +156,7 @@ internal sealed class HealthMonitor(ServerState state)
     }
 
     /// <summary>Tells a client to go to another server.</summary>
-    public void Refuse(RequestId request)
+    public void Refuse(IRequest request)
     {
         var refusal = Refusal;
         state.Reject(request, refusal.Reason, refusal.Detail);

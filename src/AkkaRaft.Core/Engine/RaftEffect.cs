@@ -27,7 +27,7 @@ internal sealed record Send(RaftMessage Message) : RaftEffect;
 /// One or more entries. A skipped entry (<see cref="SkipEntry"/>) is replaced by a no-op or a <see cref="SkippedPayload"/>.
 /// </param>
 /// <param name="Requests">For each entry, the request that waits for its result on this server, or null.</param>
-internal sealed record Apply(IReadOnlyList<LogEntry> Entries, IReadOnlyList<RequestId?> Requests) : RaftEffect;
+internal sealed record Apply(IReadOnlyList<LogEntry> Entries, IReadOnlyList<IRequest?> Requests) : RaftEffect;
 
 /// <summary>Set or replace a timer. The delay is relative to the time of the input.</summary>
 internal sealed record SetTimer(RaftTimer Timer, TimeSpan After) : RaftEffect;
@@ -38,16 +38,16 @@ internal sealed record RoleChanged(RaftRole Role, Term Term, ServerId? Leader) :
 // Clients (Raft paper, section 8).
 
 /// <summary>Answer a read. Emitted after the <see cref="Apply"/> effects for all entries up to the read index.</summary>
-internal sealed record Serve(RequestId Request, LogIndex ReadIndex) : RaftEffect;
+internal sealed record Serve(IRequest Request, LogIndex ReadIndex) : RaftEffect;
 
 /// <summary>Tell a client that its request failed.</summary>
-internal sealed record Reply(RequestId Request, RequestFailure Failure) : RaftEffect;
+internal sealed record Reply(IRequest Request, RequestFailure Failure) : RaftEffect;
 
 /// <summary>Forward a request to the leader, which answers the client directly. This server stops tracking the request.</summary>
-internal sealed record Forward(RequestId Request, ServerId Leader) : RaftEffect;
+internal sealed record Forward(IRequest Request, ServerId Leader) : RaftEffect;
 
 /// <summary>Tell a client that its leadership transfer succeeded.</summary>
-internal sealed record Done(RequestId Request) : RaftEffect;
+internal sealed record Done(IRequest Request) : RaftEffect;
 
 // Snapshots (Raft paper, section 7).
 

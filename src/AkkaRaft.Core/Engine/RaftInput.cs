@@ -50,7 +50,7 @@ internal enum RaftTimer
 internal sealed record Propose(TimeSpan Now, IReadOnlyList<Proposal> Proposals) : RaftInput(Now);
 
 /// <summary>One payload of a <see cref="Propose"/>. A proposal is forwarded at most once.</summary>
-internal readonly record struct Proposal(RequestId Request, EntryPayload Payload, bool Forwarded);
+internal readonly record struct Proposal(IRequest Request, EntryPayload Payload, bool Forwarded);
 
 /// <summary>All writes up to and including a <see cref="Persist.Sequence"/> are durable.</summary>
 internal sealed record Persisted(TimeSpan Now, long UpTo) : RaftInput(Now);
@@ -65,7 +65,7 @@ internal sealed record Applied(TimeSpan Now, LogIndex UpTo) : RaftInput(Now)
 // The dissertation: reads, members and leadership transfer.
 
 /// <summary>A client requests a read (dissertation, section 6.4). Each attempt has its own id and is forwarded at most once.</summary>
-internal sealed record Read(TimeSpan Now, RequestId Request, bool Forwarded) : RaftInput(Now)
+internal sealed record Read(TimeSpan Now, IRequest Request, bool Forwarded) : RaftInput(Now)
 {
     /// <summary>How recent the result must be.</summary>
     public ReadConsistency Consistency { get; init; }
@@ -78,14 +78,14 @@ internal sealed record Read(TimeSpan Now, RequestId Request, bool Forwarded) : R
 }
 
 /// <summary>Requests membership changes that take effect together (dissertation, chapter 4). Forwarded at most once.</summary>
-internal sealed record ChangeMembers(TimeSpan Now, RequestId Request, IReadOnlyList<MemberChange> Changes, bool Forwarded) : RaftInput(Now);
+internal sealed record ChangeMembers(TimeSpan Now, IRequest Request, IReadOnlyList<MemberChange> Changes, bool Forwarded) : RaftInput(Now);
 
 /// <summary>Requests a leadership transfer (dissertation, section 3.10).</summary>
 /// <param name="Now">Monotonic time.</param>
 /// <param name="Request">The request to answer, or null if no reply is needed.</param>
 /// <param name="Target">The new leader, or null to choose the most suitable voter.</param>
 /// <param name="Forwarded">Whether another server forwarded the request. If so, it is not forwarded again.</param>
-internal sealed record TransferLeadership(TimeSpan Now, RequestId? Request, ServerId? Target, bool Forwarded) : RaftInput(Now)
+internal sealed record TransferLeadership(TimeSpan Now, IRequest? Request, ServerId? Target, bool Forwarded) : RaftInput(Now)
 {
     /// <summary>
     /// Whether the transfer only spreads the load. It is then refused while the target runs another build, or while all commands fail.
@@ -135,7 +135,7 @@ internal sealed record ReportReceived(TimeSpan Now, StateReport Report) : RaftIn
 /// An operator requests a <see cref="SkipEntry"/> or <see cref="ActivateVersion"/>. The leader appends it once every member has agreed. It
 /// is never forwarded.
 /// </summary>
-internal sealed record SubmitAdminEntry(TimeSpan Now, RequestId Request, EntryPayload Decision) : RaftInput(Now);
+internal sealed record SubmitAdminEntry(TimeSpan Now, IRequest Request, EntryPayload Decision) : RaftInput(Now);
 
 // Health, forming and stopping.
 

@@ -231,7 +231,7 @@ internal sealed class ServerState
             ? last
             : persisted.LastIncludedIndex;
 
-    public void Reject(RequestId? request, RejectionReason reason, string? detail = null)
+    public void Reject(IRequest? request, RejectionReason reason, string? detail = null)
     {
         if (request is { } waiting)
         {
@@ -239,10 +239,10 @@ internal sealed class ServerState
         }
     }
 
-    public void ReportIndeterminate(RequestId request) =>
+    public void ReportIndeterminate(IRequest request) =>
         Emit(new Reply(request, new UnknownOutcome(Term.CurrentTerm, Term.Leader, IndeterminateReason.LeadershipLost)));
 
-    public void ForwardOrReject(RequestId request, bool forwarded)
+    public void ForwardOrReject(IRequest request, bool forwarded)
     {
         if (WhyNotForward(forwarded) is { } rejection)
         {

@@ -132,4 +132,4 @@ internal sealed class LeaderReads(ServerState state, ProgressTracker progress, R
 }
 
 /// <summary>A read on the leader, from either a local client (Request) or a peer (From, ReadContext).</summary>
-internal readonly record struct PendingRead(RequestId? Request, ServerId? From = null, long ReadContext = 0);
+internal readonly record struct PendingRead(IRequest? Request, ServerId? From = null, long ReadContext = 0);

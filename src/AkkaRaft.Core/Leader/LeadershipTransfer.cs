@@ -3,7 +3,7 @@ using AkkaRaft.Core.Engine;
 namespace AkkaRaft.Core.Leader;
 
 /// <summary>A transfer in progress (dissertation, section 3.10). It holds new proposals back for the next leader.</summary>
-internal sealed class LeadershipTransfer(ServerState state, ServerId target, RequestId? request)
+internal sealed class LeadershipTransfer(ServerState state, ServerId target, IRequest? request)
 {
     private readonly List<Proposal> _heldBack = [];
 

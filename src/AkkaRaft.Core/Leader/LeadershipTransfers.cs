@@ -67,7 +67,7 @@ internal sealed class LeadershipTransfers(
         void Refuse(string why) => state.Reject(transfer.Request, RejectionReason.TransferFailed, why);
     }
 
-    public void Begin(ServerId target, RequestId? request, bool isOptional = false)
+    public void Begin(ServerId target, IRequest? request, bool isOptional = false)
     {
         Current = new LeadershipTransfer(state, target, request) { IsOptional = isOptional };
         _since = state.Now;

@@ -8,7 +8,7 @@ namespace AkkaRaft.Core.Leader;
 internal sealed class MembershipChanges(
     ServerState state, ProgressTracker progress, LeadershipTransfers transfers, ProposalTracker proposals)
 {
-    private RequestId? _request;
+    private IRequest? _request;
 
     private bool MayChange =>
         proposals.HasCommittedInItsTerm && !state.IsChangingMembers && transfers.Current is null && !state.Writes.DiskIsFull;
@@ -43,7 +43,7 @@ internal sealed class MembershipChanges(
         return null;
     }
 
-    public LogEntry EntryOf(ClusterConfiguration configuration, RequestId? request)
+    public LogEntry EntryOf(ClusterConfiguration configuration, IRequest? request)
     {
         var entry = new LogEntry(state.Log.LastIndex.Next, state.CurrentTerm, new ConfigurationChange(configuration));
 

@@ -81,7 +81,7 @@ internal sealed class ProposalTracker(ServerState state, ProgressTracker progres
         return entries;
     }
 
-    public void Track(LogEntry entry, RequestId? request)
+    public void Track(LogEntry entry, IRequest? request)
     {
         _uncommittedBytes += entry.SizeBytes;
         if (request is { } waiting)
@@ -90,7 +90,7 @@ internal sealed class ProposalTracker(ServerState state, ProgressTracker progres
         }
     }
 
-    public RequestId? RemoveRequest(LogEntry entry)
+    public IRequest? RemoveRequest(LogEntry entry)
     {
         if (entry.Index > FirstOwnIndex)
         {
@@ -125,5 +125,5 @@ internal sealed class ProposalTracker(ServerState state, ProgressTracker progres
         entry.Index - state.Commits.AppliedOrRestored <= state.Options.MaxUnappliedEntries
         && unappliedBytes + entry.SizeBytes <= state.Options.MaxUnappliedBytes;
 
-    private readonly record struct WaitingRequest(LogIndex Index, RequestId Request);
+    private readonly record struct WaitingRequest(LogIndex Index, IRequest Request);
 }

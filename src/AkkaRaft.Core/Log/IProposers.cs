@@ -5,5 +5,5 @@ namespace AkkaRaft.Core.Log;
 /// <summary>Finds the request that waits for a committed entry. Only a leader has such requests.</summary>
 internal interface IProposers
 {
-    RequestId? RemoveRequest(LogEntry entry);
+    IRequest? RemoveRequest(LogEntry entry);
 }

@@ -385,7 +385,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         _replicator.SendEntries();
     }
 
-    private void AppendConfiguration(ClusterConfiguration? next, RequestId? request)
+    private void AppendConfiguration(ClusterConfiguration? next, IRequest? request)
     {
         if (next is not null)
         {

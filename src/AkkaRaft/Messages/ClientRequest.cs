@@ -1,24 +1,16 @@
-using System.Diagnostics;
-using Akka.Actor;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Admission;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 
 namespace AkkaRaft.Messages;
 
 /// <summary>What a client asks of a server. The answer carries the same <c>Id</c>.</summary>
-internal abstract record ClientRequest : ICaller
+internal abstract record ClientRequest
 {
     public long Id { get; init; }
 
     /// <summary>The largest answer that fits into the client's frame; 0 for Akka's default frame.</summary>
     public int MaxAnswerBytes { get; init; }
-
-    /// <summary>The actor to reply to. The receiving server sets this property and <see cref="IsForwarded"/>.</summary>
-    public IActorRef Client { get; init; } = ActorRefs.Nobody;
-
-    public bool IsForwarded { get; init; }
 
     /// <summary>Authorizes an administrative request, or the opening or closing of a session. A command has its own token.</summary>
     public Secret Token { get; init; }
@@ -36,26 +28,6 @@ internal abstract record ClientRequest : ICaller
     /// Whether the request passes its client's other requests, and is retried under overload, as with the renewal of a lease.
     /// </summary>
     public bool IsUrgent { get; init; }
-
-    /// <summary>The end of <see cref="TimeLeft"/> on the receiving server's clock. That server sets the next four too.</summary>
-    public TimeSpan? Deadline { get; init; }
-
-    /// <summary>Whether the client has reported that the caller has left.</summary>
-    public bool IsCanceled { get; set; }
-
-    /// <summary>The place of an admitted request, until it ends.</summary>
-    public Ticket<ClientRequest>? Ticket { get; set; }
-
-    /// <summary>How long the request has waited for its admission.</summary>
-    public TimeSpan QueueDelay { get; set; }
-
-    /// <summary>Whether the state machine is working on this query. Its thread sets this, and the server's reads it.</summary>
-    public bool IsRunning { get; set; }
-
-    /// <summary>How long the state machine has worked on the request, or null.</summary>
-    public TimeSpan? Cost { get; set; }
-
-    public TimeSpan? GivesUpAt => GivesUpEarlyBy > TimeSpan.Zero ? Deadline - GivesUpEarlyBy : null;
 
     /// <summary>The user's command or query, or null for any other request. Only requests that have one wait in queues.</summary>
     public Command? Payload => this switch
@@ -90,13 +62,6 @@ internal sealed record ProposeRequest(EntryPayload Entry) : ClientRequest
 
     /// <summary>Whether an event handler sends the command. Rejecting it because of that handler's backlog would block both.</summary>
     public bool IsFromHandler { get; init; }
-
-    /// <summary>The deserialized command. The leader caches it here to avoid decoding it twice.</summary>
-    public object? Decoded { get; set; }
-
-    public TimeSpan? SubmittedAt { get; set; }
-
-    public Activity? Span { get; set; }
 }
 
 /// <summary>A read. If <c>Query</c> is null, the server waits for the consistency level and returns only its applied index.</summary>

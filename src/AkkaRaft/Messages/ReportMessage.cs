@@ -7,6 +7,9 @@ namespace AkkaRaft.Messages;
 /// <summary>A message about the health of a state machine, this server's or a peer's.</summary>
 internal interface IMonitorMessage;
 
+/// <summary>A part of the server that runs elsewhere reports that a lasting problem has begun or ended.</summary>
+internal interface IProblemReport;
+
 /// <summary>A member's report on its state machine, with the latest digests of its state.</summary>
 internal sealed record ReportMessage(string ClusterId, StateReport Report, IReadOnlyList<StateDigest> Digests)
     : IRaftWireMessage, IMonitorMessage, IDeadLetterSuppression

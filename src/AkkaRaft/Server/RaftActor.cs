@@ -26,11 +26,12 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private readonly PeerTransport _peers;              // Sends messages to other servers, and checks theirs.
     private readonly ReportTransport _reports;          // Carries the members' reports on their state machines.
     private readonly RequestBatch _batch;               // Checks and collects the requests of clients.
+    private readonly AccessControl _access;             // Checks what a client may do.
     private readonly LeaderWrites _writes;              // On a leader, admits and validates writes.
     private readonly MemberChanges _members;            // On a leader, probes new members.
-    private readonly WriteForwarder _forwarder;         // In the other roles, forwards or rejects writes.
+    private readonly RequestForwarder _forwarder;       // In the other roles, forwards or rejects writes.
     private readonly ClientReads _reads;                // Takes queries through the protocol and the admission.
-    private readonly PendingRequests _pending;          // Holds requests until the protocol decides, and collects the replies.
+    private readonly PendingRequests _pending;          // Follows each request from its arrival to its answer.
     private readonly StateMachineDriver _stateMachine;  // Passes committed entries and queries to the user's code.
     private readonly SnapshotCoordinator _snapshots;    // Takes, sends and stores snapshots.
     private readonly ProblemMonitor _problems;          // Lists lasting problems, and sends clients away from an unhealthy server.
@@ -81,24 +82,23 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _reports = new ReportTransport(settings, _server, _peers, stateMachines);
         _pending = new PendingRequests(setup, _server, directory);
         var gate = new RequestGate(Context.System, setup, stateMachines);
-        var access = new AccessControl(
+        _access = new AccessControl(
             _server, stateMachines, _pending, gate, Exposure.Of(Context.System), ClientPermissions.Of(Context.System), _replica);
-        _reads = new ClientReads(settings, _server, _pending, access);
-        _batch = new RequestBatch(Context, settings, _server, _peers.Filter, _pending, access, _reads);
+        _reads = new ClientReads(settings, _server, _pending, _access);
+        _batch = new RequestBatch(Context, settings, _server, _peers.Filter, _pending, _access, _reads);
         _members = new MemberChanges(Context, setup, _server, directory, _pending);
-        _writes = new LeaderWrites(setup, _server, directory, stateMachines, _pending, access, _members, _reads);
-        _forwarder = new WriteForwarder(_server, directory, _pending);
+        _writes = new LeaderWrites(setup, _server, directory, stateMachines, _pending, _access, _members, _reads);
+        _forwarder = new RequestForwarder(settings, _server, directory, _pending);
 
         var props = StateMachineActor.PropsOf(setup, stateMachines, _server.Diagnostics, availability, _server.Commands);
         var machine = Context.ActorOf(props, "state-machine");
         Context.Watch(machine);
-        _stateMachine = new StateMachineDriver(
-            machine, settings, _server, directory, stateMachines, _reports, _batch, access, _writes.FailingCallers);
+        _stateMachine = new StateMachineDriver(machine, settings, _server, directory, stateMachines, _reports, _batch);
         _snapshots = new SnapshotCoordinator(Context, setup, _server, _peers, machine);
         _problems = new ProblemMonitor(setup, _server, directory, _peers.FrameSizes, _stateMachine, availability, Context.System);
         _status = new StatusReporter(
             Context.System, setup, _server, _journal, _disk, _peers, _stateMachine, _snapshots, _problems, lastFailure?.Why);
-        _operator = new OperatorRequests(_server, access, _status, new LogReader(settings, _server, stateMachines), _snapshots);
+        _operator = new OperatorRequests(_server, _access, _status, new LogReader(settings, _server, stateMachines), _snapshots);
         setup.Hooks.Status?.Server = () => _server.IsOpen ? _status.Current() : null;
         setup.Hooks.Status?.DurableIndex = () => _server.IsOpen ? _server.Protocol.DurableIndex : LogIndex.Zero;
 
@@ -177,6 +177,8 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         Command<TimerTick>(OnOtherTimer);
         Command<RaftInput>(OnStateMachineInput, IsFromStateMachine);
         Command<IMonitorMessage>(OnMonitorMessage);
+        Command<IProblemReport>(OnProblemReport);
+        Command<CommandCausedRebuild>(_writes.FailingCallers.OnRebuilt);
         Command<IAdmissionMessage>(OnAdmissionMessage);
         Command<ServerRequest>(request => Step(_operator.Handle(request, Sender)));
         Command<ISnapshotOutcome>(outcome => Step(_snapshots.Handle(outcome)));
@@ -245,7 +247,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         if (_replica?.EndGathering() == true)
         {
             SubmitBatch();
-            _pending.Flush();
+            Flush();
         }
     }
 
@@ -264,14 +266,14 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     private void SubmitWaiting()
     {
-        Step(_pending.Admission.ReportOverdue());
-        if (_pending.Admission.HasWaiting)
+        Step(_pending.ReportOverdue());
+        if (_pending.HasQueued)
         {
             SubmitAdmitted();
             SubmitReads();
         }
 
-        _pending.Flush();
+        Flush();
     }
 
     private void SubmitReads() => Step(_reads.TakeReads());
@@ -280,14 +282,20 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     {
         if (_reads.TakeQueries() is { } queries)
         {
-            _stateMachine.Queue.Tell(queries);
+            _stateMachine.Tell(queries);
         }
     }
 
     private void AfterRequests()
     {
-        _pending.Flush();
+        Flush();
         _stateMachine.EndRestIfNeeded();
+    }
+
+    private void Flush()
+    {
+        _pending.Flush();
+        _forwarder.Flush();
     }
 
     // From messages to inputs.
@@ -353,17 +361,16 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
         // The state machine has thrown, or waits for a rebuild.
         Step(input with { Now = _server.Now });
-        _stateMachine.OnStuck();
+        _stateMachine.PublishGauges();
     }
 
     private void OnApplied(Applied applied)
     {
-        // The batches that were held back come first, so that a snapshot from this step includes them.
         _stateMachine.BeforeApplied(applied);
         Step(applied with { Now = _server.Now });
-        Step(_stateMachine.AfterApplied());
+        _stateMachine.PublishGauges();
+        Step(_access.CatchUp());
         _leadership.AnnounceIfReady();
-        _pending.Admission.OnApplied(applied.UpTo, _server.Now);
         SubmitGathered();
         SubmitWaiting();
     }
@@ -375,17 +382,29 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         Step(_stateMachine.Handle(message));
         if (!_isFinishing)
         {
+            Step(_access.CatchUp());
             Step(_snapshots.OnTick());
         }
 
+        ReportProblems();
+        _stateMachine.EndRestIfNeeded();
+    }
+
+    private void OnProblemReport(IProblemReport report)
+    {
+        _problems.Handle(report);
+        ReportProblems();
+    }
+
+    private void ReportProblems()
+    {
         var problems = _problems.LogChanges();
         _replica?.ReportProblems(problems);  // A region judges its node by all its replicas.
-        _stateMachine.EndRestIfNeeded();
     }
 
     private void OnAdmissionMessage(IAdmissionMessage message)
     {
-        _pending.Admission.Handle(message);
+        _pending.Handle(message);
         SubmitWaiting();
     }
 
@@ -446,7 +465,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private void AfterStep()
     {
         // The effects only collect their replies, so that each client gets one message.
-        _pending.Flush();
+        Flush();
         _start.WriteHistoryOnce();
         _server.Logger.MembersIfChanged(_server.CurrentTerm, _server.Protocol.Configuration);
         _problems.UpdateAvailability();
@@ -466,10 +485,17 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
                 _peers.Send(send.Message);
                 break;
             case Apply apply:
-                _stateMachine.Apply(apply.Entries, _pending.Commit(apply));
+                _pending.OnCommitted(apply);
+                _stateMachine.Apply(apply);
                 break;
-            case ApplySkip or RetryEntry or RestoreSnapshot or RebuildState:
-                _stateMachine.Queue.Tell(effect);
+            case ApplySkip or RetryEntry:
+                _stateMachine.Tell(effect);
+                break;
+            case RestoreSnapshot restore:
+                _stateMachine.Restore(restore);
+                break;
+            case RebuildState rebuild:
+                _stateMachine.Rebuild(rebuild);
                 break;
             case SendReport send:
                 _reports.Send(send.Report);
@@ -485,13 +511,13 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
                 ServeQueries();
                 break;
             case Reply reply:
-                _pending.Fail(reply.Request, reply.Failure);
+                _pending.OnFailed(reply);
                 break;
             case Done done:
-                _pending.Complete(done.Request);
+                _pending.OnDone(done);
                 break;
             case Forward forward:
-                _pending.Forward(forward.Request, forward.Leader);
+                _forwarder.Forward(forward);
                 break;
             case SetTimer timer:
                 _protocolTimers.Set(timer.Timer, timer.After);
@@ -746,6 +772,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         Command<RaftInput>(OnStateMachineInput, IsFromStateMachine);
         Command<PeerMessage>(OnPeerMessage);
         Command<ReportMessage>(OnMonitorMessage);
+        Command<RequestsServed>(OnAdmissionMessage);
         Command<DeadlineDue>(OnTimer);
         Command<GetStatus>(request => _status.OnGetStatus(request, Sender));
         Command<ServerRequest>(request => _status.Answer(request, Sender, "it is stopping"));

@@ -595,7 +595,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         var replies = new ReplyBatcher(_settings, Self);
         foreach (var request in message.Requests)
         {
-            replies.Add(request with { Client = Sender }, new FailureAnswer(request.Id, failure, null, []));
+            replies.Add(new PendingRequest(request, Sender), new FailureAnswer(request.Id, failure, null, []));
         }
 
         if (message.Overdue.Count > 0)

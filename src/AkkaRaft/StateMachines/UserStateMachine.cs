@@ -136,7 +136,7 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
     public object Decode(Command command, object? request)
     {
         _observer?.OnCommand(command);
-        return (request as ProposeRequest)?.Decoded ?? _stateMachines.Decode(command, isCommand: true);
+        return (request as IDecodedCommand)?.Decoded ?? _stateMachines.Decode(command, isCommand: true);
     }
 
     public object? Apply(LogIndex index, object command)

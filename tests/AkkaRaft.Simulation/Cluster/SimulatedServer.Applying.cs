@@ -223,7 +223,7 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
         }
     }
 
-    private Attempt? TakeRequest(RequestId? request) => request is { } id && _requests.Remove(id.Value, out var attempt) ? attempt : null;
+    private Attempt? TakeRequest(IRequest? request) => request is RequestId id && _requests.Remove(id.Value, out var attempt) ? attempt : null;
 
     private void AnswerRead(Serve serve, Attempt attempt)
     {

@@ -217,7 +217,7 @@ internal sealed partial class SimulatedServer
                 Send(send.Message);
                 break;
             case Serve serve when CostOf(serve) > 0:
-                Enqueue(serve.Request, _requests[serve.Request.Value], serve);
+                Enqueue(serve.Request, _requests[RequestId.Of(serve.Request)], serve);
                 break;
             case Apply or ApplySkip or RetryEntry or Serve or TakeSnapshot or RestoreSnapshot or RebuildState:
                 HandToStateMachine(effect);
@@ -232,7 +232,7 @@ internal sealed partial class SimulatedServer
                 OnReply(reply);
                 break;
             case Forward forward:
-                if (_requests.Remove(forward.Request.Value, out var attempt))
+                if (_requests.Remove(RequestId.Of(forward.Request), out var attempt))
                 {
                     _world.Network.Forward(attempt, Index, _world.IndexOf(forward.Leader));
                 }
@@ -307,7 +307,7 @@ internal sealed partial class SimulatedServer
 
     private void OnReply(Reply reply)
     {
-        if (_requests.Remove(reply.Request.Value, out var attempt))
+        if (_requests.Remove(RequestId.Of(reply.Request), out var attempt))
         {
             OnEnded(attempt, hasRun: false);
             if (reply.Failure is Rejection)
@@ -321,7 +321,7 @@ internal sealed partial class SimulatedServer
 
     private void OnDone(Done done)
     {
-        if (_requests.Remove(done.Request.Value, out var attempt))
+        if (_requests.Remove(RequestId.Of(done.Request), out var attempt))
         {
             _world.Statistics.Transfers++;
             _world.Network.Answer(Index, attempt, new Answer(default, null, 0));

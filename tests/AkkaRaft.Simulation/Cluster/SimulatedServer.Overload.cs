@@ -17,7 +17,7 @@ internal sealed partial class SimulatedServer
         AdmitWaiting();
     }
 
-    private void Enqueue(RequestId id, Attempt attempt, Serve? read)
+    private void Enqueue(IRequest id, Attempt attempt, Serve? read)
     {
         _admission ??= new(Options.MaxUnappliedBytes, typeOf: request => request.Read is null ? 0 : 1, Shed);
         var ticket = new Ticket<QueuedRequest>(new QueuedRequest(id, attempt, read))
@@ -80,9 +80,9 @@ internal sealed partial class SimulatedServer
     private long CostOf(RaftEffect effect) => effect switch
     {
         Apply apply => apply.Entries.Sum(entry => _world.AttemptOf(entry.Payload)?.Cost ?? 0),
-        Serve serve => _requests.GetValueOrDefault(serve.Request.Value)?.Cost ?? 0,
+        Serve serve => _requests.GetValueOrDefault(RequestId.Of(serve.Request))?.Cost ?? 0,
         _ => 0,
     };
 
-    private sealed record QueuedRequest(RequestId Id, Attempt Attempt, Serve? Read);
+    private sealed record QueuedRequest(IRequest Id, Attempt Attempt, Serve? Read);
 }

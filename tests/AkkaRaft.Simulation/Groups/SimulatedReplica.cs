@@ -19,7 +19,7 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
 
     private readonly ReplicaData _data = node.Disk.DataOf(local.Group, local.Id.Number);
     private readonly Dictionary<RaftTimer, SetTimer> _timers = [];
-    private readonly Dictionary<RequestId, Action<MapMessage?>> _calls = [];
+    private readonly Dictionary<IRequest, Action<MapMessage?>> _calls = [];
     private GroupState _state = null!;
     private RaftServer? _server;
     private GroupReporter _reporter = null!;
@@ -156,7 +156,7 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
         }
     }
 
-    private void Propose(RequestId request, Command command) =>
+    private void Propose(IRequest request, Command command) =>
         Step(new Propose(world.Now, [new Proposal(request, command, Forwarded: true)]));
 
     private void Report(ProtocolView server)
@@ -270,7 +270,7 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
         ReportApplied();
     }
 
-    private void Answer(RequestId? request, MapMessage? answer)
+    private void Answer(IRequest? request, MapMessage? answer)
     {
         if (request is { } id && _calls.Remove(id, out var onAnswer))
         {

@@ -25,12 +25,12 @@ internal sealed class QueryRunner(
 
     private TimeSpan Now => clock.HighResMonotonicClock;
 
-    public void Serve(QueryRequest query)
+    public void Serve(PendingRequest query)
     {
         try
         {
             // An empty query, such as ServerHealth's, only requests the applied index.
-            var decoded = query.Query is null ? null : stateMachines.Decode(query.Query, isCommand: false);
+            var decoded = query.Message.Payload is { } payload ? stateMachines.Decode(payload, isCommand: false) : null;
             var result = decoded switch
             {
                 null => new ResultAnswer(0, user.LastApplied, null),
@@ -86,7 +86,7 @@ internal sealed class QueryRunner(
 
     public void Stop() => backups.Stop();
 
-    private object? RefusalOf(QueryRequest query, object decoded)
+    private object? RefusalOf(PendingRequest query, object decoded)
     {
         var verdict = gate.Judge(query, decoded);
         gate.Record(query, decoded, verdict);
@@ -119,7 +119,7 @@ internal sealed class QueryRunner(
         return result is BlockingQuery ? result : user.AnswerOf(user.LastApplied, query, result);
     }
 
-    private Answer Hold(QueryRequest query, object decoded, BlockingQuery blocking)
+    private Answer Hold(PendingRequest query, object decoded, BlockingQuery blocking)
     {
         if (_waiting.Count >= settings.MaxWaitingQueries)
         {
@@ -129,7 +129,8 @@ internal sealed class QueryRunner(
             return new FailureAnswer(0, rejection, null, []) { IsShed = true };
         }
 
-        var remaining = query.Waited < settings.QueryWaitMax ? settings.QueryWaitMax - query.Waited : TimeSpan.Zero;
+        var waited = ((QueryRequest)query.Message).Waited;
+        var remaining = waited < settings.QueryWaitMax ? settings.QueryWaitMax - waited : TimeSpan.Zero;
         _lastNumber++;
         var waiting = new WaitingQuery(query, Now + remaining, _lastNumber) { Decoded = decoded };
         _waiting.Add(waiting);

@@ -5,7 +5,7 @@ using AkkaRaft.StateMachines;
 namespace AkkaRaft.Server;
 
 /// <summary>The result of a check of the state. <c>Problem</c> has the member's path and advice; it is null if the state is fine.</summary>
-internal sealed record StateChecked(string? Problem) : IMonitorMessage;
+internal sealed record StateChecked(string? Problem) : IProblemReport;
 
 /// <summary>Checks the state when a snapshot is taken, and tells the server. A finding never stops the snapshot.</summary>
 internal sealed class StateChecks(IActorRef server, TaskScheduler background)

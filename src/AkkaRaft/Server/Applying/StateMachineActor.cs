@@ -37,6 +37,9 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private readonly ReplyBatcher _replies;
     private readonly QueryRunner _queries;
     private readonly List<WaitingQuery> _dueQueries = [];
+
+    /// <summary>The requests that have been answered, but that the server has not been told about.</summary>
+    private readonly List<PendingRequest> _served = [];
     private readonly SnapshotRestorer _restorer;
     private readonly EventFeed _events;
     private readonly EventOrigins _origins;
@@ -50,7 +53,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private TimeSpan? _batchStartedAt;
 
     /// <summary>The command that has made a rebuild necessary, if its client waits here, and when it threw.</summary>
-    private (ProposeRequest Request, TimeSpan Since)? _rebuildFor;
+    private (PendingRequest Request, TimeSpan Since)? _rebuildFor;
     private Activity? _span;
     private long _lastEventBeforeEntry;
 
@@ -121,6 +124,23 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         base.PostStop();
     }
 
+    private void Reply(PendingRequest request, Answer answer)
+    {
+        _replies.Add(request, answer);
+        _served.Add(request);
+    }
+
+    /// <summary>Sends the answers first. Once the server has forgotten the requests, it would report them as lost.</summary>
+    private void Flush()
+    {
+        _replies.Flush();
+        if (_served.Count > 0)
+        {
+            Context.Parent.Tell(new RequestsServed([.. _served]));
+            _served.Clear();
+        }
+    }
+
     // Entries.
 
     private void OnBegins(StateBegins begins)
@@ -136,13 +156,13 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _applier.Apply(batch);
 
         // A halted state machine has refused the batch's requests.
-        _replies.Flush();
+        Flush();
     }
 
     private void OnDecision(ApplySkip decision)
     {
         _applier.Skip(decision);
-        _replies.Flush();
+        Flush();
     }
 
     void IApplierShell<Answer>.BeforeEntry(EntryBatch batch, LogEntry entry, object? request)
@@ -156,7 +176,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         }
 
         _lastEventBeforeEntry = _user.State.Context.Events.Last;
-        _span = request is ProposeRequest { Span: { } replicated, Decoded: var command }
+        _span = request is PendingRequest { Span: { } replicated, Decoded: var command }
             ? RaftTracing.Start(RaftTracing.NameOf("raft.apply", command), ActivityKind.Internal, replicated.Context, _diagnostics)
             : null;
     }
@@ -171,10 +191,10 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         RaftTracing.End(_span);
         _span = null;
         _replies.History = _user.State.History;
-        if (request is ClientRequest proposal)
+        if (request is PendingRequest proposal)
         {
             proposal.Cost ??= _clock.HighResMonotonicClock - _requestStartedAt;
-            _replies.Add(proposal, AnswerOf(entry, outcome));
+            Reply(proposal, AnswerOf(entry, outcome));
         }
 
         if (_rebuildFor is var (failed, since) && ReferenceEquals(request, failed))
@@ -197,7 +217,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         }
 
         CrashPoint.Reached(CrashPoint.AfterApply);
-        _replies.Flush();
+        Flush();
         CrashPoint.Reached(CrashPoint.AfterAnswer);
         WakeQueries();
         ReportAlarm();
@@ -226,12 +246,12 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         Answer answer = entry.Payload is ConfigurationChange or SkipEntry or CommandsLost
             ? new ResultAnswer(0, entry.Index, null)
             : new FailureAnswer(0, new UnknownOutcome(_replies.Term, null, reason) { Detail = haltedBecause }, null, []);
-        _replies.Add((ClientRequest)request, answer);
+        Reply((PendingRequest)request, answer);
     }
 
     void IApplierShell<Answer>.Report(RaftInput input)
     {
-        if (input is ApplyThrew { Failure.NeedsRebuild: true } && _request is ProposeRequest request)
+        if (input is ApplyThrew { Failure.NeedsRebuild: true } && _request is PendingRequest request)
         {
             _rebuildFor = (request, _clock.HighResMonotonicClock);
         }
@@ -258,7 +278,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         if (_applier.Halt(failure.Index, failure.ToString()))
         {
             _queries.EndAll("the state machine has halted");
-            _replies.Flush();
+            Flush();
         }
     }
 
@@ -309,14 +329,11 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         Finish(serve);
     }
 
-    /// <summary>Sends the answers first. Once the server has forgotten the queries, it would report them as lost.</summary>
     private void Finish(ServeQueries serve)
     {
-        _replies.Flush();
-        if (serve.Queries.Any(query => query.Payload is not null))
-        {
-            Context.Parent.Tell(new QueriesServed(serve.Queries));
-        }
+        // The server keeps nothing for an empty query, so such a read costs it no second message.
+        _served.AddRange(serve.Queries.Where(query => query.Message.Payload is not null));
+        Flush();
     }
 
     private void WakeQueries()
@@ -471,6 +488,6 @@ internal sealed record EndWaitingQueries(string Why);
 
 internal sealed record StateReplaced : IMonitorMessage;
 
-internal sealed record AlarmChanged(string? Alarm) : IMonitorMessage;
+internal sealed record AlarmChanged(string? Alarm) : IProblemReport;
 
 internal sealed record ComparisonFailed(string What, Exception Cause) : IMonitorMessage;

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
-using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Messages;
 using AkkaRaft.StateMachines;
@@ -14,41 +13,29 @@ internal sealed class StateMachineDriver
     /// <summary>How often the server checks its state machine.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    /// <summary>
-    /// How many full batches the state machine's mailbox may hold. With this many, the state machine never waits for the server.
-    /// </summary>
-    private const long BatchesInMailbox = 4;
-
     /// <summary>How often a server checks itself while its group sleeps and nothing is wrong.</summary>
     private static readonly TimeSpan RestingInterval = TimeSpan.FromSeconds(30);
 
+    private readonly IActorRef _actor;
     private readonly ServerContext _server;
     private readonly StateMachineFactory _stateMachines;
     private readonly ReportTransport _reports;
     private readonly StateComparison _comparison;
     private readonly HangDetector _hangs;
-    private readonly AccessControl _access;
-    private readonly FailingCallers _failingCallers;
-    private LogIndex _applied;
     private bool _isResting;
-    private string? _stateProblem;
 
     public StateMachineDriver(
         IActorRef actor, RaftSettings settings, ServerContext server, IPeerDirectory directory, StateMachineFactory stateMachines,
-        ReportTransport reports, RequestBatch batch, AccessControl access, FailingCallers failingCallers)
+        ReportTransport reports, RequestBatch batch)
     {
+        _actor = actor;
         _server = server;
         _stateMachines = stateMachines;
         _reports = reports;
-        Queue = new StateMachineQueue(actor, BatchesInMailbox * settings.Protocol.MaxBatchEntries);
         EventHandlers = new EventHandlerTable(settings, server);
         _comparison = new StateComparison(server, stateMachines, reports, batch, directory);
-        _access = access;
-        _failingCallers = failingCallers;
-        _hangs = new HangDetector(settings, server, reports, Queue);
+        _hangs = new HangDetector(settings, server, reports);
     }
-
-    public StateMachineQueue Queue { get; }
 
     public EventHandlerTable EventHandlers { get; }
 
@@ -79,9 +66,27 @@ internal sealed class StateMachineDriver
         }
     }
 
-    /// <summary>Queues committed entries. <c>requests</c> has the client's request for each entry, or null.</summary>
-    public void Apply(IReadOnlyList<LogEntry> entries, ClientRequest?[] requests) =>
-        Queue.Tell(new EntryBatch(entries, requests, _server.CurrentTerm, _server.Now));
+    /// <summary>Sends a message to the state machine's actor. Its mailbox needs no limit: the core limits the unapplied entries.</summary>
+    public void Tell(object message) => _actor.Tell(message);
+
+    public void Apply(Apply apply)
+    {
+        _hangs.LastSent = apply.Entries[^1].Index;
+        Tell(new EntryBatch(apply.Entries, apply.Requests, _server.CurrentTerm, _server.Now));
+    }
+
+    public void Restore(RestoreSnapshot restore)
+    {
+        _hangs.LastSent = restore.Snapshot.LastIncludedIndex;
+        _hangs.IsRestoring = true;
+        Tell(restore);
+    }
+
+    public void Rebuild(RebuildState rebuild)
+    {
+        _hangs.IsRestoring = true;
+        Tell(rebuild);
+    }
 
     public RaftStatus AddTo(RaftStatus status) => status with
     {
@@ -99,9 +104,7 @@ internal sealed class StateMachineDriver
     public RaftStatus AddDigestTo(RaftStatus status) =>
         _reports.Digests is [.., var last] ? status with { Digest = last.Value, DigestIndex = last.Index } : status;
 
-    /// <summary>
-    /// Records the state machine's progress, which makes room in its mailbox. Call this before the protocol learns of that progress.
-    /// </summary>
+    /// <summary>Records the state machine's progress. Call this before the protocol learns of it.</summary>
     public void BeforeApplied(Applied applied)
     {
         if (applied.State.StateMachineVersion > _server.Protocol.State.StateMachineVersion)
@@ -109,24 +112,7 @@ internal sealed class StateMachineDriver
             _server.Logger.UsesVersion(_server.CurrentTerm, applied.State.StateMachineVersion);
         }
 
-        _applied = applied.UpTo;
-        Queue.Update(_applied, hasFailed: _server.Protocol.FailedAt > applied.UpTo);
         _hangs.OnApplied();
-    }
-
-    public IReadOnlyList<RaftInput> AfterApplied()
-    {
-        PublishGauges();
-        return _access.CatchUp();
-    }
-
-    /// <summary>
-    /// Lifts the limit on the state machine's mailbox. Call this when the state machine has thrown, or waits for a rebuild.
-    /// </summary>
-    public void OnStuck()
-    {
-        Queue.Update(_applied, hasFailed: true);
-        PublishGauges();
     }
 
     public void OnSkipped(EntryFailure failure)
@@ -139,7 +125,7 @@ internal sealed class StateMachineDriver
     {
         var failure = StateMachineFailure.Of(halt, _server.Commands);
         _server.Logger.StateMachineHalted(_server.CurrentTerm, failure, halt.Failure.Cause);
-        Queue.Tell(failure);
+        Tell(failure);
         PublishGauges();
     }
 
@@ -151,23 +137,11 @@ internal sealed class StateMachineDriver
             case HandlerFailed failed:
                 EventHandlers.OnFailed(failed);
                 break;
-            case CommandCausedRebuild rebuild:
-                _failingCallers.OnRebuilt(rebuild);
-                break;
             case StateReplaced:
-                Queue.OnReplaced();
+                _hangs.IsRestoring = false;
                 break;
             case StateDigest digest:
                 _comparison.OnDigest(digest);
-                break;
-            case StateChecked check:
-                OnStateChecked(check.Problem);
-                break;
-            case AlarmChanged changed:
-                _server.Problems.Update(ProblemKind.Alarm, changed.Alarm);
-                break;
-            case BackupEnded ended:
-                _server.Problems.Update(ProblemKind.BackupsFail, ended.Failure);
                 break;
             case ComparisonFailed failed:
                 _comparison.OnFailed(failed);
@@ -178,7 +152,6 @@ internal sealed class StateMachineDriver
                 break;
             case Tick:
                 Start();
-                inputs.AddRange(_access.CatchUp());
                 _reports.AskForLeaderToken();
                 _comparison.OnTick();
                 _hangs.OnTick();
@@ -198,28 +171,13 @@ internal sealed class StateMachineDriver
         return inputs;
     }
 
-    private void PublishGauges() => _server.Diagnostics.StateMachine = _server.Diagnostics.StateMachine with
+    public void PublishGauges() => _server.Diagnostics.StateMachine = _server.Diagnostics.StateMachine with
     {
         Sessions = _server.Protocol.State.Sessions,
         StateMachineVersion = _server.Protocol.State.StateMachineVersion,
         FailedAt = _server.Protocol.AwaitsDecision ? LogIndex.Zero : _server.Protocol.FailedAt,
         DivergedAt = _comparison.Divergence?.FirstDifferent,
     };
-
-    private void OnStateChecked(string? problem)
-    {
-        if (problem is null)
-        {
-            _server.Problems.Clear(ProblemKind.StateNotRestorable);
-        }
-        else if (problem != _stateProblem)
-        {
-            _server.Logger.StateWouldChange(_server.CurrentTerm, problem);
-            _server.Problems.Report(ProblemKind.StateNotRestorable, $"the state would not survive a snapshot: {problem}");
-        }
-
-        _stateProblem = problem;
-    }
 
     private sealed record Tick : IMonitorMessage;
 }

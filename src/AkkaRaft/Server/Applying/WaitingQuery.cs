@@ -1,14 +1,12 @@
-using AkkaRaft.Messages;
-
 namespace AkkaRaft.Server;
 
 /// <summary>A blocking query that has no answer yet. <c>number</c> orders queries with equal deadlines.</summary>
-internal sealed class WaitingQuery(QueryRequest query, TimeSpan until, long number)
+internal sealed class WaitingQuery(PendingRequest query, TimeSpan until, long number)
 {
     public static readonly Comparer<WaitingQuery> ByDeadline =
         Comparer<WaitingQuery>.Create((left, right) => (left.Until, left.Number).CompareTo((right.Until, right.Number)));
 
-    public QueryRequest Query => query;
+    public PendingRequest Query => query;
 
     public TimeSpan Until => until;
 

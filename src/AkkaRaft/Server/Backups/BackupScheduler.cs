@@ -112,4 +112,4 @@ internal sealed class BackupScheduler : ReceiveActor, IWithTimers
 }
 
 /// <summary>The outcome of a scheduled backup. <c>Failure</c> is null if it succeeded.</summary>
-internal sealed record BackupEnded(string? Failure) : IMonitorMessage, IDeadLetterSuppression;
+internal sealed record BackupEnded(string? Failure) : IProblemReport, IDeadLetterSuppression;

@@ -19,7 +19,7 @@ internal sealed class OperatorRequests(
             case SaltRequest salt:
                 client.Tell(new StatusAnswer(salt.Id, status.Current()) { Salt = access.SaltOf(salt.User) });
                 return [];
-            case var _ when access.WhyDenied(request with { Client = client }) is { } rejection:
+            case var _ when access.WhyDenied(new PendingRequest(request, client)) is { } rejection:
                 // A rejection without a detail is temporary, and the client asks again.
                 status.Answer(request, client, rejection.Detail);
                 return [];

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Messages;
 using AkkaRaft.Settings;
 using AkkaRaft.StateMachines;
 using AkkaRaft.Transport;
@@ -32,6 +33,7 @@ internal sealed class ProblemMonitor(
         ended: kind => server.Logger.ProblemEnded(server.CurrentTerm, kind));
 
     private bool? _serves;
+    private string? _stateProblem;
 
     private ServerId Id => setup.Settings.ServerId;
 
@@ -58,7 +60,23 @@ internal sealed class ProblemMonitor(
 
         var why = Unhealthy().Last().Description;
         availability.Refuse(why);
-        stateMachine.Queue.Tell(new EndWaitingQueries(why));
+        stateMachine.Tell(new EndWaitingQueries(why));
+    }
+
+    public void Handle(IProblemReport report)
+    {
+        switch (report)
+        {
+            case StateChecked check:
+                OnStateChecked(check.Problem);
+                break;
+            case AlarmChanged changed:
+                server.Problems.Update(ProblemKind.Alarm, changed.Alarm);
+                break;
+            case BackupEnded ended:
+                server.Problems.Update(ProblemKind.BackupsFail, ended.Failure);
+                break;
+        }
     }
 
     /// <summary>Logs the problems that have begun or ended, and returns all current ones.</summary>
@@ -67,6 +85,21 @@ internal sealed class ProblemMonitor(
         var all = Current();
         _log.Update([.. all.Where(problem => !LoggedElsewhere.Contains(problem.Kind))]);
         return all;
+    }
+
+    private void OnStateChecked(string? problem)
+    {
+        if (problem is null)
+        {
+            server.Problems.Clear(ProblemKind.StateNotRestorable);
+        }
+        else if (problem != _stateProblem)
+        {
+            server.Logger.StateWouldChange(server.CurrentTerm, problem);
+            server.Problems.Report(ProblemKind.StateNotRestorable, $"the state would not survive a snapshot: {problem}");
+        }
+
+        _stateProblem = problem;
     }
 
     /// <summary>Describes the protocol's verdict, with the worst reason last.</summary>

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
@@ -34,15 +35,15 @@ internal sealed class AccessControl(
         + " with its id, or call RaftRegion.RemoveNodeAsync";
 
     /// <summary>Returns why any role denies a request, or null. Each kind of request must be listed here.</summary>
-    public Rejection? WhyDenied(ClientRequest request)
+    public Rejection? WhyDenied(PendingRequest request)
     {
-        if (clientPermissions.WhyDenied(request, request.Client) is { } why)
+        if (clientPermissions.WhyDenied(request.Message, request.Client) is { } why)
         {
-            var isForStateMachine = request.Payload is { SerializerId: not RaftMessageSerializer.Id };
+            var isForStateMachine = request.Message.Payload is { SerializerId: not RaftMessageSerializer.Id };
             return Rejection.Of(isForStateMachine ? RejectionReason.InvalidCommand : RejectionReason.InvalidChange, why);
         }
 
-        switch (request)
+        switch (request.Message)
         {
             case GetStatus or SaltRequest:
                 // Clients need these to find the leader and to log in.
@@ -74,7 +75,7 @@ internal sealed class AccessControl(
     }
 
     /// <summary>Returns why a leader denies an administrative write, or null. Other roles may lack the latest users.</summary>
-    public Rejection? WhyLeaderDenies(ClientRequest write)
+    public Rejection? WhyLeaderDenies(PendingRequest write)
     {
         if (!IsAdministrative(write))
         {
@@ -86,7 +87,7 @@ internal sealed class AccessControl(
 
     /// <summary>Keeps unauthorized writes out of a leader's log. The state machine checks again when it applies one.</summary>
     /// <returns>Whether the request has been answered.</returns>
-    public bool TryDenyWrite(ProposeRequest request)
+    public bool TryDenyWrite(PendingRequest request)
     {
         if (!CanHaveUsers || (request.Decoded is null && request.Entry is not (OpenSession or CloseSession)))
         {
@@ -114,14 +115,12 @@ internal sealed class AccessControl(
     public string SaltOf(string user) => stateMachines.Attached?.SaltOf(user) ?? "";
 
     /// <summary>Makes a local read wait for the leader, until this server has caught up once.</summary>
-    public QueryRequest Guard(QueryRequest query)
+    public void Guard(PendingRequest query)
     {
-        if (_hasCaughtUp || !CanHaveUsers || query.Query is null || !query.Consistency.IsLocal)
+        if (!_hasCaughtUp && CanHaveUsers && query.Message.Payload is not null && query.Consistency.IsLocal)
         {
-            return query;
+            query.Consistency = Consistency.LinearizableLocal;
         }
-
-        return query with { Consistency = Consistency.LinearizableLocal };
     }
 
     /// <summary>Records that a read is queued for the state machine. All later reads see at least the same state.</summary>
@@ -141,37 +140,37 @@ internal sealed class AccessControl(
 
         exposure.OnUsers(machine.HasUsers);
         _hasCaughtUp |= server.Protocol.HasAppliedEarlierTerms;
-        if (_hasCaughtUp || server.Protocol.Leader is null || pending.Queries > 0)
+        if (_hasCaughtUp || server.Protocol.Leader is null || pending.SubmittedQueries > 0)
         {
             return [];
         }
 
-        List<QueryRequest> barrier = [new QueryRequest(null, Consistency.LinearizableLocal)];
-        return [new Read(server.Now, pending.Add(barrier), Forwarded: false) { Consistency = ReadConsistency.LinearizableLocal }];
+        var barrier = new PendingRequest(new QueryRequest(Query: null, Consistency.LinearizableLocal), ActorRefs.Nobody);
+        return [new Read(server.Now, pending.Submit([barrier]), Forwarded: false) { Consistency = ReadConsistency.LinearizableLocal }];
     }
 
     /// <summary>Returns the entry for an accepted proposal. The request keeps its secrets, because it may still be forwarded.</summary>
-    public EntryPayload EntryFor(ProposeRequest request)
+    public EntryPayload EntryFor(PendingRequest request)
     {
         if (stateMachines.Attached is not { } machine || request.Decoded is not { } command)
         {
-            return request.Entry;
+            return request.Entry!;
         }
 
         request.Decoded = machine.ForLog(command, stateMachines.MemberTokens);
         if (ReferenceEquals(request.Decoded, command))
         {
-            return request.Entry;
+            return request.Entry!;
         }
 
         var encoded = stateMachines.Codec.Encode(request.Decoded);
         return request.Entry is SessionCommand inSession ? inSession with { Command = encoded } : encoded;
     }
 
-    private static bool IsAdministrative(ClientRequest request) =>
-        request is TransferRequest or ChangeMembersRequest
+    private static bool IsAdministrative(PendingRequest request) =>
+        request.Message is TransferRequest or ChangeMembersRequest
             or ProposeRequest { Entry: SkipEntry { Error: null } or ActivateVersion or HandlerChange };
 
-    private Rejection? Check(ClientRequest request) =>
+    private Rejection? Check(PendingRequest request) =>
         gate.MayAdminister(request) ? null : Rejection.Of(RejectionReason.InvalidChange, IAttachedStateMachine.Denied);
 }

@@ -1,6 +1,5 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
-using AkkaRaft.Messages;
 
 namespace AkkaRaft.Server;
 
@@ -10,29 +9,27 @@ namespace AkkaRaft.Server;
 /// </summary>
 internal sealed class ClientReads(RaftSettings settings, ServerContext server, PendingRequests pending, AccessControl access)
 {
-    private readonly List<QueryRequest> _queries = [];
+    private readonly List<PendingRequest> _queries = [];
 
     /// <summary>The queries that have passed both the protocol and the admission.</summary>
-    private readonly List<QueryRequest> _ready = [];
+    private readonly List<PendingRequest> _ready = [];
 
     /// <summary>The highest index that the protocol has required for a query.</summary>
     private LogIndex _readIndex;
 
     public bool HasBatch => _queries.Count > 0;
 
-    private RequestAdmission Admission => pending.Admission;
-
-    public void Add(QueryRequest query)
+    public void Add(PendingRequest query)
     {
         // The answer to the first copy serves both. Copies of a command are left to its session.
-        if (Admission.WillAnswer(query.Client, query.Id))
+        if (pending.WillAnswer(query.Client, query.Message.Id))
         {
             return;
         }
 
-        query = access.Guard(query);
-        Admission.Hold(query);
-        if (_queries.Count + pending.Queries >= settings.Protocol.MaxPendingReads)
+        access.Guard(query);
+        pending.Add(query);
+        if (_queries.Count + pending.SubmittedQueries >= settings.Protocol.MaxPendingReads)
         {
             pending.Reject(query, RejectionReason.Overloaded);
             return;
@@ -45,9 +42,9 @@ internal sealed class ClientReads(RaftSettings settings, ServerContext server, P
     public IReadOnlyList<RaftInput> TakeReads()
     {
         // The protocol tells these queries why the server no longer runs them.
-        if (!Admission.IsOpen)
+        if (!pending.IsAdmitting)
         {
-            _queries.AddRange(Admission.TakeQueries());
+            _queries.AddRange(pending.TakeQueuedQueries());
         }
 
         if (_queries.Count == 0)
@@ -59,9 +56,9 @@ internal sealed class ClientReads(RaftSettings settings, ServerContext server, P
         foreach (var same in _queries.GroupBy(query => (query.Consistency, query.IsForwarded)))
         {
             var level = same.Key.Consistency;
-            var id = pending.Add(same.ToList());
+            var group = pending.Submit([.. same]);
             var isForwarded = same.Key.IsForwarded;
-            reads.Add(new Read(server.Now, id, isForwarded) { Consistency = level.Kind, MaxAge = level.MaxAge, Index = level.Index });
+            reads.Add(new Read(server.Now, group, isForwarded) { Consistency = level.Kind, MaxAge = level.MaxAge, Index = level.Index });
         }
 
         _queries.Clear();
@@ -72,30 +69,30 @@ internal sealed class ClientReads(RaftSettings settings, ServerContext server, P
     public void OnReadAllowed(Serve serve)
     {
         var now = server.Now;
-        var queries = pending.Serve(serve.Request);
+        var queries = pending.TakeBack(serve.Request);
         _readIndex = LogIndex.Max(_readIndex, serve.ReadIndex);
         access.OnServed(queries[0].Consistency);
         foreach (var query in queries)
         {
             // An empty query costs nothing, and health checks depend on it.
-            if (query.Payload is null || !Admission.IsOpen)
+            if (query.Message.Payload is null || !pending.IsAdmitting)
             {
                 _ready.Add(query);
             }
             else
             {
-                Admission.Enqueue(query, now);
+                pending.Enqueue(query, now);
             }
         }
 
         // This runs among the effects of a step, so no command can enter the protocol now.
-        while (Admission.Admit(now, onlyQuery: true) is QueryRequest admitted)
+        while (pending.Admit(now, onlyQuery: true) is { } admitted)
         {
             _ready.Add(admitted);
         }
     }
 
-    public void OnAdmitted(QueryRequest query) => _ready.Add(query);
+    public void OnAdmitted(PendingRequest query) => _ready.Add(query);
 
     /// <summary>Returns the queries that the state machine may now serve, or null.</summary>
     public ServeQueries? TakeQueries()
@@ -117,4 +114,4 @@ internal sealed class ClientReads(RaftSettings settings, ServerContext server, P
 }
 
 /// <summary>Queries for the state machine. It has been given the entries up to <c>ReadIndex</c> before.</summary>
-internal sealed record ServeQueries(Term Term, LogIndex ReadIndex, IReadOnlyList<QueryRequest> Queries);
+internal sealed record ServeQueries(Term Term, LogIndex ReadIndex, IReadOnlyList<PendingRequest> Queries);

@@ -51,7 +51,7 @@ internal sealed class FailingCallers(ServerContext server)
     /// <summary>Returns why a decoded command must wait, or null if it may enter the log.</summary>
     /// <param name="request">The command.</param>
     /// <param name="index">The index that it would get.</param>
-    public string? WhyHeldBack(ProposeRequest request, LogIndex index)
+    public string? WhyHeldBack(PendingRequest request, LogIndex index)
     {
         if (_debts.Count == 0 || !_debts.TryGetValue(CallerOf(request), out var debt) || server.Now >= debt.ProbationEnds)
         {
@@ -74,10 +74,10 @@ internal sealed class FailingCallers(ServerContext server)
     /// Identifies a caller by its session and the type of its command. Each <c>Ask</c> has a sender of its own, so a caller without a
     /// session is its actor system.
     /// </summary>
-    private static Caller CallerOf(ProposeRequest request)
+    private static Caller CallerOf(PendingRequest request)
     {
         var command = (request.Decoded as EntityMessage)?.Message ?? request.Decoded;
-        object? sender = request.Entry is SessionCommand inSession ? inSession.SessionId : request.Client?.Path.Address;
+        object? sender = request.Entry is SessionCommand inSession ? inSession.SessionId : request.Client.Path.Address;
         return new Caller(sender, command?.GetType() ?? typeof(object));
     }
 
@@ -95,4 +95,4 @@ internal sealed class FailingCallers(ServerContext server)
 }
 
 /// <summary>A command has thrown on a mutable state, and all later ones have waited for the given time.</summary>
-internal sealed record CommandCausedRebuild(ProposeRequest Request, TimeSpan Duration) : IMonitorMessage;
+internal sealed record CommandCausedRebuild(PendingRequest Request, TimeSpan Duration);

@@ -18,25 +18,22 @@ internal sealed class LeaderWrites(
     private static readonly TimeSpan ActivationTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>The proposals that bypass the admission.</summary>
-    private readonly List<ProposeRequest> _unqueued = [];
+    private readonly List<PendingRequest> _unqueued = [];
 
     public FailingCallers FailingCallers { get; } = new(server);
 
-    private RequestAdmission Admission => pending.Admission;
-
-    public static bool IsWrite(ClientRequest request) =>
-        IsProposal(request) || IsDecision(request) || request is TransferRequest or ChangeMembersRequest;
+    public static bool IsWrite(PendingRequest request) =>
+        IsProposal(request) || IsDecision(request) || request.Message is TransferRequest or ChangeMembersRequest;
 
     /// <summary>Whether a write shares a proposal with the other entries of its batch.</summary>
-    public static bool IsProposal(ClientRequest write) =>
-        write is ProposeRequest { Entry: SessionCommand or Command or OpenSession or CloseSession or HandlerChange };
+    public static bool IsProposal(PendingRequest write) =>
+        write.Entry is SessionCommand or Command or OpenSession or CloseSession or HandlerChange;
 
     /// <summary>Whether a write is a skip, an activation or a comparison.</summary>
-    public static bool IsDecision(ClientRequest write) =>
-        write is ProposeRequest { Entry: SkipEntry { Error: null } or ActivateVersion or CompareStates };
+    public static bool IsDecision(PendingRequest write) => write.Entry is SkipEntry { Error: null } or ActivateVersion or CompareStates;
 
     /// <summary>Queues the proposals for <see cref="TakeProposals"/>. Returns the inputs for the other writes, which do not wait.</summary>
-    public IReadOnlyList<RaftInput> Add(List<ClientRequest> writes)
+    public IReadOnlyList<RaftInput> Add(List<PendingRequest> writes)
     {
         var now = server.Now;
         List<RaftInput> inputs = [];
@@ -46,9 +43,13 @@ internal sealed class LeaderWrites(
             {
                 pending.Reject(write, rejection);
             }
+            else if (write.Message.Payload is not null && pending.IsAdmitting)
+            {
+                pending.Enqueue(write, now);
+            }
             else if (IsProposal(write))
             {
-                Enqueue((ProposeRequest)write, now);
+                _unqueued.Add(write);
             }
             else
             {
@@ -63,7 +64,7 @@ internal sealed class LeaderWrites(
     /// <remarks>Commands and queries take turns in the admission, so this passes some queries on to <see cref="ClientReads"/>.</remarks>
     public ProposalBatch? TakeProposals()
     {
-        if (_unqueued.Count == 0 && !Admission.HasWaiting)
+        if (_unqueued.Count == 0 && !pending.HasQueued)
         {
             return null;
         }
@@ -79,68 +80,56 @@ internal sealed class LeaderWrites(
                 continue;
             }
 
-            if (StartReplicationSpan(request) is { } span)
+            if (StartReplicationSpan((ProposeRequest)request.Message) is { } span)
             {
                 request.Span = span;
                 traces.Add(span.Context);
             }
 
-            request.SubmittedAt = now;
-            proposals.Add(new Proposal(pending.Add(request), access.EntryFor(request), request.IsForwarded));
+            request.ProposedAt = now;
+            proposals.Add(new Proposal(pending.Submit(request), EntryFor(request), request.IsForwarded));
         }
 
         return proposals.Count == 0 ? null : new ProposalBatch(new Propose(now, proposals), traces);
     }
 
     /// <summary>Returns the writes that have not reached the protocol, so that the next role can forward them.</summary>
-    public List<ClientRequest> StepDown()
+    public List<PendingRequest> StepDown()
     {
-        List<ClientRequest> writes = [.. members.Abandon(), .. Admission.TakeCommands(), .. _unqueued];
+        List<PendingRequest> writes = [.. members.Abandon(), .. pending.TakeQueuedCommands(), .. _unqueued];
         _unqueued.Clear();
-        Admission.OnSteppedDown();
+        pending.OnSteppedDown();
         return writes;
     }
 
-    private void Enqueue(ProposeRequest request, TimeSpan now)
-    {
-        if (request.Entry is OpenSession open)
-        {
-            _unqueued.Add(request with { Entry = open with { Id = new SessionId(setup.Hooks.NewId()) } });
-        }
-        else if (request.Payload is null || !Admission.IsOpen)
-        {
-            _unqueued.Add(request);
-        }
-        else
-        {
-            Admission.Enqueue(request, now);
-        }
-    }
+    /// <summary>The leader chooses a session's id, so that no client can guess that of another.</summary>
+    private EntryPayload EntryFor(PendingRequest request) =>
+        request.Entry is OpenSession open ? open with { Id = new SessionId(setup.Hooks.NewId()) } : access.EntryFor(request);
 
-    private IReadOnlyList<RaftInput> InputsFor(ClientRequest write, TimeSpan now)
+    private IReadOnlyList<RaftInput> InputsFor(PendingRequest write, TimeSpan now)
     {
-        switch (write)
+        switch (write.Message)
         {
             case ProposeRequest { Entry: CompareStates entry }:
-                return [new Propose(now, [new Proposal(pending.Add(write), entry, Forwarded: true)])];
+                return [new Propose(now, [new Proposal(pending.Submit(write), entry, Forwarded: true)])];
             case ProposeRequest decision:
-                return [new SubmitAdminEntry(now, pending.Add(decision), decision.Entry)];
+                return [new SubmitAdminEntry(now, pending.Submit(write), decision.Entry)];
             case TransferRequest transfer:
-                var id = pending.Add(transfer);
-                return [new TransferLeadership(now, id, transfer.Target, transfer.IsForwarded) { IsOptional = transfer.IsOptional }];
+                var request = pending.Submit(write);
+                return [new TransferLeadership(now, request, transfer.Target, write.IsForwarded) { IsOptional = transfer.IsOptional }];
             default:
-                return members.Submit((ChangeMembersRequest)write);
+                return members.Submit(write);
         }
     }
 
     /// <summary>Returns the proposals that bypass the admission, and the commands that it admits.</summary>
     /// <remarks>The result is lazy, so a command that the caller refuses makes room for the next one.</remarks>
-    private IEnumerable<ProposeRequest> Admitted(TimeSpan now)
+    private IEnumerable<PendingRequest> Admitted(TimeSpan now)
     {
-        var isOpen = Admission.IsOpen;
-        if (!isOpen)
+        var isAdmitting = pending.IsAdmitting;
+        if (!isAdmitting)
         {
-            _unqueued.InsertRange(0, Admission.TakeCommands());
+            _unqueued.InsertRange(0, pending.TakeQueuedCommands());
         }
 
         foreach (var request in _unqueued)
@@ -149,15 +138,15 @@ internal sealed class LeaderWrites(
         }
 
         _unqueued.Clear();
-        while (isOpen && Admission.Admit(now, onlyQuery: false) is { } admitted)
+        while (isAdmitting && pending.Admit(now, onlyQuery: false) is { } admitted)
         {
-            if (admitted is ProposeRequest command)
+            if (admitted.Message is QueryRequest)
             {
-                yield return command;
+                reads.OnAdmitted(admitted);
             }
             else
             {
-                reads.OnAdmitted((QueryRequest)admitted);
+                yield return admitted;
             }
         }
     }
@@ -167,7 +156,7 @@ internal sealed class LeaderWrites(
         : null;
 
     /// <summary>Answers a proposal that must stay out of the log, and returns whether it did.</summary>
-    private bool TryReject(ProposeRequest request, LogIndex index)
+    private bool TryReject(PendingRequest request, LogIndex index)
     {
         if (WhyRejected(request) is { } rejection)
         {
@@ -190,14 +179,15 @@ internal sealed class LeaderWrites(
     }
 
     /// <summary>Keeps commands that cannot be applied out of the log. The protocol rejects those that are too large.</summary>
-    private Rejection? WhyRejected(ProposeRequest request)
+    private Rejection? WhyRejected(PendingRequest request)
     {
         if (server.Failure is { } failure)
         {
             return Rejection.Of(RejectionReason.StateMachineHalted, failure.ToString());
         }
 
-        var command = request.Payload;
+        var proposal = (ProposeRequest)request.Message;
+        var command = proposal.Payload;
         if (command is null || command.Data.Length > setup.Settings.Protocol.MaxCommandBytes)
         {
             return null;
@@ -209,7 +199,7 @@ internal sealed class LeaderWrites(
         }
 
         // A retry may only be asking for the result of a command that is already in the log.
-        if (server.Protocol.OverloadedHandler is { } handler && !request.IsFromHandler && request.RetriedIn == Term.Zero)
+        if (server.Protocol.OverloadedHandler is { } handler && !proposal.IsFromHandler && proposal.RetriedIn == Term.Zero)
         {
             return Rejection.Of(RejectionReason.EventBacklog, EventHandlerTable.Describe(handler));
         }

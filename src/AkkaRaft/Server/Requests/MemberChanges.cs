@@ -13,7 +13,7 @@ internal sealed class MemberChanges(
 {
     private readonly Dictionary<ServerId, RaftStatus> _answers = [];
     private readonly Dictionary<long, RaftMember> _unanswered = [];
-    private ChangeMembersRequest? _probed;
+    private PendingRequest? _probed;
     private TimeSpan _deadline;
     private long _lastProbe;
 
@@ -27,20 +27,22 @@ internal sealed class MemberChanges(
     };
 
     /// <summary>Stops asking the new members. Returns the change that was waiting for them, if any.</summary>
-    public IReadOnlyList<ClientRequest> Abandon()
+    public IReadOnlyList<PendingRequest> Abandon()
     {
         var request = _probed;
         _probed = null;
         return request is null ? [] : [request];
     }
 
-    public IReadOnlyList<RaftInput> Submit(ChangeMembersRequest request)
+    public IReadOnlyList<RaftInput> Submit(PendingRequest request)
     {
+        var (changes, probeTime) = (ChangeMembersRequest)request.Message;
+
         // A region's node adds members only on nodes that are up, so it needs no probe.
-        RaftMember[] candidates = [.. request.Changes.Select(MemberChecks.Candidate).OfType<RaftMember>()];
+        RaftMember[] candidates = [.. changes.Select(MemberChecks.Candidate).OfType<RaftMember>()];
         if (candidates.Length == 0 || setup.Replica is not null)
         {
-            return [new ChangeMembers(server.Now, pending.Add(request), request.Changes, request.IsForwarded)];
+            return [new ChangeMembers(server.Now, pending.Submit(request), changes, request.IsForwarded)];
         }
 
         if (_probed is not null)
@@ -55,8 +57,8 @@ internal sealed class MemberChanges(
             return [];
         }
 
-        var isShorter = request.ProbeTime > TimeSpan.Zero && request.ProbeTime < setup.Settings.MemberProbeTimeout;
-        _deadline = server.Now + (isShorter ? request.ProbeTime : setup.Settings.MemberProbeTimeout);
+        var isShorter = probeTime > TimeSpan.Zero && probeTime < setup.Settings.MemberProbeTimeout;
+        _deadline = server.Now + (isShorter ? probeTime : setup.Settings.MemberProbeTimeout);
         _probed = request;
         _answers.Clear();
         _unanswered.Clear();
@@ -72,13 +74,13 @@ internal sealed class MemberChanges(
     /// <summary>Submits the next change that discovery calls for, if no other change is in progress.</summary>
     private IReadOnlyList<RaftInput> OnReview(ReviewMembers review, IActorRef finder)
     {
-        if (_probed is not null || pending.HasMemberChange)
+        if (_probed is not null || server.Protocol.IsChangingMembers)
         {
             return [];
         }
 
         var change = review.Found.ChangeTo(server.Protocol.Configuration, review.Turn);
-        return change is null ? [] : Submit(new ChangeMembersRequest([change]) { Id = review.Turn, Client = finder });
+        return change is null ? [] : Submit(new PendingRequest(new ChangeMembersRequest([change]) { Id = review.Turn }, finder));
     }
 
     /// <summary>Asks the new members for their status, and keeps asking, because a node that is still starting drops messages.</summary>
@@ -122,8 +124,9 @@ internal sealed class MemberChanges(
         }
 
         _probed = null;
+        var requested = ((ChangeMembersRequest)request.Message).Changes;
         var version = Math.Max(server.Protocol.State.StateMachineVersion, server.Protocol.UnappliedVersion);
-        var refusals = request.Changes.Select(
+        var refusals = requested.Select(
             one => MemberChecks.WhyRefused(one, _answers.GetValueOrDefault(one.Id), setup.Settings, server, version));
         if (refusals.OfType<string>().FirstOrDefault() is { } why)
         {
@@ -132,18 +135,18 @@ internal sealed class MemberChanges(
             return [];
         }
 
-        var changes = request.Changes.Select(one =>
+        var changes = requested.Select(one =>
             one is AddMember add && _answers.TryGetValue(add.Id, out var status) ? add with { Incarnation = status.Incarnation } : one);
 
         // A new member has no configured addresses for the others, so the log must contain them all.
         var missingAddresses =
-            from member in request.Changes.Any(one => one is AddMember) ? KnownMembers : []
-            where !server.Protocol.Configuration.Addresses.ContainsKey(member.Id) && request.Changes.All(one => one.Id != member.Id)
+            from member in requested.Any(one => one is AddMember) ? KnownMembers : []
+            where !server.Protocol.Configuration.Addresses.ContainsKey(member.Id) && requested.All(one => one.Id != member.Id)
             select new UpdateMember(member.Id, member.Address);
-        return [new ChangeMembers(server.Now, pending.Add(request), [.. changes, .. missingAddresses], request.IsForwarded)];
+        return [new ChangeMembers(server.Now, pending.Submit(request), [.. changes, .. missingAddresses], request.IsForwarded)];
     }
 
-    private void Refuse(ChangeMembersRequest request, RejectionReason reason, string detail)
+    private void Refuse(PendingRequest request, RejectionReason reason, string detail)
     {
         server.Logger.RefusedMemberChange(server.CurrentTerm, detail);
         pending.Reject(request, reason, detail);

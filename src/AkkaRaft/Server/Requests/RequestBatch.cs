@@ -23,7 +23,7 @@ internal sealed class RequestBatch(
     /// <summary>How long returned writes wait for the batch's end. After a quick transfer, the next leader is known by then.</summary>
     private static readonly TimeSpan EndDelay = TimeSpan.FromMilliseconds(50);
 
-    private List<ClientRequest> _writes = [];
+    private List<PendingRequest> _writes = [];
     private int _received;
 
     public bool IsClosed { get; private set; }
@@ -52,11 +52,10 @@ internal sealed class RequestBatch(
         foreach (var request in message.Requests)
         {
             TimeSpan? deadline = request.TimeLeft > TimeSpan.Zero ? now + request.TimeLeft : null;
-            var received = request with { Client = client, IsForwarded = isForwarded, Deadline = deadline };
-            Add(received, message);
+            Add(new PendingRequest(request, client) { IsForwarded = isForwarded, Deadline = deadline }, message);
         }
 
-        pending.Admission.Cancel(client, message.Canceled);
+        pending.Cancel(client, message.Canceled);
         if (message.Overdue.Count > 0)
         {
             pending.AnswerOverdue(client, message.Overdue);
@@ -65,15 +64,15 @@ internal sealed class RequestBatch(
         // The count is only the client's claim, so it never affects a decision.
         if (message.Shed > 0 && ValidateCluster(message) is null)
         {
-            pending.Admission.OnRejected(Math.Min(message.Shed, settings.MaxPendingRequests));
+            pending.CountOverload(Math.Min(message.Shed, settings.MaxPendingRequests));
         }
     }
 
     /// <summary>Adds a write of the server itself. It needs no permission, and gets no answer.</summary>
-    public void AddOwn(ClientRequest write) => PutBack([write]);
+    public void AddOwn(ClientRequest write) => PutBack([new PendingRequest(write, ActorRefs.Nobody)]);
 
     /// <summary>Takes back the writes that a former leader has not proposed. They are older than those in the batch.</summary>
-    public void PutBack(IReadOnlyList<ClientRequest> writes)
+    public void PutBack(IReadOnlyList<PendingRequest> writes)
     {
         _writes.InsertRange(0, writes);
         if (IsClosed)
@@ -88,7 +87,7 @@ internal sealed class RequestBatch(
     }
 
     /// <summary>Ends the batch, and returns its writes: commands, transfers, changes of members and an operator's decisions.</summary>
-    public List<ClientRequest> TakeWrites()
+    public List<PendingRequest> TakeWrites()
     {
         var writes = _writes;
         _writes = [];
@@ -101,7 +100,7 @@ internal sealed class RequestBatch(
     {
         IsClosed = true;
         RejectAsClosed();
-        foreach (var request in pending.Admission.TakeCommands().Concat<ClientRequest>(pending.Admission.TakeQueries()))
+        foreach (var request in pending.TakeQueuedCommands().Concat(pending.TakeQueuedQueries()))
         {
             pending.Reject(request, RejectionReason.ShuttingDown);
         }
@@ -109,19 +108,19 @@ internal sealed class RequestBatch(
 
     private void RejectAsClosed() => TakeWrites().ForEach(write => pending.Reject(write, RejectionReason.ShuttingDown));
 
-    private void Add(ClientRequest request, ClientMessage message)
+    private void Add(PendingRequest request, ClientMessage message)
     {
-        if ((ValidateCluster(message) ?? access.WhyDenied(request) ?? WhyNotStorable(request)) is { } rejection)
+        if ((ValidateCluster(message) ?? access.WhyDenied(request) ?? WhyNotStorable(request.Message)) is { } rejection)
         {
             pending.Reject(request, rejection);
         }
-        else if (request is QueryRequest query)
+        else if (request.Message is QueryRequest)
         {
-            reads.Add(query);
+            reads.Add(request);
         }
         else if (LeaderWrites.IsWrite(request))
         {
-            pending.Admission.Hold(request);
+            pending.Add(request);
             _writes.Add(request);
         }
         else

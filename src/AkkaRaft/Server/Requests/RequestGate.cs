@@ -14,16 +14,16 @@ internal sealed class RequestGate(ActorSystem system, ServerSetup setup, StateMa
     private readonly AccessLog _log = AccessLog.OfRemoting(system);
 
     /// <summary>Checks and records an administrative request. For a query, <c>backup</c> is the request that the query holds.</summary>
-    public bool MayAdminister(ClientRequest request, TakeBackup? backup = null)
+    public bool MayAdminister(PendingRequest request, TakeBackup? backup = null)
     {
-        if (stateMachines.MemberTokens.IsOwn(request.Token))
+        if (stateMachines.MemberTokens.IsOwn(request.Message.Token))
         {
             return true;
         }
 
-        var verdict = stateMachines.Attached?.JudgeToken(request.Token, needsRoot: true) ?? Verdict.Anonymous;
+        var verdict = stateMachines.Attached?.JudgeToken(request.Message.Token, needsRoot: true) ?? Verdict.Anonymous;
         var caller = _log.CallerOf(request.Client, verdict.User);
-        var (act, details) = AuditEvent.Of((object?)backup ?? request);
+        var (act, details) = AuditEvent.Of((object?)backup ?? request.Message);
         if (verdict.Refusal is not null)
         {
             _log.Refused(verdict.Kind ?? RefusalKind.Denied, caller, act, verdict.Why);
@@ -37,7 +37,7 @@ internal sealed class RequestGate(ActorSystem system, ServerSetup setup, StateMa
         }
 
         var subject = $"for {setup.Settings.ClusterId} {details}";
-        if (request is ServerRequest or QueryRequest)
+        if (request.Message is ServerRequest or QueryRequest)
         {
             _log.AdmittedPoll(caller, act, subject);
         }
@@ -52,10 +52,10 @@ internal sealed class RequestGate(ActorSystem system, ServerSetup setup, StateMa
     /// <summary>
     /// Judges a decoded command or query. If there is neither, it judges the token with which a session is opened or closed.
     /// </summary>
-    public Verdict Judge(ClientRequest request, object? decoded)
+    public Verdict Judge(PendingRequest request, object? decoded)
     {
-        var token = (decoded as IUserRequest)?.Token ?? request.Token;
-        var isMembersWrite = request is ProposeRequest && stateMachines.MemberTokens.IsOwn(token);
+        var token = (decoded as IUserRequest)?.Token ?? request.Message.Token;
+        var isMembersWrite = request.Message is ProposeRequest && stateMachines.MemberTokens.IsOwn(token);
         if (stateMachines.Attached is not { } machine || isMembersWrite)
         {
             return Verdict.Anonymous;
@@ -64,7 +64,7 @@ internal sealed class RequestGate(ActorSystem system, ServerSetup setup, StateMa
         return decoded is null ? machine.JudgeToken(token, needsRoot: false) : machine.Judge(decoded);
     }
 
-    public void Record(ClientRequest request, object? decoded, Verdict verdict)
+    public void Record(PendingRequest request, object? decoded, Verdict verdict)
     {
         if (verdict is { Kind: null, Act: null })
         {
@@ -77,7 +77,7 @@ internal sealed class RequestGate(ActorSystem system, ServerSetup setup, StateMa
         {
             _log.Refused(kind, caller, name, verdict.Why);
         }
-        else if (request is ProposeRequest)
+        else if (request.Message is ProposeRequest)
         {
             _log.Admitted(caller, name, verdict.Act!);
         }

@@ -138,13 +138,13 @@ public abstract class OverloadKit : RaftTestKit
         var batch = message as EntryBatch;
         var queries = (message as ServeQueries)?.Queries ?? [];
         QueriesRun += queries.Count;
-        foreach (var request in batch?.Requests.OfType<ClientRequest>() ?? queries)
+        foreach (var request in batch?.Requests.OfType<PendingRequest>() ?? queries)
         {
-            request.Cost = CostOf(request.Payload);
+            request.Cost = CostOf(request.Message.Payload);
         }
 
         var payloads = batch?.Entries.Select(entry => (entry.Payload as SessionCommand)?.Command ?? entry.Payload as Command)
-            ?? queries.Select(query => query.Query);
+            ?? queries.Select(query => query.Message.Payload);
         return payloads.Aggregate(TimeSpan.Zero, (sum, payload) => sum + CostOf(payload));
     }
 

@@ -5,7 +5,7 @@ using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Settings;
 
-namespace AkkaRaft.Transport;
+namespace AkkaRaft.Server;
 
 /// <summary>Sends each client its answers in as few messages as its frame size allows. Nothing leaves before a flush.</summary>
 internal sealed class ReplyBatcher(RaftSettings settings, IActorRef sender)
@@ -17,10 +17,11 @@ internal sealed class ReplyBatcher(RaftSettings settings, IActorRef sender)
 
     public long History { get; set; }
 
-    public void Add(ClientRequest request, Answer answer)
+    public void Add(PendingRequest request, Answer answer)
     {
         // An oversized frame would close the connection on every retry.
-        var frame = request.MaxAnswerBytes > 0 ? request.MaxAnswerBytes : SettingsChecks.DefaultFrameBytes - SettingsChecks.EnvelopeBytes;
+        var message = request.Message;
+        var frame = message.MaxAnswerBytes > 0 ? message.MaxAnswerBytes : SettingsChecks.DefaultFrameBytes - SettingsChecks.EnvelopeBytes;
         var maxBytes = Math.Min(frame, settings.MaxAnswerBytes);
         if (answer is ResultAnswer result && answer.SizeBytes > maxBytes)
         {
@@ -39,7 +40,7 @@ internal sealed class ReplyBatcher(RaftSettings settings, IActorRef sender)
         }
 
         batch ??= new Batch();
-        batch.Answers.Add(answer with { Id = request.Id, QueueDelay = request.QueueDelay });
+        batch.Answers.Add(answer with { Id = message.Id, QueueDelay = request.QueueDelay });
         batch.SizeBytes += answer.SizeBytes;
         _byClient[request.Client] = batch;
     }
@@ -50,7 +51,7 @@ internal sealed class ReplyBatcher(RaftSettings settings, IActorRef sender)
         _byClient.TryAdd(client, new Batch());
         foreach (var id in ids)
         {
-            Add(new QueryRequest(Query: null) { Client = client, Id = id }, new LostAnswer(id));
+            Add(new PendingRequest(new QueryRequest(Query: null) { Id = id }, client), new LostAnswer(id));
         }
     }
 
