@@ -70,10 +70,12 @@ configs:
         { id = node3, address = "raft3:4051" }
       ]
       akka.remote.dot-netty.tcp.port = 4051
-      akkaraft {
+      akka-raft {
         data-directory = "/var/lib/akkaraft/data"
         tls { ca = "/etc/trust/ca.crt", client-ca = "/etc/trust/client-ca.crt", crl = "/etc/trust/crl.pem" }
         tls { certificate = "/etc/tls/tls.crt", key = "/etc/tls/tls.key" }
+      }
+      akkaraft {
         http.port = 9101
         etcd { port = 2379, cert-file = "/etc/tls/tls.crt", key-file = "/etc/tls/tls.key" }
         etcd { trusted-ca-file = "/etc/trust/client-ca.crt", client-crl-file = "/etc/trust/crl.pem" }

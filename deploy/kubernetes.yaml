@@ -13,10 +13,12 @@ data:
       { id = akkaraft-2, address = "akkaraft-2.akkaraft:4051" }
     ]
     akka.remote.dot-netty.tcp.port = 4051
-    akkaraft {
+    akka-raft {
       data-directory = "/var/lib/akkaraft/data"
       tls { ca = "/etc/trust/ca.crt", client-ca = "/etc/trust/client-ca.crt", crl = "/etc/trust/crl.pem" }
       tls { certificate = "/etc/tls/"${akka-raft.server-id}"/tls.crt", key = "/etc/tls/"${akka-raft.server-id}"/tls.key" }
+    }
+    akkaraft {
       http.port = 9101
       etcd { port = 2379, cert-file = "/etc/tls/"${akka-raft.server-id}"/tls.crt", key-file = "/etc/tls/"${akka-raft.server-id}"/tls.key" }
       etcd { trusted-ca-file = "/etc/trust/client-ca.crt", client-crl-file = "/etc/trust/crl.pem" }

@@ -23,7 +23,7 @@ var config = ConfigurationFactory.ParseString($$"""
       split-brain-resolver.lease-majority.lease-implementation = akka.coordination.lease.raft
     }
     akka.persistence.journal.plugin = "akka.persistence.journal.file-journal"
-    akkaraft.data-directory = "data/node{{args[0]}}"
+    akka-raft.data-directory = "data/node{{args[0]}}"
     akka-raft {
       cluster-id = app
       server-id = node{{args[0]}}

@@ -13,15 +13,12 @@ using AkkaRaft.StateMachines;
 
 namespace AkkaRaft.Hosting;
 
-/// <summary>Starts one of a host's Raft servers, and stops it with the host.</summary>
+/// <summary>Runs a <see cref="ConfiguredServer"/> as a part of a host: with its services, its registry and its exit code.</summary>
 internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IServiceProvider, IStateMachine> stateMachine)
 {
-
     private const string HowToRead = "Add that HOCON before WithRaft";
     private const string MembersForm =
         """In appsettings.json, write "Members": { "a": "127.0.0.1:5001", "b": "127.0.0.1:5002", "c": "127.0.0.1:5003" }.""";
-
-    private volatile IActorRef? _raft;
 
     public RaftServerOptions Options => options;
 
@@ -41,8 +38,9 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
     /// <summary>Starts the server, and waits until it has read its journal.</summary>
     public Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver resolver)
     {
-        var start = new HostedStart(system, Health, cause => CannotStart(system, cause));
-        return start.RunAsync(() => StartAsync(start, system, registry, resolver.GetService<IServiceProvider>()));
+        var server = new ConfiguredServer(system, Health, options.Journal, options.DataDirectory);
+        var start = new HostedStart(system, server.Sequence, cause => CannotStart(system, cause));
+        return start.RunAsync(() => StartAsync(server, system, registry, resolver.GetService<IServiceProvider>()));
     }
 
     public RaftSettings SettingsOf(ActorSystem system)
@@ -64,7 +62,7 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
 
     private static BoundedLog LogOf(ActorSystem system) => BoundedLog.For(system, typeof(HostedServer));
 
-    private async Task StartAsync(HostedStart start, ActorSystem system, IActorRegistry registry, IServiceProvider services)
+    private async Task StartAsync(ConfiguredServer server, ActorSystem system, IActorRegistry registry, IServiceProvider services)
     {
         var servers = HostedServers.Of(system);
         var settings = SettingsOf(system).WithStorageEngine(options.StorageEngine) with
@@ -73,32 +71,22 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
         };
         var first = CreateFirst(system, services);
         RequireSnapshots(settings, first);
-        SystemLifetime.StopAtShutdown(system, settings, () => _raft);
-        var repair = LockDirectory(start, system.Settings.Config, settings, first);
+        if (options.Journal is null)
+        {
+            NodeJournal.RefuseMissingDirectory(system.Settings.Config, options.Name, HowToRead);
+        }
+
+        var repair = await server.OpenAsync(settings, first).ConfigureAwait(false);
+        await new HostedData(options, system, settings, repair).FillIfAskedAsync(() => stateMachine(services)).ConfigureAwait(false);
         var failure = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var raft = await start.Sequence.RunAsync(repair, StartServerAsync).ConfigureAwait(false);
+        server.Customize = setup => setup with { StateMachines = servers.Listed, WhenRefused = (_, _) => failure.TrySetResult() };
+        var raft = await server.StartAsync(settings, () => stateMachine(services), ActorName).ConfigureAwait(false);
         await AwaitReplayAsync(system, raft, failure.Task).ConfigureAwait(false);
         registry.TryRegister(type, raft);
         if (options.Name is null)
         {
             registry.Register<Raft>(raft);
         }
-
-        async Task<IActorRef> StartServerAsync()
-        {
-            await new HostedData(options, system, settings, repair).FillIfAskedAsync(() => stateMachine(services)).ConfigureAwait(false);
-            var setup = new ServerSetup(settings)
-            {
-                Repair = repair,
-                StateMachines = servers.Listed,
-                WhenRefused = (_, _) => failure.TrySetResult(),
-            };
-            _raft = Raft.Start(system, NextStateMachine, setup, ActorName);
-            return _raft;
-        }
-
-        // The instance that was created for the checks serves the first start. Each restart gets a new one.
-        IStateMachine NextStateMachine() => Interlocked.Exchange<IStateMachine?>(ref first, null) ?? stateMachine(services);
     }
 
     /// <summary>Creates a state machine before the server needs it, so that a missing dependency prevents the host from starting.</summary>
@@ -168,19 +156,6 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
             var advice = $"Derive from StateMachine<,,>, or implement {nameof(ISnapshotStateMachine)}";
             throw new RaftConfigurationException("The state machine", first.GetType().Name, $"{why}. {advice}");
         }
-    }
-
-    /// <summary>Locks the data directory. Returns null in a test whose server has none.</summary>
-    private ServerRepair? LockDirectory(HostedStart start, Config config, RaftSettings settings, IStateMachine first)
-    {
-        if (options is not { Journal: { } journal, DataDirectory: { } path })
-        {
-            NodeJournal.RefuseMissingDirectory(config, options.Name, HowToRead);
-            return null;
-        }
-
-        var directory = start.Lock(path, journal, DirectoryIdentity.Of(settings, StateFormats.Of(first)));
-        return new ServerRepair(directory, settings, options.Repair && NodeJournal.Repairs(config));
     }
 
     /// <summary>

@@ -24,7 +24,7 @@ internal static class HostedTls
         return Add(akka, new TlsTransportSetup(Load(files), mutual: true));
     }
 
-    /// <summary>Turns TLS on if the HOCON has <c>akkaraft.tls</c>.</summary>
+    /// <summary>Turns TLS on if the HOCON has <c>akka-raft.tls</c>.</summary>
     public static void AddFromHocon(AkkaConfigurationBuilder akka) => HostSettings.Read(akka, config =>
     {
         if (SetupOf(akka) is null && NodeTls.SetupIn(config) is { } setup)

@@ -16,7 +16,7 @@ public static class RaftHostingExtensions
 
     internal static readonly Lazy<Config> Reference = new(() =>
         ConfigurationFactory.FromResource("AkkaRaft.Hosting.reference.conf", typeof(RaftHostingExtensions).Assembly)
-            .WithFallback(SystemLifetime.Defaults));
+            .WithFallback(ConfiguredServers.Defaults));
 
     /// <summary>
     /// Runs a Raft server in the host. The server starts before actors that are added later, and transfers leadership before it stops. Get
@@ -29,7 +29,7 @@ public static class RaftHostingExtensions
     /// <remarks>
     /// The first call adds the host's default state machine, at <c>/user/raft</c>. Each further call adds one that is named after its
     /// class, such as <c>payments</c> for <c>Payments</c>. If a setting is invalid or the journal is unusable, starting the host throws
-    /// <see cref="RaftStartException"/>. HOCON with <c>akkaraft.data-directory</c> or <c>akkaraft.tls</c> must be added before this call.
+    /// <see cref="RaftStartException"/>. HOCON with <c>akka-raft.data-directory</c> or <c>akka-raft.tls</c> must be added before this call.
     /// </remarks>
     public static AkkaConfigurationBuilder WithRaft<TStateMachine>(this AkkaConfigurationBuilder akka, Action<RaftServerOptions> configure)
         where TStateMachine : IStateMachine =>

@@ -75,7 +75,7 @@ internal sealed class TestServer
             Observer = Record,
         };
         var code = Record.Factory ?? stateMachine;
-        Raft = AkkaRaft.Raft.Start(_system, Create, new ServerSetup(settings) { Hooks = hooks, Mark = _mark }, Name);
+        Raft = ConfiguredServer.CreateActor(_system, Create, new ServerSetup(settings) { Hooks = hooks, Mark = _mark }, Name);
 
         IStateMachine Create()
         {

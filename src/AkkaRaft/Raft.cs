@@ -74,7 +74,7 @@ public sealed class Raft
 
     /// <summary>
     /// Returns the setup for <c>ActorSystem.Create</c>: the configuration with AkkaRaft's defaults, the journal of
-    /// <c>akkaraft.data-directory</c>, and the certificates of <c>akkaraft.tls</c>. A client can use it too, for its TLS.
+    /// <c>akka-raft.data-directory</c>, and the certificates of <c>akka-raft.tls</c>. A client can use it too, for its TLS.
     /// </summary>
     /// <param name="config">The system's whole configuration, such as that of <see cref="LoadConfig"/>.</param>
     /// <param name="others">The application's own setups, except a <c>BootstrapSetup</c>.</param>
@@ -106,7 +106,7 @@ public sealed class Raft
     public static IActorRef Start(ActorSystem system, Func<IStateMachine> stateMachine)
     {
         // Without the setup, the settings would blame the journal's section.
-        ServerOf(system, name: null);
+        ConfiguredServers.Require(system, name: null);
         return Start(system, stateMachine, RaftSettings.Of(system));
     }
 
@@ -122,11 +122,7 @@ public sealed class Raft
     public static IActorRef Start(ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, string? name = null)
     {
         var actorName = name ?? NamedSettings.ActorNameOf(settings.Name);
-        var listed = new StateMachineList(settings.Name is { } own ? [new ListedStateMachine(own, $"/user/{actorName}")] : []);
-        var setup = new ServerSetup(settings) { StateMachines = listed };
-        return ServerOf(system, settings.Name) is { } server
-            ? server.StartAsync(setup, stateMachine, actorName).GetAwaiter().GetResult()
-            : Start(system, stateMachine, setup, actorName);
+        return ConfiguredServers.Require(system, settings.Name).StartAsync(settings, stateMachine, actorName).GetAwaiter().GetResult();
     }
 
     /// <summary>
@@ -276,40 +272,6 @@ public sealed class Raft
         }
     }
 
-    internal static IActorRef Start(ActorSystem system, Func<IStateMachine> stateMachine, ServerSetup setup, string name = "raft")
-    {
-        var settings = setup.Settings;
-        Prepare(system);
-        SettingsChecks.CheckStoredNames(settings);
-        if (settings.Discovery == MemberDiscovery.Cluster)
-        {
-            var path = $"/user/{name}";
-            var self = new RaftMember(settings.ServerId, RaftMember.AddressIn(((ExtendedActorSystem)system).Provider.DefaultAddress, path));
-            settings = settings with { Members = [self, .. settings.Members.Where(member => member.Id != self.Id)] };
-            var discovery = new ClusterDiscovery(settings, KnownServers.NodesOf(system, settings.DiscoveryRole), path);
-            setup = setup with { Settings = settings, Discovery = discovery };
-            BoundAddresses.RequireReachableBySeeds(system);
-        }
-        else
-        {
-            OwnAddress.Check(system, settings);
-            BoundAddresses.RequireReachableBy(system, settings.Members.Select(member => member.Node));
-        }
-
-        Exposure.Of(system).Check();
-        PluginChecks.CheckPackages(system, settings);
-        setup = setup with { Certificates = [.. CertificateInUse.OfRemoting(system), .. setup.Certificates], Background = system.Tasks() };
-
-        // Load the extension here: adding defaults to a system is not thread-safe, and several servers may start at once.
-        Akka.Persistence.Persistence.Instance.Apply(system);
-        var stateMachines = new StateMachineFactory(stateMachine, new PayloadCodec(system, settings.AllowJsonPayloads));
-        stateMachines.Attached?.CheckSettings(system.Settings.Config);
-        PrepareStateOnDisk(settings, stateMachines);
-        var supervisor = system.ActorOf(RaftSupervisor.PropsOf(setup, stateMachines), name);
-        ClientPermissions.Of(system).Open(supervisor);
-        return supervisor;
-    }
-
     /// <summary>Adds AkkaRaft's defaults and serializers to a system that was created without them.</summary>
     internal static void Prepare(ActorSystem system)
     {
@@ -337,19 +299,6 @@ public sealed class Raft
         }
     }
 
-    /// <summary>Returns the server that <see cref="CreateSetup"/> has prepared. Null in a test without a data directory.</summary>
-    private static ConfiguredServer? ServerOf(ActorSystem system, string? name)
-    {
-        NodeTls.Check(system, isServer: true, ConfiguredServers.HowToRead);
-        var server = ConfiguredServers.Find(system, name);
-        if (server is null)
-        {
-            NodeJournal.RefuseMissingDirectory(system.Settings.Config, name, ConfiguredServers.HowToRead);
-        }
-
-        return server;
-    }
-
     /// <summary>Opens the data directory for a restore or a recovery. Returns null in a host, which does that itself.</summary>
     private static async Task<DataRepair?> OpenToFillAsync(ActorSystem system, RaftSettings settings, IStateMachine stateMachine)
     {
@@ -358,45 +307,6 @@ public sealed class Raft
         PluginChecks.CheckPackages(system, settings);
         var server = ConfiguredServers.Find(system, settings.Name);
         return server is null ? null : await server.OpenAsync(settings, stateMachine).ConfigureAwait(false);
-    }
-
-    /// <summary>Loads the storage engine, if there is one, and refuses the settings with which it cannot work.</summary>
-    private static void PrepareStateOnDisk(RaftSettings settings, StateMachineFactory stateMachines)
-    {
-        if (settings.StorageEngine is not { } engine)
-        {
-            return;
-        }
-
-        if (!stateMachines.UsesContext || stateMachines.Attached is not null)
-        {
-            throw new RaftConfigurationException(
-                "UseStateOnDisk", "called", $"only tables can be on disk, and {stateMachines.Name} has none. Remove the call");
-        }
-
-        if (settings.SnapshotDirectory.Length == 0)
-        {
-            throw new RaftConfigurationException(
-                "akka-raft.snapshot-directory", "empty", "UseStateOnDisk keeps the rows there. Choose a folder");
-        }
-
-        // The engine's longest path is that of a snapshot's file, so it would fail long after the start.
-        const int maxLength = WindowsPath.MaxLength - SnapshotFolder.MaxRowsPathLength;
-        if (OperatingSystem.IsWindows() && Path.GetFullPath(settings.SnapshotDirectory).Length > maxLength)
-        {
-            throw new RaftConfigurationException(
-                "akka-raft.snapshot-directory", $"'{settings.SnapshotDirectory}'",
-                $"on Windows, UseStateOnDisk needs a full path of at most {maxLength} characters. Choose a shorter one");
-        }
-
-        if (settings.StateMachineDispatcher == "akka.remote.default-remote-dispatcher")
-        {
-            throw new RaftConfigurationException(
-                "akka-raft.state-machine-dispatcher", $"'{settings.StateMachineDispatcher}'",
-                "with UseStateOnDisk the state machine waits for the disk, which would delay heartbeats. Remove the setting");
-        }
-
-        engine.Load();
     }
 
     /// <summary>Warns if Akka.Remote's reconnect delay is so long that the first request after a server restart could time out.</summary>

@@ -65,7 +65,7 @@ public sealed record RaftServerOptions : IJournalOptions
     /// <summary>
     /// Whether a server with a damaged SQLite journal, file journal or snapshots renames these files and copies the data from the other
     /// members; true by default. It waits until a majority is running with intact data. If false, or with
-    /// <c>akkaraft.repair = off</c>, damage stops the host.
+    /// <c>akka-raft.repair = off</c>, damage stops the host.
     /// </summary>
     public bool Repair { get; set; } = true;
 
@@ -182,6 +182,7 @@ public sealed record RaftServerOptions : IJournalOptions
         .Add("akka-raft.discovery", Discovery)
         .Add("akka-raft.discovery-role", DiscoveryRole)
         .Add("akka-raft.allow-plaintext", AllowPlaintext)
+        .Add("akka-raft.repair", Repair ? null : false)
         .Add("akka-raft.snapshot-directory", SnapshotDirectory)
         .Add("akka-raft.backup-directory", BackupDirectory)
         .Add("akka-raft.backup-interval", BackupInterval)

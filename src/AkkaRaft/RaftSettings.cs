@@ -132,6 +132,9 @@ public sealed record RaftSettings
     /// <summary>The engine that keeps the rows of tables on disk; null if they are in memory.</summary>
     internal IStorageEngine? StorageEngine { get; init; }
 
+    /// <summary><c>akka-raft.repair</c>.</summary>
+    internal bool Repairs { get; init; } = true;
+
     /// <summary>Whether the application has left <c>snapshot-entries</c> at its default.</summary>
     internal bool HasDefaultSnapshotEntries { get; init; }
 
@@ -195,6 +198,7 @@ public sealed record RaftSettings
             EventRetentionBytes = reader.Size("akka-raft.event-retention"),
             MaxEventBacklogBytes = reader.Size("akka-raft.max-event-backlog"),
             MaxEventDelay = reader.Time("akka-raft.max-event-delay"),
+            Repairs = reader.Switch("akka-raft.repair"),
             DiskDirectory = reader.Text("akka-raft.disk-directory"),
             MinFreeDiskBytes = reader.Size("akka-raft.min-free-disk", min: 0, max: 1024 * SettingsReader.TiB),
             KeepBackgroundGcAlive = reader.Switch("akka-raft.keep-background-gc-alive"),

@@ -18,7 +18,7 @@ public sealed class LockedJournalTests
             Nodes = 1,
             Overrides =
                 """
-                akka.persistence.journal.sql.connection-string = "Data Source="${akkaraft.data-directory}"/raft.db;Default Timeout=1"
+                akka.persistence.journal.sql.connection-string = "Data Source="${akka-raft.data-directory}"/raft.db;Default Timeout=1"
                 """,
             Output = (_, line) => log.Enqueue(line),
         });

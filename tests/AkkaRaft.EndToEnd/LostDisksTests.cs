@@ -199,7 +199,7 @@ public sealed class LostDisksTests
     [Fact]
     public async Task A_member_with_damaged_snapshots_repairs_itself_unless_repair_is_off()
     {
-        await using var cluster = TestCluster.Start(overrides: "akkaraft.repair = off");
+        await using var cluster = TestCluster.Start(overrides: "akka-raft.repair = off");
         await FillAsync(cluster);
         await cluster.Client.TakeSnapshotAsync(cluster.Nodes[0].Contact);
         await cluster.StopAsync(0);
@@ -214,7 +214,7 @@ public sealed class LostDisksTests
         Assert.DoesNotContain("repair itself", cluster.LastLines(0));
         Assert.True(File.Exists(snapshot));
 
-        await File.AppendAllTextAsync(cluster.Nodes[0].ConfigFile, "akkaraft.repair = on\n");
+        await File.AppendAllTextAsync(cluster.Nodes[0].ConfigFile, "akka-raft.repair = on\n");
         cluster.StartNode(0);
         await UntilVoterAsync(cluster, 0);
         await ClusterChecks.AssertNodesAgreeAsync(cluster);

@@ -106,7 +106,7 @@ public sealed class OwnJournalTests
     {
         return ConfigurationFactory.ParseString(
             $$"""
-              akkaraft.data-directory = "{{Path.Combine(folder, "raft")}}"
+              akka-raft.data-directory = "{{Path.Combine(folder, "raft")}}"
               akka { loglevel = WARNING, stdout-loglevel = OFF }
               akka.persistence.journal {
                 plugin = "akka.persistence.journal.sql"

@@ -82,7 +82,7 @@ public sealed class PostgresTests
     {
         string[] all =
         [
-            $"akkaraft.postgres={server.ConnectionString}", $"akkaraft.data-directory={Path.Combine(folder.Path, node)}", .. settings,
+            $"akkaraft.postgres={server.ConnectionString}", $"akka-raft.data-directory={Path.Combine(folder.Path, node)}", .. settings,
         ];
         return CommandLineRun.RunAsync(
         [

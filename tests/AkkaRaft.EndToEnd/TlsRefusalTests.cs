@@ -18,7 +18,7 @@ public sealed class TlsRefusalTests
         var node = ClusterFiles.Write(tls.Folder, Ports.Free(1), tls.Folder, "tls-files", tls.Overrides, tls: true)[0];
 
         (await CommandLineRun.RunAsync("node", "--config", node.ConfigFile))
-            .AssertRefused(ExitCodes.WrongUse, "node1.conf", "akkaraft.tls.key", "node1.key", "is not the key of the certificate");
+            .AssertRefused(ExitCodes.WrongUse, "node1.conf", "akka-raft.tls.key", "node1.key", "is not the key of the certificate");
     }
 
     [Theory]

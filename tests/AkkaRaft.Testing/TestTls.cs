@@ -34,7 +34,7 @@ public sealed class TestTls : IDisposable
     /// <summary>The HOCON that makes the nodes use these certificates.</summary>
     public string Overrides =>
         $$"""
-        akkaraft.tls {
+        akka-raft.tls {
           ca = {{HoconText.Quote($"{Folder}/ca.pem")}}
           certificate = {{HoconText.Quote($"{Folder}/")}}${akka-raft.server-id}".pem"
           key = {{HoconText.Quote($"{Folder}/")}}${akka-raft.server-id}".key"

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Akka.Configuration;
 using Akka.Event;
 using AkkaRaft.Diagnostics;
@@ -12,8 +13,7 @@ namespace AkkaRaft.KeyValue.Client;
 /// </summary>
 internal static class ConfiguredLimits
 {
-    public const string Key = "limits";
-    private const string Section = "akkaraft." + Key;
+    private const string Section = "akka-raft.store-limits";
 
     private static readonly string[] Keys = ["history-size", "history-age", "quota", "keys-per-write", "tokens", "auth-entries"];
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(200);
@@ -22,15 +22,10 @@ internal static class ConfiguredLimits
     /// <exception cref="RaftConfigurationException">A key is unknown, or its value is invalid.</exception>
     public static KeyValueLimits? In(Config config)
     {
-        if (!config.HasPath(Section))
-        {
-            return null;
-        }
-
+        NodeSection.Check(config, Section, Keys);
         var reader = new SettingsReader(config);
-        var given = config.GetValue(Section).GetObject()?.Items.Keys
-            ?? throw reader.Wrong(Section, $"a section with {string.Join(", ", Keys)} is expected");
-        return given.Aggregate(new KeyValueLimits(), (limits, key) => With(limits, key, reader));
+        var given = SettingsChecks.KeysOf(config, Section);
+        return given.Count == 0 ? null : given.Aggregate(new KeyValueLimits(), (limits, key) => With(limits, key, reader));
     }
 
     /// <summary>Proposes the limits unless the store has had its first ones, and warns if the cluster has others.</summary>
@@ -101,7 +96,7 @@ internal static class ConfiguredLimits
             "keys-per-write" => limits with { MaxKeysPerWrite = reader.Number(path) },
             "tokens" => limits with { MaxTokens = reader.Number(path) },
             "auth-entries" => limits with { MaxAuthEntries = reader.Number(path) },
-            _ => throw new RaftConfigurationException(path, $"The valid keys in {Section} are: {string.Join(", ", Keys)}."),
+            _ => throw new UnreachableException(),
         };
     }
 }

@@ -167,7 +167,7 @@ internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
         ProblemKind.HistoryTooShort,
         $"a client wanted to keep the history from revision {last.Wanted}, but the store had already compacted up to {last.Compacted},"
         + " because of its limits. Kubernetes then fails to page and to resume watches."
-        + $" Run {commands.Quote("limits --history-size unlimited --history-age 0")}. For a new cluster, set akkaraft.limits.history-size");
+        + $" Run {commands.Quote("limits --history-size unlimited --history-age 0")}. For a new cluster, set akka-raft.store-limits.history-size");
 
     /// <summary>
     /// Lets old versions exceed their limit for a few seconds after a large delete, because even watchers that are up to date need time to

@@ -18,13 +18,10 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server, RaftJour
 {
     public const string DashboardKey = "dashboard";
 
-    private const string RepairKey = "repair";
-    private const string DataKey = "data-directory";
-    private const string DataPath = "akkaraft." + DataKey;
+    /// <summary>The configuration for <see cref="Raft.CreateSetup"/>, which adds the journal itself.</summary>
+    public Config ForSetup { get; private init; } = Config;
 
-    public bool Repairs => NodeJournal.Repairs(Config);
-
-    /// <summary>What the journal adds to the node's actor system.</summary>
+    /// <summary>What the journal adds to an actor system that only fills it.</summary>
     public IReadOnlyList<Setup> Setups => Journal.SetupFor([]) is { } setup ? [setup] : [];
 
     /// <exception cref="RaftConfigurationException">A setting is invalid. The message names its file and line.</exception>
@@ -32,18 +29,18 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server, RaftJour
     {
         try
         {
-            AkkaChecks.CheckForms(file.Config);
-            var config = NodeRemoting.AddTo(file.Config).WithRaftGuards().WithKeyValue().WithFallback(FileJournal.DefaultConfig);
-            CheckOwnSections(config);
-            RequireDataDirectory(config);
-            var journal = NodeJournal.Of(config);
-            config = NodeJournal.AddTo(config, journal);
+            SettingsChecks.RefuseUnknownKeys(file.Config);
+            var own = NodeRemoting.AddTo(file.Config).WithRaftGuards().WithKeyValue().WithFallback(FileJournal.DefaultConfig);
+            CheckOwnSections(own);
+            RequireDataDirectory(own);
+            var journal = NodeJournal.Of(own);
+            var config = NodeJournal.AddTo(own, journal);
             CheckJournal(config, journal);
             AkkaChecks.Check(config);
             NodeRemoting.Check(config);
             RequireStaticDiscovery(config);
             config = SystemConfig.WithFullAddresses(config, ContactPoint.SystemName);
-            return new NodeSettings(config, RaftSettings.From(config), journal);
+            return new NodeSettings(config, RaftSettings.From(config), journal) { ForSetup = own };
         }
         catch (RaftConfigurationException failure)
         {
@@ -60,15 +57,12 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server, RaftJour
     public DataDirectory LockDirectory()
     {
         var owner = DirectoryIdentity.Of(Server, StoreSnapshot.Format);
-        return DataDirectory.Lock(Config.GetString(DataPath), Journal, owner, Console.Error.WriteLine);
+        return DataDirectory.Lock(NodeJournal.DirectoryIn(Config)!, Journal, owner, Console.Error.WriteLine);
     }
 
     private static void CheckOwnSections(Config config)
     {
-        SettingsChecks.RefuseMisspelt(
-            config, "akkaraft",
-            [DataKey, NodeRemoting.Key, HttpSettings.Key, OtlpSettings.Key, DashboardKey, RepairKey, EtcdSettings.Key,
-                ConfiguredLimits.Key]);
+        SettingsChecks.RefuseMisspelt(config, "akkaraft", SettingsChecks.ProgramKeys);
         SettingsChecks.RefuseMisspelt(
             config, FileJournalSettings.Plugin, SettingsChecks.KeysOf(FileJournal.DefaultConfig, FileJournalSettings.Plugin));
 
@@ -116,10 +110,9 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server, RaftJour
 
     private static void RequireDataDirectory(Config config)
     {
-        if (string.IsNullOrEmpty(config.GetString(DataPath)))
+        if (NodeJournal.DirectoryIn(config) is null)
         {
-            var found = config.HasPath(DataPath) ? "empty" : "missing";
-            throw new RaftConfigurationException(DataPath, found, "the path of a folder is expected");
+            throw new RaftConfigurationException(NodeJournal.DirectoryKey(name: null), "empty", "the path of a folder is expected");
         }
     }
 }

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Actor.Setup;
 using Akka.Configuration;
 using AkkaRaft.Client;
 using AkkaRaft.Diagnostics;
@@ -51,7 +52,14 @@ internal sealed class ClusterConnection(ActorSystem system, KeyValueClient keyVa
               }
             }
             """).WithEventLoop().WithKeyValue();
-        var system = TlsSetup.Start(OperatorCommands.CommandSystem, config, identity, mutual: true);
+        var setup = ActorSystemSetup.Create(RemotingLog.Filter());
+        if (identity is not null)
+        {
+            var tls = new TlsTransportSetup(identity, mutual: true);
+            setup = setup.And(tls).And(tls.Certificates);
+        }
+
+        var system = ActorSystems.Create(OperatorCommands.CommandSystem, setup.And(BootstrapSetup.Create().WithConfig(config)));
         var settings = RaftClientSettings.From(system.Settings.Config) with
         {
             ClusterId = clusterId,

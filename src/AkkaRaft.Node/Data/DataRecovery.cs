@@ -17,7 +17,7 @@ internal sealed class DataRecovery(NodeSettings node, WorkProgress progress)
 {
     private RaftSettings WithSnapshots => node.Server.SnapshotDirectory.Length > 0
         ? node.Server
-        : node.Server with { SnapshotDirectory = Path.Combine(node.Config.GetString("akkaraft.data-directory"), "snapshots") };
+        : node.Server with { SnapshotDirectory = Path.Combine(node.Config.GetString("akka-raft.data-directory"), "snapshots") };
 
     public Task<string> RestoreAsync(InspectedSnapshot backup)
     {

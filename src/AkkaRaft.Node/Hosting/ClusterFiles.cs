@@ -68,7 +68,7 @@ internal static class ClusterFiles
         File.WriteAllText(file, $$"""
             include {{Quote(Path.Combine(HoconFolder, journal.ConfigFile()))}}
 
-            akkaraft.data-directory = {{Quote(Path.GetFullPath(Path.Combine(data, name)))}}
+            akka-raft.data-directory = {{Quote(Path.GetFullPath(Path.Combine(data, name)))}}
             akka.remote.dot-netty.tcp.port = {{port}}
             akka-raft {
               cluster-id = {{Quote(cluster)}}

@@ -30,16 +30,16 @@ internal sealed class LocalCertificates(string data)
     /// <summary>The HOCON with which a node uses these files, on both of its ports.</summary>
     public string Settings => $$"""
         akka.remote.dot-netty.tcp.enable-ssl = on
-        akkaraft.tls {
+        akka-raft.tls {
           ca = {{Quote(PathOf(MembersCa))}}
           client-ca = {{Quote(PathOf(ClientsCa))}}
           certificate = {{Quote(_folder + Path.DirectorySeparatorChar)}}${akka-raft.server-id}".crt"
           key = {{Quote(_folder + Path.DirectorySeparatorChar)}}${akka-raft.server-id}".key"
         }
         akkaraft.etcd {
-          cert-file = ${akkaraft.tls.certificate}
-          key-file = ${akkaraft.tls.key}
-          trusted-ca-file = ${akkaraft.tls.client-ca}
+          cert-file = ${akka-raft.tls.certificate}
+          key-file = ${akka-raft.tls.key}
+          trusted-ca-file = ${akka-raft.tls.client-ca}
         }
         """;
 

@@ -1,7 +1,5 @@
-using System.IO.Pipes;
 using System.Runtime;
 using Akka.Actor;
-using Akka.Configuration;
 using AkkaRaft.Data;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Configuration;
@@ -14,18 +12,11 @@ using AkkaRaft.Transport;
 
 namespace AkkaRaft.Node.Hosting;
 
-/// <summary>Runs one node: starts its server with the <see cref="StartSequence"/>, adds its listeners, and stops them gracefully.</summary>
-internal sealed class NodeHost(NodeConfiguration file, NodeSettings node, TlsIdentity? identity, NodeServices services) : IAsyncDisposable
+/// <summary>Runs one node. It starts its server as a user's node does, and adds the program's listeners.</summary>
+internal static class NodeHost
 {
     /// <summary>The option that makes a node stop when <c>akkaraft cluster</c> exits or is killed.</summary>
     public const string StopWithParent = "--stop-with-parent";
-
-    private readonly EtcdSettings? _etcd = EtcdSettings.In(node.Config);
-    private NamedPipeClientStream? _dashboard;
-    private NodeObserver? _observer;
-
-    /// <summary>The actor system, created at its first use. Until the journal is open, clients find a closed port and move on.</summary>
-    private ActorSystem System => field ??= CreateSystem();
 
     public static async Task<int> RunAsync(NodeConfiguration file, bool stopWithParent)
     {
@@ -47,81 +38,80 @@ internal sealed class NodeHost(NodeConfiguration file, NodeSettings node, TlsIde
             Console.WriteLine(origins);
         }
 
-        var identity = LoadIdentity(file, node.Config, node.Server);
-
-        // The health checks must answer while the node waits for its database. A restart would not help.
-        await using var services = await NodeServices.StartAsync(node.Config, node.Server);
-        using var directory = node.LockDirectory();
-        await using var host = new NodeHost(file, node, identity, services);
+        var system = CreateSystem(file, node);
         try
         {
-            var repair = new ServerRepair(directory, node.Server, node.Repairs);
-            var raft = await new StartSequence(services.Health, node.Config, stop).RunAsync(repair, () => host.StartServerAsync(repair));
-            await host.ServeAsync(raft, directory, stop);
+            await RunAsync(system, file, node, stop);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
             // The node was stopped before its server had started.
         }
+        finally
+        {
+            await system.Terminate();
+        }
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        // The observer writes to the pipe, so it ends first.
-        await using var dashboard = _dashboard;
-        await using var observer = _observer;
-    }
-
-    private async Task<IActorRef> StartServerAsync(DataRepair repair)
+    private static async Task RunAsync(ActorSystem system, NodeConfiguration file, NodeSettings node, CancellationToken stop)
     {
         // Avoid blocking full garbage collections. With a large state, they take longer than an election timeout.
         // BackgroundGcKeeper prevents those that this mode does not.
         GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
-        _dashboard = await NodeObserver.ConnectAsync(node.Config);
-        _observer = _dashboard is null ? null : await NodeObserver.StartAsync(_dashboard, System, node.Server);
-        var setup = new ServerSetup(RaftSettings.From(System.Settings.Config))
+
+        // The health checks must answer while the node waits for its database. A restart would not help.
+        var server = ConfiguredServers.Find(system, name: null)!;
+        await using var services = await NodeServices.StartAsync(system, node.Server, server.Health);
+        await using var dashboard = await NodeObserver.ConnectAsync(node.Config);
+        await using var observer = dashboard is null ? null : await NodeObserver.StartAsync(dashboard, system, node.Server);
+        var etcd = EtcdSettings.In(node.Config);
+        Exposure.Of(system).Add(etcd is null ? services.Listeners : [EtcdHost.Describe(etcd), .. services.Listeners]);
+        server.Customize = setup => setup with
         {
-            Repair = repair,
-            Hooks = _observer?.Hooks ?? ServerHooks.None,
-            Certificates = _etcd?.Tls is { } etcdTls ? [etcdTls] : [],
+            Hooks = observer?.Hooks ?? ServerHooks.None,
+            Certificates = etcd?.Tls is { } etcdTls ? [etcdTls] : [],
         };
-        Exposure.Of(System).Add(_etcd is null ? services.Listeners : [EtcdHost.Describe(_etcd), .. services.Listeners]);
+        await using var stopping = stop.Register(server.Sequence.OnStopping);
+
+        var raft = StartServer(system, file);
+        observer?.Watch();
+        await ServeAsync(system, raft, node, etcd, stop);
+    }
+
+    private static IActorRef StartServer(ActorSystem system, NodeConfiguration file)
+    {
         try
         {
-            return Raft.Start(System, () => new KeyValueStore(), setup);
+            return Raft.Start(system, () => new KeyValueStore());
         }
         catch (RaftConfigurationException refusal)
         {
-            await System.Terminate();
-            throw file.WithPlaces(refusal);
+            throw WithPlace(refusal, file);
         }
     }
 
-    private async Task ServeAsync(IActorRef raft, DataDirectory directory, CancellationToken stop)
+    private static async Task ServeAsync(ActorSystem system, IActorRef raft, NodeSettings node, EtcdSettings? etcd, CancellationToken stop)
     {
         var settings = node.Server;
-        services.LogTo(System);
-        _observer?.Watch();
-        await using var stopping = stop.Register(() => StopInBackground(System, raft));
+        await using var stopping = stop.Register(() => StopInBackground(system, raft));
         var started = Raft.WhenStarted(raft, stop);
-        Console.WriteLine(
-            $"{settings.ServerId} of cluster '{settings.ClusterId}' listens on {AddressOf(System)}, data in {directory.Path}.");
-        await Task.WhenAny(started, System.WhenTerminated);
+        var directory = NodeJournal.DirectoryIn(node.Config);
+        Console.WriteLine($"{settings.ServerId} of cluster '{settings.ClusterId}' listens on {AddressOf(system)}, data in {directory}.");
+        await Task.WhenAny(started, system.WhenTerminated);
 
         // After other failures the process keeps running, so that its status says what is wrong.
         if (started.Exception?.InnerException is (RaftConfigurationException or RaftJournalException) and var refusal)
         {
-            await System.Terminate();
             throw refusal;
         }
 
         // Stop the etcd API before the Raft server. In-flight calls still need the server, for example to remove a waiter from a lock.
-        if (_etcd is not null && stopping.Unregister())
+        if (etcd is not null && stopping.Unregister())
         {
-            await ServeEtcdAsync(_etcd, System, raft, settings, stop);
+            await ServeEtcdAsync(etcd, system, raft, settings, stop);
         }
 
-        await System.WhenTerminated;
+        await system.WhenTerminated;
     }
 
     private static async Task ServeEtcdAsync(
@@ -153,28 +143,23 @@ internal sealed class NodeHost(NodeConfiguration file, NodeSettings node, TlsIde
         await system.Terminate();
     }
 
-    private static TlsIdentity? LoadIdentity(NodeConfiguration file, Config config, RaftSettings settings)
-    {
-        try
-        {
-            var self = settings.Members.First(member => member.Id == settings.ServerId);
-            return NodeTls.FilesIn(config) is { } files ? NodeTls.Load(files, ActorPath.Parse(self.ServerPath).Address.Host) : null;
-        }
-        catch (TlsFileException failure)
-        {
-            throw new RaftConfigurationException($"{file.PlaceOf(failure.File.Name)}: {failure.Message}", failure);
-        }
-    }
+    private static RaftConfigurationException WithPlace(RaftConfigurationException refusal, NodeConfiguration file) =>
+        refusal.InnerException is TlsFileException failure
+            ? new RaftConfigurationException($"{file.PlaceOf(failure.File.Name)}: {failure.Message}", failure)
+            : file.WithPlaces(refusal);
 
-    private ActorSystem CreateSystem()
+    private static ActorSystem CreateSystem(NodeConfiguration file, NodeSettings node)
     {
-        var config = node.Config;
         const string tcp = "akka.remote.dot-netty.tcp";
-        var endpoint = $"{config.GetString($"{tcp}.hostname")}:{config.GetString($"{tcp}.port")}";
+        var endpoint = $"{node.Config.GetString($"{tcp}.hostname")}:{node.Config.GetString($"{tcp}.port")}";
         var keys = new ListenKeys($"{tcp}.port", $"{tcp}.hostname and port");
         try
         {
-            return TlsSetup.Start(ContactPoint.SystemName, config, identity, NodeTls.IsMutual(config), node.Setups);
+            return ActorSystems.Create(ContactPoint.SystemName, Raft.CreateSetup(node.ForSetup, RemotingLog.Filter()));
+        }
+        catch (RaftConfigurationException refusal)
+        {
+            throw WithPlace(refusal, file);
         }
         catch (Exception cause) when (NodeException.CannotListen(cause, endpoint, keys) is { } error)
         {

@@ -1,6 +1,5 @@
 using System.Net;
 using Akka.Actor;
-using Akka.Configuration;
 using AkkaRaft.Etcd.Transport;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Errors;
@@ -15,25 +14,22 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 namespace AkkaRaft.Node.Hosting;
 
 /// <summary>A node's HTTP endpoints and telemetry. Their assemblies are loaded only if they are configured.</summary>
-internal sealed class NodeServices : IAsyncDisposable
+internal sealed class NodeServices(ActorSystem system, ServerHealth health) : IAsyncDisposable
 {
     // Probes and scrapers need few connections. None of them logs in, so all stay pending and end after a few seconds.
     private static readonly ConnectionLimits HttpLimits = new(Total: 512, PendingPerAddress: 64);
 
     private NodeTelemetry? _telemetry;
     private HttpHost? _http;
-    private volatile AccessLog? _accessLog;
-
-    public ServerHealth Health { get; } = new();
 
     public IReadOnlyList<Listener> Listeners { get; private set; } = [];
 
     /// <summary>Starts the configured services. Call it before starting the server, so that a port conflict is detected early.</summary>
-    public static async Task<NodeServices> StartAsync(Config config, RaftSettings settings)
+    public static async Task<NodeServices> StartAsync(ActorSystem system, RaftSettings settings, ServerHealth health)
     {
-        var services = new NodeServices();
-        var http = HttpSettings.In(config);
-        var otlp = OtlpSettings.In(config);
+        var services = new NodeServices(system, health);
+        var http = HttpSettings.In(system.Settings.Config);
+        var otlp = OtlpSettings.In(system.Settings.Config);
         if (http is not null || otlp is not null)
         {
             await services.BeginAsync(http, otlp, settings);
@@ -41,8 +37,6 @@ internal sealed class NodeServices : IAsyncDisposable
 
         return services;
     }
-
-    public void LogTo(ActorSystem system) => _accessLog = _http is null ? null : new AccessLog(system, AccessLog.HttpPort);
 
     public ValueTask DisposeAsync() => _telemetry is null ? ValueTask.CompletedTask : EndAsync();
 
@@ -60,7 +54,8 @@ internal sealed class NodeServices : IAsyncDisposable
 
             void Listen(KestrelServerOptions kestrel)
             {
-                var gate = new ConnectionGate(HttpLimits.WithinDescriptors(parts: 16), () => _accessLog, TimeProvider.System);
+                var log = new AccessLog(system, AccessLog.HttpPort);
+                var gate = new ConnectionGate(HttpLimits.WithinDescriptors(parts: 16), () => log, TimeProvider.System);
                 kestrel.Listen(endpoint, listen => listen.Use(
                     (ConnectionContext connection, Func<Task> next) => GatedConnections.ServeAsync(gate, connection, (_, _) => next())));
             }
@@ -79,8 +74,8 @@ internal sealed class NodeServices : IAsyncDisposable
 
     private void Map(WebApplication application)
     {
-        application.MapGet("/livez", context => AnswerAsync(context, Health.LiveAsync()));
-        application.MapGet("/readyz", context => AnswerAsync(context, Health.ReadyAsync()));
+        application.MapGet("/livez", context => AnswerAsync(context, health.LiveAsync()));
+        application.MapGet("/readyz", context => AnswerAsync(context, health.ReadyAsync()));
         _telemetry?.MapMetrics(application);
     }
 

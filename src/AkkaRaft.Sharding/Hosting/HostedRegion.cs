@@ -88,8 +88,9 @@ internal sealed class HostedRegion(
             return StartProxyAsync(system, registry);
         }
 
-        var start = new HostedStart(system, Health, cause => CannotStart(system, cause));
-        return start.RunAsync(() => StartAsync(start, system, registry, resolver.GetService<IServiceProvider>()));
+        var sequence = new StartSequence(system, Health);
+        var start = new HostedStart(system, sequence, cause => CannotStart(system, cause));
+        return start.RunAsync(() => StartAsync(sequence, system, registry, resolver.GetService<IServiceProvider>()));
     }
 
     private async Task StartProxyAsync(ActorSystem system, IActorRegistry registry)
@@ -111,31 +112,27 @@ internal sealed class HostedRegion(
         }
     }
 
-    private async Task StartAsync(HostedStart start, ActorSystem system, IActorRegistry registry, IServiceProvider services)
+    private async Task StartAsync(StartSequence sequence, ActorSystem system, IActorRegistry registry, IServiceProvider services)
     {
         BoundAddresses.RequireReachableBySeeds(system);
-        var setup = Prepare(start, system, services);
+        var setup = Prepare(sequence, system, services);
         setup.Journal.Tell(new UseDirectory(setup.Data));
 
         // The host may start before the data is open, and the application's actors then look for this one.
         StartActor(system, registry, setup, setup.EntityType);
 
-        setup.Options.Repair &= NodeJournal.Repairs(system.Settings.Config);
+        setup.Options.Repair &= setup.Settings.Repairs;
         var repair = new RegionRepair(system, setup);
         var notice = OpeningNotice.Start(system, setup);
         try
         {
-            await start.Sequence.RunAsync(repair, ReadAndStartAsync).ConfigureAwait(false);
+            await sequence.OpenAsync(repair).ConfigureAwait(false);
+            var read = await sequence.ReadAsync(repair, () => RegionData.ReadAsync(system, setup)).ConfigureAwait(false);
+            sequence.OnStarted(await StartNodeAsync(system, read).ConfigureAwait(false));
         }
         finally
         {
             notice?.Cancel();
-        }
-
-        async Task<IActorRef> ReadAndStartAsync()
-        {
-            var read = await start.Sequence.ReadAsync(system, repair, () => RegionData.ReadAsync(system, setup)).ConfigureAwait(false);
-            return await StartNodeAsync(system, read).ConfigureAwait(false);
         }
     }
 
@@ -203,7 +200,7 @@ internal sealed class HostedRegion(
         };
     }
 
-    private NodeSetup Prepare(HostedStart start, ActorSystem system, IServiceProvider services)
+    private NodeSetup Prepare(StartSequence sequence, ActorSystem system, IServiceProvider services)
     {
         if (options.Journal is null)
         {
@@ -222,7 +219,7 @@ internal sealed class HostedRegion(
 
         // Mistakes in the commands and the handlers must stop the start, and not each group.
         EventHandlerManager.Bind(settings, new StateMachineFactory(CreateEntities, links.Codec));
-        var data = RegionData.Lock(start, name, options.DataDirectory!, Config.Storage!);
+        var data = RegionData.Lock(sequence, name, options.DataDirectory!, Config.Storage!);
         return new NodeSetup(links)
         {
             Data = data,

@@ -45,6 +45,7 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
         ("akka-raft.lease-reads", NoLease),
         ("akka-raft.max-clock-drift", NoLease),
         ("akka-raft.priority", "The placement chooses the leaders"),
+        ("akka-raft.data-directory", OwnStorage),
         ("akka-raft.journal-plugin-id", OwnStorage),
         ("akka-raft.snapshot-directory", OwnStorage),
         ("akka-raft.disk-directory", OwnStorage),

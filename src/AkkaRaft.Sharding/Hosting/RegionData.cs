@@ -6,6 +6,7 @@ using AkkaRaft.Diagnostics;
 using AkkaRaft.FileSystem;
 using AkkaRaft.Hosting;
 using AkkaRaft.Messages;
+using AkkaRaft.Server;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Journal;
 using AkkaRaft.Sharding.Links;
@@ -22,10 +23,10 @@ internal static class RegionData
 
     /// <summary>Locks the directory until the actor system ends.</summary>
     /// <exception cref="RaftConfigurationException">The directory has another owner, or is banned.</exception>
-    public static DataDirectory Lock(HostedStart start, string name, string path, RaftJournal journal)
+    public static DataDirectory Lock(StartSequence sequence, string name, string path, RaftJournal journal)
     {
         var owner = new DirectoryIdentity(DirectoryIdentity.LatestFormat, name, SharedJournal.PersistenceId) { IsRegion = true };
-        return start.Lock(path, journal, owner);
+        return sequence.Lock(path, journal, owner);
     }
 
     /// <exception cref="DataDamagedException">The journal has lost records.</exception>

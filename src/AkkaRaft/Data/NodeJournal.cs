@@ -13,24 +13,16 @@ namespace AkkaRaft.Data;
 internal static class NodeJournal
 {
     public const string SqlPlugin = "akka.persistence.journal.sql";
-    public const string RepairKey = "akkaraft.repair";
-    public const string NamedSections = "akkaraft.state-machines";
 
     private const string FilePlugin = "akka.persistence.journal.file-journal";
     private const string AkkasKey = "akka.persistence.journal.plugin";
 
     /// <summary>The key of a named state machine's directory, or of the default one's.</summary>
-    public static string DirectoryKey(string? name) => name is null ? "akkaraft.data-directory" : $"{NamedSections}.{name}.data-directory";
+    public static string DirectoryKey(string? name) => $"{NamedSettings.SectionOf(name)}.data-directory";
 
     /// <summary>Returns the full path of the data directory, or null if the configuration names none.</summary>
     public static string? DirectoryIn(Config config, string? name = null) =>
         config.GetString(DirectoryKey(name)) is { Length: > 0 } path ? Path.GetFullPath(path) : null;
-
-    /// <summary>Refuses a typo in the keys that an application shares with the program. It would silently change a safeguard.</summary>
-    public static void CheckKeys(Config config) =>
-        SettingsChecks.RefuseMisspelt(config, "akkaraft", ["data-directory", "state-machines", "repair", "tls"]);
-
-    public static bool Repairs(Config config) => SwitchReader.Of(config, RepairKey, byDefault: true);
 
     /// <summary>Returns the journal of a server that has a data directory. The default is SQLite, in that directory.</summary>
     /// <exception cref="RaftConfigurationException">The journal's package is missing.</exception>

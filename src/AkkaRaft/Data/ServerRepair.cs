@@ -8,7 +8,7 @@ using AkkaRaft.Transport;
 namespace AkkaRaft.Data;
 
 /// <summary>Repairs a single server, once a majority of the voters is running with intact data.</summary>
-internal sealed class ServerRepair(DataDirectory directory, RaftSettings settings, bool isEnabled) : DataRepair(directory, isEnabled)
+internal sealed class ServerRepair(DataDirectory directory, RaftSettings settings) : DataRepair(directory, settings.Repairs)
 {
     /// <summary>How long a member may take to report its status.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);

@@ -14,7 +14,7 @@ namespace AkkaRaft.Server;
 /// <summary>Carries the journals that HOCON selects from <see cref="Raft.CreateSetup"/> to <c>Raft.Start</c>.</summary>
 internal sealed class ConfiguredServers : Setup
 {
-    public const string HowToRead =
+    private const string HowToRead =
         "Create the actor system with ActorSystem.Create(name, Raft.CreateSetup(config)). In Akka.Hosting, call WithRaft instead";
 
     /// <summary>The journals, by the key of their data directory.</summary>
@@ -23,10 +23,13 @@ internal sealed class ConfiguredServers : Setup
     /// <summary>An application may create one system after another from the same setup.</summary>
     private readonly ConditionalWeakTable<ActorSystem, ConcurrentDictionary<string, ConfiguredServer>> _servers = [];
 
+    /// <summary>The defaults of an actor system that runs a server.</summary>
+    public static Config Defaults =>
+        DefaultValue.Mark(ConfigurationFactory.FromResource<Raft>("AkkaRaft.server-system.conf")).WithFallback(Raft.DefaultConfig);
+
     public static ActorSystemSetup SetupOf(Config config, IEnumerable<Setup> others)
     {
-        AkkaChecks.CheckForms(config);
-        NodeJournal.CheckKeys(config);
+        SettingsChecks.RefuseUnknownKeys(config);
         var servers = new ConfiguredServers();
 
         // The last setup of a type wins, so the application's own filter replaces this one.
@@ -49,7 +52,7 @@ internal sealed class ConfiguredServers : Setup
             setups.AddRange([tls, tls.Certificates]);
         }
 
-        whole = whole.WithFallback(SystemLifetime.Defaults);
+        whole = whole.WithFallback(Defaults);
         AkkaChecks.Check(whole);
         setups.Add(BootstrapSetup.Create().WithConfig(whole));
         return setups.Aggregate(ActorSystemSetup.Empty, (all, setup) => all.And(setup));
@@ -65,13 +68,28 @@ internal sealed class ConfiguredServers : Setup
             return null;
         }
 
-        return setup._servers.GetOrCreateValue(system).GetOrAdd(key, _ => new ConfiguredServer(system, journal));
+        var path = NodeJournal.DirectoryIn(system.Settings.Config, name);
+        return setup._servers.GetOrCreateValue(system).GetOrAdd(key, _ => new ConfiguredServer(system, new ServerHealth(), journal, path));
+    }
+
+    /// <summary>Returns the server to start. Only in a test may it lack a data directory.</summary>
+    /// <exception cref="RaftConfigurationException">The system was created without the setup that its HOCON needs.</exception>
+    public static ConfiguredServer Require(ActorSystem system, string? name)
+    {
+        NodeTls.Check(system, isServer: true, HowToRead);
+        if (Find(system, name) is { } server)
+        {
+            return server;
+        }
+
+        NodeJournal.RefuseMissingDirectory(system.Settings.Config, name, HowToRead);
+        return new ConfiguredServer(system, new ServerHealth(), journal: null, path: null);
     }
 
     /// <summary>The state machines that have a data directory; null stands for the default one.</summary>
     private static IEnumerable<string?> NamesIn(Config config)
     {
-        string?[] names = [null, .. config.GetValue(NodeJournal.NamedSections)?.GetObject()?.Items.Keys.ToList() ?? []];
+        string?[] names = [null, .. SettingsChecks.KeysOf(config, NamedSettings.Sections)];
         return names.Where(name => NodeJournal.DirectoryIn(config, name) is not null);
     }
 

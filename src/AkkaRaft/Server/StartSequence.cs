@@ -1,17 +1,21 @@
+using Akka;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Event;
 using AkkaRaft.Data;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Dispatch;
+using AkkaRaft.Transport;
 
 namespace AkkaRaft.Server;
 
 /// <summary>
-/// The steps from a locked data directory to a running server, in every kind of node: open the journal, repair damage, and
-/// start the actor. While a step waits for a database or for other nodes, the health checks say why.
+/// The steps before a server or a region's node can run: lock the data directory, open the journal, and repair damage. While a step waits
+/// for a database or for other nodes, the health checks say why.
 /// </summary>
-/// <param name="health">The owner's health checks.</param>
-/// <param name="config">The settings of the owner's actor system, which need not exist yet.</param>
-/// <param name="stopping">Cancelled when the owner begins to stop. It ends each wait.</param>
-internal sealed class StartSequence(HealthProbes health, Config config, CancellationToken stopping)
+#pragma warning disable CA1001 // The token's source lives as long as the actor system.
+internal sealed class StartSequence(ActorSystem system, HealthProbes health)
+#pragma warning restore CA1001
 {
     /// <summary>A journal that is down is tried each second, but the log gets its failure only about once a minute.</summary>
     private const int AttemptsPerWarning = 60;
@@ -19,34 +23,50 @@ internal sealed class StartSequence(HealthProbes health, Config config, Cancella
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
     private readonly TaskCompletionSource _waiting = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly CancellationTokenSource _stopping = new();
     private Task? _opening;
 
     /// <summary>Completes when the first wait begins. Such a wait has no limit.</summary>
     public Task WhenWaiting => _waiting.Task;
 
-    /// <summary>Runs the steps, and returns the actor. After a failure the directory is still locked.</summary>
-    /// <param name="repair">The repair of the locked directory. Null in a test whose server has no directory.</param>
-    /// <param name="start">Creates the actor that runs the servers and answers the health checks.</param>
+    public bool IsStopping => _stopping.IsCancellationRequested;
+
+    private Config Config => system.Settings.Config;
+
+    /// <summary>Locks a data directory until the actor system ends, because its plugin may have the journal open until then.</summary>
+    public DataDirectory Lock(string path, RaftJournal journal, DirectoryIdentity owner)
+    {
+        // The port is open already, and a wait for the journal must not put off this check.
+        Exposure.Of(system).Check();
+
+        // Other nodes connect while this one opens its journal, and those connections must be known later.
+        Associations.Of(system);
+        journal.CheckSetup(system);
+        var log = BoundedLog.For(system, typeof(DataDirectory));
+        var directory = DataDirectory.Lock(path, journal, owner, line => log.Warning("{0}", line));
+        try
+        {
+            UnlockAtTermination(directory);
+            return directory;
+        }
+        catch
+        {
+            // Akka refuses a callback once the system has terminated.
+            directory.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Opens the journal of the locked directory, unless that has been done. After a failure it is still locked.</summary>
     /// <exception cref="DataDamagedException">The data is damaged, and a repair is not possible.</exception>
     /// <exception cref="OperationCanceledException">The owner began to stop during a wait.</exception>
-    public async Task<IActorRef> RunAsync(DataRepair? repair, Func<Task<IActorRef>> start)
-    {
-        if (repair is not null)
-        {
-            await OpenAsync(repair).ConfigureAwait(false);
-        }
-
-        var actor = await start().ConfigureAwait(false);
-        health.Watch(actor);
-        stopping.Register(() => actor.Tell(new HostIsStopping(), ActorRefs.NoSender));
-        return actor;
-    }
+    public Task OpenAsync(DataRepair repair) => _opening ??= OpenOnceAsync(repair);
 
     /// <summary>
     /// Reads the opened data, with a repair if it is damaged. A region must do that before it has a node's actor. A single server leaves it
     /// to <see cref="RaftSupervisor"/>, which replays the journal and reports a status meanwhile.
     /// </summary>
-    public async Task<T> ReadAsync<T>(ActorSystem system, DataRepair repair, Func<Task<T>> read)
+    public async Task<T> ReadAsync<T>(DataRepair repair, Func<Task<T>> read)
     {
         var damage = repair.KnownDamage;
         if (damage is null)
@@ -57,19 +77,43 @@ internal sealed class StartSequence(HealthProbes health, Config config, Cancella
             }
             catch (DataDamagedException found)
             {
-                await repair.AcceptAsync(config, found).ConfigureAwait(false);
+                await repair.AcceptAsync(Config, found).ConfigureAwait(false);
                 damage = found;
             }
         }
 
         BeginWait(DataRepair.WaitReason(damage));
-        await repair.RunAsync(system, damage, stopping).ConfigureAwait(false);
+        await repair.RunAsync(system, damage, _stopping.Token).ConfigureAwait(false);
         EndWait();
         return await read().ConfigureAwait(false);
     }
 
-    /// <summary>The first step of <see cref="RunAsync"/>, for an owner that fills the journal before the start. It runs once.</summary>
-    public Task OpenAsync(DataRepair repair) => _opening ??= OpenOnceAsync(repair);
+    /// <summary>Lets the actor that runs the servers answer the health checks from now on.</summary>
+    public void OnStarted(IActorRef actor)
+    {
+        health.Watch(actor);
+        _stopping.Token.Register(() => actor.Tell(new HostIsStopping(), ActorRefs.NoSender));
+    }
+
+    /// <summary>Ends each wait, and makes a leader hand over. Call this when the owner begins to stop.</summary>
+    public void OnStopping() => _ = _stopping.CancelAsync();
+
+    private void UnlockAtTermination(DataDirectory directory)
+    {
+        var closed = new TaskCompletionSource<Done>(TaskCreationOptions.RunContinuationsAsynchronously);
+        system.OnTermination(() =>
+        {
+            OnStopping();
+            directory.Dispose();
+            closed.SetResult(Done.Instance);
+        });
+
+        // Akka waits only for the last callback, which may be the application's. A stopped system must have closed its journal too.
+        if (system.Settings.CoordinatedShutdownTerminateActorSystem)
+        {
+            CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseActorSystemTerminate, "akka-raft-data", () => closed.Task);
+        }
+    }
 
     private async Task OpenOnceAsync(DataRepair repair)
     {
@@ -79,7 +123,7 @@ internal sealed class StartSequence(HealthProbes health, Config config, Cancella
         }
         catch (DataDamagedException damage)
         {
-            await repair.AcceptAsync(config, damage).ConfigureAwait(false);
+            await repair.AcceptAsync(Config, damage).ConfigureAwait(false);
         }
 
         if (WhenWaiting.IsCompleted)
@@ -96,7 +140,7 @@ internal sealed class StartSequence(HealthProbes health, Config config, Cancella
             try
             {
                 directory.OpenJournal();
-                directory.RefuseShared(config);
+                directory.RefuseShared(Config);
                 return;
             }
             catch (RaftJournalException outage) when (outage.IsTransient)
@@ -108,7 +152,7 @@ internal sealed class StartSequence(HealthProbes health, Config config, Cancella
                 }
             }
 
-            await Task.Delay(RetryInterval, stopping).ConfigureAwait(false);
+            await Task.Delay(RetryInterval, _stopping.Token).ConfigureAwait(false);
         }
     }
 
@@ -121,7 +165,7 @@ internal sealed class StartSequence(HealthProbes health, Config config, Cancella
     private void EndWait()
     {
         // The owner has been running during the wait. If it has begun to stop, nothing would stop the actor gracefully.
-        stopping.ThrowIfCancellationRequested();
+        _stopping.Token.ThrowIfCancellationRequested();
         health.Wait(HealthProbes.Starting);
     }
 }

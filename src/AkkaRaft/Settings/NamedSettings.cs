@@ -14,7 +14,7 @@ internal static class NamedSettings
     /// <summary>The longest name. It is half of a cluster id, which has at most 64 characters and ends with the name.</summary>
     private const int MaxLength = 32;
 
-    private static readonly string[] NotInherited = ["journal-plugin-id", "snapshot-directory", "disk-directory"];
+    private static readonly string[] NotInherited = ["data-directory", "journal-plugin-id", "snapshot-directory", "disk-directory"];
 
     public static string SectionOf(string? name) => name is null ? "akka-raft" : $"{Sections}.{name}";
 

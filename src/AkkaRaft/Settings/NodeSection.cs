@@ -2,7 +2,7 @@ using Akka.Configuration;
 
 namespace AkkaRaft.Settings;
 
-/// <summary>Checks that a section under <c>akkaraft</c> is an object with only known keys.</summary>
+/// <summary>Checks that a section without defaults is an object with only known keys.</summary>
 internal static class NodeSection
 {
     public static void Check(Config config, string section, params IReadOnlyList<string> known)

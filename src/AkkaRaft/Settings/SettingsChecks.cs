@@ -35,6 +35,12 @@ internal static class SettingsChecks
     // A larger message would hold up the heartbeats behind it.
     private const int LargestBatchBytes = 64 * 1024;
 
+    /// <summary>The keys of the section <c>akkaraft</c>, which only the program reads.</summary>
+    public static readonly IReadOnlyList<string> ProgramKeys = ["event-loop", "http", "otlp", "dashboard", "etcd"];
+
+    /// <summary>The sections that a named state machine cannot have for itself.</summary>
+    private static readonly string[] OncePerSystem = ["tls", "store-limits"];
+
     public static int FrameBytes(SettingsReader reader) =>
         reader.Config.HasPath(FrameKey) ? (int)reader.Size(FrameKey, min: 2 * EnvelopeBytes, max: int.MaxValue) : DefaultFrameBytes;
 
@@ -116,21 +122,52 @@ internal static class SettingsChecks
     public static void RequireClusterProvider(SettingsReader reader) => reader.Require(
         HasProvider(reader, "cluster"), ProviderKey, $"it must be 'cluster' for {ByCluster}, which finds servers through Akka.Cluster");
 
-    /// <summary>Rejects unknown keys, because a misspelled key would silently leave the default in effect.</summary>
-    public static void RefuseUnknownKeys(Config config, string path = "akka-raft")
+    /// <summary>Rejects unknown and misplaced keys, because such a key would silently leave the default in effect.</summary>
+    public static void RefuseUnknownKeys(Config config)
+    {
+        // The program's section differs from ours by a hyphen. Ignoring its tls would leave a port open.
+        if (KeysOf(config, "akkaraft").Intersect(KeysOf(Raft.DefaultConfig, "akka-raft")).FirstOrDefault() is { } ours)
+        {
+            throw WrongSection($"akkaraft.{ours}", $"akka-raft.{ours}");
+        }
+
+        if (KeysOf(config, "akkaraft").Contains("limits"))
+        {
+            throw WrongSection("akkaraft.limits", "akka-raft.store-limits");
+        }
+
+        if (KeysOf(config, "akka-raft").Intersect(ProgramKeys).FirstOrDefault() is { } programs)
+        {
+            throw WrongSection($"akka-raft.{programs}", $"akkaraft.{programs}");
+        }
+
+        foreach (var section in KeysOf(config, NamedSettings.Sections).Select(NamedSettings.SectionOf))
+        {
+            if (KeysOf(config, section).Intersect(OncePerSystem).FirstOrDefault() is { } shared)
+            {
+                throw WrongSection($"{section}.{shared}", $"akka-raft.{shared}");
+            }
+        }
+
+        RefuseUnknownKeys(config, "akka-raft");
+    }
+
+    private static RaftConfigurationException WrongSection(string key, string right) =>
+        new(key, $"It is in the wrong section. Write {right} instead.");
+
+    private static void RefuseUnknownKeys(Config config, string path)
     {
         var known = FieldsOf(Raft.DefaultConfig, path);
         foreach (var (key, value) in FieldsOf(config, path))
         {
             if (!known.TryGetValue(key, out var usual))
             {
-                var nearest = key is "data-directory" or "repair" or "tls"
-                    ? $"akkaraft.{key}"
-                    : $"{path}.{known.Keys.MinBy(candidate => Distance(candidate, key))}";
-                throw new RaftConfigurationException($"{path}.{key}", $"The closest match is {nearest}.");
+                var nearest = known.Keys.MinBy(candidate => Distance(candidate, key));
+                throw new RaftConfigurationException($"{path}.{key}", $"The closest match is {path}.{nearest}.");
             }
 
-            if (value.IsObject() && usual.IsObject() && key is not ("members" or "state-machines"))
+            // The code that reads a section without defaults checks its keys.
+            if (value.IsObject() && usual.GetObject() is { Items.Count: > 0 })
             {
                 RefuseUnknownKeys(config, $"{path}.{key}");
             }

@@ -31,7 +31,7 @@ internal class AkkaRaftCluster : BenchmarkCluster
             File.WriteAllText(file, $$"""
                 include "{{common}}"
 
-                akkaraft.data-directory = "{{Path.Combine(Folder, $"node{i + 1}")}}"
+                akka-raft.data-directory = "{{Path.Combine(Folder, $"node{i + 1}")}}"
                 akkaraft.http.port = {{httpPorts.ElementAtOrDefault(i)}}
                 akkaraft.etcd.port = {{_etcdPorts.ElementAtOrDefault(i)}}
                 akka.remote.dot-netty.tcp { hostname = "{{settings.HostOf(i)}}", port = {{port}} }
@@ -105,8 +105,8 @@ internal class AkkaRaftCluster : BenchmarkCluster
 
     /// <summary>Returns the settings of <c>hocon/tls.conf</c> for a node, or nothing without TLS.</summary>
     private string TlsHocon(string node) => Certificates is not { } files ? "" : $$"""
-        akkaraft.tls { ca = "{{files.Ca}}", client-ca = "{{files.ClientCa}}" }
-        akkaraft.tls { certificate = "{{files.CertificateOf(node)}}", key = "{{files.KeyOf(node)}}" }
+        akka-raft.tls { ca = "{{files.Ca}}", client-ca = "{{files.ClientCa}}" }
+        akka-raft.tls { certificate = "{{files.CertificateOf(node)}}", key = "{{files.KeyOf(node)}}" }
         akkaraft.etcd { cert-file = "{{files.CertificateOf(node)}}", key-file = "{{files.KeyOf(node)}}" }
         akkaraft.etcd.trusted-ca-file = "{{files.ClientCa}}"
         akka.remote.dot-netty.tcp { enable-ssl = on, ssl.require-mutual-authentication = on }

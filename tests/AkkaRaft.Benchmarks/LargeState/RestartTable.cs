@@ -9,7 +9,7 @@ internal sealed class RestartTable
 {
     private const string FileJournal = """
         akka.persistence.journal.plugin = "akka.persistence.journal.file-journal"
-        akka.persistence.journal.file-journal.directory = ${akkaraft.data-directory}"/file-journal"
+        akka.persistence.journal.file-journal.directory = ${akka-raft.data-directory}"/file-journal"
         """;
 
     private static readonly RowGroup OnFiles = new("File journal", target: 0.5);

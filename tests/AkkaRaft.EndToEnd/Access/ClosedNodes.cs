@@ -111,7 +111,7 @@ internal sealed class ClosedNodes : IAsyncDisposable
         var bothCas = _folder.File("both-cas.pem", $"{Tls.Authority.Pem}\n{Tls.ClientAuthority!.Pem}");
         var etcd = $$"""
             akkaraft.etcd {
-              cert-file = ${akkaraft.tls.certificate}, key-file = ${akkaraft.tls.key}, trusted-ca-file = {{HoconText.Quote(bothCas)}}
+              cert-file = ${akka-raft.tls.certificate}, key-file = ${akka-raft.tls.key}, trusted-ca-file = {{HoconText.Quote(bothCas)}}
             }
             akka.loglevel = DEBUG
             akka.remote { log-received-messages = on, log-sent-messages = on }

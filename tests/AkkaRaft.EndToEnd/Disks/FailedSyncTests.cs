@@ -142,7 +142,7 @@ public sealed class FailedSyncTests
     }
 
     [TheoryWith(SystemPackage.Strace)]
-    [InlineData("akkaraft.data-directory")]
+    [InlineData("akka-raft.data-directory")]
     [InlineData("akka-raft.snapshot-directory")]
     public async Task Each_new_parent_of_a_directory_is_made_durable(string key)
     {

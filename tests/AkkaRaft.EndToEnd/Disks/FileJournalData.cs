@@ -65,7 +65,7 @@ public sealed class FileJournalData : IAsyncLifetime, IDisposable
         var node = NodeSettings.Load(NodeConfiguration.Load(
             Path.Combine(ClusterFiles.HoconFolder, JournalKind.Files.ConfigFile()),
             [
-                $"akkaraft.data-directory={directory}", $"akka-raft.server-id={ServerId}", $"akka-raft.cluster-id={NodeData.ClusterId}",
+                $"akka-raft.data-directory={directory}", $"akka-raft.server-id={ServerId}", $"akka-raft.cluster-id={NodeData.ClusterId}",
                 "akka.remote.dot-netty.tcp.port=4051", .. settings,
             ]));
         NodeData.Open(node);

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Actor.Setup;
 using AkkaRaft.Core;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
@@ -73,7 +74,8 @@ internal sealed class KilledNode(TestCluster cluster, LogIndex acknowledged) : I
     {
         using var directory = _node.LockDirectory();
         directory.OpenJournal();
-        var system = TlsSetup.Start(ContactPoint.SystemName, _node.Config, identity: null, mutual: false, _node.Setups);
+        var system = ActorSystem.Create(
+            ContactPoint.SystemName, ActorSystemSetup.Create([BootstrapSetup.Create().WithConfig(_node.Config), .. _node.Setups]));
         try
         {
             return await LastIndexAsync(system);
@@ -89,7 +91,7 @@ internal sealed class KilledNode(TestCluster cluster, LogIndex acknowledged) : I
     private async Task<LogIndex> LastIndexAsync(ActorSystem system)
     {
         var timeout = TimeSpan.FromSeconds(30);
-        var raft = Raft.Start(system, () => new KeyValueStore(), new ServerSetup(_node.Server));
+        var raft = ConfiguredServer.CreateActor(system, () => new KeyValueStore(), new ServerSetup(_node.Server));
         await Raft.WhenStarted(raft).WaitAsync(timeout);
         var status = await Eventually.GetAsync("the server's status", async () =>
             (await raft.Ask<Raft.StatusReply>(new Raft.Status(), timeout)).Status is { DownReason: null } up ? up : null);

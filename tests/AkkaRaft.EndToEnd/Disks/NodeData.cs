@@ -55,7 +55,7 @@ public sealed class NodeData : IAsyncLifetime, IDisposable
         var connection = $"Data Source={SqliteFile.PathIn(directory)};Pooling=False";
         var config = ConfigurationFactory.ParseString(
             $$"""
-            akkaraft.data-directory = "{{directory}}"
+            akka-raft.data-directory = "{{directory}}"
             akka.persistence.journal.sql.connection-string = "{{connection}}"
             """).WithFallback(_node.Config);
         var settings = _node.Server with

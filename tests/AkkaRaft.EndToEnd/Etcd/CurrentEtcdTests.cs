@@ -83,7 +83,7 @@ public sealed class CurrentEtcdTests : IDisposable
     public async Task A_store_that_compacts_before_its_client_does_says_so_in_the_log_the_status_and_a_metric()
     {
         await using var cluster = TestCluster.Prepare(
-            new TestClusterOptions { Nodes = 1, WithEtcd = true, Overrides = "akkaraft.limits.history-size = 100KiB" });
+            new TestClusterOptions { Nodes = 1, WithEtcd = true, Overrides = "akka-raft.store-limits.history-size = 100KiB" });
         var port = cluster.ServeHttp()[0];
         cluster.StartNode(0);
         await cluster.WaitForEtcdAsync(0);

@@ -17,7 +17,7 @@ public sealed class DotnetEtcdTests
     [InlineData(true)]
     public async Task A_quiet_watch_survives_a_restart_or_is_logged_and_can_begin_again(bool clientCompacts)
     {
-        await using var cluster = await TestCluster.StartWithEtcdAsync(nodes: 1, "akkaraft.limits.history-size = 1MiB");
+        await using var cluster = await TestCluster.StartWithEtcdAsync(nodes: 1, "akka-raft.store-limits.history-size = 1MiB");
         using var etcd = new EtcdClient(cluster.EtcdUrls[0]);
         var responses = Channel.CreateUnbounded<WatchResponse>();
         using var deadline = new CancellationTokenSource(Eventually.Timeout);

@@ -12,7 +12,7 @@ namespace AkkaRaft.EndToEnd.Etcd;
 [Trait("Lane", "nightly-etcd")]
 public sealed class QuietWatchTests
 {
-    private const string ShortHistory = "akkaraft.limits.history-size = 64KiB";
+    private const string ShortHistory = "akka-raft.store-limits.history-size = 64KiB";
 
     [FactWith(SystemPackage.Etcd)]
     public async Task Etcdctl_keeps_watching_a_quiet_key_across_a_compaction_and_a_restart()

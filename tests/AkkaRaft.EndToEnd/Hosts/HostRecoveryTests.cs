@@ -122,7 +122,7 @@ public sealed class HostRecoveryTests
             include "{{included}}"
             akka.remote.dot-netty.tcp.port = {{cluster.MemberPorts[0]}}
             akka-raft { cluster-id = app, server-id = a, members = [{ id = a, address = "{{cluster.ContactOf(0)}}" }] }
-            akkaraft.data-directory = "{{cluster.DirectoryOf(0)}}"
+            akka-raft.data-directory = "{{cluster.DirectoryOf(0)}}"
             """);
 
         var run = await CommandLineRun.RunAsync("recover", survivor, "--config", cluster.PathOf("a.conf"), "--i-accept-data-loss");
@@ -167,7 +167,7 @@ public sealed class HostRecoveryTests
         await cluster.StopAllAsync();
         var config = ConfigurationFactory.ParseString($$"""
             akka { loglevel = OFF, stdout-loglevel = OFF, persistence.journal.plugin = akka.persistence.journal.file-journal }
-            akkaraft.data-directory = "{{cluster.PathOf("new")}}"
+            akka-raft.data-directory = "{{cluster.PathOf("new")}}"
             akka-raft { cluster-id = plain, server-id = z, client.timeout = 60s, members { z = "akka://plain" } }
             """).WithKeyValue();
         using var system = ActorSystem.Create("plain", Raft.CreateSetup(config));

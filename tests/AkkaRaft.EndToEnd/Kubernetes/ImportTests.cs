@@ -78,7 +78,7 @@ public sealed class ImportTests : IDisposable
     [FactWith(SystemPackage.Etcd)]
     public async Task An_import_that_fails_leaves_nothing_behind_and_can_be_repeated()
     {
-        await using var cluster = await TestCluster.StartWithEtcdAsync(nodes: 1, NoElections + "akkaraft.limits.quota = 500KiB");
+        await using var cluster = await TestCluster.StartWithEtcdAsync(nodes: 1, NoElections + "akka-raft.store-limits.quota = 500KiB");
         var store = cluster.Session.KeyValue;
         (await ImportAsync(cluster, Url)).AssertRefused(1, "cannot be read", "Check the URL");
         using var etcd = await StartEtcdAsync(_folder.Path, Url);

@@ -83,7 +83,7 @@ public sealed class ProgramAdviceTests
     [RunsAdvice("KeyValueStore: limits", "ConfiguredLimits: limits")]
     public async Task A_store_over_its_quota_says_so_everywhere_and_the_advised_commands_end_that()
     {
-        const string quota = "akkaraft.limits.quota = 1KiB";
+        const string quota = "akka-raft.store-limits.quota = 1KiB";
         await using var cluster = Prepare(new TestClusterOptions { Nodes = 1, WithEtcd = true, Overrides = quota });
         var http = cluster.ServeHttp()[0];
         var etcd = new Uri(cluster.EtcdUrls[0]).Port;
@@ -102,7 +102,7 @@ public sealed class ProgramAdviceTests
 
         // The alarm is part of the state, so it outlasts a restart. A larger quota in the file changes nothing by itself.
         await cluster.KillAsync(0);
-        File.AppendAllText(cluster.Nodes[0].ConfigFile, "\nakkaraft.limits { quota = 1MiB, history-age = 90s, history-size = unlimited }");
+        File.AppendAllText(cluster.Nodes[0].ConfigFile, "\nakka-raft.store-limits { quota = 1MiB, history-age = 90s, history-size = unlimited }");
         _log.Clear();
         cluster.StartNode(0);
         var limits = await Advice.FollowAsync(await LineAsync("applies only when"), "limits");

@@ -61,7 +61,7 @@ internal sealed class LogTrial(PowerLossRecording recording, int seed, SyncFault
     {
         var config = ConfigurationFactory.ParseString(
             $$"""
-            akkaraft.data-directory = "{{directory}}"
+            akka-raft.data-directory = "{{directory}}"
             akka.persistence.journal.file-journal { directory = "{{FileJournalData.PathIn(directory)}}", segment-size = 64KiB }
             """).WithFallback(_node.Config);
         NodeData.Open(new NodeSettings(config, _node.Server, NodeJournal.Of(config)));

@@ -30,8 +30,8 @@ public sealed class NodeFileTests
     }
 
     [Theory]
-    [InlineData(false, "akkaraft.data-directory is")]
-    [InlineData(true, "akkaraft.tls is")]
+    [InlineData(false, "akka-raft.data-directory is")]
+    [InlineData(true, "akka-raft.tls is")]
     public async Task A_host_refuses_a_file_that_is_added_too_late(bool hasTls, string key)
     {
         using var authority = new TestAuthority("members");
@@ -78,7 +78,7 @@ public sealed class NodeFileTests
         var port = Ports.Free(1)[0];
         var setup = Raft.CreateSetup(Raft.LoadConfig(
             Path.Combine(Checkout.Root, "hocon", "node1.conf"),
-            $"akkaraft.data-directory={folder.Path}",
+            $"akka-raft.data-directory={folder.Path}",
             $"akka.remote.dot-netty.tcp.port={port}",
             $$"""akka-raft.members=[{ id = node1, address = "127.0.0.1:{{port}}" }]""",
             "akka-raft.client.timeout=1m",
@@ -101,13 +101,13 @@ public sealed class NodeFileTests
 
         var refusal = Assert.Throws<RaftConfigurationException>(() => Raft.CreateSetup(config));
 
-        Assert.Contains("The closest match is akkaraft.repair.", refusal.Message);
+        Assert.Contains("The closest match is akka-raft.repair.", refusal.Message);
     }
 
     [Fact]
     public async Task Two_new_directories_of_which_one_is_inside_the_other_are_refused()
     {
-        await using var nodes = new PlainNodes { Hocon = "akkaraft.state-machines.inner.data-directory = ${akkaraft.data-directory}/inner" };
+        await using var nodes = new PlainNodes { Hocon = "akka-raft.state-machines.inner.data-directory = ${akka-raft.data-directory}/inner" };
         var system = ActorSystem.Create("app", Raft.CreateSetup(Raft.LoadConfig(nodes.WriteFile(0))));
         Raft.Start(system, () => new GuestList(), RaftSettings.Of(system, "inner"));
 

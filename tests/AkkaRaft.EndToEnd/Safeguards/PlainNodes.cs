@@ -28,8 +28,8 @@ internal sealed class PlainNodes : ThreeNodes
     {
         var plugin = Journal == HostCluster.Files ? "akka.persistence.journal.plugin = akka.persistence.journal.file-journal" : "";
         _folder.File("shared.conf", $$"""
-            akkaraft.data-directory = {{HoconText.Quote($"{_folder.Path}/")}}${akka-raft.server-id}
-            akkaraft.repair = {{(Repairs ? "on" : "off")}}
+            akka-raft.data-directory = {{HoconText.Quote($"{_folder.Path}/")}}${akka-raft.server-id}
+            akka-raft.repair = {{(Repairs ? "on" : "off")}}
             akka { loggers = [], stdout-loglevel = OFF, log-dead-letters = off, coordinated-shutdown.run-by-actor-system-terminate = off }
             akka { actor.provider = remote, remote.dot-netty.tcp.hostname = "127.0.0.1" }
             akka-raft { cluster-id = {{Name}}, client.timeout = 60s, listen-before-forming = 100ms }

@@ -64,7 +64,7 @@ internal sealed class ProgramNodes : ThreeNodes
         [
             _originalFiles[node].Replace(JournalKind.Sqlite.ConfigFile(), JournalKinds.Parse(Journal).ConfigFile()),
             $"akka-raft.cluster-id = {Name}",
-            $"akkaraft.repair = {(Repairs ? "on" : "off")}",
+            $"akka-raft.repair = {(Repairs ? "on" : "off")}",
             Hocon,
         ]);
 }

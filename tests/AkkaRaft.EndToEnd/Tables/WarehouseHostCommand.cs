@@ -58,7 +58,7 @@ internal static class WarehouseHostCommand
             return options.Tls == WarehouseTls.Off ? akka : WithTls(akka, options.Certificates, options.Id);
         }
 
-        // WithRaftTls is always mutual, and akkaraft.tls takes no PFX file.
+        // WithRaftTls is always mutual, and akka-raft.tls takes no PFX file.
         var ca = new TlsFile("ca", Path.Combine(options.Certificates, "ca.pem"));
         var own = new TlsFile("certificate", Path.Combine(options.Certificates, $"{options.Id}.pfx"));
         var setup = new TlsTransportSetup(TlsIdentity.Load(new TlsFiles(ca, own, Key: null, ValidateHostName: true)), mutual: false);

@@ -84,14 +84,14 @@ public sealed class HistoryLimitTests
     }
 
     [Theory]
-    [InlineData("history = 1MiB", "The valid keys in akkaraft.limits are: history-size,")]
+    [InlineData("history = 1MiB", "The valid keys in akka-raft.store-limits are: history-size,")]
     [InlineData("history-size = much", "unlimited or a size")]
-    [InlineData("tokens = 0", "akkaraft.limits.tokens is '0'")]
+    [InlineData("tokens = 0", "akka-raft.store-limits.tokens is '0'")]
     public void A_wrong_limit_is_explained(string setting, string words) =>
         Assert.Contains(words, Assert.Throws<RaftConfigurationException>(() => Read(setting)).Message);
 
     private static KeyValueLimits? Read(string settings) =>
-        ConfiguredLimits.In(ConfigurationFactory.ParseString($"akkaraft.limits {{ {settings} }}"));
+        ConfiguredLimits.In(ConfigurationFactory.ParseString($"akka-raft.store-limits {{ {settings} }}"));
 
     private static void Overwrite(TestStore store, int times)
     {

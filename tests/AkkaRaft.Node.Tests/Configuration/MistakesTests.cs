@@ -102,14 +102,14 @@ public sealed class MistakesTests : IDisposable
     }
 
     [Theory]
-    [InlineData("""akkaraft.data-directory = "C:\data" """)]
-    [InlineData("""akkaraft.data-directory = "C:\temp\raft" """)]
-    [InlineData("""akkaraft.data-directory = "C:\users" """)]
-    [InlineData("""akkaraft.data-directory = "C:\\data\" """)]
-    [InlineData("""akkaraft.data-directory = C:\data""")]
-    [InlineData("""akkaraft.data-directory = "\\server\share" """)]
-    [InlineData("""akkaraft.data-directory = "data\node1" """)]
-    [InlineData("""akkaraft.tls { key = "tls\node1.key" }""")]
+    [InlineData("""akka-raft.data-directory = "C:\data" """)]
+    [InlineData("""akka-raft.data-directory = "C:\temp\raft" """)]
+    [InlineData("""akka-raft.data-directory = "C:\users" """)]
+    [InlineData("""akka-raft.data-directory = "C:\\data\" """)]
+    [InlineData("""akka-raft.data-directory = C:\data""")]
+    [InlineData("""akka-raft.data-directory = "\\server\share" """)]
+    [InlineData("""akka-raft.data-directory = "data\node1" """)]
+    [InlineData("""akka-raft.tls { key = "tls\node1.key" }""")]
     [InlineData("""my.database = "Data Source=D:\raft.db" """)]
     [InlineData("""include "parts\timing.conf" """)]
     [InlineData("""include "D:\cluster.conf" """)]
@@ -129,9 +129,9 @@ public sealed class MistakesTests : IDisposable
     [InlineData("\"\"\"C:\\temp\\raft\"\"\"", @"C:\temp\raft")]
     public void A_Windows_path_can_have_slashes_or_double_backslashes_or_triple_quotes(string written, string path)
     {
-        var file = NodeConfiguration.Load(_folder.File("node.conf", $"akkaraft.data-directory = {written}"));
+        var file = NodeConfiguration.Load(_folder.File("node.conf", $"akka-raft.data-directory = {written}"));
 
-        Assert.Equal(path, file.Config.GetString("akkaraft.data-directory"));
+        Assert.Equal(path, file.Config.GetString("akka-raft.data-directory"));
     }
 
     [Fact]

@@ -9,8 +9,8 @@ namespace AkkaRaft.Node.Tests.Configuration;
 public sealed class NodeSettingsTests
 {
     [Theory]
-    [InlineData("akkaraft.data-directory=", "akkaraft.data-directory is empty", "the path of a folder is expected")]
-    [InlineData("akkaraft.data-directry=data", "akkaraft.data-directry is not a setting", "akkaraft.data-directory")]
+    [InlineData("akka-raft.data-directory=", "akka-raft.data-directory is empty", "the path of a folder is expected")]
+    [InlineData("akkaraft.data-directry=data", "akkaraft.data-directry is not a setting", "akka-raft.data-directory")]
     [InlineData("akkaraft.event-loop=perhaps", "akkaraft.event-loop is 'perhaps'", "on or off is expected")]
     [InlineData("akkaraft.event-lop=off", "akkaraft.event-lop is not a setting", "akkaraft.event-loop")]
     [InlineData("akkaraft.http=on", "akkaraft.http is 'on'", "a section with port, hostname is expected")]
@@ -20,9 +20,9 @@ public sealed class NodeSettingsTests
     [InlineData("akkaraft.otlp.endpoint=collector", "akkaraft.otlp.endpoint is 'collector'", "\"http://127.0.0.1:4317\"")]
     [InlineData("akkaraft.otlp.endpont=x", "akkaraft.otlp.endpont is not a setting", "endpoint")]
     [InlineData("akkaraft.htp.port=1", "akkaraft.htp is not a setting", "akkaraft.http")]
-    [InlineData("akkaraft.tls=ca.pem", "akkaraft.tls is 'ca.pem'", "a section with ca, client-ca, crl, certificate, key, validate-host-name")]
-    [InlineData("akkaraft.tls.certficate=a.pem", "akkaraft.tls.certficate is not a setting", "certificate")]
-    [InlineData("akkaraft.tls.ca=ca.pem", "akka.remote.dot-netty.tcp.enable-ssl is off", "it must be on")]
+    [InlineData("akka-raft.tls=ca.pem", "akka-raft.tls is 'ca.pem'", "a section with ca, client-ca, crl, certificate, key, validate-host-name")]
+    [InlineData("akka-raft.tls.certficate=a.pem", "akka-raft.tls.certficate is not a setting", "certificate")]
+    [InlineData("akka-raft.tls.ca=ca.pem", "akka.remote.dot-netty.tcp.enable-ssl is off", "it must be on")]
     [InlineData("akka-raft.discovery=cluster", "akka-raft.discovery is 'cluster'", "static is expected")]
     [InlineData("akka-raft.max-command-size=16B", "akka-raft.max-command-size is '16B'", "a size from 1KiB to 2147483647B")]
     [InlineData("akka.persistence.journal.sql.connection-string=Data Source=:memory:", "string is 'Data Source=:memory:'", "a file")]
@@ -92,7 +92,7 @@ public sealed class NodeSettingsTests
 
     [Fact]
     public void A_file_may_define_keys_of_its_own() =>
-        NodeSettings.Load(File("akkaraft.postgres=Host=db", "akkaraft.ttl=5s", "akkaraft.data-directory=elsewhere"));
+        NodeSettings.Load(File("akkaraft.postgres=Host=db", "akkaraft.ttl=5s", "akka-raft.data-directory=elsewhere"));
 
     private static NodeConfiguration File(params string[] settings) =>
         NodeConfiguration.Load(Path.Combine(ClusterFiles.HoconFolder, "node1.conf"), settings);

@@ -54,19 +54,19 @@ public sealed class TlsFilesTests : IDisposable
         using var other = new TestAuthority("another CA");
         other.Issue(_tls.Folder, "node1");
         var files = new TlsFiles(Named("ca", "ca.pem"), Named("cert", "node1.pem"), Named("key", "node1.key"), ValidateHostName: true);
-        Assert.Contains("from another CA", Assert.Throws<TlsFileException>(() => NodeTls.Load(files, "127.0.0.1")).Message);
+        Assert.Contains("from another CA", Assert.Throws<TlsFileException>(() => TlsIdentity.Load(files).RequireMember("127.0.0.1")).Message);
 
         _authority.Issue(_tls.Folder, "node1", host: "elsewhere.example");
-        Assert.Contains("for another host name", Assert.Throws<TlsFileException>(() => NodeTls.Load(files, "127.0.0.1")).Message);
-        NodeTls.Load(files with { ValidateHostName = false }, "127.0.0.1");
+        Assert.Contains("for another host name", Assert.Throws<TlsFileException>(() => TlsIdentity.Load(files).RequireMember("127.0.0.1")).Message);
+        TlsIdentity.Load(files with { ValidateHostName = false }).RequireMember("127.0.0.1");
     }
 
     [Theory]
     [InlineData("akka.remote.dot-netty.tcp.enable-ssl = off", "akka.remote.dot-netty.tcp.enable-ssl is off")]
-    [InlineData("akkaraft.tls.crl = a, akka.remote.dot-netty.tcp.ssl.require-mutual-authentication = off", "when akkaraft.tls.crl is")]
-    [InlineData("akkaraft.tls.keys = a", "akkaraft.tls.keys is not a setting")]
-    [InlineData("akkaraft.tls.key = \"\"", "akkaraft.tls.key is missing")]
-    [InlineData("akkaraft.tls.validate-host-name = maybe", "akkaraft.tls.validate-host-name is 'maybe'")]
+    [InlineData("akka-raft.tls.crl = a, akka.remote.dot-netty.tcp.ssl.require-mutual-authentication = off", "when akka-raft.tls.crl is")]
+    [InlineData("akka-raft.tls.keys = a", "akka-raft.tls.keys is not a setting")]
+    [InlineData("akka-raft.tls.key = \"\"", "akka-raft.tls.key is missing")]
+    [InlineData("akka-raft.tls.validate-host-name = maybe", "akka-raft.tls.validate-host-name is 'maybe'")]
     public void A_section_that_makes_no_sense_is_refused(string setting, string refusal)
     {
         var file = NodeConfiguration.Load(Write($"{_tls.Overrides}\n{setting}").ConfigFile);
@@ -78,7 +78,7 @@ public sealed class TlsFilesTests : IDisposable
     {
         var file = NodeConfiguration.Load(Write("akka.remote.dot-netty.tcp { enable-ssl = on, ssl.certificate.path = a.pfx }").ConfigFile);
 
-        Assert.Contains("akkaraft.tls must then name the files", Assert.ThrowsAny<Exception>(() => NodeSettings.Load(file)).Message);
+        Assert.Contains("akka-raft.tls must then name the files", Assert.ThrowsAny<Exception>(() => NodeSettings.Load(file)).Message);
     }
 
     [Fact]

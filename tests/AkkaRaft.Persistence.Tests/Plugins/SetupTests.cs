@@ -302,7 +302,7 @@ public sealed class SetupTests : IAsyncLifetime
         {{AsDefault}}
         akka.actor.provider = remote
         akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{_hosts.PortOf(0)}} }
-        akkaraft.state-machines.persistence.data-directory = {{HoconText.Quote(_hosts.PathOf("data"))}}
+        akka-raft.state-machines.persistence.data-directory = {{HoconText.Quote(_hosts.PathOf("data"))}}
         akka-raft {
           server-id = a
           members { a = "127.0.0.1:{{_hosts.PortOf(0)}}" }

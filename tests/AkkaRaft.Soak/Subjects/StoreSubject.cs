@@ -54,15 +54,15 @@ internal sealed class StoreSubject(Cluster cluster) : SingleGroupSubject(cluster
             akka-raft.members = [
             {{string.Join('\n', members)}}
             ]
+            akka-raft.data-directory = {{HoconText.Quote(node.Directory)}}
+            akka-raft.store-limits.history-size = 8MiB
             akkaraft {
-              data-directory = {{HoconText.Quote(node.Directory)}}
               event-loop = {{(options.UsesEventLoop ? "on" : "off")}}
-              limits.history-size = 8MiB
               http.port = {{node.Ports.Http}}
               etcd.port = {{node.Ports.ListeningEtcd}}
-              etcd.cert-file = ${akkaraft.tls.certificate}
-              etcd.key-file = ${akkaraft.tls.key}
-              etcd.trusted-ca-file = ${akkaraft.tls.client-ca}
+              etcd.cert-file = ${akka-raft.tls.certificate}
+              etcd.key-file = ${akka-raft.tls.key}
+              etcd.trusted-ca-file = ${akka-raft.tls.client-ca}
             }
             """);
         return file;

@@ -62,6 +62,8 @@ public sealed class SettingsTableTests
         new("lease-reads", "off", "on", Switches),
         new("max-clock-drift", "0", "0.5", ["-0.1", "0.51", "NaN", "some", "\"\""]),
         new("priority", "-2147483648", "2147483647", ["high", "2147483648", "1.5", "\"\""]),
+        new("data-directory", "\"\"", "\"some/folder\"", []),
+        new("repair", "off", "on", Switches),
         new("journal-plugin-id", "\"\"", "\"akka.persistence.journal.disk\"", ["nowhere", "akka-raft"]) { IsAnyKey = true },
         new("snapshot-directory", "\"\"", "\"some/folder\"", []),
         new("snapshot-entries", "0", "2147483647", ["-1", "2147483648", "never", "\"\""]),

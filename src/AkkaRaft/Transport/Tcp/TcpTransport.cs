@@ -150,7 +150,7 @@ internal sealed class TcpTransport : AkkaTransport
         {
             throw new ConfigurationException(
                 $"{RemotePort.TlsKey} = on: AkkaRaft's transport does not read Akka's certificate settings. Call WithRaftTls, or leave out"
-                + " WithEventLoop. Without a host, set akkaraft.tls and use Raft.CreateSetup.");
+                + " WithEventLoop. Without a host, set akka-raft.tls and use Raft.CreateSetup.");
         }
 
         // Akka would dial a client to answer it, but only members are dialed.

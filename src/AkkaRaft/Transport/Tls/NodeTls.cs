@@ -8,7 +8,7 @@ namespace AkkaRaft.Transport;
 /// <summary>Reads a node's TLS settings and loads its certificate.</summary>
 internal static class NodeTls
 {
-    public const string Section = "akkaraft.tls";
+    public const string Section = "akka-raft.tls";
     private const string HostNameKey = Section + ".validate-host-name";
     private const string MutualKey = "akka.remote.dot-netty.tcp.ssl.require-mutual-authentication";
 
@@ -16,7 +16,7 @@ internal static class NodeTls
     public static TlsFiles? FilesIn(Config config)
     {
         NodeSection.Check(config, Section, "ca", "client-ca", "crl", "certificate", "key", "validate-host-name");
-        if (config.GetValue(Section) is null)
+        if (!IsSet(config))
         {
             return null;
         }
@@ -95,18 +95,12 @@ internal static class NodeTls
         }
     }
 
-    /// <summary>Loads this node's certificate, and throws if peers that trust the same CA would refuse it.</summary>
-    public static TlsIdentity Load(TlsFiles files, string? host)
-    {
-        var identity = TlsIdentity.Load(files);
-        identity.RequireMember(host ?? "");
-        return identity;
-    }
+    private static bool IsSet(Config config) => SettingsChecks.KeysOf(config, Section).Count > 0;
 
     private static void CheckSettings(ActorSystem system)
     {
         var reader = new SettingsReader(system.Settings.Config);
-        var source = reader.Config.HasPath(Section) ? Section : "WithRaftTls";
+        var source = IsSet(reader.Config) ? Section : "WithRaftTls";
         var remedy = $"Remove the setting, or {source}";
         reader.Require(reader.Switch(RemotePort.TlsKey), RemotePort.TlsKey, $"{source} needs it to be on. {remedy}");
         var usesOwnTransport = reader.Text(TcpTransport.ClassKey) == TcpTransport.ClassName;
