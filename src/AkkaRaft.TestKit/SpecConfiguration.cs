@@ -92,10 +92,8 @@ internal static class SpecConfiguration
             .WithFallback(Raft.DefaultConfig);
         if (!own.IsEmpty)
         {
-            // A mistake in a dispatcher's type is reported although the kit replaces that type, because the service would fail with it.
-            AkkaChecks.Check(whole.WithFallback(TestKitBase.DefaultConfig));
+            AkkaChecks.Check(whole);
             AkkaChecks.RefuseSerializedMessages(whole);
-            ValueForms.Check(own, "akka.test", TestKitBase.DefaultConfig.GetValue("akka.test"));
         }
 
         return Threads

@@ -3,8 +3,8 @@ using Xunit;
 namespace AkkaRaft.Testing;
 
 /// <summary>
-/// The settings of Akka, Akka.Remote and Akka.Persistence that services and their tests commonly change, and the usual mistakes in them.
-/// Each works, or is refused by name. Three theories run this table: in a node, in a host and in a spec.
+/// The settings of Akka, Akka.Remote and Akka.Persistence that services and their tests commonly change, and mistakes in those that
+/// AkkaRaft relies on. Each works, or is refused by name. Three theories run this table: in a node, in a host and in a spec.
 /// </summary>
 /// <remarks>A row that works costs a start, so it combines related settings. A refusal costs next to nothing.</remarks>
 public static class AkkaSettings
@@ -33,19 +33,6 @@ public static class AkkaSettings
             akka { logger-async-start = on, logger-formatter = "Akka.Event.DefaultLogMessageFormatter, Akka" }
             akka.loggers-dispatcher = akka.actor.internal-dispatcher
             """),
-        Refused("akka.loglevel", "WARN"),
-        Refused("akka.stdout-loglevel", "TRACE"),
-        Refused("akka.remote.log-remote-lifecycle-events", "WARN"),
-        Refused("akka.loggers", """["Akka.Logger.Serilog.SerilogLogger, Akka.Logger.Serilog"]"""),
-        Refused("akka.loggers", """["Akka.Event.DefaultLoger, Akka"]"""),
-        Refused("akka.loggers", "\"Akka.Event.DefaultLogger\""),
-        Refused("akka.logger-formatter", "\"Akka.Logger.Serilog.SerilogLogMessageFormatter, Akka.Logger.Serilog\""),
-        Refused("akka.stdout-logger-class", "\"My.Logger, My\""),
-        Refused("akka.loggers-dispatcher", "my-dispatcher"),
-        Refused("akka.log-dead-letters", "many"),
-        Refused("akka.log-dead-letters", "OFF"),
-        Refused("akka.log-config-on-start", "enabled"),
-        Refused("akka.actor.debug.receive", "1"),
 
         // Actors.
         Refused("akka.actor.serialize-creators", "on"),
@@ -53,14 +40,11 @@ public static class AkkaSettings
 
         // Akka.Remote 1.5.75 starts its own transport within ask-timeout. ApplicationLimitsTests has 1 ms, without remoting.
         new("short timeouts", "akka.actor { ask-timeout = 1s, creation-timeout = 1s, unstarted-push-timeout = 1s }"),
-        Refused("akka.actor.ask-timeout", "5 sec"),
         new("strict guardian and serialization", """
             akka.actor.guardian-supervisor-strategy = "Akka.Actor.StoppingSupervisorStrategy"
             akka.actor.serialization-settings.allow-unregistered-types = off
             akka.extensions = ["Akka.Persistence.Persistence, Akka.Persistence"]
             """),
-        Refused("akka.actor.guardian-supervisor-strategy", "\"My.Strategy, My\""),
-        Refused("akka.actor.guardian-supervisor-strategy", "\"Akka.Actor.OneForOneStrategy\""),
         new("remote provider", $$"""
             akka.actor.provider = "Akka.Remote.RemoteActorRefProvider, Akka.Remote"
             {{Tcp}} { hostname = "127.0.0.1", port = PORT }
@@ -70,7 +54,6 @@ public static class AkkaSettings
             {{Tcp}} { hostname = "127.0.0.1", port = PORT }
             """),
         Refused("akka.actor.provider", "local") with { Spec = null },
-        Refused("akka.actor.provider", "remoting"),
         new("serializer that is not there", """
             akka.actor.serializers.hyperion = "Akka.Serialization.HyperionSerializer, Akka.Serialization.Hyperion"
             akka.actor.serialization-bindings { "System.Object" = hyperion }
@@ -90,12 +73,8 @@ public static class AkkaSettings
             """),
         Refused("akka.actor.default-dispatcher.executor", "channel-executor"),
         new("task dispatcher", "akka.actor.default-dispatcher { type = TaskDispatcher, executor = task-executor }"),
-        Refused("akka.actor.default-dispatcher.type", "ForkJoin"),
-        Refused("akka.actor.default-dispatcher.executor", "fork-join"),
-        Refused("akka.actor.default-dispatcher.throughput", "high"),
         new("deque mailboxes", "akka.actor.default-mailbox.mailbox-type = \"Akka.Dispatch.UnboundedDequeBasedMailbox\""),
         Refused("akka.actor.default-mailbox.mailbox-type", "\"Akka.Dispatch.BoundedMailbox\""),
-        Refused("akka.actor.default-mailbox.mailbox-type", "\"Akka.Dispatch.NonBlockingBoundedMailbox\""),
         new("small stashes", """
             akka.actor.default-mailbox.stash-capacity = 1
             akka.actor.deployment.default.stash-capacity = 1
@@ -111,13 +90,11 @@ public static class AkkaSettings
         // The schedulers of the event loop and of the kit have no ticks.
         Refused("akka.scheduler.tick-duration", "1ms") with { Node = null, Spec = null },
         Refused("akka.scheduler.tick-duration", "1s") with { Node = null, Spec = null },
-        Refused("akka.scheduler.implementation", "\"My.Scheduler, My\""),
         new("coordinated shutdown", """
             akka.coordinated-shutdown { default-phase-timeout = 30s, run-by-clr-shutdown-hook = off, exit-clr = off }
             akka.coordinated-shutdown.phases.service-stop { timeout = 1s, recover = off }
             """),
         new("no coordinated shutdown", "akka.coordinated-shutdown { run-by-actor-system-terminate = off, terminate-actor-system = off }"),
-        Refused("akka.coordinated-shutdown.terminate-actor-system", "off"),
         Refused("akka.coordinated-shutdown.default-phase-timeout", "long"),
 
         // Remoting. A spec has none.
@@ -149,23 +126,12 @@ public static class AkkaSettings
             Host = "akka.remote.trusted-selection-paths",
         },
         Refused($"{Tcp}.applied-adapters", "[throttle]"),
-        Refused($"{Tcp}.transport-class", "\"Akka.Remote.Transport.Helios.HeliosTcpTransport, Akka.Remote\""),
         Refused($"{Tcp}.port", "70000"),
         Refused($"{Tcp}.port", "any"),
         Refused($"{Tcp}.maximum-frame-size", "4KiB"),
-        Refused($"{Tcp}.batching", "off"),
         Refused($"{Tcp}.enable-ssl", "maybe"),
-        Refused($"{Tcp}.send-buffer-size", "large"),
         Refused($"{Tcp}.maximum-frame-size", "4 megs"),
-        Refused($"{Tcp}.tcp-nodelay", "enabled"),
-        Refused("akka.remote.enabled-transports", """["akka.remote.helios.tcp"]"""),
-        Refused("akka.remote.enabled-transports", "[]"),
-        Refused("akka.remote.use-dispatcher", "my-dispatcher"),
-        Refused("akka.remote.watch-failure-detector.implementation-class", "\"My.Detector, My\""),
-        Refused("akka.remote.watch-failure-detector.threshold", "0"),
         Refused("akka.remote.transport-failure-detector.heartbeat-interval", "0s"),
-        Refused("akka.remote.retry-gate-closed-for", "5 sec"),
-        Refused("akka.remote.watch-failure-detector.threshold", "high"),
         Refused("akka.remote.artery.enabled", "on"),
 
         // Persistence.
@@ -180,7 +146,6 @@ public static class AkkaSettings
         new("the default journal starts with the system", """akka.persistence.journal.auto-start-journals = [""]"""),
         Refused("akka.persistence.max-concurrent-recoveries", "0"),
         Refused("akka.persistence.max-concurrent-recoveries", "all"),
-        Refused("akka.persistence.internal-stash-overflow-strategy", "\"My.Strategy, My\""),
         Refused("akka.persistence.journal.auto-start-journals", """["akka.persistence.journal.mongodb"]"""),
         Refused("JOURNAL.plugin-dispatcher", "my-dispatcher"),
         Refused("JOURNAL.recovery-event-timeout", "0s"),
@@ -204,12 +169,6 @@ public static class AkkaSettings
         new("test settings", """
             akka.test { timefactor = 3, single-expect-default = 10s, default-timeout = 10s, filter-leeway = 10s }
             """),
-        new("the kit's dispatcher for loggers", "akka.loggers-dispatcher = akka.test.calling-thread-dispatcher")
-        {
-            Node = "akka.loggers-dispatcher",
-            Host = "akka.loggers-dispatcher",
-        },
-        new("test timeout that is no duration", "akka.test.single-expect-default = soon") { Spec = "akka.test.single-expect-default" },
     ];
 
     public static TheoryData<string> Names => [.. Rows.Select(row => row.Name)];

@@ -124,11 +124,12 @@ internal static class PluginChecks
     /// <summary>Checks the keys that every journal has. A bad value would fail the journal's actor, and each start of the server.</summary>
     private static void CheckCommonKeys(SettingsReader reader, string plugin)
     {
-        ValueForms.Check(reader.Config, plugin, AkkaDefaults.Persistence.GetValue(FallbackSection));
         var withDispatchers = new SettingsReader(reader.Config.WithFallback(AkkaDefaults.Actor));
         AkkaChecks.RequireDispatcher(withDispatchers, KeyOf("plugin-dispatcher"));
         RequireTimeout(KeyOf("recovery-event-timeout"));
         RequireTimeout(KeyOf("circuit-breaker.call-timeout"));
+        RequireTimeout(KeyOf("circuit-breaker.reset-timeout"));
+        reader.Number(KeyOf("circuit-breaker.max-failures"));
 
         string KeyOf(string name) => reader.Config.HasPath($"{plugin}.{name}") ? $"{plugin}.{name}" : $"{FallbackSection}.{name}";
 

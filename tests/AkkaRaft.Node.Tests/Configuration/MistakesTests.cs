@@ -85,8 +85,7 @@ public sealed class MistakesTests : IDisposable
     public void A_reserved_character_needs_quotes() => Assert.Contains("Put the value in quotes", RefusalOf("contact = app@host"));
 
     [Theory]
-    [InlineData("akka.loglevel = WARN", "akka.loglevel is 'WARN', but DEBUG, INFO, WARNING, ERROR or OFF is expected")]
-    [InlineData("akka.loggers = [\"My.Logger, My\"]", "akka.loggers is [\"My.Logger, My\"], but this program has no class 'My.Logger, My'")]
+    [InlineData("akka.remote.dot-netty.tcp.enable-ssl = maybe", "enable-ssl is 'maybe', but on or off is expected")]
     [InlineData("akka.persistence.journal.sql.default.journal.table-name = events", "journal.table-name is 'events', but AkkaRaft sets up")]
     public async Task A_wrong_setting_of_Akka_in_an_included_file_exits_with_2_and_names_that_file_and_line(string setting, string expected)
     {
@@ -98,6 +97,21 @@ public sealed class MistakesTests : IDisposable
 
         Assert.Equal(2, exitCode);
         Assert.StartsWith($"akkaraft: {included}, line 2, column 1: ", errors.ToString());
+        Assert.Contains(expected, errors.ToString());
+    }
+
+    [Theory]
+    [InlineData("akka.loglevel = WARN", "WARN")]
+    [InlineData("akka.loggers = [\"My.Logger, My\"]", "My.Logger, My")]
+    public async Task A_mistake_that_only_Akka_checks_exits_with_2_and_gives_its_reason(string setting, string expected)
+    {
+        var node = _folder.File("node.conf", $"include \"node1.conf\"\n{setting}");
+        var errors = new StringWriter();
+
+        var exitCode = await CommandLine.RunAsync(["node", "--config", node], errors);
+
+        Assert.Equal(2, exitCode);
+        Assert.StartsWith($"akkaraft: {node}: Akka cannot start with these settings: ", errors.ToString());
         Assert.Contains(expected, errors.ToString());
     }
 
