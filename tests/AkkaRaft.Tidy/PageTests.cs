@@ -46,14 +46,17 @@ public partial class PageTests
         select $"{page}: {excerpt.Path} does not contain\n{excerpt.Code}");
 
     [Fact]
-    public void The_readme_quotes_the_follower_of_RaftActor()
+    public void The_readme_quotes_the_follower_and_the_leader_of_RaftActor()
     {
-        var follower = Assert.Single(Excerpts.In(Repository.Read("README.md")), excerpt => excerpt.Path.EndsWith("/RaftActor.cs"));
+        var behaviors = Excerpts.In(Repository.Read("README.md")).Where(excerpt => excerpt.Path.EndsWith("/RaftActor.cs")).ToList();
 
-        Assert.StartsWith("private void Follower()", follower.Code);
-        Assert.True(follower.MatchesItsFile);
-        Assert.False((follower with { Code = follower.Code.Replace("Follower", "Leader") }).MatchesItsFile);
+        Assert.Equal(["private void Follower()", "private void Leader()"], behaviors.Select(behavior => behavior.Code.Split('\n')[0]));
+        Assert.False((behaviors[0] with { Code = behaviors[0].Code.Replace("Follower", "Leader") }).MatchesItsFile);
     }
+
+    [Fact]
+    public void The_architecture_has_at_most_1500_words() =>
+        Assert.InRange(Regex.Count(Repository.Read("docs/internals/architecture.md"), @"\S+"), 1, 1500);
 
     private static IEnumerable<string> DeadLinks(string path, string text)
     {
