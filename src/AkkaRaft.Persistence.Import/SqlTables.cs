@@ -169,8 +169,8 @@ internal sealed class SqlTables
         return config.GetConfig(plugin);
     }
 
-    /// <summary>Whether a table exists with all its columns. The providers have no common error code for that.</summary>
-    private static async Task<bool> CanReadAsync<TRow>(AkkaPersistenceDataConnectionFactory connections, CancellationToken cancellation)
+    /// <summary>Whether a table exists with all its columns.</summary>
+    private async Task<bool> CanReadAsync<TRow>(AkkaPersistenceDataConnectionFactory connections, CancellationToken cancellation)
         where TRow : class
     {
         using var database = connections.GetConnection();
@@ -179,10 +179,25 @@ internal sealed class SqlTables
             await database.GetTable<TRow>().Take(1).ToListAsync(cancellation).ConfigureAwait(false);
             return true;
         }
-        catch (DbException missing) when (!missing.IsTransient)
+        catch (DbException missing) when (MeansMissing(missing))
         {
             return false;
         }
+    }
+
+    /// <summary>
+    /// The providers have no common error code for a missing table or column. If a lock or a timeout counted as one, the import would leave
+    /// out tags or highest numbers, and its verification would not notice.
+    /// </summary>
+    private bool MeansMissing(DbException failure)
+    {
+        if (_journal.ProviderName.StartsWith(ProviderName.SQLite, StringComparison.OrdinalIgnoreCase))
+        {
+            return failure.Message.Contains("no such ", StringComparison.Ordinal);
+        }
+
+        // These are the codes of PostgreSQL and of MySQL. SQL Server's driver has none.
+        return failure.SqlState is { } state ? state is "42P01" or "42703" or "42S02" or "42S22" : !failure.IsTransient;
     }
 
     private static Proto.EventKey KeyOf(string persistenceId, long number) => new() { PersistenceId = persistenceId, SequenceNr = number };

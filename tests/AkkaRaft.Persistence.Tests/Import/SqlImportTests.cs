@@ -246,6 +246,20 @@ public sealed class SqlImportTests : IAsyncLifetime
         }
     }
 
+    [Fact]
+    public async Task A_table_that_cannot_be_read_is_not_taken_for_a_missing_one()
+    {
+        await FillAsync();
+
+        // This fails as a lock does, but only for one table, and without a wait.
+        await ExecuteAsync("CREATE VIEW journal_metadata AS SELECT 'ann' AS persistence_id, abs(-9223372036854775808) AS sequence_number");
+        var system = await StartStoreAsync();
+
+        var failure = await Assert.ThrowsAsync<SqliteException>(() => SqlImport.RunAsync(system));
+
+        Assert.Contains("overflow", failure.Message);
+    }
+
     private async Task FillAsync(string hocon = "", Func<Writer, Task>? more = null)
     {
         var old = await _hosts.StartAsync(1, akka => akka.WithSqlite(Database, hocon));
