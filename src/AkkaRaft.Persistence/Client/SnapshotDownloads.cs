@@ -24,7 +24,10 @@ internal sealed class SnapshotDownloads
         }
 
         List<Task<ByteString?>> reads = [];
-        await AwaitTurnAsync(store, cancellation).ConfigureAwait(false);
+
+        // Akka does not cancel a load when its recovery times out. A late one would only waste the link.
+        const string advice = "Start the actor again. To avoid this, lower akka.persistence.max-concurrent-recoveries.";
+        await store.AwaitTurnAsync(_turn, "downloads", advice, cancellation).ConfigureAwait(false);
         try
         {
             for (var part = 1; part < snapshot.Parts && !reads.Exists(read => read.IsFaulted); part++)
@@ -39,24 +42,6 @@ internal sealed class SnapshotDownloads
         }
 
         return await Task.WhenAll(reads).ConfigureAwait(false);
-    }
-
-    /// <summary>Akka does not cancel a load when its recovery times out. A late one would only waste the link.</summary>
-    private async Task AwaitTurnAsync(StoreClient store, CancellationToken cancellation)
-    {
-        var maxWait = store.ImportId.Length > 0 ? Timeout.InfiniteTimeSpan : store.Settings.Timeout;
-        using var timeout = new CancellationTokenSource(maxWait, store.Raft.TimeProvider);
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
-        try
-        {
-            await _turn.AcquireAsync(deadline.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
-        {
-            throw new TimeoutException(
-                $"The snapshot has waited {maxWait.TotalSeconds} seconds for the downloads of others. Start the actor again."
-                + " To avoid this, lower akka.persistence.max-concurrent-recoveries.");
-        }
     }
 
     private async Task<ByteString?> ReadAsync(StoreClient store, Proto.PartKey key, CancellationToken cancellation)

@@ -12,6 +12,9 @@ internal sealed record WholeSnapshot(long SequenceNr, long Timestamp, Proto.Payl
 /// <summary>Saves, loads and deletes snapshots. Each can take several requests.</summary>
 internal static class SnapshotTransfer
 {
+    /// <summary>With one part for each round trip, a larger snapshot could outlast the breaker's timeout on a long link.</summary>
+    private const int LargeBytes = 8 << 20;
+
     /// <summary>Returns criteria that match all snapshots of an id.</summary>
     public static Proto.SnapshotCriteria AllOf(string persistenceId) =>
         new() { PersistenceId = persistenceId, MaxSequenceNr = long.MaxValue, MaxTimestamp = long.MaxValue };
@@ -21,6 +24,7 @@ internal static class SnapshotTransfer
         : StoreLimits.WhyInvalid(persistenceId, RowOf(whole));
 
     /// <exception cref="ArgumentException">The snapshot is too large.</exception>
+    /// <exception cref="TimeoutException">The earlier uploads take too long.</exception>
     public static async Task SaveSnapshotAsync(this StoreClient store, string id, WholeSnapshot whole, CancellationToken cancellation)
     {
         if (WhyInvalid(id, whole) is { } why)
@@ -28,14 +32,17 @@ internal static class SnapshotTransfer
             throw new ArgumentException($"The snapshot {whole.SequenceNr} of '{id}' cannot be stored: {why}.");
         }
 
-        await store.Uploads.AcquireAsync(cancellation).ConfigureAwait(false);
+        var isLarge = whole.Payload.Data.Length > LargeBytes;
+        var turns = isLarge ? store.LargeUploads : store.Uploads;
+        const string advice = "It was not stored. Save fewer or smaller snapshots, and check the servers' disks and links.";
+        await store.AwaitTurnAsync(turns, "uploads", advice, cancellation).ConfigureAwait(false);
         try
         {
-            await UploadAsync(store, id, whole, cancellation).ConfigureAwait(false);
+            await UploadAsync(store, id, whole, atOnce: isLarge ? StoreClient.MaxUploads : 1, cancellation).ConfigureAwait(false);
         }
         finally
         {
-            store.Uploads.Release();
+            turns.Release();
         }
     }
 
@@ -85,19 +92,27 @@ internal static class SnapshotTransfer
         }
     }
 
-    private static async Task UploadAsync(StoreClient store, string id, WholeSnapshot whole, CancellationToken cancellation)
+    /// <summary>The first part opens the upload, and the last one makes it visible. The others may commit in any order.</summary>
+    private static async Task UploadAsync(StoreClient store, string id, WholeSnapshot whole, int atOnce, CancellationToken cancellation)
     {
-        var rest = whole.Payload.Data.Memory;
+        var bytes = whole.Payload.Data.Memory;
         var snapshot = RowOf(whole);
         snapshot.Upload = $"{Guid.NewGuid():N}";
-        snapshot.Parts = Math.Max(1, (rest.Length + StoreLimits.PageBytes - 1) / StoreLimits.PageBytes);
-        for (var part = 0; part < snapshot.Parts; part++)
+        snapshot.Parts = Math.Max(1, (bytes.Length + StoreLimits.PageBytes - 1) / StoreLimits.PageBytes);
+        var last = snapshot.Parts - 1;
+        int[][] rounds = last == 0 ? [[0]] : [[0], .. Enumerable.Range(1, last - 1).Chunk(atOnce), [last]];
+        foreach (var parts in rounds)
         {
             cancellation.ThrowIfCancellationRequested();
+            await Task.WhenAll(parts.Select(SendAsync)).ConfigureAwait(false);
+        }
+
+        Task SendAsync(int part)
+        {
+            var rest = bytes[(part * StoreLimits.PageBytes)..];
             var data = UnsafeByteOperations.UnsafeWrap(rest[..Math.Min(rest.Length, StoreLimits.PageBytes)]);
-            rest = rest[data.Length..];
             var save = new Proto.SavePart { PersistenceId = id, Snapshot = snapshot, Part = part, Data = data };
-            await store.ProposeAsync(new Proto.Command { SavePart = save }).ConfigureAwait(false);
+            return store.ProposeAsync(new Proto.Command { SavePart = save });
         }
     }
 

@@ -22,6 +22,9 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
     /// <summary>Limits concurrent uploads of snapshots. Events wait behind their parts, so a burst would stop other actors.</summary>
     public Permits Uploads { get; } = new(MaxUploads);
 
+    /// <summary>Large snapshots are uploaded one after the other, each with <see cref="MaxUploads"/> parts at once.</summary>
+    public Permits LargeUploads { get; } = new(1);
+
     public SnapshotDownloads Downloads { get; } = new();
 
     public SeenDeletions Deletions { get; private init; } = new();
@@ -99,6 +102,26 @@ internal sealed record StoreClient(RaftClient Raft, RaftClientSettings Settings)
     {
         var empty = await ReadAsync(new Proto.Read { PersistenceId = persistenceId }, cancellation).ConfigureAwait(false);
         return empty.End;
+    }
+
+    /// <summary>
+    /// Acquires a permit for the transfer of a snapshot. Without a limit on the wait, each transfer of a long queue would begin just before
+    /// its caller gives up, and none would finish. An import has no such deadline.
+    /// </summary>
+    /// <exception cref="TimeoutException">The earlier transfers take too long.</exception>
+    public async Task AwaitTurnAsync(Permits turns, string transfers, string advice, CancellationToken cancellation)
+    {
+        var maxWait = ImportId.Length > 0 ? Timeout.InfiniteTimeSpan : Settings.Timeout;
+        using var timeout = new CancellationTokenSource(maxWait, Raft.TimeProvider);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
+        try
+        {
+            await turns.AcquireAsync(deadline.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
+        {
+            throw new TimeoutException($"The snapshot has waited {maxWait.TotalSeconds} seconds for the {transfers} of others. {advice}");
+        }
     }
 
     /// <summary>

@@ -4,14 +4,18 @@ using AkkaRaft.Persistence.Store;
 namespace AkkaRaft.Persistence.Client;
 
 /// <summary>
-/// Sends one command at a time, with all the writes that have arrived meanwhile. A command costs far more than an event in it. Thread-safe.
+/// Sends one command at a time, with all the writes that have arrived meanwhile. A command costs far more than an event in it. Only full
+/// commands do not wait for each other. Thread-safe.
 /// </summary>
 /// <remarks>
-/// The queue has at most one write for each persistence id, and an outage empties it after the client's timeout. Continuations run on the
-/// completing thread, which keeps them in a spec's virtual time. So no task may be completed under the lock.
+/// Each persistence id has at most one open write, so commands may commit in any order. Continuations run on the completing thread, which
+/// keeps them in a spec's virtual time. So no task may be completed under the lock.
 /// </remarks>
 internal sealed class WriteBatcher(StoreClient store)
 {
+    /// <summary>One command for each round trip would use little of a long link. One megabyte can then be on its way.</summary>
+    public const int MaxSenders = 4;
+
     /// <summary>A batch with fewer writes means a light load, which should never wait.</summary>
     private const int MinBusyBatch = 8;
 
@@ -23,19 +27,21 @@ internal sealed class WriteBatcher(StoreClient store)
 
     private readonly Lock _gate = new();
     private readonly Queue<Waiting> _waiting = [];
-    private bool _isSending;
+    private long _waitingBytes;
+    private int _senders;
 
     /// <summary>Completes when <see cref="_expected"/> writes are waiting.</summary>
     private TaskCompletionSource? _gathered;
     private int _expected;
 
-    /// <summary>Why the last command has failed, or null. A store with a full disk still answers reads.</summary>
+    /// <summary>Why the last write has failed, or null. A store with a full disk still answers reads.</summary>
     public Exception? LastFailure { get; private set; }
 
     /// <exception cref="WriteConflictException">The write does not continue its history.</exception>
+    /// <exception cref="TimeoutException">The earlier writes take too long.</exception>
     public Task WriteAsync(Proto.Write write)
     {
-        var waiting = new Waiting(write, StoreLimits.StoredBytesOf(write));
+        var waiting = new Waiting(write, StoreLimits.StoredBytesOf(write), store.Raft.TimeProvider.GetTimestamp());
         if (Enqueue(waiting, out var gathered))
         {
             _ = SendAllAsync();
@@ -50,10 +56,15 @@ internal sealed class WriteBatcher(StoreClient store)
     {
         using var scope = _gate.EnterScope();
         _waiting.Enqueue(waiting);
+        _waitingBytes += waiting.StoredBytes;
         gathered = _waiting.Count >= _expected ? _gathered : null;
-        var wasSending = _isSending;
-        _isSending = true;
-        return !wasSending;
+        if (_senders == 0 || (_senders < MaxSenders && _waitingBytes > StoreLimits.PageBytes))
+        {
+            _senders++;
+            return true;
+        }
+
+        return false;
     }
 
     private async Task SendAllAsync()
@@ -76,6 +87,24 @@ internal sealed class WriteBatcher(StoreClient store)
 
                 batch.ForEach(waiting => waiting.Outcome.TrySetException(failure));
             }
+
+            FailLate();
+        }
+    }
+
+    /// <summary>
+    /// Akka's breaker would give up on these writes before their answers. If they were sent anyway, each later one would be late too, and
+    /// no actor would get a confirmation as long as the failed ones try again.
+    /// </summary>
+    private void FailLate()
+    {
+        while (TakeLate() is { } late)
+        {
+            var failure = new TimeoutException(
+                $"The write was not stored. It has waited {store.Settings.Timeout.TotalSeconds} seconds for this node's earlier writes."
+                + " Write less at once, and check the servers' disks and links.");
+            LastFailure = failure;
+            late.Outcome.SetException(failure);
         }
     }
 
@@ -110,20 +139,40 @@ internal sealed class WriteBatcher(StoreClient store)
         return _gathered?.Task ?? Task.CompletedTask;
     }
 
-    /// <summary>Takes the writes for the next command. A large write is sent alone. If there are none, sending ends.</summary>
+    /// <summary>Takes the writes for the next command. A large write is sent alone. If there are none, this sender ends.</summary>
     private List<Waiting> TakeBatch()
     {
         using var scope = _gate.EnterScope();
         List<Waiting> batch = [];
         long bytes = 0;
-        while (_waiting.TryPeek(out var next) && (batch.Count == 0 || bytes + next.StoredBytes <= StoreLimits.PageBytes))
+
+        // Several large writes at once would hold up the heartbeats on a narrow link.
+        var isNeeded = _senders == 1 || (_waitingBytes > StoreLimits.PageBytes && _waiting.Peek().StoredBytes <= StoreLimits.PageBytes);
+        while (isNeeded && _waiting.TryPeek(out var next) && (batch.Count == 0 || bytes + next.StoredBytes <= StoreLimits.PageBytes))
         {
             batch.Add(_waiting.Dequeue());
             bytes += next.StoredBytes;
         }
 
-        _isSending = batch.Count > 0;
+        _waitingBytes -= bytes;
+        if (batch.Count == 0)
+        {
+            _senders--;
+        }
+
         return batch;
+    }
+
+    private Waiting? TakeLate()
+    {
+        using var scope = _gate.EnterScope();
+        if (!_waiting.TryPeek(out var oldest) || store.Raft.TimeProvider.GetElapsedTime(oldest.ArrivedAt) < store.Settings.Timeout)
+        {
+            return null;
+        }
+
+        _waitingBytes -= oldest.StoredBytes;
+        return _waiting.Dequeue();
     }
 
     private List<Waiting> TakeAll()
@@ -131,10 +180,11 @@ internal sealed class WriteBatcher(StoreClient store)
         using var scope = _gate.EnterScope();
         List<Waiting> all = [.. _waiting];
         _waiting.Clear();
+        _waitingBytes = 0;
         return all;
     }
 
-    private sealed record Waiting(Proto.Write Write, long StoredBytes)
+    private sealed record Waiting(Proto.Write Write, long StoredBytes, long ArrivedAt)
     {
         public TaskCompletionSource Outcome { get; } = new();
     }
