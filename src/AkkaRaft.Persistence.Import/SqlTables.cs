@@ -196,8 +196,10 @@ internal sealed class SqlTables
             return failure.Message.Contains("no such ", StringComparison.Ordinal);
         }
 
-        // These are the codes of PostgreSQL and of MySQL. SQL Server's driver has none.
-        return failure.SqlState is { } state ? state is "42P01" or "42703" or "42S02" or "42S22" : !failure.IsTransient;
+        // These are the codes of PostgreSQL and of MySQL. SQL Server's driver has its codes only in a property of its own.
+        return failure.SqlState is { } state
+            ? state is "42P01" or "42703" or "42S02" or "42S22"
+            : failure.GetType().GetProperty("Number")?.GetValue(failure) is 207 or 208;
     }
 
     private static Proto.EventKey KeyOf(string persistenceId, long number) => new() { PersistenceId = persistenceId, SequenceNr = number };

@@ -29,7 +29,8 @@ internal static class PluginHealth
         }
         catch (OperationCanceledException)
         {
-            var why = $"The store has not answered within {Timeout.TotalSeconds} seconds. Check that a majority of its servers runs.";
+            var why = $"The store has not answered within {Timeout.TotalSeconds} seconds."
+                + " Check that a majority of its servers runs, and that their disks and links keep up with the load.";
             return new PersistenceHealthCheckResult(PersistenceHealthStatus.Unhealthy, why);
         }
         catch (Exception failure) when (failure is RaftRequestException or RaftConfigurationException or InvalidOperationException)
