@@ -24,7 +24,7 @@ internal static class RemotePort
         reader.Number(PendingKey);
     }
 
-    public static bool HasTls(Config config) => config.GetBoolean(TlsKey);
+    public static bool HasTls(Config config) => SwitchReader.Of(config, TlsKey, byDefault: false);
 
     /// <summary>Returns the setting that lets anyone in, or null if callers need a valid certificate.</summary>
     public static InsecureSetting? WhyOpen(Config config)

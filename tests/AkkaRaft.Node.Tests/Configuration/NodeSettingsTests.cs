@@ -10,7 +10,7 @@ public sealed class NodeSettingsTests
 {
     [Theory]
     [InlineData("akka-raft.data-directory=", "akka-raft.data-directory is empty", "the path of a folder is expected")]
-    [InlineData("akkaraft.data-directry=data", "akkaraft.data-directry is not a setting", "akka-raft.data-directory")]
+    [InlineData("akka-raft.data-directry=data", "akka-raft.data-directry is not a setting", "akka-raft.data-directory")]
     [InlineData("akkaraft.event-loop=perhaps", "akkaraft.event-loop is 'perhaps'", "on or off is expected")]
     [InlineData("akkaraft.event-lop=off", "akkaraft.event-lop is not a setting", "akkaraft.event-loop")]
     [InlineData("akkaraft.http=on", "akkaraft.http is 'on'", "a section with port, hostname is expected")]
