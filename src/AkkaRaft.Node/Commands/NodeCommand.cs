@@ -11,7 +11,7 @@ internal static class NodeCommand
 {
     public static Command Create()
     {
-        var stopWithParent = Parameters.Flag(NodeHost.StopWithParent, "Stop when standard input ends.");
+        var stopWithParent = Parameters.Flag(NodeRunner.StopWithParent, "Stop when standard input ends.");
         var command = new Command("node", "Runs one node until Ctrl-C or SIGTERM.") { stopWithParent };
         var node = new NodeOptions().AddTo(command);
         command.SetAction(parsed => RunAsync(node.Read(parsed), parsed.GetValue(stopWithParent)));
@@ -22,6 +22,6 @@ internal static class NodeCommand
     {
         using var errors = QueuedOutput.ForErrors();
         using var output = QueuedOutput.ForOutput();
-        return await NodeHost.RunAsync(file, stopWithParent);
+        return await NodeRunner.RunAsync(file, stopWithParent);
     }
 }

@@ -15,7 +15,7 @@ internal sealed class NodeProcess : IDisposable
     {
         Node = node;
         var settings = node.Settings.SelectMany(setting => new[] { "--set", setting });
-        string[] words = [.. ThisProgram(), "node", "--config", node.ConfigFile, NodeHost.StopWithParent, .. settings];
+        string[] words = [.. ThisProgram(), "node", "--config", node.ConfigFile, NodeRunner.StopWithParent, .. settings];
         var start = new ProcessStartInfo(words[0], words.Skip(1))
         {
             RedirectStandardInput = true,

@@ -101,7 +101,7 @@ internal class AkkaRaftCluster : BenchmarkCluster
     }
 
     protected override (string Program, IReadOnlyList<string> Arguments) CommandOf(int node) =>
-        (System.Program, ["node", "--config", _files[node], Node.Hosting.NodeHost.StopWithParent]);
+        (System.Program, ["node", "--config", _files[node], Node.Hosting.NodeRunner.StopWithParent]);
 
     /// <summary>Returns the settings of <c>hocon/tls.conf</c> for a node, or nothing without TLS.</summary>
     private string TlsHocon(string node) => Certificates is not { } files ? "" : $$"""

@@ -30,7 +30,7 @@ internal sealed class LocalNodes(int count) : IAsyncDisposable
         var file = ClusterFiles.Write(_folder.Path, Ports, _folder.Path, "test", overrides)[node].ConfigFile;
         var configuration = NodeConfiguration.Load(file);
         var stop = new CancellationTokenSource();
-        _running[node] = new RunningNode(Task.Run(() => NodeHost.RunAsync(configuration, stop.Token)), stop);
+        _running[node] = new RunningNode(Task.Run(() => NodeRunner.RunAsync(configuration, stop.Token)), stop);
         return _running[node].Ended;
     }
 

@@ -13,7 +13,7 @@ using AkkaRaft.Transport;
 namespace AkkaRaft.Node.Hosting;
 
 /// <summary>Runs one node. It starts its server as a user's node does, and adds the program's listeners.</summary>
-internal static class NodeHost
+internal static class NodeRunner
 {
     /// <summary>The option that makes a node stop when <c>akkaraft cluster</c> exits or is killed.</summary>
     public const string StopWithParent = "--stop-with-parent";
