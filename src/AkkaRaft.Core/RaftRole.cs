@@ -1,5 +1,3 @@
-using AkkaRaft.Core.Membership;
-
 namespace AkkaRaft.Core;
 
 /// <summary>The roles of a server (Raft paper, section 5.1; dissertation, section 9.6).</summary>

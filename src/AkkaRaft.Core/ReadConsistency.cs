@@ -1,5 +1,3 @@
-using AkkaRaft.Core.Membership;
-
 namespace AkkaRaft.Core;
 
 /// <summary>Which writes a read must see, and which server answers it.</summary>

@@ -1,12 +1,9 @@
-using Akka;
 using Akka.Actor;
-using Akka.Configuration;
 using Akka.DependencyInjection;
 using Akka.Event;
 using Akka.Hosting;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.FileSystem;
 using AkkaRaft.Server;
 using AkkaRaft.Settings;
 using AkkaRaft.StateMachines;

@@ -1,7 +1,5 @@
 using Akka.Actor;
 using Akka.Hosting;
-using Akka.Remote.Transport.DotNetty;
-using AkkaRaft.Settings;
 using AkkaRaft.Transport;
 
 namespace AkkaRaft.Hosting;

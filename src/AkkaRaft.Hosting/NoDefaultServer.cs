@@ -1,6 +1,5 @@
 using Akka.Actor;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Engine;
 using AkkaRaft.Messages;
 
 namespace AkkaRaft.Hosting;

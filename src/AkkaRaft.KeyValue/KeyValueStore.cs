@@ -1,6 +1,5 @@
 using Akka.Configuration;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Engine;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Client;

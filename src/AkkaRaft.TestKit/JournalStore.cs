@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Persistence;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.TestKit.Time;
 

@@ -2,7 +2,6 @@ using System.Runtime.ExceptionServices;
 using Akka.Actor;
 using Akka.TestKit;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;

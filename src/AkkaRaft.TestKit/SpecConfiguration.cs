@@ -1,6 +1,5 @@
 using Akka.Configuration;
 using Akka.Dispatch;
-using Akka.TestKit;
 using AkkaRaft.Core;
 using AkkaRaft.Settings;
 using AkkaRaft.TestKit.Time;

@@ -2,7 +2,6 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Data;
-using AkkaRaft.FileSystem;
 using AkkaRaft.Server;
 using AkkaRaft.TestKit.Time;
 using AkkaRaft.Wire;

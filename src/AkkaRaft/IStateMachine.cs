@@ -1,5 +1,4 @@
 using AkkaRaft.Core;
-using AkkaRaft.Core.Engine;
 
 namespace AkkaRaft;
 

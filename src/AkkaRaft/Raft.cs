@@ -8,17 +8,13 @@ using Akka.Remote;
 using Akka.Remote.Serialization;
 using Akka.Util;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
-using AkkaRaft.FileSystem;
 using AkkaRaft.Messages;
 using AkkaRaft.Server;
 using AkkaRaft.Settings;
-using AkkaRaft.StateMachines;
-using AkkaRaft.Transport;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft;

@@ -5,7 +5,6 @@ using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using AkkaRaft.Core;
 using AkkaRaft.Data;
-using AkkaRaft.FileSystem;
 using AkkaRaft.Journal;
 using AkkaRaft.Settings;
 

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Engine;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 

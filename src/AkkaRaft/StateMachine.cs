@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using System.Runtime.Serialization;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Engine;
 using AkkaRaft.StateMachines;
 using AkkaRaft.Wire.Json;
 

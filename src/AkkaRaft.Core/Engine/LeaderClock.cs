@@ -1,7 +1,5 @@
 using AkkaRaft.Core.Replicated;
 
-using AkkaRaft.Core.Engine;
-
 namespace AkkaRaft.Core.Engine;
 
 /// <summary>

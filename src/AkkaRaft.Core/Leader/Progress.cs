@@ -1,5 +1,4 @@
 using AkkaRaft.Core.Admission;
-using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Snapshots;
 

@@ -1,5 +1,3 @@
-using AkkaRaft.Core.Engine;
-
 namespace AkkaRaft.Core.Membership;
 
 /// <summary>Configuration changes as pure functions (dissertation, chapter 4).</summary>

@@ -1,4 +1,3 @@
-using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Core.Replicated;

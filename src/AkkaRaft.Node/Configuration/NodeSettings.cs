@@ -1,13 +1,11 @@
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using AkkaRaft.Data;
-using AkkaRaft.FileSystem;
 using AkkaRaft.Journal.Files;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Wire;
 using AkkaRaft.Node.Connection;
-using AkkaRaft.Node.Errors;
 using AkkaRaft.Settings;
 using AkkaRaft.Transport;
 

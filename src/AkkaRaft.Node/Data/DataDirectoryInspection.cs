@@ -1,5 +1,4 @@
 using AkkaRaft.Data;
-using AkkaRaft.FileSystem;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Terminal;
 using AkkaRaft.Sharding.Hosting;

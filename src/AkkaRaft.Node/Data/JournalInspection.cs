@@ -1,5 +1,4 @@
 using AkkaRaft.Data;
-using AkkaRaft.FileSystem;
 using AkkaRaft.Journal;
 using AkkaRaft.Node.Errors;
 

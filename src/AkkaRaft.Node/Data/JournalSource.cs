@@ -1,4 +1,3 @@
-using AkkaRaft.FileSystem;
 using AkkaRaft.Journal;
 using AkkaRaft.Journal.Files;
 using AkkaRaft.Journal.Sqlite;

@@ -1,5 +1,4 @@
 using AkkaRaft.Data;
-using AkkaRaft.FileSystem;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Errors;

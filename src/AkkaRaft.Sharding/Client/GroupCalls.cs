@@ -1,7 +1,6 @@
 using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Identity;
-using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Messages;
 using AkkaRaft.Sharding.Links;

@@ -1,6 +1,5 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Membership;
-using AkkaRaft.Server;
 using AkkaRaft.Sharding.Placement;
 
 namespace AkkaRaft.Sharding.Decisions;

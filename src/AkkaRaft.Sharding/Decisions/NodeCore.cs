@@ -1,6 +1,5 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Links;
-using AkkaRaft.Server;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Wire.Proto;
 

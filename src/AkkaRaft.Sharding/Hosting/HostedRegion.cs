@@ -6,7 +6,6 @@ using Akka.DependencyInjection;
 using Akka.Event;
 using Akka.Hosting;
 using AkkaRaft.Client;
-using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Hosting;

@@ -4,13 +4,11 @@ using Akka.Event;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.FileSystem;
-using AkkaRaft.Hosting;
 using AkkaRaft.Messages;
 using AkkaRaft.Server;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Journal;
 using AkkaRaft.Sharding.Links;
-using AkkaRaft.Sharding.Node;
 using AkkaRaft.Sharding.Placement;
 
 namespace AkkaRaft.Sharding.Hosting;

@@ -2,12 +2,10 @@ using System.Runtime.Serialization;
 using Akka.Actor;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.FileSystem;
 using AkkaRaft.Journal;
 using AkkaRaft.Settings;
 using AkkaRaft.Sharding.Journal;
 using AkkaRaft.Sharding.Links;
-using AkkaRaft.Sharding.Node;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Replicas;
 

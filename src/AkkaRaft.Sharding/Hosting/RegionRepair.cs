@@ -2,7 +2,6 @@ using System.Runtime.Serialization;
 using Akka;
 using Akka.Actor;
 using AkkaRaft.Data;
-using AkkaRaft.FileSystem;
 using AkkaRaft.Messages;
 using AkkaRaft.Settings;
 using AkkaRaft.Sharding.Journal;

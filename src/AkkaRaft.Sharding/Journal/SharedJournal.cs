@@ -5,7 +5,6 @@ using Akka.Persistence;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
-using AkkaRaft.FileSystem;
 using AkkaRaft.Journal;
 using AkkaRaft.Server;
 using AkkaRaft.Sharding.Wire;

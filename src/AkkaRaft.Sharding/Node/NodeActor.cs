@@ -7,7 +7,6 @@ using AkkaRaft.Core.Messages;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
-using AkkaRaft.FileSystem;
 using AkkaRaft.Messages;
 using AkkaRaft.Server;
 using AkkaRaft.Sharding.Client;

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Server;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Transport;
 

@@ -1,5 +1,4 @@
 using AkkaRaft.Core;
-using AkkaRaft.Core.Engine;
 using AkkaRaft.Sharding.Wire;
 using Google.Protobuf;
 using Proto = AkkaRaft.Sharding.Wire.Proto;

@@ -5,7 +5,6 @@ using AkkaRaft.Core.Admission;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.FileSystem;
 using AkkaRaft.Server;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Links;

@@ -4,7 +4,6 @@ using Akka.Configuration;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
-using AkkaRaft.FileSystem;
 using AkkaRaft.Journal;
 using AkkaRaft.Messages;
 

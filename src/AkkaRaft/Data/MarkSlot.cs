@@ -2,7 +2,6 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Replicated;
-using AkkaRaft.FileSystem;
 
 namespace AkkaRaft.Data;
 

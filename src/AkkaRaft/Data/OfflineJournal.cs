@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
-using AkkaRaft.FileSystem;
 using AkkaRaft.Journal;
 
 namespace AkkaRaft.Data;

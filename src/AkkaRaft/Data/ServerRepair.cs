@@ -1,6 +1,5 @@
 using Akka.Actor;
 using AkkaRaft.Core;
-using AkkaRaft.FileSystem;
 using AkkaRaft.Settings;
 using AkkaRaft.Tables;
 using AkkaRaft.Transport;

@@ -1,5 +1,3 @@
-using AkkaRaft.FileSystem;
-
 namespace AkkaRaft.Data;
 
 /// <summary>Compares the format of stored entries with that of the state machine's code.</summary>

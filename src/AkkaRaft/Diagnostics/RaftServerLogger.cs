@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;

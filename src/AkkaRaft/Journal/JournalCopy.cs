@@ -1,7 +1,6 @@
 using System.Data.Common;
 using Akka.Actor.Setup;
 using Akka.Configuration;
-using AkkaRaft.FileSystem;
 
 namespace AkkaRaft.Journal;
 

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Persistence;
-using AkkaRaft.FileSystem;
 
 namespace AkkaRaft.Journal;
 

@@ -2,7 +2,6 @@ using System.Globalization;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Engine;
 
 namespace AkkaRaft.Settings;
 

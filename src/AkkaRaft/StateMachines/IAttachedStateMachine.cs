@@ -1,6 +1,5 @@
 using Akka.Configuration;
 using AkkaRaft.Data;
-using AkkaRaft.FileSystem;
 using AkkaRaft.Messages;
 using AkkaRaft.Transport;
 

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Engine;
 using AkkaRaft.Wire.Json;
 
 namespace AkkaRaft.StateMachines;

@@ -6,7 +6,6 @@ using System.Text.Json;
 using Akka.Actor;
 using Akka.Serialization;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;

@@ -1,6 +1,5 @@
 using System.Runtime.Serialization;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;

@@ -2,7 +2,6 @@ using System.Net.Security;
 using AkkaRaft.Etcd.Proto;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
-using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Errors;
 using Google.Protobuf;
 using Grpc.Core;

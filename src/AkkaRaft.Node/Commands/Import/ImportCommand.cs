@@ -4,7 +4,6 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.Node.Commands.Common;
-using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Terminal;
 

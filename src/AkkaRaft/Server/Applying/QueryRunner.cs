@@ -1,12 +1,10 @@
 using System.Runtime.Serialization;
 using Akka.Actor;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Engine;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Settings;
 using AkkaRaft.StateMachines;
-using AkkaRaft.Transport;
 
 namespace AkkaRaft.Server;
 

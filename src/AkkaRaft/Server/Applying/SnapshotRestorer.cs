@@ -1,5 +1,4 @@
 using AkkaRaft.Core;
-using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Data;

@@ -9,10 +9,8 @@ using AkkaRaft.Core.Replicated;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
-using AkkaRaft.FileSystem;
 using AkkaRaft.Messages;
 using AkkaRaft.StateMachines;
-using AkkaRaft.Transport;
 
 namespace AkkaRaft.Server;
 

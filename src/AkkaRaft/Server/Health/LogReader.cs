@@ -1,6 +1,5 @@
 using System.Text;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
 using AkkaRaft.StateMachines;

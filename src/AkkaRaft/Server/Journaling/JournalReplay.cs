@@ -1,7 +1,6 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Data;
-using AkkaRaft.FileSystem;
 using AkkaRaft.Messages;
 
 namespace AkkaRaft.Server;

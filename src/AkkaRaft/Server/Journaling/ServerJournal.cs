@@ -4,7 +4,6 @@ using AkkaRaft.Core.Engine;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
-using AkkaRaft.Wire;
 
 namespace AkkaRaft.Server;
 

@@ -3,7 +3,6 @@ using Akka.Actor;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Admission;
-using AkkaRaft.Core.Engine;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 using AkkaRaft.Settings;

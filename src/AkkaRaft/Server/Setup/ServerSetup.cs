@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.FileSystem;
 using AkkaRaft.Messages;
 
 namespace AkkaRaft.Server;
