@@ -132,6 +132,8 @@ public static class AkkaSettings
         Refused($"{Tcp}.enable-ssl", "maybe"),
         Refused($"{Tcp}.maximum-frame-size", "4 megs"),
         Refused("akka.remote.transport-failure-detector.heartbeat-interval", "0s"),
+        Refused("akka.remote.transport-failure-detector.acceptable-heartbeat-pause", "long"),
+        Refused("akka.remote.untrusted-mode", "maybe"),
         Refused("akka.remote.artery.enabled", "on"),
 
         // Persistence.

@@ -89,7 +89,7 @@ internal static class AkkaChecks
             "Akka's guardians cannot start with a bounded mailbox. Remove this setting, and give your own actors one with WithMailbox");
 
         reader.Require(
-            !HasTicks(reader.Config) || reader.Time(TickKey) >= ShortestTick,
+            reader.Time(TickKey) >= ShortestTick || !HasTicks(reader.Config),
             TickKey,
             $"Akka's scheduler needs at least {SettingsReader.ToText(ShortestTick)}");
 
@@ -103,9 +103,11 @@ internal static class AkkaChecks
         RequirePort($"{Tcp}.port");
         RequirePort($"{Tcp}.public-port");
         reader.Switch(RemotePort.TlsKey);
+        reader.Switch(RemoteGuards.UntrustedKey);
 
         // Akka.Remote would start with a bad value, and each connection between the servers would fail.
         reader.Time("akka.remote.transport-failure-detector.heartbeat-interval", maxDays: 365);
+        reader.Time("akka.remote.transport-failure-detector.acceptable-heartbeat-pause", maxDays: 365);
 
         // Akka.Remote would hang while it starts.
         var adapters = SettingsChecks.KeysOf(config, "akka.remote.adapters");

@@ -322,7 +322,7 @@ internal static class SettingsChecks
     };
 
     private static bool HasProvider(SettingsReader reader, string name) =>
-        reader.Config.GetString(ProviderKey, "local").Contains(name, StringComparison.OrdinalIgnoreCase);
+        reader.Text(ProviderKey).Contains(name, StringComparison.OrdinalIgnoreCase);
 
     private static Address AddressOf(RaftMember member) => ActorPath.Parse(member.ServerPath).Address;
 

@@ -97,7 +97,7 @@ public sealed class NodeFileTests
     [Fact]
     public void A_misspelt_key_of_a_safeguard_is_refused()
     {
-        var config = Raft.LoadConfig(Path.Combine(Checkout.Root, "hocon", "node1.conf"), "akkaraft.repiar=off");
+        var config = Raft.LoadConfig(Path.Combine(Checkout.Root, "hocon", "node1.conf"), "akka-raft.repiar=off");
 
         var refusal = Assert.Throws<RaftConfigurationException>(() => Raft.CreateSetup(config));
 
