@@ -8,7 +8,7 @@ public class SendWindowTests
     private const int MinBytes = 4 * PartBytes;
     private const int MaxBytes = 8 << 20;
 
-    private readonly SendWindow _window = new(MinBytes, MaxBytes, queueDelay: TimeSpan.FromMilliseconds(150));
+    private SendWindow _window = new(MinBytes, MaxBytes, queueDelay: TimeSpan.FromMilliseconds(150));
     private TimeSpan _now;
     private long _sent;
 
@@ -45,6 +45,15 @@ public class SendWindowTests
         _window.Reset();
         Transfer(150, 0.1);
         Assert.Equal(MinBytes, _window.LimitBytes);
+    }
+
+    [Fact]
+    public void Without_a_slow_start_the_queue_of_a_stall_is_not_taken_for_distance()
+    {
+        _window = new SendWindow(MinBytes, MaxBytes, queueDelay: TimeSpan.FromSeconds(3), slowStart: false);
+        Transfer(1, 0.01);
+
+        Assert.InRange(Transfer(1, 0.5).LongestQueue.TotalSeconds, 2, 3.5);
     }
 
     /// <summary>Sends for 30 s through a link with an unlimited queue, and returns how much of its capacity was used.</summary>

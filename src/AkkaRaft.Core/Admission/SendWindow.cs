@@ -65,8 +65,9 @@ internal sealed class SendWindow(long minBytes, long maxBytes, TimeSpan queueDel
     private void Resize(long deliveredBytes, TimeSpan roundTrip)
     {
         // The smallest window causes hardly any queue, so its round trip also shows that a link has become longer. The cap is for
-        // transfers that share a link: each would take the others' queue for distance, and add its own.
-        if (roundTrip < _baseRoundTrip || LimitBytes <= minBytes)
+        // transfers that share a link: each would take the others' queue for distance, and add its own. Without a slow start, the first
+        // parts fill the link, so the queue would be taken for distance too. The whole round trip then counts as delay.
+        if (slowStart && (roundTrip < _baseRoundTrip || LimitBytes <= minBytes))
         {
             _baseRoundTrip = roundTrip < 2 * queueDelay ? roundTrip : 2 * queueDelay;
         }
