@@ -66,6 +66,7 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
         {
             EventHandlers = [.. servers.HandlersOf(this).Select(each => each.Create(services))],
         };
+        settings = settings with { Repairs = options.Repair && settings.Repairs };
         var first = CreateFirst(system, services);
         RequireSnapshots(settings, first);
         if (options.Journal is null)

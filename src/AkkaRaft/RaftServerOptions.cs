@@ -182,7 +182,6 @@ public sealed record RaftServerOptions : IJournalOptions
         .Add("akka-raft.discovery", Discovery)
         .Add("akka-raft.discovery-role", DiscoveryRole)
         .Add("akka-raft.allow-plaintext", AllowPlaintext)
-        .Add("akka-raft.repair", Repair ? null : false)
         .Add("akka-raft.snapshot-directory", SnapshotDirectory)
         .Add("akka-raft.backup-directory", BackupDirectory)
         .Add("akka-raft.backup-interval", BackupInterval)

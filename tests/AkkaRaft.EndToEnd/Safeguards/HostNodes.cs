@@ -73,14 +73,20 @@ internal class HostNodes : ThreeNodes
 
     protected string AddressOf(int node) => $"127.0.0.1:{Hosts.PortOf(node)}";
 
-    protected virtual void AddServers(AkkaConfigurationBuilder akka, int node) => akka.WithRaft<GuestList>(raft =>
+    protected virtual void AddServers(AkkaConfigurationBuilder akka, int node)
     {
-        raft.ClusterId = Name;
-        raft.ServerId = IdOf(node);
-        raft.Repair = Repairs;
-        raft.RestoreFrom = node == 0 ? RestoreFrom : null;
-        raft.RecoverFrom = node == 0 ? RecoverFrom : null;
-        raft.AddMembers(All.Select(member => $"{IdOf(member)}={AddressOf(member)}"));
-        WithJournal(raft, node);
-    });
+        akka.WithRaft<GuestList>(raft =>
+        {
+            raft.ClusterId = Name;
+            raft.ServerId = IdOf(node);
+            raft.Repair = Repairs;
+            raft.RestoreFrom = node == 0 ? RestoreFrom : null;
+            raft.RecoverFrom = node == 0 ? RecoverFrom : null;
+            raft.AddMembers(All.Select(member => $"{IdOf(member)}={AddressOf(member)}"));
+            WithJournal(raft, node);
+        });
+
+        // A copy of the shipped file has this line. It must not override the option.
+        akka.AddHocon("akka-raft.repair = on", HoconAddMode.Prepend);
+    }
 }
