@@ -16,6 +16,13 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server, RaftJour
 {
     public const string DashboardKey = "dashboard";
 
+    /// <summary>
+    /// The program handles the signals, because its etcd API must stop before its server. The server has stopped by the time of Akka's
+    /// phase, so that timeout is not meant to limit it.
+    /// </summary>
+    private static readonly Config OwnShutdown = ConfigurationFactory.ParseString(
+        "akka.coordinated-shutdown { run-by-clr-shutdown-hook = off, phases.before-actor-system-terminate.timeout = 1h }");
+
     /// <summary>The configuration for <see cref="Raft.CreateSetup"/>, which adds the journal itself.</summary>
     public Config ForSetup { get; private init; } = Config;
 
@@ -28,7 +35,9 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server, RaftJour
         try
         {
             SettingsChecks.RefuseUnknownKeys(file.Config);
-            var own = NodeRemoting.AddTo(file.Config).WithRaftGuards().WithKeyValue().WithFallback(FileJournal.DefaultConfig);
+            var own = NodeRemoting.AddTo(file.Config).WithRaftGuards().WithKeyValue()
+                .WithFallback(FileJournal.DefaultConfig)
+                .WithFallback(OwnShutdown);
             CheckOwnSections(own);
             RequireDataDirectory(own);
             var journal = NodeJournal.Of(own);

@@ -94,6 +94,11 @@ public sealed class NodeSettingsTests
     public void A_file_may_define_keys_of_its_own() =>
         NodeSettings.Load(File("akkaraft.postgres=Host=db", "akkaraft.ttl=5s", "akka-raft.data-directory=elsewhere"));
 
+    /// <summary>Akka's hook would end the actor system during the start, and stop the server while the etcd API still needs it.</summary>
+    [Fact]
+    public void Akka_leaves_the_signals_to_the_program() =>
+        Assert.False(NodeSettings.Load(File()).ForSetup.GetBoolean("akka.coordinated-shutdown.run-by-clr-shutdown-hook", @default: true));
+
     private static NodeConfiguration File(params string[] settings) =>
         NodeConfiguration.Load(Path.Combine(ClusterFiles.HoconFolder, "node1.conf"), settings);
 }
