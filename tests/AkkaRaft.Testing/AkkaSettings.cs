@@ -96,6 +96,7 @@ public static class AkkaSettings
             """),
         new("no coordinated shutdown", "akka.coordinated-shutdown { run-by-actor-system-terminate = off, terminate-actor-system = off }"),
         Refused("akka.coordinated-shutdown.default-phase-timeout", "long"),
+        Refused("akka.coordinated-shutdown.phases.before-actor-system-terminate.timeout", "long"),
 
         // Remoting. A spec has none.
         new("the platform's buffers", $"{Tcp} {{ send-buffer-size = 0b, receive-buffer-size = 0b }}"),

@@ -168,10 +168,13 @@ internal static class NodeRunner
         catch (Exception cause)
         {
             // Only Akka has run so far, with the user's settings. This is a mistake in one that has no check of its own.
-            var why = cause.GetBaseException().Message;
+            var why = InnermostOf(cause).Message;
             throw new RaftConfigurationException($"{file.Name}: Akka cannot start with these settings: {why}", cause);
         }
     }
+
+    /// <summary><c>GetBaseException</c> stops at the first exception within an <see cref="AggregateException"/>.</summary>
+    private static Exception InnermostOf(Exception failure) => failure.InnerException is { } inner ? InnermostOf(inner) : failure;
 
     private static Address AddressOf(ActorSystem system) => ((ExtendedActorSystem)system).Provider.DefaultAddress;
 

@@ -18,6 +18,7 @@ internal static class AkkaChecks
     public static readonly TimeSpan ShortestTick = TimeSpan.FromMilliseconds(10);
 
     private const string SchedulerKey = "akka.scheduler.implementation";
+    private const string StopTimeoutKey = "akka.coordinated-shutdown.phases.before-actor-system-terminate.timeout";
 
     // DotNetty's transport refuses smaller frames.
     private const int SmallestFrameBytes = 32_000;
@@ -95,6 +96,10 @@ internal static class AkkaChecks
 
         // A server stops during the coordinated shutdown.
         reader.Time("akka.coordinated-shutdown.default-phase-timeout", maxDays: 365);
+        if (reader.Config.HasPath(StopTimeoutKey))
+        {
+            reader.Time(StopTimeoutKey, maxDays: 365);
+        }
     }
 
     private static void CheckTransport(SettingsReader reader, bool hasRemoting)

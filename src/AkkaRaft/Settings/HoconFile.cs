@@ -50,8 +50,24 @@ internal class HoconFile
     public static string Quote(string text) => $"\"{text.Replace("\\", "\\\\").Replace("\"", "\\\"")}\"";
 
     /// <summary>Where a key, or its nearest enclosing object, was last set.</summary>
-    public string PlaceOf(string key) =>
-        _places.GetValueOrDefault(key)?.Place ?? (key.Contains('.') ? PlaceOf(key[..key.LastIndexOf('.')]) : Name);
+    public string PlaceOf(string key)
+    {
+        // A section may have been written only as a part of a longer key, such as akkaraft.tls in akkaraft.tls.crl.
+        var written = _places.GetValueOrDefault(key)
+            ?? _places.FirstOrDefault(each => each.Key.StartsWith($"{key}.", StringComparison.Ordinal)).Value;
+        return written?.Place ?? PlaceOfSection(key);
+    }
+
+    private string PlaceOfSection(string key)
+    {
+        if (!key.Contains('.'))
+        {
+            return Name;
+        }
+
+        var section = key[..key.LastIndexOf('.')];
+        return _places.GetValueOrDefault(section)?.Place ?? PlaceOfSection(section);
+    }
 
     /// <summary>Adds to a refusal where its settings come from.</summary>
     public RaftConfigurationException WithPlaces(RaftConfigurationException refusal)

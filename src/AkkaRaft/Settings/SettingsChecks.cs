@@ -38,6 +38,9 @@ internal static class SettingsChecks
     /// <summary>The keys of the section <c>akkaraft</c>, which only the program reads.</summary>
     public static readonly IReadOnlyList<string> ProgramKeys = ["event-loop", "http", "otlp", "dashboard", "etcd"];
 
+    /// <summary>The command that changes <c>akka-raft.store-limits</c> is <c>akkaraft limits</c>, so these are easy to write.</summary>
+    private static readonly string[] MisnamedLimits = ["akkaraft.limits", "akka-raft.limits"];
+
     /// <summary>The sections that a named state machine cannot have for itself.</summary>
     private static readonly string[] OncePerSystem = ["tls", "store-limits"];
 
@@ -131,9 +134,9 @@ internal static class SettingsChecks
             throw WrongSection($"akkaraft.{ours}", $"akka-raft.{ours}");
         }
 
-        if (KeysOf(config, "akkaraft").Contains("limits"))
+        if (MisnamedLimits.FirstOrDefault(config.HasPath) is { } limits)
         {
-            throw WrongSection("akkaraft.limits", "akka-raft.store-limits");
+            throw new RaftConfigurationException(limits, "Write akka-raft.store-limits instead.");
         }
 
         if (KeysOf(config, "akka-raft").Intersect(ProgramKeys).FirstOrDefault() is { } programs)

@@ -86,8 +86,9 @@ public sealed class MistakesTests : IDisposable
 
     [Theory]
     [InlineData("akka.remote.dot-netty.tcp.enable-ssl = maybe", "enable-ssl is 'maybe', but on or off is expected")]
+    [InlineData("akkaraft.tls.crl = crl.pem", "It is in the wrong section. Write akka-raft.tls instead.")]
     [InlineData("akka.persistence.journal.sql.default.journal.table-name = events", "journal.table-name is 'events', but AkkaRaft sets up")]
-    public async Task A_wrong_setting_of_Akka_in_an_included_file_exits_with_2_and_names_that_file_and_line(string setting, string expected)
+    public async Task A_wrong_setting_in_an_included_file_exits_with_2_and_names_that_file_and_line(string setting, string expected)
     {
         var included = _folder.File("included.conf", $"# A comment.\n{setting}");
         var node = _folder.File("node.conf", "include \"node1.conf\"\ninclude \"included.conf\"");
@@ -102,6 +103,7 @@ public sealed class MistakesTests : IDisposable
 
     [Theory]
     [InlineData("akka.loglevel = WARN", "WARN")]
+    [InlineData("akka.remote.dot-netty.tcp.connection-timeout = 3x", "3x")]
     [InlineData("akka.loggers = [\"My.Logger, My\"]", "My.Logger, My")]
     public async Task A_mistake_that_only_Akka_checks_exits_with_2_and_gives_its_reason(string setting, string expected)
     {

@@ -15,6 +15,7 @@ public sealed class SectionTests
     [InlineData("akkaraft.server-id = node1", "akka-raft.server-id")]
     [InlineData("akkaraft.state-machines.orders.data-directory = orders", "akka-raft.state-machines")]
     [InlineData("akkaraft.limits.quota = 1GiB", "akka-raft.store-limits")]
+    [InlineData("akka-raft.limits.quota = 1GiB", "akka-raft.store-limits")]
     [InlineData("akka-raft.etcd.port = 2379", "akkaraft.etcd")]
     [InlineData("akka-raft.state-machines.orders.tls.ca = ca.crt", "akka-raft.tls")]
     public void A_key_in_the_wrong_section_is_refused_with_the_right_one(string setting, string right)
