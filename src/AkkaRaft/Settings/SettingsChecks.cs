@@ -325,7 +325,7 @@ internal static class SettingsChecks
     };
 
     private static bool HasProvider(SettingsReader reader, string name) =>
-        reader.Text(ProviderKey).Contains(name, StringComparison.OrdinalIgnoreCase);
+        reader.Config.GetString(ProviderKey)?.Contains(name, StringComparison.OrdinalIgnoreCase) == true;
 
     private static Address AddressOf(RaftMember member) => ActorPath.Parse(member.ServerPath).Address;
 
