@@ -67,7 +67,7 @@ public sealed class MutationTests(ITestOutputHelper output)
 
     private static void CopySources(string target)
     {
-        string[] folders = ["src", "hocon", "tests/AkkaRaft.Soak", "tests/AkkaRaft.Testing"];
+        string[] folders = ["src", "build", "hocon", "tests/AkkaRaft.Soak", "tests/AkkaRaft.Testing"];
         var sources = folders
             .SelectMany(folder => Directory.GetFiles(Path.Combine(Checkout.Root, folder), "*", SearchOption.AllDirectories))
             .Concat(Directory.GetFiles(Checkout.Root))

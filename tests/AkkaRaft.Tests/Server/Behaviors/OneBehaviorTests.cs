@@ -55,6 +55,7 @@ public sealed class OneBehaviorTests
     private static async Task BuildMutantAsync(string copy)
     {
         var sources = FilesBelow(Path.Combine(Checkout.Root, "src"))
+            .Concat(FilesBelow(Path.Combine(Checkout.Root, "build")))
             .Concat(Directory.GetFiles(Checkout.Root))
             .Select(file => Path.GetRelativePath(Checkout.Root, file))
             .Where(file => !file.Contains("/bin/") && !file.Contains("/obj/") && file != ".git");
