@@ -8,6 +8,9 @@ using Grpc.Core;
 namespace AkkaRaft.EndToEnd.KeyValue;
 
 /// <summary>The rule of docs/guide/tuning.md: a node needs 384 MiB, plus three times its state.</summary>
+/// <remarks>These tests run alone. Next to another cluster under load, the puts of a flood can exceed etcd's request timeout.</remarks>
+[Collection(nameof(MemoryTests))]
+[CollectionDefinition(nameof(MemoryTests), DisableParallelization = true)]
 [Trait("Lane", "nightly-large-tables")]
 public sealed class MemoryTests
 {
