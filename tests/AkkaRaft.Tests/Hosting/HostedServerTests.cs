@@ -8,7 +8,6 @@ using AkkaRaft.Hosting;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Testing;
 using AkkaRaft.Tests.Client;
-using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -30,11 +29,7 @@ public sealed class HostedServerTests : IDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("akkaraft-host-").FullName;
 
-    public void Dispose()
-    {
-        SqliteConnection.ClearAllPools();
-        Directory.Delete(_folder, recursive: true);
-    }
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
     public async Task A_server_starts_first_with_its_options_and_services_and_a_fault_makes_it_unhealthy()

@@ -6,7 +6,6 @@ using AkkaRaft.Core.Engine;
 using AkkaRaft.Hosting;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Testing;
-using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -21,11 +20,7 @@ public sealed class SeveralStateMachinesTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("akkaraft-several-").FullName;
     private readonly IReadOnlyList<int> _ports = Ports.Free(2);
 
-    public void Dispose()
-    {
-        SqliteConnection.ClearAllPools();
-        Directory.Delete(_folder, recursive: true);
-    }
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
     public async Task Each_has_its_own_cluster_client_and_checks_and_a_failed_one_harms_no_other()

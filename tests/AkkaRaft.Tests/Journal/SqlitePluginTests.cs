@@ -86,6 +86,7 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
     [Fact]
     public void The_statements_of_a_write_are_compiled_only_once()
     {
+        // The pool must keep this handle, so no test in this project may call SqliteConnection.ClearAllPools.
         var handle = InPool(connection => connection.Handle!);
         handle.enable_sqlite3_next_stmt(true);
 
