@@ -30,7 +30,9 @@ public sealed class DashboardFixture : IAsyncLifetime, IDisposable
         }
 
         var ports = Ports.Free(4);
-        var nodes = ClusterFiles.Write(_folder.Path, [.. ports.Take(3)], _folder.Path, "dashboard");
+
+        // The page does not retry a proposal, so an unplanned election would reject it.
+        var nodes = ClusterFiles.Write(_folder.Path, [.. ports.Take(3)], _folder.Path, "dashboard", TestCluster.NoElections);
         _dashboard = await ClusterDashboard.StartAsync(nodes, ports[3]);
         _cluster = Launcher.Start(() => LocalCluster.Start(_dashboard.Nodes, (_, _) => { }));
         _dashboard.Watch(_cluster);

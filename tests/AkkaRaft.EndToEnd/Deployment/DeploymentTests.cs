@@ -143,7 +143,7 @@ public sealed class DeploymentTests : IDisposable
     /// <summary>Creates each file's objects in a namespace that warns about pods that are not restricted.</summary>
     private static async Task<List<List<JsonNode>>> CreateAllAsync(params string[] files)
     {
-        await using var store = await TestCluster.StartWithEtcdAsync(nodes: 1, EtcdTools.NoElections);
+        await using var store = await TestCluster.StartWithEtcdAsync(nodes: 1, TestCluster.NoElections);
         using var kubernetes = await KubeApiServer.StartAsync(store.EtcdUrls);
         await kubernetes.CreateAsync(
             "/api/v1/namespaces", "metadata: { name: shop, labels: { pod-security.kubernetes.io/warn: restricted } }");

@@ -9,7 +9,7 @@ public sealed class Etcd3GatewayTests(ITestOutputHelper output)
     [FactWith(SystemPackage.Etcd3Gateway)]
     public async Task The_tests_of_the_Python_client_etcd3gw_pass_unchanged()
     {
-        await using var cluster = await TestCluster.StartWithEtcdAsync(nodes: 1, EtcdTools.NoElections);
+        await using var cluster = await TestCluster.StartWithEtcdAsync(nodes: 1, TestCluster.NoElections);
 
         output.WriteLine(await EtcdTools.PythonAsync("run_etcd3gw.py", $"{new Uri(cluster.EtcdUrls[0]).Port}"));
 

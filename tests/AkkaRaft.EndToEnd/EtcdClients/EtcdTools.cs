@@ -5,9 +5,6 @@ namespace AkkaRaft.EndToEnd.EtcdClients;
 
 internal static class EtcdTools
 {
-    /// <summary>Keeps a busy machine from causing an election, for clients that do not retry.</summary>
-    public const string NoElections = "akka-raft { election-timeout-min = 3s, election-timeout-max = 5s }\n";
-
     public static string FileOf(string name) => Path.Combine(AppContext.BaseDirectory, "EtcdClients", name);
 
     public static Task<CommandLineRun> TryEtcdctlAsync(string endpoints, params string[] arguments) =>

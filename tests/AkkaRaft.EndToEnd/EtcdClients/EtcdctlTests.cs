@@ -11,7 +11,7 @@ public sealed class EtcdctlTests(ITestOutputHelper output)
     [Trait("Lane", "nightly-etcd")]
     public async Task Every_command_gives_the_output_and_exit_code_of_etcd_except_for_the_known_differences()
     {
-        await using var cluster = await TestCluster.StartWithEtcdAsync(nodes: 3, NoElections);
+        await using var cluster = await TestCluster.StartWithEtcdAsync(nodes: 3, TestCluster.NoElections);
         cluster.StartJoiningNode();
         var peers = cluster.Contacts.Select(contact => $"http://127.0.0.1:{new Uri(contact).Port}");
 
@@ -26,7 +26,7 @@ public sealed class EtcdctlTests(ITestOutputHelper output)
         using var folder = new TemporaryFolder();
         var file = Path.Combine(folder.Path, "snapshot.db");
         string lease;
-        await using (var lost = await TestCluster.StartWithEtcdAsync(nodes: 1, NoElections))
+        await using (var lost = await TestCluster.StartWithEtcdAsync(nodes: 1, TestCluster.NoElections))
         {
             var url = lost.EtcdUrls[0];
             lease = (await EtcdctlAsync(url, "lease", "grant", "3600")).Split(' ')[1];
@@ -36,7 +36,8 @@ public sealed class EtcdctlTests(ITestOutputHelper output)
             await EtcdctlAsync(url, "--user=root:secret", "snapshot", "save", file);
         }
 
-        await using var restored = TestCluster.Prepare(new TestClusterOptions { Nodes = 1, WithEtcd = true, Overrides = NoElections });
+        await using var restored = TestCluster.Prepare(
+            new TestClusterOptions { Nodes = 1, WithEtcd = true, Overrides = TestCluster.NoElections });
         (await CommandLineRun.RunAsync("restore", file, "--config", restored.Nodes[0].ConfigFile)).AssertSucceeded();
         restored.StartNode(0);
         await restored.WaitForEtcdAsync(0);
@@ -56,7 +57,7 @@ public sealed class EtcdctlTests(ITestOutputHelper output)
         using var tls = new TestTls(authority);
         other.Issue(tls.Folder, "untrusted");
         authority.Issue(tls.Folder, "expired", expired: true);
-        var overrides = NoElections + $"""
+        var overrides = TestCluster.NoElections + $"""
             akkaraft.etcd.cert-file = "{tls.FileOf("node1.pem")}"
             akkaraft.etcd.key-file = "{tls.FileOf("node1.key")}"
             akkaraft.etcd.trusted-ca-file = "{tls.FileOf("ca.pem")}"

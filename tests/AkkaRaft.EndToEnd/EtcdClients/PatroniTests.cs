@@ -21,7 +21,7 @@ public sealed class PatroniTests(ITestOutputHelper output)
     {
         // Patroni 3.0 lists the members before it logs in.
         var forPatroni = password is null ? "" : "akkaraft.etcd.allow-anonymous-status = on";
-        await using var store = await TestCluster.StartWithEtcdAsync(nodes: 3, $"{EtcdTools.NoElections}\n{forPatroni}");
+        await using var store = await TestCluster.StartWithEtcdAsync(nodes: 3, $"{TestCluster.NoElections}\n{forPatroni}");
         string[] setup =
         [
             "user add root:change-me", $"user add patroni:{password}", "role add patroni",

@@ -42,7 +42,7 @@ public sealed class RecordedCasesTests : IDisposable
     [Fact]
     public async Task A_new_node_responds_like_etcd_except_for_the_known_differences()
     {
-        await using var cluster = await TestCluster.StartWithEtcdAsync(nodes: 1, EtcdTools.NoElections);
+        await using var cluster = await TestCluster.StartWithEtcdAsync(nodes: 1, TestCluster.NoElections);
         _http.BaseAddress = new Uri(cluster.EtcdUrls[0]);
         var cases = JsonNode.Parse(File.ReadAllText(EtcdTools.FileOf("cases.json")))!["cases"]!.AsArray();
 

@@ -44,6 +44,9 @@ internal sealed record TestClusterOptions
 /// <summary>Real node processes, each with its own data.</summary>
 internal sealed class TestCluster : IAsyncDisposable
 {
+    /// <summary>Keeps a busy machine from causing an election, for clients that do not retry.</summary>
+    public const string NoElections = "akka-raft { election-timeout-min = 3s, election-timeout-max = 5s }\n";
+
     /// <summary>Small enough that tests fill many of them.</summary>
     private const string SmallSegments = "akka.persistence.journal.file-journal.segment-size = 256KiB\n";
 

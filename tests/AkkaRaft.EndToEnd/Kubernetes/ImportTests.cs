@@ -59,7 +59,7 @@ public sealed class ImportTests : IDisposable
             await EtcdctlAsync(url, [.. client, .. command.Split(' ')]);
         }
 
-        await using var cluster = await TestCluster.StartWithEtcdAsync(nodes: 1, NoElections);
+        await using var cluster = await TestCluster.StartWithEtcdAsync(nodes: 1, TestCluster.NoElections);
         string[] options = ["--etcd-cacert", client[1], "--etcd-cert", client[3], "--etcd-key", client[5]];
         (await ImportAsync(cluster, url, options)).AssertRefused(1, "user name is empty", "Pass --etcd-user");
         var endpoints = $"127.0.0.1:{_ports[1]},{url}";
@@ -78,7 +78,8 @@ public sealed class ImportTests : IDisposable
     [FactWith(SystemPackage.Etcd)]
     public async Task An_import_that_fails_leaves_nothing_behind_and_can_be_repeated()
     {
-        await using var cluster = await TestCluster.StartWithEtcdAsync(nodes: 1, NoElections + "akka-raft.store-limits.quota = 500KiB");
+        await using var cluster = await TestCluster.StartWithEtcdAsync(
+            nodes: 1, TestCluster.NoElections + "akka-raft.store-limits.quota = 500KiB");
         var store = cluster.Session.KeyValue;
         (await ImportAsync(cluster, Url)).AssertRefused(1, "cannot be read", "Check the URL");
         using var etcd = await StartEtcdAsync(_folder.Path, Url);
