@@ -3,7 +3,6 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using AkkaRaft.EndToEnd.EtcdClients;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Testing;
