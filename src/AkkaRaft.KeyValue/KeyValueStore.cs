@@ -206,6 +206,8 @@ public sealed class KeyValueStore
 
     void IAttachedStateMachine.CheckSettings(Config config) => ConfiguredLimits.In(config);
 
+    void IAttachedStateMachine.FollowFormat(Func<int> format) => State.ClusterFormat = format;
+
     void IAttachedStateMachine.Attach(LocalServer server)
     {
         _commands = server.Commands;

@@ -50,7 +50,7 @@ public static class RaftRegionData
         return new RegionDataReport(found.Region, replicas, found.Problems);
 
         Task<RegionInspection> ReadOnceAsync() =>
-            JournalCopy.ReadAsync(journal, identity.Server, isInUse, source => RegionInspection.OfAsync(path, identity, source));
+            JournalReading.ReadAsync(journal, identity.Server, isInUse, source => RegionInspection.OfAsync(path, identity, source));
     }
 }
 

@@ -134,7 +134,11 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     {
         const long history = 1;
         var incarnations = Servers.Take(_founders).Select((id, index) => KeyValuePair.Create(id, index + 1L)).ToList();
-        var members = new ClusterConfiguration(Servers.Take(_founders), [], [], [], [], incarnations) { History = history };
+        var members = new ClusterConfiguration(Servers.Take(_founders), [], [], [], [], incarnations)
+        {
+            History = history,
+            Format = ClusterFormat.Latest,
+        };
         List<object> events =
         [
             new JournalOwner(SpecConfiguration.ClusterId, server) { Incarnation = members.Incarnations[server] },

@@ -3,6 +3,7 @@ using Akka.Util;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Identity;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Wire;
 using Google.Protobuf;
@@ -153,6 +154,12 @@ public sealed record RaftStatus : ISurrogated
 
     /// <summary>The latest version of the state machine that this server's code supports.</summary>
     public int LatestVersion { get; init; } = 1;
+
+    /// <inheritdoc cref="ClusterConfiguration.Format" />
+    public int Format { get; init; } = ClusterFormat.Base;
+
+    /// <summary>The latest format that this server's version of AkkaRaft reads.</summary>
+    public int LatestFormat { get; init; } = ClusterFormat.Base;
 
     /// <summary>The number of the state machine's timers that have yet to fire.</summary>
     public long PendingTimers { get; init; }

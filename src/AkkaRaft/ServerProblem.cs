@@ -133,4 +133,7 @@ public enum ProblemKind
 
     /// <summary>A file for TLS has changed, but cannot be used. What the node loaded before stays in use.</summary>
     CertificateNotLoaded,
+
+    /// <summary>A member runs a version of AkkaRaft with an older format. See <see cref="RaftStatus.Format"/>.</summary>
+    MixedFormats,
 }

@@ -142,9 +142,10 @@ public sealed class ArchitectureTests
         Assembly.Load("AkkaRaft.TestKit").GetReferencedAssemblies(),
         reference => reference.Name!.Contains("xunit", StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>The folders within <c>Transport</c> only sort its files, and may use each other.</summary>
-    private static string FolderOf(string path) =>
-        path.StartsWith("src/AkkaRaft/Transport/") ? "AkkaRaft.Transport" : path["src/".Length..path.LastIndexOf('/')].Replace('/', '.');
+    /// <summary>The folders within <c>Transport</c> and <c>Data</c> only sort their files, and may use each other.</summary>
+    private static string FolderOf(string path) => path.Split('/') is ["src", "AkkaRaft", ("Transport" or "Data") and var folder, ..]
+        ? $"AkkaRaft.{folder}"
+        : path["src/".Length..path.LastIndexOf('/')].Replace('/', '.');
 
     private static string FolderOf(IType type) =>
         ServerFolders.GetValueOrDefault(type.FullName.Split('+', '`')[0]) ?? type.Namespace?.FullName ?? "";

@@ -75,6 +75,9 @@ internal sealed class ProtocolView(
     /// <summary>The latest configuration in the log, committed or not (dissertation, section 4.1).</summary>
     public ClusterConfiguration Configuration => state.Configuration;
 
+    /// <inheritdoc cref="ServerState.MaxFormat" />
+    public int MaxFormat => state.MaxFormat;
+
     /// <summary>The history id, or 0 if the server has no data. Every message carries it.</summary>
     public long History => state.History.Id;
 

@@ -22,7 +22,13 @@ internal sealed record MessageReceived(TimeSpan Now, RaftMessage Message) : Raft
 
     /// <summary>The history that the sender belongs to; 0 if it has no data.</summary>
     public long History { get; init; }
+
+    /// <summary>The latest <see cref="ClusterFormat"/> that the sender reads.</summary>
+    public int LatestFormat { get; init; } = ClusterFormat.Base;
 }
+
+/// <summary>Raises <see cref="StateMachineProfile.MaxFormat"/>, because all nodes of the server's region read a later format.</summary>
+internal sealed record FormatAllowed(TimeSpan Now, int Format) : RaftInput(Now);
 
 /// <summary>A timer set by <see cref="SetTimer"/> has fired. Replaced or canceled timers may still fire harmlessly.</summary>
 internal sealed record TimerElapsed(TimeSpan Now, RaftTimer Timer) : RaftInput(Now);

@@ -249,6 +249,9 @@ internal sealed class RaftServer
             case LeaderGone gone:
                 Role.Handle(_state.Links.OnLeaderGone(gone));
                 break;
+            case FormatAllowed allowed:
+                _state.MaxFormat = allowed.Format;
+                break;
             case FormCluster form:
                 _formation.OnFormCluster(form);
                 break;

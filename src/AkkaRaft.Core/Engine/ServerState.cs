@@ -20,6 +20,7 @@ internal sealed class ServerState
         ServerIdentity identity, ProtocolOptions options, StateMachineProfile stateMachine, PersistentState persisted, SeededRandom random)
     {
         Options = options;
+        MaxFormat = stateMachine.MaxFormat;
         History = new HistoryState(this, identity, persisted);
         Term = new TermState { CurrentTerm = persisted.CurrentTerm, VotedFor = persisted.VotedFor };
         var baseIndex = BaseOf(persisted, options);
@@ -48,6 +49,9 @@ internal sealed class ServerState
     public ServerId Id => History.Identity.Id;
 
     public ProtocolOptions Options { get; }
+
+    /// <inheritdoc cref="StateMachineProfile.MaxFormat" />
+    public int MaxFormat { get; set; }
 
     public TimeSpan Now { get; set; }
 

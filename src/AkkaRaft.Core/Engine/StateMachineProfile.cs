@@ -1,3 +1,4 @@
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Replicated;
 
 namespace AkkaRaft.Core.Engine;
@@ -30,6 +31,9 @@ internal sealed record StateMachineProfile
     /// activation before they have joined.
     /// </summary>
     public int MinVotersForActivation { get; init; } = 1;
+
+    /// <summary>The latest <see cref="ClusterFormat"/> that this server may give its cluster, if all other members read it.</summary>
+    public int MaxFormat { get; init; } = ClusterFormat.Base;
 
     /// <summary>Whether commands need <see cref="Log.LogEntry.Time"/>.</summary>
     public bool UsesTime { get; init; }

@@ -25,7 +25,7 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
 
     private FormationStatus? _reported;
 
-    private readonly record struct Confirmation(JoinRequest Request, long Incarnation, TimeSpan At);
+    private readonly record struct Confirmation(JoinRequest Request, long Incarnation, int LatestFormat, TimeSpan At);
 
     private bool HoldsRestoredData => IsWaiting && !state.History.IsNew;
 
@@ -134,7 +134,7 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
         switch (message)
         {
             case JoinRequest request:
-                OnJoinRequest(request, received.Incarnation);
+                OnJoinRequest(request, received.Incarnation, received.LatestFormat);
                 return true;
             case JoinReply reply when state.History.IsOther(received.History):
                 state.History.NoteOther(new HistoryFound(reply.From, received.History, reply.Configuration));
@@ -164,7 +164,7 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
         }
     }
 
-    private void OnJoinRequest(JoinRequest request, long incarnation)
+    private void OnJoinRequest(JoinRequest request, long incarnation, int latestFormat)
     {
         if (request.LastLogIndex == LogIndex.Zero)
         {
@@ -175,7 +175,7 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
         if (IsWaiting && members.Contains(request.From))
         {
             var knownFounder = FounderIncarnation;
-            _confirmations[request.From] = new Confirmation(request, incarnation, state.Now);
+            _confirmations[request.From] = new Confirmation(request, incarnation, latestFormat, state.Now);
             if (FounderIncarnation != knownFounder || (Founder == state.Id && request.FounderIncarnation != FounderIncarnation))
             {
                 Ask(request.From);
@@ -276,7 +276,19 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
         {
             History = identity.NewHistory,
             Founders = [.. participants],
+            Format = members.Min(LatestFormatOf),
         };
+    }
+
+    /// <summary>An absent member may run the oldest build.</summary>
+    private int LatestFormatOf(ServerId member)
+    {
+        if (member == state.Id)
+        {
+            return state.MaxFormat;
+        }
+
+        return IsConfirmed(member) ? _confirmations[member].LatestFormat : ClusterFormat.Base;
     }
 
     private bool HasConfirmed(JoinRequest request) => Agrees(request) && request.FounderIncarnation == identity.Incarnation;

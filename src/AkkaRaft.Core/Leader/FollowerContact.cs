@@ -15,6 +15,9 @@ internal sealed class FollowerContact(TimeSpan now)
 
     public bool HasOtherBuild { get; set; }
 
+    /// <summary>The latest <see cref="Membership.ClusterFormat"/> that the follower reads, or 0 until it has answered.</summary>
+    public int LatestFormat { get; set; }
+
     public void Record(long sequence, TimeSpan time)
     {
         AnsweredSequence = Math.Max(AnsweredSequence, sequence);

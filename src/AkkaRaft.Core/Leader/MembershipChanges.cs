@@ -105,6 +105,22 @@ internal sealed class MembershipChanges(
         ? null
         : state.Configuration with { History = state.History.Id, IsRestored = true };
 
+    /// <summary>Returns the configuration with a later <see cref="ClusterFormat"/> if every member reads that, and otherwise null.</summary>
+    /// <remarks>No member can be added between this check and its entry, because both are changes of the configuration.</remarks>
+    public ClusterConfiguration? WithLaterFormat()
+    {
+        if (state.Configuration.Format >= state.MaxFormat || !MayChange)
+        {
+            return null;
+        }
+
+        // A silent member may be on its way back to its former build.
+        var common = progress.Peers.Select(peer => progress.IsResponsive(peer) ? peer.Contact.LatestFormat : 0)
+            .Append(state.MaxFormat)
+            .Min();
+        return common > state.Configuration.Format ? state.Configuration with { Format = common } : null;
+    }
+
     public void Abandon()
     {
         if (_request is { } change)

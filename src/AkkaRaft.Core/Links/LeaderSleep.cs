@@ -40,7 +40,7 @@ internal sealed class LeaderSleep(
 
         RefreshContact();
         var needsFollowers = input is Propose or TransferLeadership or ChangeMembers or ApplyThrew or Stopping or RequestOverdue
-            or Read { Consistency: not (ReadConsistency.Local or ReadConsistency.AtIndex) }
+            or FormatAllowed or Read { Consistency: not (ReadConsistency.Local or ReadConsistency.AtIndex) }
             or MessageReceived { Message: ReadIndexRequest or AppendEntriesReply { Success: false } };
         if (needsFollowers)
         {

@@ -41,6 +41,11 @@ internal sealed class PersistentState
     /// <summary>The consecutive entries after <see cref="LastIncludedIndex"/>.</summary>
     public IReadOnlyList<LogEntry> Entries => EntriesAfter(LastIncludedIndex);
 
+    /// <summary>The latest configuration, or null if the journal is empty. This decodes all entries.</summary>
+    public ClusterConfiguration? Configuration =>
+        Entries.Select(entry => entry.Payload).OfType<ConfigurationChange>().LastOrDefault()?.Configuration
+        ?? Snapshot?.Configuration ?? Bootstrap;
+
     /// <summary>Whether the journal names a newer snapshot than <see cref="Snapshot"/>, which could not be read.</summary>
     internal bool HasFallenBack { get; private set; }
 

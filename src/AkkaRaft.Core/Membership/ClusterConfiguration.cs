@@ -83,6 +83,12 @@ public sealed record ClusterConfiguration
     /// <summary>The empty servers that have formed the cluster, sorted. It never changes, even if they are removed.</summary>
     public ImmutableArray<ServerId> Founders { get; init; } = [];
 
+    /// <summary>
+    /// The format of the cluster's entries, messages and files. The leader raises it once every member runs a version of AkkaRaft that
+    /// reads a later one.
+    /// </summary>
+    public int Format { get; init; } = ClusterFormat.Base;
+
     /// <summary>Whether this is a joint configuration, which needs a majority of both the old and the new voters.</summary>
     public bool IsJoint => OutgoingVoters.Length > 0;
 
@@ -107,7 +113,7 @@ public sealed record ClusterConfiguration
         other is not null && Voters.SequenceEqual(other.Voters) && OutgoingVoters.SequenceEqual(other.OutgoingVoters)
         && Learners.SequenceEqual(other.Learners) && Addresses.SequenceEqual(other.Addresses)
         && Promotable.SequenceEqual(other.Promotable) && Incarnations.SequenceEqual(other.Incarnations)
-        && History == other.History && IsRestored == other.IsRestored && Founders.SequenceEqual(other.Founders);
+        && History == other.History && IsRestored == other.IsRestored && Founders.SequenceEqual(other.Founders) && Format == other.Format;
 
     /// <inheritdoc />
     public override int GetHashCode() => Members.Aggregate(Voters.Length, (hash, member) => HashCode.Combine(hash, member));

@@ -116,5 +116,6 @@ internal static class ConfigurationChanger
             History = source.History,
             IsRestored = source.IsRestored,
             Founders = source.Founders,
+            Format = source.Format,
         };
 }

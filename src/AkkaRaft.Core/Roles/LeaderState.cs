@@ -110,7 +110,8 @@ internal sealed class LeaderState : RoleState, IOwnEntries
                 }
 
                 break;
-            case MessageReceived { Message: AppendEntriesReply reply } when Followers.Of(reply.From) is { } peer:
+            case MessageReceived { Message: AppendEntriesReply reply } received when Followers.Of(reply.From) is { } peer:
+                peer.Contact.LatestFormat = received.LatestFormat;
                 OnAppendEntriesReply(peer, reply);
                 break;
             case MessageReceived { Message: InstallSnapshotReply reply } when Followers.Of(reply.From) is { } peer:
@@ -278,6 +279,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
             return;
         }
 
+        RaiseFormatIfReadByAll();
         _due.AppendDue();
         _decisions.ActivateIfSupported();
     }
@@ -390,6 +392,15 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         if (next is not null)
         {
             Append([_membership.EntryOf(next, request)]);
+        }
+    }
+
+    private void RaiseFormatIfReadByAll()
+    {
+        if (_membership.WithLaterFormat() is { } raised)
+        {
+            _sleep.Wake();
+            AppendConfiguration(raised, null);
         }
     }
 

@@ -4,13 +4,16 @@ using AkkaRaft.KeyValue.Proto;
 namespace AkkaRaft.KeyValue.Store;
 
 /// <summary>Compacts old versions by size and by age, in steps that are short enough not to delay other commands.</summary>
-internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
+internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys, Func<int> clusterFormat)
 {
     /// <summary>
     /// How many versions of its keys are checked to resume a watch. Commands wait during the check, and hundreds of watches may
     /// resume at once.
     /// </summary>
     public const int MaxVersionsPerResume = 10_000;
+
+    /// <summary>The first format in which the state has <see cref="StoreMetadata.OwnCompaction"/>.</summary>
+    private const int FormatWithOwnCompaction = 3;
 
     /// <summary>How many more bytes a command frees than it has added, so that a backlog shrinks under load.</summary>
     private const int TrimBytesPerCommand = 4096;
@@ -120,7 +123,14 @@ internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
     }
 
     /// <summary>Call this before the store advances <see cref="VersionedKeys.CompactedRevision"/> by itself.</summary>
-    private OwnCompaction BeginOwnCompaction() => metadata.OwnCompaction ??= new() { From = keys.CompactedRevision };
+    private OwnCompaction BeginOwnCompaction()
+    {
+        var own = metadata.OwnCompaction ?? new() { From = keys.CompactedRevision };
+
+        // The snapshots of an earlier format lack it. If a replay added it, the state would depend on the snapshot that it began with.
+        metadata.OwnCompaction = clusterFormat() >= FormatWithOwnCompaction ? own : null;
+        return own;
+    }
 
     private void Trim(long budgetBytes)
     {

@@ -31,6 +31,9 @@ internal sealed class StoreState
     /// <summary>Limits the keys that expire in one step. Removing a million at once would delay heartbeats and cause an election.</summary>
     public int KeysExpiredAtOnce { get; set; } = 20_000;
 
+    /// <summary>Returns the cluster's format at the current entry. It selects the rules that have changed between formats.</summary>
+    public Func<int> ClusterFormat { get; set; } = () => Core.Membership.ClusterFormat.Latest;
+
     public StoreImport Import => field ??= new StoreImport(this);
 
     /// <summary>The size of the current keys and of the leases.</summary>
@@ -56,7 +59,7 @@ internal sealed class StoreState
         Metadata = metadata;
         Keys = keys;
         Leases = leases;
-        Compactor = new Compactor(metadata, keys);
+        Compactor = new Compactor(metadata, keys, () => ClusterFormat());
     }
 
     /// <summary>Chooses the revision that all changes of the next command share. Call this before each command.</summary>

@@ -71,7 +71,7 @@ internal sealed record StoreSnapshot(
             var format = reader.ReadByte();
             if (format != Format)
             {
-                var writer = format > Format ? "A newer version" : "An unreleased version";
+                var writer = format > Format ? "A newer version" : "Another state machine";
                 throw new InvalidDataException(
                     $"The state has format {format}, and this program reads format {Format}. {writer} may have written it.");
             }

@@ -165,6 +165,8 @@ internal static class StatusReport
             buildId = report.Status is { BuildId.Length: > 0 } running ? running.BuildId : null,
             stateMachineVersion = report.Status?.StateMachineVersion,
             latestVersion = report.Status?.LatestVersion,
+            format = report.Status is { DownReason: null } ? report.Status.Format : (int?)null,
+            latestFormat = report.Status is { DownReason: null } ? report.Status.LatestFormat : (int?)null,
             pendingTimers = report.Status?.PendingTimers,
             lastEvent = report.Status?.LastEventPosition,
             handlers = report.Status?.EventHandlers.Select(EventReport.ToJson),

@@ -16,8 +16,8 @@ internal static class JournalInspection
         try
         {
             return JournalSource.FilesAt(location) is { } files
-                ? await JournalCopy.ReadAsync(files, identity.Server, isInUse, read)
-                : await JournalCopy.ReadAsync(JournalSource.DatabaseAt(location), identity.Server, isInUse, read);
+                ? await JournalReading.ReadAsync(files, identity.Server, isInUse, read)
+                : await JournalReading.ReadAsync(JournalSource.DatabaseAt(location), identity.Server, isInUse, read);
         }
         catch (RaftJournalException failure)
         {

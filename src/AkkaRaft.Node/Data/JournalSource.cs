@@ -1,3 +1,4 @@
+using AkkaRaft.Data;
 using AkkaRaft.Journal;
 using AkkaRaft.Journal.Files;
 using AkkaRaft.Journal.Sqlite;
@@ -13,7 +14,7 @@ internal static class JournalSource
         var file = SqliteFile.PathIn(dataDirectory);
         var log = FileJournalFiles.Of(dataDirectory);
         var folder = log.Location;
-        return (File.Exists(file), log.Exists(serverId)) switch
+        return (File.Exists(file), FormatTwoFolders.Find(log, serverId).Exists(serverId)) switch
         {
             (true, false) => file,
             (false, true) => folder,

@@ -8,7 +8,7 @@ namespace AkkaRaft.Node.Data;
 internal static class SnapshotInspection
 {
     public static InspectedSnapshot Of(string path, WorkProgress? progress = null) =>
-        InspectedSnapshot.Read(path, header => header.StateMachine == nameof(KeyValueStore) ? new KeyValueStore() : null, progress);
+        InspectedSnapshot.Read(path, header => header.WhyNotFor(nameof(KeyValueStore)) is null ? new KeyValueStore() : null, progress);
 
     public static bool IsOfStore(this InspectedSnapshot snapshot) => snapshot.Digest is not null;
 }

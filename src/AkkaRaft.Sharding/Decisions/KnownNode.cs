@@ -1,3 +1,4 @@
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Wire.Proto;
 
@@ -13,6 +14,9 @@ internal abstract class KnownNode(NodeId id, TimeSpan now)
 
     /// <summary>The node's last heartbeat; an empty one until the first arrives.</summary>
     public Heartbeat Heartbeat { get; set; } = new();
+
+    /// <summary>The latest <see cref="ClusterFormat"/> that the node reads, according to its last heartbeat.</summary>
+    public int LatestFormat { get; set; } = ClusterFormat.Base;
 
     public bool IsUp { get; set; }
 

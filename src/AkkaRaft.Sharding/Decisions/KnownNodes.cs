@@ -16,6 +16,9 @@ internal abstract class KnownNodes(NodeId self, ProtocolOptions protocol)
 
     public abstract string OwnLocation { get; }
 
+    /// <summary>The latest <see cref="Core.Membership.ClusterFormat"/> that this node reads.</summary>
+    public abstract int OwnFormat { get; }
+
     public abstract IEnumerable<KnownNode> All { get; }
 
     public abstract KnownNode? Find(NodeId node);

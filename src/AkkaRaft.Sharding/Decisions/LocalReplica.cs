@@ -21,6 +21,9 @@ internal sealed class LocalReplica(int group, ReplicaId id, GroupPlacement place
 
     public long History => history;
 
+    /// <summary>The placement's format, which the group may use. Any thread may read this.</summary>
+    public int MaxFormat { get; set; } = ClusterFormat.Base;
+
     /// <summary>The first configuration, if the replica is one of the group's founders.</summary>
     public ClusterConfiguration? Initial { get; init; }
 

@@ -76,10 +76,14 @@ internal static class MemberSteps
         .Max();
 
     /// <summary>The first configuration of a new group, which is the same on all its founders.</summary>
-    public static ClusterConfiguration Initial(IReadOnlyList<ReplicaId> founders, long history)
+    public static ClusterConfiguration Initial(IReadOnlyList<ReplicaId> founders, long history, int format = ClusterFormat.Base)
     {
         var incarnations = founders.Select(founder => KeyValuePair.Create(founder.Name, IncarnationOf(founder.Node)));
-        return new ClusterConfiguration(founders.Select(founder => founder.Name), [], [], [], [], incarnations) { History = history };
+        return new ClusterConfiguration(founders.Select(founder => founder.Name), [], [], [], [], incarnations)
+        {
+            History = history,
+            Format = format,
+        };
     }
 
     public static long IncarnationOf(NodeId node) => node.Value;

@@ -35,7 +35,7 @@ internal sealed record StopReplica(LocalReplica Replica) : NodeEffect;
 /// <summary>Delete the data of a replica that is not running. If a crash interrupts that, it is asked for again.</summary>
 internal sealed record DeleteReplica(int Group, int Number) : NodeEffect;
 
-/// <summary>Tell the replica's server that <see cref="LocalReplica.Linked"/> or the state of the disk has changed.</summary>
+/// <summary>Tell the replica's server that its links, its <see cref="LocalReplica.MaxFormat"/> or the disk have changed.</summary>
 internal sealed record NotifyReplica(LocalReplica Replica) : NodeEffect;
 
 /// <summary>Give the replica's server an input from the links.</summary>

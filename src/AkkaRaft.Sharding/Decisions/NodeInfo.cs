@@ -1,3 +1,4 @@
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Sharding.Wire.Proto;
 
 namespace AkkaRaft.Sharding.Decisions;
@@ -14,6 +15,9 @@ internal sealed record NodeInfo(string Address, bool IsUp)
 
     /// <summary>The latest version of the state machine that the node's code supports.</summary>
     public int StateMachineVersion { get; init; }
+
+    /// <inheritdoc cref="KnownNode.LatestFormat" />
+    public int LatestFormat { get; init; } = ClusterFormat.Base;
 
     /// <summary>The version of the placement that the sets of groups refer to.</summary>
     public long MapVersion { get; init; }

@@ -83,11 +83,12 @@ internal sealed class PlacementLeader(NodeContext node, Func<Heartbeat> ownHeart
         var facts = node.Peers.All.ToDictionary(peer => peer.Id, peer => NodeInfo.Of(peer.Location, peer.IsUp, peer.Heartbeat) with
         {
             DownFor = peer.IsUp ? TimeSpan.Zero : node.Now - peer.Since,
+            LatestFormat = peer.LatestFormat,
 
             // A node that has accepted a map has the right extractor.
             IsClusterMember = inCluster.Contains(peer.Id) && peer.Heartbeat.MapVersion > 0,
         });
-        facts[node.Self] = NodeInfo.Of(node.Peers.OwnLocation, isUp: true, own);
+        facts[node.Self] = NodeInfo.Of(node.Peers.OwnLocation, isUp: true, own) with { LatestFormat = node.Peers.OwnFormat };
         return new RegionFacts(facts);
     }
 }

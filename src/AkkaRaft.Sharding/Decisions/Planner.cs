@@ -24,6 +24,7 @@ internal sealed class Planner(RegionFacts facts, RaftRegionOptions options)
         map = dropped.Aggregate(map, DropReplica);
         map = AdmitNodes(map);
         map = GiveUpOnNodes(map);
+        map = RaiseFormat(map);
         var repairs = new Repairs(facts, options, _waits);
         map = repairs.Plan(map);
         return new Balancer(facts, options.MaxMoves, _waits).Plan(map, isRepairing: repairs.AreInProgress);
@@ -57,7 +58,7 @@ internal sealed class Planner(RegionFacts facts, RaftRegionOptions options)
             {
                 map = node == known ? map : map.With(node);
             }
-            else if (map.Abandoned.Contains(id) || seen.IsStopping || IsTaken(map, seen.Address))
+            else if (map.Abandoned.Contains(id) || seen.IsStopping || seen.LatestFormat < map.Format || IsTaken(map, seen.Address))
             {
                 continue;
             }
@@ -72,6 +73,13 @@ internal sealed class Planner(RegionFacts facts, RaftRegionOptions options)
         }
 
         return map;
+    }
+
+    /// <summary>Gives the region the latest format that all its nodes read. A silent node may be on its way back to its former build.</summary>
+    private PlacementMap RaiseFormat(PlacementMap map)
+    {
+        var common = map.Nodes.Select(node => facts[node.Id]).Min(node => node is { IsUp: true, IsStopping: false } ? node.LatestFormat : 0);
+        return common > map.Format ? map with { Format = common } : map;
     }
 
     /// <summary>Whether a node of the placement is up at an address.</summary>

@@ -1,5 +1,6 @@
 using System.IO.Hashing;
 using System.Text;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Sharding.Placement;
 
 namespace AkkaRaft.Sharding.Decisions;
@@ -88,7 +89,13 @@ internal sealed class RegionFormation(string name, FormingNode self, int initial
         }
 
         List<PlacedNode> placed = [.. nodes.Select(node => new PlacedNode(node.Id, node.Address, RegionNodeState.Active))];
-        return PlacementMap.First(history, placed, self.Groups, restorer?.Id) with { SampleGroups = [.. self.SampleGroups] };
+        var format = nodes.Min(node => node.LatestFormat);
+        return PlacementMap.First(history, placed, self.Groups, restorer?.Id) with
+        {
+            SampleGroups = [.. self.SampleGroups],
+            Format = format,
+            FirstFormat = format,
+        };
     }
 
     private string? ConfigurationErrorIn(List<FormingNode> nodes)
@@ -156,6 +163,9 @@ internal sealed record FormingNode(NodeId Id, string Address, int Groups, bool H
 {
     /// <inheritdoc cref="RegionFormation.View" />
     public ulong View { get; init; }
+
+    /// <inheritdoc cref="KnownNode.LatestFormat" />
+    public int LatestFormat { get; init; } = ClusterFormat.Base;
 
     /// <summary>The groups of the <see cref="SampleIds"/>, by its extractor.</summary>
     public IReadOnlyList<int> SampleGroups { get; init; } = [];

@@ -62,8 +62,8 @@ internal sealed class ReplicaTable(NodeContext node, IReadOnlyList<(int Group, i
             if (Of(group) is null && wanted is { } id)
             {
                 var founders = map.FoundersOf(group);
-                var initial = founders.Contains(id) ? MemberSteps.Initial(founders, map.History) : null;
-                Add(new LocalReplica(group, id, placement, map.HistoryOf(group), node.Now) { Initial = initial });
+                var initial = founders.Contains(id) ? MemberSteps.Initial(founders, map.History, map.FirstFormat) : null;
+                Add(new LocalReplica(group, id, placement, map.HistoryOf(group), node.Now) { Initial = initial, MaxFormat = map.Format });
             }
         }
 
@@ -84,6 +84,12 @@ internal sealed class ReplicaTable(NodeContext node, IReadOnlyList<(int Group, i
         {
             replica.Placement = latest[replica.Group];
             UpdateLinks(replica);
+        }
+
+        foreach (var replica in All.Where(replica => replica.MaxFormat < latest.Format))
+        {
+            replica.MaxFormat = latest.Format;
+            node.Emit(new NotifyReplica(replica));
         }
 
         return changed;

@@ -24,7 +24,10 @@ internal static class SeedRecords
             return [];
         }
 
-        var alone = new ClusterConfiguration([replica], [], [], [], [], [KeyValuePair.Create(replica, incarnation)]);
+        var alone = new ClusterConfiguration([replica], [], [], [], [], [KeyValuePair.Create(replica, incarnation)])
+        {
+            Format = state.Configuration?.Format ?? ClusterFormat.Base,
+        };
         var term = state.CurrentTerm.Next;
         var change = new ConfigurationChange(alone with { History = history, IsRestored = true });
         var entry = new LogEntry(state.LastIndex.Next, term, change);

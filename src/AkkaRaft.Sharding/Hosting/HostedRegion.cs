@@ -125,7 +125,7 @@ internal sealed class HostedRegion(
         var notice = OpeningNotice.Start(system, setup);
         try
         {
-            await sequence.OpenAsync(repair).ConfigureAwait(false);
+            await sequence.OpenAsync(repair, migration => RegionData.MigrateAsync(migration, setup)).ConfigureAwait(false);
             var read = await sequence.ReadAsync(repair, () => RegionData.ReadAsync(system, setup)).ConfigureAwait(false);
             sequence.OnStarted(await StartNodeAsync(system, read).ConfigureAwait(false));
         }

@@ -1,6 +1,7 @@
 using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Event;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.FileSystem;
@@ -23,7 +24,7 @@ internal static class RegionData
     /// <exception cref="RaftConfigurationException">The directory has another owner, or is banned.</exception>
     public static DataDirectory Lock(StartSequence sequence, string name, string path, RaftJournal journal)
     {
-        var owner = new DirectoryIdentity(DirectoryIdentity.LatestFormat, name, SharedJournal.PersistenceId) { IsRegion = true };
+        var owner = new DirectoryIdentity(ClusterFormat.Base, name, SharedJournal.PersistenceId) { IsRegion = true };
         return sequence.Lock(path, journal, owner);
     }
 
@@ -40,6 +41,13 @@ internal static class RegionData
             var why = $"The journal cannot be replayed: {FailureText.Of(cause)}.";
             throw JournalAccess.IsDamage(cause) ? new DataDamagedException(why, cause) : new RaftJournalException(why, cause);
         }
+    }
+
+    /// <exception cref="DataDamagedException">The journal has lost records.</exception>
+    public static async Task MigrateAsync(Migration migration, NodeSetup setup)
+    {
+        var streams = await StreamsOfAsync(setup.Journal).ConfigureAwait(false);
+        await migration.OfRegionAsync(streams, setup.Settings.JournalPluginId, setup.GroupsDirectory).ConfigureAwait(false);
     }
 
     /// <summary>Returns the node's copy of the placement, or null if it has none yet.</summary>
@@ -86,7 +94,7 @@ internal static class RegionData
         {
             setup.RequireGroups(map);
             RequireSameCopies(setup, map);
-            setup.Data.WriteHistory(map.History);
+            setup.Data.UpdateIdentity(map.History, map.Format);
         }
 
         if (map is null && !wasRepaired)

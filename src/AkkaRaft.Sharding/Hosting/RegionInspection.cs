@@ -1,5 +1,6 @@
 using System.Runtime.Serialization;
 using Akka.Actor;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Journal;
@@ -117,7 +118,7 @@ internal sealed class RegionInspection(string path, string region)
     private async Task ReadReplicaAsync(ActorSystem system, JournalCopy source, int group, ReplicaId replica)
     {
         var stream = NodeSetup.StreamOf(group, replica);
-        var identity = new DirectoryIdentity(DirectoryIdentity.LatestFormat, GroupSettings.NameOf(region, group), replica.Name.Value);
+        var identity = new DirectoryIdentity(ClusterFormat.Base, GroupSettings.NameOf(region, group), replica.Name.Value);
         var journal = await InspectedJournal.OfStreamAsync(system, source, stream, identity).ConfigureAwait(false);
         var snapshots = Path.Combine(NodeSetup.GroupsIn(path), stream);
         var found = InspectedDirectory.Of(path, identity, journal, snapshots, InspectedDirectory.ReadChecksums) with

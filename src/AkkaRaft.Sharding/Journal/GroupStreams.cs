@@ -1,4 +1,3 @@
-using AkkaRaft.Messages;
 using AkkaRaft.Sharding.Wire;
 using AkkaRaft.Wire;
 using Google.Protobuf;
@@ -108,9 +107,8 @@ internal sealed class GroupStreams
         _streams.Remove(stream);
     }
 
-    private static long TrimPointOf(LoadedRecord record) => record.Content is { Manifest: OwnerManifest } owner
-        ? ((JournalOwner)RaftMessageSerializer.Read(owner.Data.ToByteArray(), OwnerManifest)).TrimmedUpTo
-        : 0;
+    private static long TrimPointOf(LoadedRecord record) =>
+        record.Content is { Manifest: OwnerManifest } owner ? JournalRecord.TrimPointOf(owner.Data.Span) : 0;
 
     /// <summary>Sorts a stream, because copies come after newer records. The group's replay checks it for gaps.</summary>
     private void Restore(IEnumerable<LoadedRecord> stream)

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Core.Links;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Settings;
 using AkkaRaft.Sharding.Decisions;
@@ -44,6 +45,13 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
     public DialResults Dials { get; } = DialResults.Of(context.System);
 
     public override string OwnLocation => $"{Cluster.Self}";
+
+    public override int OwnFormat => ClusterFormat.Latest;
+
+    public OlderNodes Older { get; } = new(silence: 4 * setup.Settings.Protocol.ElectionTimeoutMax);
+
+    /// <summary>The format that a node must read to take part in the region.</summary>
+    public int NeededFormat => _map?.Format ?? ClusterFormat.Base;
 
     public override IEnumerable<Peer> All => _peers.Values;
 
@@ -128,6 +136,11 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
             return false;
         }
 
+        if (!setup.IsProxy && from != default && !ReadsNeededFormat(envelope, sender))
+        {
+            return false;
+        }
+
         var isOwnAddress = !sender.Path.Address.HasGlobalScope;
         var isCopy = from == setup.Self || (Find(from) is { IsUp: true } peer && peer.Address != sender.Path.Address);
         if (isCopy && !isOwnAddress)
@@ -164,6 +177,7 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
         }
 
         peer.Heartbeat = envelope.Heartbeat;
+        peer.LatestFormat = Older.FormatOf(envelope);
         if (peer.Watch.KeepsReporting(!peer.Heartbeat.HearsReceiver && !IsSilent, Now))
         {
             _associations.RenewUnanswered(peer.Address, setup.Settings.ReconnectAfter);
@@ -194,6 +208,7 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
     public void OnTick()
     {
         Links.OnTick(Now);
+        Older.OnTick(Now);
         foreach (var peer in All)
         {
             var isPlaced = _map?.Find(peer.Id) is not null;
@@ -284,6 +299,7 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
     {
         Interlocked.Increment(ref _sent);
         envelope.Version = RegionSerializer.Format;
+        envelope.LatestFormat = OwnFormat;
         envelope.From = setup.Self.Value;
         envelope.To = to.Value;
         envelope.History = History;
@@ -302,6 +318,31 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
             _nextComplaint = Now + ComplaintInterval;
             _log.Error("{Region}: ignoring a message from {Sender}, because {Why}", setup.Name, sender.Path.Address, why);
         }
+    }
+
+    /// <summary>
+    /// Whether a node can take part. One that cannot gets no link, so neither side's planner gives the other replicas that would never
+    /// catch up.
+    /// </summary>
+    private bool ReadsNeededFormat(Proto.Envelope envelope, IActorRef sender)
+    {
+        var latest = Older.FormatOf(envelope);
+        if (envelope.Heartbeat is null)
+        {
+            return latest >= NeededFormat;
+        }
+
+        Older.OnHeartbeat(sender.Path.Address, latest, Now);
+        if (latest >= NeededFormat)
+        {
+            return true;
+        }
+
+        // That node logs an envelope with a version that it does not know, so its operator learns why it is alone.
+        var refusal = Stamp(new Proto.Envelope(), new NodeId(envelope.From));
+        refusal.Envelope.Version = (uint)NeededFormat;
+        sender.Tell(refusal, context.Self);
+        return false;
     }
 
     private void PublishAddresses()

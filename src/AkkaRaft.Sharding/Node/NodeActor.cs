@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
@@ -277,6 +278,9 @@ internal sealed class NodeActor : LinkActor
         var local = _core.Replicas.Of(group);
         switch (message)
         {
+            case PeerMessage { Version: < ClusterFormat.Base and var format }:
+                Peers.Older.OnReplicaMessage(format);
+                break;
             case PeerMessage { Message: TimeoutNow } when _core.IsStopping:
                 // The leader began this transfer before it knew of the stop. It gives up after an election timeout.
                 break;
@@ -542,7 +546,7 @@ internal sealed class NodeActor : LinkActor
     private void Save(PlacementMap map)
     {
         _setup.Data.WhileLocked(() => MapFormat.Save(map, _setup.Directory));
-        _setup.Data.WriteHistory(map.History);
+        _setup.Data.UpdateIdentity(map.History, map.Format);
     }
 
     private void AskPlacementGroup(Func<Task<PlacementMap>> request) => Task.Run(request).PipeTo(

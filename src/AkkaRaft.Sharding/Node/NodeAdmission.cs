@@ -11,7 +11,11 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
 {
     private readonly RegionFormation _formation = new(
         setup.Name,
-        new FormingNode(setup.Self, $"{peers.Cluster.Self}", setup.Groups, setup.HasBackup) { SampleGroups = setup.SampleGroups },
+        new FormingNode(setup.Self, $"{peers.Cluster.Self}", setup.Groups, setup.HasBackup)
+        {
+            SampleGroups = setup.SampleGroups,
+            LatestFormat = peers.OwnFormat,
+        },
         setup.Options.SingleNode ? 1 : setup.Options.InitialNodes,
         setup.Joins,
         listensUntil: peers.Now + setup.Settings.Protocol.ListenBeforeForming);
@@ -109,6 +113,7 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
             {
                 View = peer.Heartbeat.View,
                 SampleGroups = peer.Heartbeat.SampleGroups,
+                LatestFormat = peer.LatestFormat,
             });
 
         // A member that has gone silent may come back as a node with data.

@@ -37,7 +37,8 @@ internal sealed class NodeCondition(NodeSetup setup, NodeCore core, PeerNodes pe
     public string? CertificateProblem => Describe(ProblemKind.CertificateNotLoaded) ?? Describe(ProblemKind.CertificateExpires);
 
     /// <inheritdoc cref="Wire.Proto.Report.Notice" />
-    public string? Notice => Describe(ProblemKind.BackupsFail) ?? (setup.Options.SingleNode ? OneCopy : null);
+    public string? Notice =>
+        Describe(ProblemKind.BackupsFail) ?? Describe(ProblemKind.MixedFormats) ?? (setup.Options.SingleNode ? OneCopy : null);
 
     /// <summary>Whether the node holds its share of the placement, and its groups can count on it while another node restarts.</summary>
     public bool IsReady(PlacementMap map) =>
@@ -75,6 +76,7 @@ internal sealed class NodeCondition(NodeSetup setup, NodeCore core, PeerNodes pe
         }
 
         Problems.Update(ProblemKind.Downed, peers.Cluster.IsDowned ? DownedNode.Description : null);
+        Problems.Update(ProblemKind.MixedFormats, peers.Older.Describe(peers.NeededFormat));
         ofNode.OnTick();
     }
 

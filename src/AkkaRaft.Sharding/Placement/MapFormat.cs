@@ -30,6 +30,8 @@ internal static class MapFormat
             Retired = { map.Retired.Select(node => node.Value) },
             FirstNodes = { map.FirstNodes.Select(node => node.Value) },
             SampleGroups = { map.SampleGroups },
+            ClusterFormat = ProtoWriter.WriteFormat(map.Format),
+            FirstClusterFormat = ProtoWriter.WriteFormat(map.FirstFormat),
         };
 
         Proto.Group WriteGroup(GroupPlacement group) => new()
@@ -67,6 +69,8 @@ internal static class MapFormat
             Retired = [.. map.Retired.Select(node => new NodeId(node))],
             FirstNodes = [.. map.FirstNodes.Select(node => new NodeId(node))],
             SampleGroups = [.. map.SampleGroups],
+            Format = ProtoReader.ReadFormat(map.ClusterFormat),
+            FirstFormat = ProtoReader.ReadFormat(map.FirstClusterFormat),
         };
     }
 

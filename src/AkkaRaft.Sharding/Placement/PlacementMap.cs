@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.Sharding.Placement;
@@ -31,6 +32,14 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
 
     /// <summary>Whether the region began with a backup.</summary>
     public bool IsRestored { get; init; }
+
+    /// <summary>
+    /// The <see cref="ClusterFormat"/> that all nodes read. The groups may use no later one, because their replicas can move to any node.
+    /// </summary>
+    public int Format { get; init; } = ClusterFormat.Base;
+
+    /// <summary>The format of the first placement, and so of each group's first configuration.</summary>
+    public int FirstFormat { get; init; } = ClusterFormat.Base;
 
     /// <summary>The nodes of the first placement, in its order.</summary>
     public ImmutableArray<NodeId> FirstNodes { get; init; } = [];

@@ -185,13 +185,23 @@ internal sealed class Replica(LocalReplica local, ReplicaServices node) : IRepli
         ReportIfChanged();
     }
 
-    private IReadOnlyList<RaftInput> News()
+    private List<RaftInput> News()
     {
-        // A change of the disk wakes a leader, so report only real ones.
-        var links = new LinksChanged(_context.Now, Linked);
+        List<RaftInput> news = [new LinksChanged(_context.Now, Linked)];
+
+        // The others wake a leader, so report only real changes.
         var isFull = node.IsDiskFull;
-        var wasFull = _context.Protocol.UnhealthyReasons.HasFlag(UnhealthyReasons.DiskFull);
-        return isFull == wasFull ? [links] : [links, new DiskSpaceChanged(_context.Now, isFull)];
+        if (isFull != _context.Protocol.UnhealthyReasons.HasFlag(UnhealthyReasons.DiskFull))
+        {
+            news.Add(new DiskSpaceChanged(_context.Now, isFull));
+        }
+
+        if (local.MaxFormat > _context.Protocol.MaxFormat)
+        {
+            news.Add(new FormatAllowed(_context.Now, local.MaxFormat));
+        }
+
+        return news;
     }
 
     private void OnRefused(RaftStatus status, Exception cause)
@@ -239,7 +249,7 @@ internal sealed record BanDirectory(string Why) : IDeadLetterSuppression;
 
 internal sealed record TurnWanted(LocalReplica Replica, ElectionTimeout Timeout) : IDeadLetterSuppression;
 
-/// <summary>Tells a replica's server that the links or the disk of its node have changed.</summary>
+/// <summary>Tells a replica's server that the links, the disk or the format of its node have changed.</summary>
 internal sealed record NodeNews : IRegionNews;
 
 /// <summary>Gives a replica's server a <see cref="LeaderGone"/> or a <see cref="LeaderMissed"/>.</summary>

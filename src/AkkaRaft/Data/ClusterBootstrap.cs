@@ -51,14 +51,14 @@ internal sealed class ClusterBootstrap
         [
             new TermAndVote(term, null, history),
             new SnapshotRecorded(restored, Installed: false),
-            NewMembers(restored.LastIncludedIndex, term, restored.Configuration.History),
+            NewMembers(restored.LastIncludedIndex, term, restored.Configuration),
         ];
     }
 
     /// <summary>
     /// Returns the entry that makes this server the only voter, because no other server has the data. The others catch up as learners.
     /// </summary>
-    public EntriesAppended NewMembers(LogIndex last, Term term, long formerHistory)
+    public EntriesAppended NewMembers(LogIndex last, Term term, ClusterConfiguration former)
     {
         var others = _settings.Members.Select(member => member.Id).Where(member => member != _settings.ServerId).ToList();
 
@@ -68,7 +68,8 @@ internal sealed class ClusterBootstrap
         var members = new ClusterConfiguration(
             [_settings.ServerId], [], others, addresses, promotable: others, [KeyValuePair.Create(_settings.ServerId, Owner.Incarnation)])
         {
-            History = formerHistory,
+            History = former.History,
+            Format = former.Format,
         };
         return new EntriesAppended([new LogEntry(last.Next, term, new ConfigurationChange(members))]);
     }
@@ -83,9 +84,15 @@ internal sealed class ClusterBootstrap
     /// <exception cref="RaftConfigurationException">The folder holds other snapshots, which the server would delete.</exception>
     public SnapshotMetadata WriteSnapshot(SnapshotFileReader source, string sourcePath, bool isBackup, ISnapshotStateMachine? machine)
     {
-        var header = source.Header with { ClusterId = _settings.ClusterId, IsRestored = isBackup };
-        var sessions = isBackup ? new SessionsCapture<Answer>(source.Sessions.ReplicatedTime, []) : source.Sessions;
         using var folder = SnapshotFolder.Open(_settings.SnapshotDirectory);
+        using var converted = EarlyEventStore.Convert(source.Header, sourcePath, folder.TemporaryPathOf("converted"));
+        source = converted is null ? source : new SnapshotFileReader(converted);
+        var header = FormatTwoSnapshots.WithCurrentChecksums(source.Header, sourcePath) with
+        {
+            ClusterId = _settings.ClusterId,
+            IsRestored = isBackup,
+        };
+        var sessions = isBackup ? new SessionsCapture<Answer>(source.Sessions.ReplicatedTime, []) : source.Sessions;
         using var target = folder.BeginOwn(header.LastIncludedIndex);
         SnapshotFileWriter.Write(target, header, sessions, state => CopyState(source, machine, state), source.ReadRows());
         var snapshot = SnapshotFolder.MetadataOf(header, target);

@@ -168,15 +168,18 @@ internal sealed class DataDirectory : IDisposable
         }
     }
 
-    /// <summary>Adds the history to the identity. A failure is only logged, because a node with a full disk must still start.</summary>
-    public void WriteHistory(long history)
+    /// <summary>
+    /// Adds the history to the identity, and raises its format. A failure is only logged, because a node with a full disk must still start.
+    /// An older build then refuses the journal's records instead of the directory.
+    /// </summary>
+    public void UpdateIdentity(long history, int format)
     {
         using var scope = _gate.EnterScope();
         try
         {
-            if (!_isDisposed && IdentityIn(Path) is { } stored && stored.History != history)
+            if (!_isDisposed && IdentityIn(Path) is { } stored && (stored.History != history || stored.Format < format))
             {
-                Writing(Path, () => (stored with { History = history }).Write(Path));
+                Writing(Path, () => (stored with { History = history, Format = Math.Max(stored.Format, format) }).Write(Path));
             }
         }
         catch (RaftJournalException failure)

@@ -1,14 +1,17 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.FileSystem;
 
 namespace AkkaRaft.Data;
 
 /// <summary>Names the owner of a data directory, so that it can be inspected and recovered without its settings.</summary>
+/// <param name="Format">The <see cref="ClusterFormat"/> that a build must read to open the directory. It rises with the cluster's.</param>
+/// <param name="Cluster">The cluster's id.</param>
+/// <param name="Server">The server's id.</param>
 internal sealed record DirectoryIdentity(int Format, string Cluster, string Server)
 {
-    public const int LatestFormat = 3;
     public const string FileName = "identity.json";
 
     /// <summary>
@@ -28,11 +31,15 @@ internal sealed record DirectoryIdentity(int Format, string Cluster, string Serv
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long History { get; init; }
 
+    /// <summary>Whether a <see cref="Migration"/> has begun, and has not ended.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsMigrating { get; init; }
+
     [JsonIgnore]
     public string Name => IsRegion ? $"the region '{Cluster}'" : $"the server '{Server}' of the cluster '{Cluster}'";
 
     public static DirectoryIdentity Of(RaftSettings server, int stateFormat) =>
-        new(LatestFormat, server.ClusterId, server.ServerId.Value) { StateFormat = stateFormat };
+        new(ClusterFormat.Base, server.ClusterId, server.ServerId.Value) { StateFormat = stateFormat };
 
     public static bool ExistsIn(string directory) => File.Exists(Path.Combine(directory, FileName));
 
@@ -49,13 +56,11 @@ internal sealed record DirectoryIdentity(int Format, string Cluster, string Serv
         {
             return JsonSerializer.Deserialize<DirectoryIdentity>(File.ReadAllBytes(file)) switch
             {
-                { Format: > LatestFormat and var format } => throw new RaftJournalException(
-                    $"{file} says that the data directory has format {format}; this program supports formats up to {LatestFormat}."
+                { Format: > ClusterFormat.Latest and var format } => throw new RaftJournalException(
+                    $"{file} says that the data directory has format {format}; this program supports formats up to {ClusterFormat.Latest}."
                     + " Use a newer version."),
-                { Format: > 0 and < LatestFormat and var format } => throw new RaftJournalException(
-                    $"{file} says that the data directory has format {format}; this program reads format {LatestFormat}."
-                    + " Use the version that wrote it, or choose another directory."),
-                { Format: LatestFormat, Cluster.Length: > 0, Server.Length: > 0 } identity => identity,
+                { Format: FormatOne.Number } former => throw FormatOne.Refusal(file, former),
+                { Format: > 0, Cluster.Length: > 0, Server.Length: > 0 } identity => identity,
                 _ => throw new RaftJournalException($"{file} is damaged: it does not name a format, a server and a cluster."),
             };
         }

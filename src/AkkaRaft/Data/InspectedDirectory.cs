@@ -45,7 +45,7 @@ internal sealed record InspectedDirectory(
     {
         var files = FileNames.In(snapshots, SnapshotFolder.Ending);
         Array.Sort(files, StringComparer.Ordinal);
-        return new InspectedDirectory(path, identity, journal, [.. files.Select(readSnapshot)]);
+        return new InspectedDirectory(path, identity, journal, [.. files.Select(readSnapshot).Select(FormatTwoSnapshots.AsRecorded)]);
     }
 
     /// <summary>

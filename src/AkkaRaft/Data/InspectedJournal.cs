@@ -31,17 +31,15 @@ internal sealed class InspectedJournal(DirectoryIdentity identity)
     /// <summary>Whether the only error is a record that this program cannot decode, although it found no damage.</summary>
     public bool IsOnlyUnreadable { get; private set; }
 
-    public ClusterConfiguration? Configuration =>
-        State.Entries.Select(entry => entry.Payload).OfType<ConfigurationChange>().LastOrDefault()?.Configuration
-        ?? State.Snapshot?.Configuration ?? State.Bootstrap;
+    public ClusterConfiguration? Configuration => State.Configuration;
 
     /// <exception cref="RaftJournalException">The files cannot be opened.</exception>
     public static Task<InspectedJournal> OfFilesAsync(IJournalFiles files, DirectoryIdentity identity, bool isInUse) =>
-        JournalCopy.ReadAsync(files, identity.Server, isInUse, source => OfAsync(source, identity));
+        JournalReading.ReadAsync(files, identity.Server, isInUse, source => OfAsync(source, identity));
 
     /// <exception cref="RaftJournalException">The files are missing or cannot be opened, or the database cannot be read.</exception>
     public static Task<InspectedJournal> OfAsync(RaftJournal journal, DirectoryIdentity identity, bool isInUse) =>
-        JournalCopy.ReadAsync(journal, identity.Server, isInUse, source => OfAsync(source, identity));
+        JournalReading.ReadAsync(journal, identity.Server, isInUse, source => OfAsync(source, identity));
 
     /// <summary>Replays the records of one server. A region's journal has those of many.</summary>
     public static async Task<InspectedJournal> OfStreamAsync(
@@ -72,33 +70,8 @@ internal sealed class InspectedJournal(DirectoryIdentity identity)
     public static bool IsDamage(Exception? error) =>
         error is DataDamagedException || (error is not null && IsDamage(error.InnerException));
 
-    /// <summary>Replays the journal. Returns the error that ended the replay, or null.</summary>
-    private async Task<string?> ReplayAsync(JournalAccess journal, JournalCopy source)
-    {
-        await using var closing = journal.ConfigureAwait(false);
-        try
-        {
-            var written = await journal.ReplayAsync(Replay).ConfigureAwait(false);
-            Require(written == LastRecord, $"records {LastRecord + 1} to {written} are missing");
-            Require(Owner is not null, $"it has no owner record for '{identity.Server}'");
-            Require(FirstRecord - 1 <= _trimmedUpTo, $"records {_trimmedUpTo + 1} to {FirstRecord - 1} are missing, but were not trimmed");
-            State.Complete();
-            return null;
-        }
-        catch (RaftJournalException failure) when (source.Facts is null && Records == 0)
-        {
-            // Nothing was read from the database server, so report a connection problem rather than damage.
-            throw new RaftJournalException($"The journal's database cannot be read: {failure.Message}.", failure);
-        }
-        catch (Exception error) when (error is RaftJournalException or DataDamagedException or InvariantViolationException)
-        {
-            IsOnlyUnreadable = source.Errors.Count == 0 && error.InnerException is SerializationException && !IsDamage(error);
-            var place = error is RaftJournalException && Records > 0 ? $", record {LastRecord + 1}" : "";
-            return $"{source.Name}{place}: {error.Message}";
-        }
-    }
-
-    private void Replay(long number, object record)
+    /// <exception cref="DataDamagedException">The record cannot follow the previous ones.</exception>
+    public void Replay(long number, object record)
     {
         Require(Records == 0 || number == LastRecord + 1, $"this record is missing; the next record is {number}");
         if (record is JournalOwner owner)
@@ -117,6 +90,38 @@ internal sealed class InspectedJournal(DirectoryIdentity identity)
 
         Records++;
         LastRecord = number;
+    }
+
+    /// <summary>Ends the replay. <c>written</c> is the highest number that was ever written.</summary>
+    /// <exception cref="DataDamagedException">Records are missing.</exception>
+    public void Complete(long written)
+    {
+        Require(written == LastRecord, $"records {LastRecord + 1} to {written} are missing");
+        Require(Owner is not null, $"it has no owner record for '{identity.Server}'");
+        Require(FirstRecord - 1 <= _trimmedUpTo, $"records {_trimmedUpTo + 1} to {FirstRecord - 1} are missing, but were not trimmed");
+        State.Complete();
+    }
+
+    /// <summary>Replays the journal. Returns the error that ended the replay, or null.</summary>
+    private async Task<string?> ReplayAsync(JournalAccess journal, JournalCopy source)
+    {
+        await using var closing = journal.ConfigureAwait(false);
+        try
+        {
+            Complete(await journal.ReplayAsync(Replay).ConfigureAwait(false));
+            return null;
+        }
+        catch (RaftJournalException failure) when (source.Facts is null && Records == 0)
+        {
+            // Nothing was read from the database server, so report a connection problem rather than damage.
+            throw new RaftJournalException($"The journal's database cannot be read: {failure.Message}.", failure);
+        }
+        catch (Exception error) when (error is RaftJournalException or DataDamagedException or InvariantViolationException)
+        {
+            IsOnlyUnreadable = source.Errors.Count == 0 && error.InnerException is SerializationException && !IsDamage(error);
+            var place = error is RaftJournalException && Records > 0 ? $", record {LastRecord + 1}" : "";
+            return $"{source.Name}{place}: {error.Message}";
+        }
     }
 
     private static void Require(bool condition, string error)

@@ -72,7 +72,7 @@ internal sealed record InspectedSnapshot(
 
     private static void RequireLinkedFiles(string path, SnapshotHeader header)
     {
-        foreach (var file in header.LinkedFiles)
+        foreach (var file in FormatTwoSnapshots.WithCurrentChecksums(header, path).LinkedFiles)
         {
             file.In(SnapshotFolder.RowsOf(path)).Require();
         }

@@ -22,7 +22,10 @@ internal sealed class JournalAccess(ActorSystem system, string serverId, string 
     };
 
     /// <summary>Passes each record to <c>read</c> with its number. Returns the highest number that was ever written.</summary>
-    public Task<long> ReplayAsync(Action<long, object> read)
+    public Task<long> ReplayAsync(Action<long, object> read) => FormatTwoJournal.ReplayAsync(this, read);
+
+    /// <summary>Like <see cref="ReplayAsync"/>, but passes on a <see cref="Wire.FormerRecord"/> as it is.</summary>
+    public Task<long> ReplayAsStoredAsync(Action<long, object> read)
     {
         var done = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         _actor = system.ActorOf(Props.Create<PluginClient>(serverId, plugin, read, done));
@@ -34,6 +37,14 @@ internal sealed class JournalAccess(ActorSystem system, string serverId, string 
     {
         var done = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         _actor.Tell(new WriteRecords(records, done));
+        return done.Task;
+    }
+
+    /// <summary>Deletes the records up to a number. The replay and the previous write must have completed.</summary>
+    public Task DeleteAsync(long upTo)
+    {
+        var done = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _actor.Tell(new DeleteRecords(upTo, done));
         return done.Task;
     }
 
@@ -49,6 +60,8 @@ internal sealed class JournalAccess(ActorSystem system, string serverId, string 
     }
 
     private sealed record WriteRecords(object[] Records, TaskCompletionSource<long> Done);
+
+    private sealed record DeleteRecords(long UpTo, TaskCompletionSource<long> Done);
 
     private sealed class PluginClient : ReceivePersistentActor
     {
@@ -72,9 +85,27 @@ internal sealed class JournalAccess(ActorSystem system, string serverId, string 
                     write.Done.TrySetResult(LastSequenceNr);
                 });
             });
+            Command<DeleteRecords>(delete =>
+            {
+                _pending = delete.Done;
+                DeleteMessages(delete.UpTo);
+            });
+            Command<DeleteMessagesSuccess>(success =>
+            {
+                CrashPoint.Reached(CrashPoint.AfterJournalTrim);
+                _pending.TrySetResult(success.ToSequenceNr);
+            });
+            Command<DeleteMessagesFailure>(failure => Fail(failure.Cause));
         }
 
         public override string PersistenceId { get; }
+
+        /// <summary>Ends the wait of the caller if the actor system stops.</summary>
+        protected override void PostStop()
+        {
+            _pending.TrySetCanceled();
+            base.PostStop();
+        }
 
         protected override void OnRecoveryFailure(Exception reason, object? message = null) => Fail(reason);
 

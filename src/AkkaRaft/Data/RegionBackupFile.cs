@@ -20,6 +20,7 @@ internal sealed class RegionBackupFile : IDisposable
         new() { RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true };
 
     private readonly ZipArchive _zip;
+    private readonly bool _isFormatOne;
 
     private RegionBackupFile(FileStream file)
     {
@@ -27,12 +28,13 @@ internal sealed class RegionBackupFile : IDisposable
         Checksum = Convert.ToHexStringLower(SHA256.HashData(file));
         _zip = new ZipArchive(file, ZipArchiveMode.Read);
         var format = ReadManifest<ManifestFormat>().Format;
-        if (format != Format)
+        _isFormatOne = format == FormatOne.Number;
+        if (format != Format && !_isFormatOne)
         {
-            throw new SerializationException($"it is in format {format}, and this version of AkkaRaft reads format {Format}");
+            throw new SerializationException($"it is in format {format}, and this version of AkkaRaft reads up to format {Format}");
         }
 
-        Regions = ReadManifest<Manifest>().Regions;
+        Regions = _isFormatOne ? [ReadManifest<FormatOne.RegionManifest>().ToRegion()] : ReadManifest<Manifest>().Regions;
     }
 
     public long SizeBytes { get; }
@@ -74,7 +76,8 @@ internal sealed class RegionBackupFile : IDisposable
     public static byte[] ManifestOf(IReadOnlyList<SavedRegion> regions) =>
         JsonSerializer.SerializeToUtf8Bytes(new Manifest(Format, regions));
 
-    public Stream OpenGroup(SavedRegion region, int group) => OpenEntry(EntryOf(region.Name, group));
+    public Stream OpenGroup(SavedRegion region, int group) =>
+        OpenEntry(_isFormatOne ? FormatOne.RegionManifest.EntryOf(group) : EntryOf(region.Name, group));
 
     public void Dispose() => _zip.Dispose();
 
@@ -100,7 +103,7 @@ internal sealed class RegionBackupFile : IDisposable
 
             // Valid blocks could still be those of another group, or of another backup.
             using var whole = OpenGroup(region, number);
-            if (Convert.ToHexStringLower(SHA256.HashData(whole)) != group.Checksum)
+            if (!_isFormatOne && Convert.ToHexStringLower(SHA256.HashData(whole)) != group.Checksum)
             {
                 throw new InvalidDataException($"its SHA-256 is not the one in {ManifestName}");
             }

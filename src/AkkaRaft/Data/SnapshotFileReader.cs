@@ -19,6 +19,7 @@ internal sealed class SnapshotFileReader : ForwardStream
 {
     private readonly byte[] _block = new byte[BlockHeadBytes + MaxContentBytes + ChecksumBytes];
     private readonly Stream _file;
+    private readonly bool _isFormatOne;
     private SnapshotBlock _section = SnapshotBlock.Header;
     private ReadOnlyMemory<byte> _unread;
     private long _blocks;
@@ -37,9 +38,10 @@ internal sealed class SnapshotFileReader : ForwardStream
         }
 
         var version = BinaryPrimitives.ReadInt32LittleEndian(head[Magic.Length..]);
-        if (version != FormatVersion)
+        _isFormatOne = FormatOne.IsVersionOfSnapshot(version);
+        if (version != FormatVersion && !_isFormatOne)
         {
-            var why = $"The snapshot is in format {version}, and this version of AkkaRaft reads format {FormatVersion}."
+            var why = $"The snapshot is in format {version}, and this version of AkkaRaft reads up to format {FormatVersion}."
                 + " Use the version that wrote it.";
 
             // The inner exception tells an inspection that this is no damage.
@@ -52,7 +54,7 @@ internal sealed class SnapshotFileReader : ForwardStream
             throw new InvalidDataException($"The snapshot begins with a block of kind {Kind} instead of its header.");
         }
 
-        var header = Wire.Proto.SnapshotHeader.Parser.ParseFrom(this);
+        var header = _isFormatOne ? FormatOne.ReadHeader(this) : Wire.Proto.SnapshotHeader.Parser.ParseFrom(this);
         _section = SnapshotBlock.Context;
         var context = Kind == SnapshotBlock.Context ? ReadContext() : ContextCapture.Empty;
         Header = new SnapshotHeader(
@@ -118,7 +120,7 @@ internal sealed class SnapshotFileReader : ForwardStream
         // Verify the rows that the caller has not read.
         _ = ReadRows().Count();
         _section = SnapshotBlock.State;
-        read(this);
+        read(_isFormatOne ? FormatOne.StateOf(Header, this) : this);
 
         // The callback may have left bytes unread. Verify those too.
         CopyTo(Stream.Null);

@@ -20,6 +20,7 @@ internal sealed partial class SnapshotFolder(string directory, FileStream lockFi
     /// <summary>The most that a folder of rows and one of the engine's files add to the directory's path.</summary>
     public const int MaxRowsPathLength = 79;
 
+    private const int NameDigits = 8;
     private const string RowsEnding = ".rows";
     private const string UnfinishedEnding = ".unfinished";
     private const string ReceivedEnding = ".part";
@@ -45,7 +46,10 @@ internal sealed partial class SnapshotFolder(string directory, FileStream lockFi
     }
 
     public static string NameOf(SnapshotMetadata snapshot) =>
-        $"{snapshot.LastIncludedIndex.Value:d19}-{snapshot.LastIncludedTerm}-{snapshot.Checksum[..8]}{Ending}";
+        $"{snapshot.LastIncludedIndex.Value:d19}-{snapshot.LastIncludedTerm}-{snapshot.Checksum[..NameDigits]}{Ending}";
+
+    public static bool IsNamedAfter(string snapshotFile, string checksum) =>
+        snapshotFile.EndsWith($"-{checksum[..NameDigits]}{Ending}", StringComparison.Ordinal);
 
     /// <summary>Returns the folder with the files that a snapshot lists.</summary>
     public static string RowsOf(string snapshotFile) => Path.ChangeExtension(snapshotFile, RowsEnding);
@@ -63,7 +67,10 @@ internal sealed partial class SnapshotFolder(string directory, FileStream lockFi
 
     public string PathOf(SnapshotMetadata snapshot) => Path.Combine(directory, NameOf(snapshot));
 
-    public DurableFile BeginOwn(LogIndex index) => new(Path.Combine(directory, $"{index.Value:d19}{UnfinishedEnding}"));
+    /// <summary>Returns a path for a file that the next start deletes.</summary>
+    public string TemporaryPathOf(string name) => Path.Combine(directory, name + UnfinishedEnding);
+
+    public DurableFile BeginOwn(LogIndex index) => new(TemporaryPathOf($"{index.Value:d19}"));
 
     public DurableFile BeginReceived(SnapshotMetadata snapshot) =>
         new(Path.Combine(directory, Path.ChangeExtension(NameOf(snapshot), ReceivedEnding)));

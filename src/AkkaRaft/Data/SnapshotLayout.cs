@@ -12,7 +12,7 @@ internal sealed record SnapshotHeader(
 {
     public int StateMachineVersion { get; init; } = 1;
 
-    /// <summary>The state machine's name (see <see cref="IStateMachine.StateMachineName"/>).</summary>
+    /// <summary>The state machine's name (see <see cref="IStateMachine.StateMachineName"/>), or empty if it is unknown.</summary>
     public string StateMachine { get; init; } = "";
 
     /// <summary>Whether a restore wrote this file.</summary>
@@ -52,7 +52,7 @@ internal sealed record SnapshotHeader(
     /// <summary>Returns why a state machine must not take this state from a backup, or null.</summary>
     public string? WhyNotFor(string stateMachine)
     {
-        if (StateMachine == stateMachine)
+        if (StateMachine.Length == 0 || StateMachine == stateMachine)
         {
             return null;
         }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.FileSystem;
 
 namespace AkkaRaft.Data;
@@ -131,7 +132,7 @@ internal static class SurvivorRecovery
             yield return new EntriesAppended(entries);
         }
 
-        yield return seed.NewMembers(state.LastIndex, term, survivor.Journal.Configuration?.History ?? 0);
+        yield return seed.NewMembers(state.LastIndex, term, survivor.Journal.Configuration ?? ClusterConfiguration.Empty);
     }
 
     private static SnapshotMetadata CopySnapshot(ClusterBootstrap seed, InspectedSnapshot source, IWorkProgress? progress)

@@ -1,4 +1,5 @@
 using Akka.Event;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Messages;
@@ -20,9 +21,15 @@ internal abstract record PeerMessage(string ClusterId, RaftMessage Message) : IR
     /// <summary>The largest frame that the sender's node accepts, or 0 if it does not say.</summary>
     public int FrameBytes { get; init; }
 
-    public int Version { get; init; } = ProtocolVersion.Current;
+    /// <summary>The <see cref="ClusterFormat"/> that the receiver must read. It drops the message otherwise.</summary>
+    public int Version { get; init; } = ClusterFormat.Base;
+
+    /// <summary>The latest format that the sender reads, or 0 if that is <see cref="Version"/>.</summary>
+    public int LatestFormat { get; init; }
 
     public string? TraceParent { get; init; }
+
+    public int FormatOfSender => Math.Max(Version, LatestFormat);
 
     public static PeerMessage Of(string clusterId, RaftMessage message) => message switch
     {

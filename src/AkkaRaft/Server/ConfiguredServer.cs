@@ -57,7 +57,7 @@ internal sealed class ConfiguredServer(ActorSystem system, ServerHealth health, 
         }
 
         _repair ??= new ServerRepair(Sequence.Lock(path!, journal, owner), settings);
-        await Sequence.OpenAsync(_repair).ConfigureAwait(false);
+        await Sequence.OpenAsync(_repair, migration => migration.OfServerAsync(settings)).ConfigureAwait(false);
         return _repair;
     }
 

@@ -10,6 +10,7 @@ using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.StateMachines;
 using AkkaRaft.Transport;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Server;
 
@@ -95,7 +96,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         Context.Watch(machine);
         _stateMachine = new StateMachineDriver(machine, settings, _server, directory, stateMachines, _reports, _batch);
         _snapshots = new SnapshotCoordinator(Context, setup, _server, _peers, machine);
-        _problems = new ProblemMonitor(setup, _server, directory, _peers.FrameSizes, _stateMachine, availability, Context.System);
+        _problems = new ProblemMonitor(setup, _server, _peers, _stateMachine, availability, Context.System);
         _status = new StatusReporter(
             Context.System, setup, _server, _journal, _disk, _peers, _stateMachine, _snapshots, _problems, lastFailure?.Why);
         _operator = new OperatorRequests(_server, _access, _status, new LogReader(settings, _server, stateMachines), _snapshots);
@@ -108,6 +109,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
         Recover<JournalOwner>(owner => replay.Replay(LastSequenceNr, owner));
         Recover<RaftEvent>(record => replay.Replay(LastSequenceNr, record));
+        Recover<FormerRecord>(_ => replay.RefuseUnmigrated(LastSequenceNr));
         Recover<RecoveryCompleted>(_ => Enter(_start.OnReplayed(LastSequenceNr)));
         Opening();
     }
@@ -466,7 +468,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     {
         // The effects only collect their replies, so that each client gets one message.
         Flush();
-        _start.WriteHistoryOnce();
+        _start.UpdateIdentity();
         _server.Logger.MembersIfChanged(_server.CurrentTerm, _server.Protocol.Configuration);
         _problems.UpdateAvailability();
         _stateMachine.EndRestIfNeeded();

@@ -31,7 +31,8 @@ internal sealed class ServerStart(
     IActorRef stateMachine,
     IActorRef? snapshots)
 {
-    private bool _hasWrittenHistory;
+    /// <summary>The format that this run has passed to the data directory, or 0 until it has a history.</summary>
+    private int _writtenFormat;
 
     /// <summary>The protocol, for the actor to step. The other parts get only its view.</summary>
     public RaftServer Protocol
@@ -178,16 +179,17 @@ internal sealed class ServerStart(
     }
 
     /// <summary>
-    /// Writes the history into the data directory once the server has one. Call this after each step. A server gets its history from its
-    /// journal, a formation, a leader or a restore.
+    /// Writes the history into the data directory once the server has one, and the format whenever that rises. Call this after each step.
+    /// A server gets its history from its journal, a formation, a leader or a restore.
     /// </summary>
-    public void WriteHistoryOnce()
+    public void UpdateIdentity()
     {
         var protocol = server.Protocol;
-        if (!_hasWrittenHistory && setup.Data is { } directory && protocol.History != 0 && protocol.Configuration.Members.Any())
+        var format = ClusterFormat.NeededFor(protocol.Configuration);
+        if (format > _writtenFormat && setup.Data is { } directory && protocol.History != 0 && protocol.Configuration.Members.Any())
         {
-            _hasWrittenHistory = true;
-            WriteInBackground(directory, protocol.History);
+            _writtenFormat = format;
+            WriteInBackground(directory, protocol.History, format);
         }
     }
 
@@ -203,8 +205,8 @@ internal sealed class ServerStart(
     }
 
     // A slow disk must not delay votes. The directory logs a failure itself.
-    private void WriteInBackground(DataDirectory directory, long history) =>
-        _ = context.System.RunAsync(() => directory.WriteHistory(history));
+    private void WriteInBackground(DataDirectory directory, long history, int format) =>
+        _ = context.System.RunAsync(() => directory.UpdateIdentity(history, format));
 
     /// <summary>
     /// Runs a step of the data directory, and refuses to run if the step finds damage or unusable storage. A restart of the server would
@@ -309,6 +311,9 @@ internal sealed class ServerStart(
 
         // Outside a region, one is enough. After a restore, the other members are learners from the start, so they are asked.
         MinVotersForActivation = setup.Replica?.MinVotersForActivation ?? 1,
+
+        // A region allows a format once all its nodes read it, and not only those of this group.
+        MaxFormat = setup.Replica is null ? ClusterFormat.Latest : ClusterFormat.Base,
         UsesTime = stateMachines.UsesContext,
         TimeEntryInterval = settings.TimeEntryInterval,
         EventHandlers = [.. settings.EventHandlers.Select(handler => handler.Name)],

@@ -21,6 +21,7 @@ internal sealed class StartSequence(ActorSystem system, HealthProbes health)
     private const int AttemptsPerWarning = 60;
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan QuickMigration = TimeSpan.FromSeconds(10);
 
     private readonly TaskCompletionSource _waiting = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stopping = new();
@@ -57,10 +58,14 @@ internal sealed class StartSequence(ActorSystem system, HealthProbes health)
         }
     }
 
-    /// <summary>Opens the journal of the locked directory, unless that has been done. After a failure it is still locked.</summary>
+    /// <summary>
+    /// Opens the journal of the locked directory and migrates its data, unless that has been done. After a failure it is still locked.
+    /// </summary>
+    /// <param name="repair">The repair of the directory.</param>
+    /// <param name="migrate">Migrates the servers that the directory has.</param>
     /// <exception cref="DataDamagedException">The data is damaged, and a repair is not possible.</exception>
     /// <exception cref="OperationCanceledException">The owner began to stop during a wait.</exception>
-    public Task OpenAsync(DataRepair repair) => _opening ??= OpenOnceAsync(repair);
+    public Task OpenAsync(DataRepair repair, Func<Migration, Task> migrate) => _opening ??= OpenOnceAsync(repair, migrate);
 
     /// <summary>
     /// Reads the opened data, with a repair if it is damaged. A region must do that before it has a node's actor. A single server leaves it
@@ -115,11 +120,13 @@ internal sealed class StartSequence(ActorSystem system, HealthProbes health)
         }
     }
 
-    private async Task OpenOnceAsync(DataRepair repair)
+    private async Task OpenOnceAsync(DataRepair repair, Func<Migration, Task> migrate)
     {
         try
         {
-            await OpenJournalAsync(repair.Data).ConfigureAwait(false);
+            var migration = new Migration(system, repair.Data, _stopping.Token);
+            await migration.OpenAsync(() => OpenJournalAsync(repair.Data), () => AwaitMigrationAsync(migrate(migration)))
+                .ConfigureAwait(false);
         }
         catch (DataDamagedException damage)
         {
@@ -154,6 +161,18 @@ internal sealed class StartSequence(ActorSystem system, HealthProbes health)
 
             await Task.Delay(RetryInterval, _stopping.Token).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>A long migration must not hold up the host, whose liveness check would end it again and again.</summary>
+    private async Task AwaitMigrationAsync(Task migration)
+    {
+        await migration.WaitAsync(QuickMigration).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!migration.IsCompleted)
+        {
+            BeginWait("it is reading its journal, and migrating data of an earlier format");
+        }
+
+        await migration.ConfigureAwait(false);
     }
 
     private void BeginWait(string why)

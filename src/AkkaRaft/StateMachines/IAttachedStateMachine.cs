@@ -19,6 +19,11 @@ internal interface IAttachedStateMachine : IHasStateFormat
     {
     }
 
+    /// <summary>Tells a new instance where to read the cluster's format at the entry that it is applying.</summary>
+    void FollowFormat(Func<int> format)
+    {
+    }
+
     /// <summary>Tells this instance that it has become the server's state.</summary>
     void Attach(LocalServer server);
 

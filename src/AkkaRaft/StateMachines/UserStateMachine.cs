@@ -238,6 +238,7 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>, IDisposable
     private IStateMachine WithContext(IStateMachine machine)
     {
         (machine as IWithContext)?.Context = new StateMachineContext(_stateMachines, State, _tables);
+        (machine as IAttachedStateMachine)?.FollowFormat(() => State.Configuration.Format);
         return machine;
     }
 

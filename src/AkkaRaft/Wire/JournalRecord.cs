@@ -1,5 +1,8 @@
 using System.Buffers.Binary;
+using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.FileSystem;
 using Google.Protobuf;
 
@@ -11,14 +14,27 @@ namespace AkkaRaft.Wire;
 /// </summary>
 internal static class JournalRecord
 {
-    public const uint Format = 3;
-
     /// <summary>The id of the serializer in AkkaRaft.Sharding, which writes the records of a region.</summary>
     public const int RegionSerializerId = 121;
 
     private const int ChecksumBytes = sizeof(uint);
 
-    public static string ClusterOf(byte[] owner) => Proto.JournalOwner.Parser.ParseFrom(Open(owner, "jo")).ClusterId;
+    public static string ClusterOf(byte[] owner) => OwnerIn(owner).ClusterId;
+
+    /// <inheritdoc cref="Messages.JournalOwner.TrimmedUpTo" />
+    public static long TrimPointOf(ReadOnlySpan<byte> owner) => OwnerIn(owner).TrimmedUpTo;
+
+    /// <summary>
+    /// Returns the <see cref="ClusterFormat"/> that a build must read for a record. It is as low as the content allows, so that a server
+    /// can go back to its former build until its cluster has a later format.
+    /// </summary>
+    public static int FormatNeededFor(object record) => record switch
+    {
+        Bootstrapped first => ClusterFormat.NeededFor(first.Configuration),
+        SnapshotRecorded recorded => ClusterFormat.NeededFor(recorded.Snapshot.Configuration),
+        EntriesAppended appended => appended.Entries.Max(FormatNeededFor),
+        _ => ClusterFormat.Base,
+    };
 
     /// <summary>
     /// Verifies a record of entries, and returns its first index and the number of entries without decoding them. Returns null for a record
@@ -49,7 +65,7 @@ internal static class JournalRecord
             }
         }
 
-        return format == Format && count > 0 ? (ProtoReader.Index(first), count) : null;
+        return format is >= ClusterFormat.Base and <= ClusterFormat.Latest && count > 0 ? (ProtoReader.Index(first), count) : null;
     }
 
     public static byte[] Seal(IMessage message)
@@ -75,4 +91,12 @@ internal static class JournalRecord
         throw new DataDamagedException(
             $"A record of {record.Length} bytes with the manifest '{manifest}' is damaged: its checksum does not match.");
     }
+
+    private static int FormatNeededFor(LogEntry entry) =>
+        entry.Payload is ConfigurationChange change ? ClusterFormat.NeededFor(change.Configuration) : ClusterFormat.Base;
+
+    private static Proto.JournalOwner OwnerIn(ReadOnlySpan<byte> record) => Proto.JournalOwner.Parser.ParseFrom(Open(record, "jo"));
 }
+
+/// <summary>An intact record in a format below <see cref="ClusterFormat.Base"/>. Only a migration can interpret its message.</summary>
+internal sealed record FormerRecord(uint Format, IMessage Message) : INoSerializationVerificationNeeded;

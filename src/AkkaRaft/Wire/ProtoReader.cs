@@ -22,6 +22,9 @@ internal static partial class ProtoReader
     private const string CorrelationId = nameof(Raft.Reply.CorrelationId);
 
     public static partial StatusAnswer Read(Proto.StatusAnswer answer);
+
+    [MapProperty(nameof(status.Format), nameof(RaftStatus.Format), Use = nameof(ReadFormat))]
+    [MapProperty(nameof(status.LatestFormat), nameof(RaftStatus.LatestFormat), Use = nameof(ReadFormat))]
     public static partial RaftStatus Read(Proto.Status status);
     public static partial StateMachineList Read(Proto.StateMachineList list);
     public static partial BackupTaken Read(Proto.BackupTaken taken);
@@ -51,6 +54,17 @@ internal static partial class ProtoReader
     /// <summary>Reads a number without checking its range, because only its sender interprets it.</summary>
     [UserMapping(Default = false)]
     public static long? AnyNumber(long? value) => value;
+
+    /// <summary>The reverse of <see cref="ProtoWriter.WriteFormat"/>.</summary>
+    [UserMapping(Default = false)]
+    public static int ReadFormat(int format) => format == 0 ? ClusterFormat.Base : format;
+
+    /// <summary>Reads the format of data that this server is about to use.</summary>
+    [UserMapping(Ignore = true)]
+    public static int KnownFormat(int format) => format is >= 0 and <= ClusterFormat.Latest
+        ? ReadFormat(format)
+        : throw new SerializationException(
+            $"The cluster has format {format}, and this version of AkkaRaft reads up to format {ClusterFormat.Latest}. Use a newer version.");
 
     public static ServerId Server(string name) => new(name);
     public static Term Term(long value) => new(Number(value));
@@ -129,6 +143,7 @@ internal static partial class ProtoReader
         History = Number(members.History),
         IsRestored = members.IsRestored,
         Founders = [.. members.Founders.Select(Server)],
+        Format = KnownFormat(members.Format),
     };
 
     public static EntriesAppended Read(Proto.EntriesAppended record) => new(Read(record.Entries, record.FirstIndex));
@@ -170,6 +185,7 @@ internal static partial class ProtoReader
             IsUnheard = received.IsUnheard,
             FrameBytes = received.FrameBytes,
             Version = received.Version,
+            LatestFormat = received.LatestFormat,
             TraceParent = ReadTrace(received.TraceParent),
         };
     }

@@ -19,6 +19,8 @@ internal static partial class ProtoWriter
     public static partial Proto.StatusAnswer Write(StatusAnswer answer);
 
     [MapperIgnoreTarget(nameof(Proto.Status.CorrelationId))]
+    [MapProperty(nameof(status.Format), nameof(Proto.Status.Format), Use = nameof(WriteFormat))]
+    [MapProperty(nameof(status.LatestFormat), nameof(Proto.Status.LatestFormat), Use = nameof(WriteFormat))]
     public static partial Proto.Status Write(RaftStatus status);
     public static partial Proto.StateMachineList Write(StateMachineList list);
     public static partial Proto.ReadEvents Write(ReadEvents query);
@@ -31,6 +33,8 @@ internal static partial class ProtoWriter
     [MapperIgnoreTarget(nameof(Proto.AskFailed.Detail))]
     public static partial Proto.AskFailed Write(Raft.Indeterminate reply);
     public static partial Proto.QueryFailed Write(Raft.QueryFailed reply);
+
+    [MapProperty(nameof(configuration.Format), nameof(Proto.Configuration.Format), Use = nameof(WriteFormat))]
     public static partial Proto.Configuration Write(ClusterConfiguration configuration);
     public static partial Proto.JournalOwner Write(JournalOwner owner, uint format);
     public static partial Proto.Bootstrapped Write(Bootstrapped record, uint format);
@@ -38,6 +42,10 @@ internal static partial class ProtoWriter
 
     public static Proto.EntriesAppended Write(EntriesAppended record, uint format) =>
         new() { Format = format, FirstIndex = record.Entries[0].Index.Value, Entries = { record.Entries.Select(Write) } };
+
+    /// <summary>Leaves out the base format, so that the bytes are those of a build that knows no other.</summary>
+    [UserMapping(Default = false)]
+    public static int WriteFormat(int format) => format == ClusterFormat.Base ? 0 : format;
 
     public static Proto.StateReport Write(ReportMessage message) =>
         Write(message.Report, message.Route, message.Digests, message.Token.Reveal());
@@ -142,6 +150,7 @@ internal static partial class ProtoWriter
         result.Incarnation = sent.Incarnation;
         result.Start = sent.Start;
         result.Version = sent.Version;
+        result.LatestFormat = sent.LatestFormat;
         result.IsUnheard = sent.IsUnheard;
         result.FrameBytes = sent.FrameBytes;
         result.TraceParent = sent.TraceParent ?? "";

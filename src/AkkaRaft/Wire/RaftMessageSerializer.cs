@@ -2,6 +2,7 @@ using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Serialization;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Messages;
 using Google.Protobuf;
 
@@ -142,17 +143,17 @@ internal sealed class RaftMessageSerializer : SerializerWithStringManifest
     private static Format Stored<T, TProto>(
         string manifest, Func<T, uint, TProto> write, Func<TProto, object> read, Func<TProto, uint> format)
         where TProto : IMessage, new() =>
-        new(manifest, typeof(T), record => JournalRecord.Seal(write((T)record, JournalRecord.Format)), bytes =>
+        new(manifest, typeof(T), record => JournalRecord.Seal(write((T)record, (uint)JournalRecord.FormatNeededFor(record))), bytes =>
         {
             var record = Parse<TProto>(JournalRecord.Open(bytes, manifest));
-            if (format(record) != JournalRecord.Format)
+            return format(record) switch
             {
-                throw new SerializationException(
-                    $"The journal is in format {format(record)}, and this version of AkkaRaft reads format {JournalRecord.Format}. "
-                    + "Start the version that wrote it.");
-            }
-
-            return read(record);
+                > ClusterFormat.Latest and var newer => throw new SerializationException(
+                    $"The journal is in format {newer}, and this version of AkkaRaft reads up to format {ClusterFormat.Latest}. "
+                    + "Start the version that wrote it."),
+                < ClusterFormat.Base and var former => new FormerRecord(former, record),
+                _ => read(record),
+            };
         });
 
     private static TProto Parse<TProto>(ReadOnlySpan<byte> bytes)

@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Data;
 using AkkaRaft.FileSystem;
 
@@ -10,6 +11,6 @@ internal static class Directories
     public static DataDirectory Lock(string path, string cluster, string server) => DataDirectory.Lock(
         path,
         new RaftJournal("none", Config.Empty, Config.Empty),
-        new DirectoryIdentity(DirectoryIdentity.LatestFormat, cluster, server),
+        new DirectoryIdentity(ClusterFormat.Latest, cluster, server),
         Assert.Fail);
 }

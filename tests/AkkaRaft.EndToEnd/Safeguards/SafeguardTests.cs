@@ -1,5 +1,6 @@
 using System.Runtime.Versioning;
 using System.Text.Json.Nodes;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Data;
 using AkkaRaft.EndToEnd.Disks;
 using AkkaRaft.EndToEnd.Harness;
@@ -60,15 +61,15 @@ public sealed class SafeguardTests
         await CreateDirectoryAsync(nodes);
 
         var identity = JsonNode.Parse(File.ReadAllText(IdentityOf(nodes)))!;
-        identity["Format"] = DirectoryIdentity.LatestFormat + 1;
+        identity["Format"] = ClusterFormat.Latest + 1;
         File.WriteAllText(IdentityOf(nodes), identity.ToJsonString());
 
         Assert.Contains("Use a newer version", await nodes.RefusalAsync(0));
 
-        identity["Format"] = DirectoryIdentity.LatestFormat - 1;
+        identity["Format"] = FormatOne.Number;
         File.WriteAllText(IdentityOf(nodes), identity.ToJsonString());
 
-        Assert.Contains("Use the version that wrote it", await nodes.RefusalAsync(0));
+        Assert.Contains("with the version that wrote it, and take a backup", await nodes.RefusalAsync(0));
     }
 
     [Theory]
@@ -184,7 +185,7 @@ public sealed class SafeguardTests
     public async Task A_directory_around_or_inside_another_is_refused(NodeKind kind)
     {
         await using var nodes = Of(kind);
-        var other = new DirectoryIdentity(DirectoryIdentity.LatestFormat, "other", "a");
+        var other = new DirectoryIdentity(ClusterFormat.Latest, "other", "a");
         var inner = Directory.CreateDirectory(Path.Combine(nodes.DirectoryOf(0), "persistence")).FullName;
         other.Write(inner);
         Assert.Contains($"it contains the data directory {inner}", await nodes.RefusalAsync(0));

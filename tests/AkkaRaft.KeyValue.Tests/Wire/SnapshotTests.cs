@@ -109,7 +109,7 @@ public sealed class SnapshotTests
 
         Assert.Throws<InvalidDataException>(() => Restored(bytes[..^1]));
         Assert.Contains("newer", Assert.Throws<InvalidDataException>(() => Restored([99, .. bytes[1..]])).Message);
-        Assert.Contains("An unreleased version", Assert.Throws<InvalidDataException>(() => Restored([1, .. bytes[1..]])).Message);
+        Assert.Contains("Another state machine", Assert.Throws<InvalidDataException>(() => Restored([1, .. bytes[1..]])).Message);
     }
 
     [Fact]

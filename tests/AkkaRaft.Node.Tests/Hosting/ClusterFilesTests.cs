@@ -1,3 +1,4 @@
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Data;
 using AkkaRaft.FileSystem;
 using AkkaRaft.Journal.Sqlite;
@@ -31,7 +32,7 @@ public sealed class ClusterFilesTests
         using var folder = new TemporaryFolder();
         var data = Path.Combine(folder.Path, "node1");
         ClusterFiles.For(3, 5101, folder.Path, JournalKind.Files);
-        var owner = new DirectoryIdentity(DirectoryIdentity.LatestFormat, "local-5101", "node1");
+        var owner = new DirectoryIdentity(ClusterFormat.Latest, "local-5101", "node1");
         owner.Write(Directory.CreateDirectory(data).FullName);
 
         ClusterFiles.For(3, 5101, folder.Path, JournalKind.Files);

@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Placement;
 
@@ -12,6 +13,8 @@ internal sealed class NoPeers() : KnownNodes(new NodeId(2), new ProtocolOptions(
     public override TimeSpan Now => Time;
 
     public override string OwnLocation => "2";
+
+    public override int OwnFormat => ClusterFormat.Latest;
 
     public override IEnumerable<KnownNode> All => [];
 

@@ -3,6 +3,7 @@ using Akka.Configuration;
 using Akka.Persistence;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Data;
 using AkkaRaft.FileSystem;
 using AkkaRaft.Messages;
@@ -203,7 +204,7 @@ public sealed class SharedJournalTests() : Akka.TestKit.Xunit2.TestKit(Settings)
 
     private static DataDirectory Lock(TemporaryFolder folder)
     {
-        var owner = new DirectoryIdentity(DirectoryIdentity.LatestFormat, "wallets", SharedJournal.PersistenceId);
+        var owner = new DirectoryIdentity(ClusterFormat.Latest, "wallets", SharedJournal.PersistenceId);
         return DataDirectory.Lock(folder.Path, new RaftJournal("storage", Config.Empty, Config.Empty), owner, Assert.Fail);
     }
 

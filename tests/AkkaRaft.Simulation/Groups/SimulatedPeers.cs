@@ -1,4 +1,5 @@
 using AkkaRaft.Core.Links;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Wire;
@@ -16,6 +17,8 @@ internal sealed class SimulatedPeers(GroupWorld world, SimulatedNode owner) : Kn
     public override TimeSpan Now => world.Now;
 
     public override string OwnLocation => owner.Address;
+
+    public override int OwnFormat => ClusterFormat.Base;
 
     public override IEnumerable<KnownNode> All => _peers.Values;
 

@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Data;
 using AkkaRaft.FileSystem;
 using AkkaRaft.Journal.Files;
@@ -122,5 +123,5 @@ public sealed class FileNamesTests : IDisposable
     }
 
     private static DataDirectory Lock(string path, RaftJournal journal) =>
-        DataDirectory.Lock(path, journal, new DirectoryIdentity(DirectoryIdentity.LatestFormat, "app", "Node1"), Assert.Fail);
+        DataDirectory.Lock(path, journal, new DirectoryIdentity(ClusterFormat.Latest, "app", "Node1"), Assert.Fail);
 }

@@ -1,5 +1,6 @@
 using Akka.Configuration;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Data;
 using AkkaRaft.FileSystem;
 using AkkaRaft.Journal.Sqlite;
@@ -82,7 +83,7 @@ public sealed class JournalClosingTests : IDisposable
     private static bool IsWaiting(Thread thread) => thread.ThreadState.HasFlag(ThreadState.WaitSleepJoin);
 
     private DataDirectory Lock(RaftJournal journal) =>
-        DataDirectory.Lock(_folder.Path, journal, new DirectoryIdentity(DirectoryIdentity.LatestFormat, "app", "node1"), _warnings.Add);
+        DataDirectory.Lock(_folder.Path, journal, new DirectoryIdentity(ClusterFormat.Latest, "app", "node1"), _warnings.Add);
 
     private sealed class CheckedJournal() : RaftJournal("none", Config.Empty, Config.Empty)
     {

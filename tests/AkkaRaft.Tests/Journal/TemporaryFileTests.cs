@@ -1,3 +1,4 @@
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Data;
 using AkkaRaft.FileSystem;
 using AkkaRaft.Testing;
@@ -67,7 +68,7 @@ public sealed class TemporaryFileTests : IDisposable
         const UnixFileMode owner = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         File.SetUnixFileMode(_folder.File($"{DirectoryIdentity.FileName}.tmp", "old"), owner | UnixFileMode.OtherWrite);
 
-        new DirectoryIdentity(DirectoryIdentity.LatestFormat, "cluster", "node1").Write(_folder.Path);
+        new DirectoryIdentity(ClusterFormat.Latest, "cluster", "node1").Write(_folder.Path);
 
         Assert.Equal(owner, File.GetUnixFileMode(PathOf(DirectoryIdentity.FileName)));
     }

@@ -65,7 +65,7 @@ public sealed class SerializerRefusalTests : IDisposable
     {
         var bytes = JournalRecord.Seal(new Proto.Bootstrapped
         {
-            Format = JournalRecord.Format,
+            Format = ClusterFormat.Base,
             Configuration = new Proto.Configuration { Voters = { "node1" }, Learners = { "node1" } },
         });
 
@@ -104,12 +104,18 @@ public sealed class SerializerRefusalTests : IDisposable
         }
     }
 
-    [Theory]
-    [InlineData(JournalRecord.Format - 1)]
-    [InlineData(JournalRecord.Format + 1)]
-    public void A_journal_record_of_another_version_is_refused(uint format)
+    [Fact]
+    public void A_journal_record_of_an_earlier_format_is_left_to_the_migration()
     {
-        var record = JournalRecord.Seal(new Proto.TermAndVote { Format = format, CurrentTerm = 5 });
+        var record = JournalRecord.Seal(new Proto.TermAndVote { Format = ClusterFormat.Base - 1, CurrentTerm = 5 });
+
+        Assert.IsType<FormerRecord>(_serializer.FromBinary(record, "jt"));
+    }
+
+    [Fact]
+    public void A_journal_record_of_a_later_format_is_refused()
+    {
+        var record = JournalRecord.Seal(new Proto.TermAndVote { Format = ClusterFormat.Latest + 1, CurrentTerm = 5 });
 
         var refusal = Assert.Throws<SerializationException>(() => _serializer.FromBinary(record, "jt"));
 

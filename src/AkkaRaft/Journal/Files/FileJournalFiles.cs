@@ -8,11 +8,14 @@ internal sealed class FileJournalFiles(string directory) : IJournalFiles
 {
     public string Location => directory;
 
+    /// <summary>The folder of a log that is read from another place than its own, or null.</summary>
+    public string? OnlyLog { get; init; }
+
     public static FileJournalFiles Of(string dataDirectory) => new(Path.Combine(dataDirectory, "file-journal"));
 
     public IJournalFiles In(string dataDirectory) => Of(dataDirectory);
 
-    public bool Exists(string serverId) => LogFolder.Files(LogFolder.Of(directory, serverId)).Length > 0;
+    public bool Exists(string serverId) => LogFolder.Files(OnlyLog ?? LogFolder.Of(directory, serverId)).Length > 0;
 
     public string? OtherOwner(string serverId) => (Directory.Exists(directory) ? Directory.GetDirectories(directory) : [])
         .Where(log => !Path.GetFileName(log).Contains(IJournalFiles.SetAsideMark, StringComparison.Ordinal))
@@ -22,7 +25,7 @@ internal sealed class FileJournalFiles(string directory) : IJournalFiles
 
     public IEnumerable<string> PathsOf(string serverId) => [LogFolder.Of(directory, serverId)];
 
-    public JournalCopy Copy(string serverId, string temporary, bool isInUse) => FileJournalCopy.Make(directory, serverId, temporary);
+    public JournalCopy Copy(string serverId, string temporary, bool isInUse) => FileJournalCopy.Make(OnlyLog ?? directory, serverId, temporary);
 
     public Task ClosePluginAsync(ActorSystem system, string plugin, string serverId) => new CloseFiles(serverId).SendAsync(system, plugin);
 

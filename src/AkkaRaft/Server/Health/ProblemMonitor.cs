@@ -12,8 +12,8 @@ namespace AkkaRaft.Server;
 /// Lists the server's lasting problems, logs when each begins and ends, and sends clients away while the server is unhealthy.
 /// </summary>
 internal sealed class ProblemMonitor(
-    ServerSetup setup, ServerContext server, IPeerDirectory directory, FrameSizes frameSizes, StateMachineDriver stateMachine,
-    ServerAvailability availability, ActorSystem system)
+    ServerSetup setup, ServerContext server, PeerTransport peers, StateMachineDriver stateMachine, ServerAvailability availability,
+    ActorSystem system)
 {
     private const int MaxLossesListed = 20;
     private const int MaxOtherContacts = 2;
@@ -249,21 +249,27 @@ internal sealed class ProblemMonitor(
                 + $" are unreachable, they form a second cluster. Set akka-raft.join = on for the next start of {Id}");
         }
 
-        if (directory.OutdatedOwnAddress() is var (logged, actual))
+        if (peers.Directory.OutdatedOwnAddress() is var (logged, actual))
         {
             // The leader cannot reach this server, so the command needs other contacts too.
-            var peers = directory.Members().Where(member => member.Id != Id).Select(member => member.ContactPath).Take(MaxOtherContacts);
+            var contacts = peers.Directory.Members().Where(member => member.Id != Id).Select(member => member.ContactPath);
             var self = new RaftMember(Id, actual).ContactPath;
-            var move = OperatorCommands.At([self, .. peers]).Quote($"member update {Id} {actual}");
+            var move = OperatorCommands.At([self, .. contacts.Take(MaxOtherContacts)]).Quote($"member update {Id} {actual}");
             yield return new(
                 ProblemKind.AddressChanged,
                 $"the log has the address {logged} for {Id}, which now listens at {actual}. Run {move}. If"
                 + " a majority has moved, first restart all members with akka-raft.use-configured-addresses = on");
         }
 
-        if (frameSizes.Problem() is { } frames)
+        if (peers.FrameSizes.Problem() is { } frames)
         {
             yield return frames;
+        }
+
+        // A region's node reports this once for all its replicas.
+        if (setup.Replica is null && peers.Formats.Problem() is { } mixed)
+        {
+            yield return mixed;
         }
 
         if (server.Protocol.OtherHistories is { Count: > 0 } others)
@@ -272,7 +278,7 @@ internal sealed class ProblemMonitor(
             yield return new(ProblemKind.OtherHistory, $"the cluster history of {Id} differs from that of {names}");
         }
 
-        if (directory.LostMembers() is { Count: > 0 } lost)
+        if (peers.Directory.LostMembers() is { Count: > 0 } lost)
         {
             yield return new(ProblemKind.MemberLost, $"no answer from {string.Join(", ", lost)} for a minute");
         }

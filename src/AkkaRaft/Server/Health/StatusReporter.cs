@@ -1,5 +1,6 @@
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Transport;
@@ -84,6 +85,8 @@ internal sealed class StatusReporter(
             IsChangingMembers = protocol.IsChangingMembers,
             History = protocol.History,
             IsRestored = protocol.IsRestored,
+            Format = protocol.Configuration.Format,
+            LatestFormat = ClusterFormat.Latest,
             Problems = problems.Current(),
             SnapshotFailures = snapshots.Failures,
             SnapshotIndex = server.SnapshotIndex,

@@ -56,6 +56,11 @@ internal sealed class JournalReplay(RaftSettings settings, ServerJournal journal
         server.ReplayedTerm = State.CurrentTerm;
     }
 
+    /// <summary>Refuses a record that the migration at the start has left, because its journal was damaged or was not there.</summary>
+    public void RefuseUnmigrated(long sequenceNr) => server.RefuseDamaged(
+        $"Record {sequenceNr} of the journal is in an earlier format than the data directory. The journal was damaged at its migration,"
+        + " or is an old copy.");
+
     /// <param name="written">The highest sequence number ever written, including records that the plugin did not replay.</param>
     public void Complete(long written)
     {

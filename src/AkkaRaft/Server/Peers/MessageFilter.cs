@@ -1,5 +1,6 @@
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Messages;
 
@@ -13,18 +14,18 @@ internal sealed class MessageFilter(RaftSettings settings, ServerContext server,
     public bool AcceptsFrom(PeerMessage received, IActorRef sender, bool mayBeUnknownNode)
     {
         var message = received.Message;
-        if (received.Version > ProtocolVersion.Current)
+        if (received.Version > ClusterFormat.Latest)
         {
             return Accepts(
                 $"from {message.From} in version {received.Version} of the protocol:"
-                + $" this server supports up to version {ProtocolVersion.Current}; upgrade it");
+                + $" this server supports up to version {ClusterFormat.Latest}; upgrade it");
         }
 
-        if (received.Version < ProtocolVersion.Oldest)
+        if (received.Version < ClusterFormat.Base)
         {
             return Accepts(
                 $"from {message.From} in version {received.Version} of the protocol:"
-                + $" this server needs at least version {ProtocolVersion.Oldest}; upgrade {message.From}");
+                + $" this server needs at least version {ClusterFormat.Base}; upgrade {message.From}");
         }
 
         if (!Accepts(WhyDropped(received.ClusterId, message.From, message.To, mayBeUnknownNode)))

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Identity;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
@@ -22,6 +23,8 @@ internal sealed class PeerTransport(RaftSettings settings, ServerContext server,
 
     public FrameSizes FrameSizes { get; } = new(settings, server);
 
+    public PeerFormats Formats { get; } = new(settings, server);
+
     /// <summary>The longest gap between the leader's messages, which shows how close a follower came to an election.</summary>
     public TimeSpan LongestContactGap { get; private set; }
 
@@ -40,6 +43,8 @@ internal sealed class PeerTransport(RaftSettings settings, ServerContext server,
             History = server.Protocol.History,
             IsUnheard = directory.IsUnheard(message.To),
             FrameBytes = FrameSizes.Own,
+            Version = FormatNeededFor(message),
+            LatestFormat = ClusterFormat.Latest,
             TraceParent = server.Diagnostics.Traces.TraceParentOf(message),
         };
         server.Diagnostics.Sent(message);
@@ -70,7 +75,12 @@ internal sealed class PeerTransport(RaftSettings settings, ServerContext server,
             NoteLeaderContact(new Leadership(message.From, message.Term), now);
         }
 
-        return new MessageReceived(now, message) { Incarnation = received.Incarnation, History = received.History };
+        return new MessageReceived(now, message)
+        {
+            Incarnation = received.Incarnation,
+            History = received.History,
+            LatestFormat = received.FormatOfSender,
+        };
     }
 
     /// <summary>Tells the protocol if the connection to the leader has ended. That is a reason to start an election early.</summary>
@@ -95,6 +105,7 @@ internal sealed class PeerTransport(RaftSettings settings, ServerContext server,
     public bool AcceptsFrom(PeerMessage peerMessage, IActorRef sender)
     {
         var message = peerMessage.Message;
+        Formats.Record(peerMessage);
         if (!Filter.AcceptsFrom(peerMessage, sender, MayComeFromUnknownNode(message)))
         {
             return false;
@@ -113,6 +124,13 @@ internal sealed class PeerTransport(RaftSettings settings, ServerContext server,
     private static bool MayComeFromUnknownNode(RaftMessage message) =>
         message is AppendEntries or InstallSnapshot or PreVote or RequestVote or TimeoutNow
             or StartAnnounced or StartAcknowledged or JoinRequest or JoinReply;
+
+    /// <summary>
+    /// Only the messages that carry a part of the log need the cluster's format. So a member that has gone back to an older build gets no
+    /// entries, but can still be asked which format it reads.
+    /// </summary>
+    private int FormatNeededFor(RaftMessage message) =>
+        message is AppendEntries or InstallSnapshot or JoinReply ? ClusterFormat.NeededFor(server.Protocol.Configuration) : ClusterFormat.Base;
 
     private void NoteLeaderContact(Leadership sender, TimeSpan now)
     {

@@ -48,6 +48,7 @@ internal static class MemberChecks
         var id = change.Id;
         var address = Candidate(change)?.Address;
         var recorded = leader.Protocol.Configuration.Incarnations.GetValueOrDefault(id);
+        var format = ClusterFormat.NeededFor(leader.Protocol.Configuration);
         return status switch
         {
             _ when address is null => null,
@@ -61,6 +62,9 @@ internal static class MemberChecks
             _ when status.LatestVersion < version =>
                 $"the cluster uses version {version} of the state machine, but {id} supports only version"
                 + $" {status.LatestVersion}: deploy the newer code there first",
+            _ when status.LatestFormat < format =>
+                $"the cluster needs format {format}, but the version of AkkaRaft on {id} reads only up to format {status.LatestFormat}:"
+                + " upgrade it first",
             _ when change is UpdateMember && (status.IsWaitingToJoin || (recorded != 0 && recorded != status.Incarnation)) =>
                 $"{id} does not have its original data directory: it has lost its data, or is another server",
             _ when change is UpdateMember || recorded == status.Incarnation => null,

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Data;
 using AkkaRaft.FileSystem;
 using AkkaRaft.Journal;
@@ -27,7 +28,7 @@ public sealed class DiskMonitorTests : Akka.TestKit.Xunit2.TestKit
     {
         using var folder = new TemporaryFolder();
         var journal = new RaftJournal("none", Config.Empty, Config.Empty) { Files = new FailingFiles(folder.Path) };
-        var owner = new DirectoryIdentity(DirectoryIdentity.LatestFormat, "app", "node1");
+        var owner = new DirectoryIdentity(ClusterFormat.Latest, "app", "node1");
         using var data = DataDirectory.Lock(folder.Path, journal, owner, Assert.Fail);
 
         var disk = await MeasureAsync(folder.Path, data);

@@ -2,6 +2,7 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Messages;
 using AkkaRaft.TestKit;
@@ -61,8 +62,8 @@ public sealed class UnknownNodeTests : RaftTestKit
     }
 
     [Theory]
-    [InlineData(ProtocolVersion.Oldest - 1)]
-    [InlineData(ProtocolVersion.Current + 1)]
+    [InlineData(ClusterFormat.Base - 1)]
+    [InlineData(ClusterFormat.Latest + 1)]
     public async Task A_message_in_another_version_of_the_protocol_is_dropped(int version)
     {
         var leader = await AwaitLeader();
@@ -87,7 +88,7 @@ public sealed class UnknownNodeTests : RaftTestKit
         EntryPayload[] entries =
             [
                 NoOp.Instance, new TimeEntry(TimedPart.StateMachine, TimeSpan.FromDays(1)),
-                new ConfigurationChange(Core.Membership.ClusterConfiguration.Of(leader)),
+                new ConfigurationChange(ClusterConfiguration.Of(leader)),
             ];
 
         RaftOf(leader).Tell(new ClientMessage([.. entries.Select(entry => new ProposeRequest(entry))]), TestActor);

@@ -63,7 +63,7 @@ public sealed class UnreadableDataTests() : Akka.TestKit.Xunit2.TestKit(Raft.Def
             await access.WriteAsync([new JournalOwner("spec", new ServerId("node1")) { Incarnation = -1 }]);
         }
 
-        var identity = new DirectoryIdentity(DirectoryIdentity.LatestFormat, "spec", "node1");
+        var identity = new DirectoryIdentity(ClusterFormat.Latest, "spec", "node1");
         var inspected = await InspectedJournal.OfFilesAsync(journal.Files!, identity, isInUse: false);
 
         Assert.Single(inspected.Errors);

@@ -1,0 +1,26 @@
+namespace AkkaRaft.Core.Membership;
+
+/// <summary>
+/// The formats of a cluster. A format says which entries, messages and stored forms its servers may use, and by which rules they apply
+/// entries. It is part of the <see cref="ClusterConfiguration"/>, so it changes at one point in the log, and only once every member reads
+/// the new one. Until then a member can go back to its former build. etcd calls this the cluster version.
+/// </summary>
+/// <remarks>To add something that an earlier build would refuse or misread, raise <see cref="Latest"/>, and use it only from there.</remarks>
+internal static class ClusterFormat
+{
+    /// <summary>The oldest format that runs together with this build. A message or a record that names no format has this one.</summary>
+    public const int Base = 3;
+
+    /// <summary>From this format on, a configuration names its format.</summary>
+    public const int Named = 4;
+
+    /// <summary>The latest format that this build reads.</summary>
+    public const int Latest = 4;
+
+    /// <summary>
+    /// Returns the format that a build must read to store or follow a configuration. That of a migrated log is below <see cref="Base"/>,
+    /// and a build that drops this fact would apply the log by the wrong rules.
+    /// </summary>
+    public static int NeededFor(ClusterConfiguration configuration) =>
+        configuration.Format == Base ? Base : Math.Max(configuration.Format, Named);
+}
