@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.IO.Compression;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.EndToEnd.Hosts;
 using AkkaRaft.EndToEnd.Safeguards;
 
@@ -17,17 +18,16 @@ internal static class RecordCommand
 
     public static Command Create()
     {
-        var version = new Argument<string>("VERSION") { Description = "The release, such as 0.2.0." };
-        version.Validators.Add(result =>
+        var commit = new Argument<string>("COMMIT") { Description = "The released commit, as 'git rev-parse --short=8 HEAD' prints it." };
+        commit.Validators.Add(result =>
         {
-            var text = result.GetValueOrDefault<string>();
-            if (!Version.TryParse(text, out _) || Directory.Exists(new Release(text).Folder))
+            if (Release.All.Any(release => release.Format == ClusterFormat.Latest))
             {
-                result.AddError($"'{text}' must be a version that has not been recorded yet, such as 0.2.0.");
+                result.AddError($"Format {ClusterFormat.Latest} has been recorded, and must never be recorded again.");
             }
         });
-        var command = new Command("record", "Records the data and the messages that later versions must be able to read.") { version };
-        command.SetAction(parsed => RecordAsync(new Release(parsed.GetRequiredValue(version))));
+        var command = new Command("record", "Records the data and the messages that later versions must be able to read.") { commit };
+        command.SetAction(parsed => RecordAsync(new Release($"{ClusterFormat.Latest}-{parsed.GetRequiredValue(commit)}")));
         return command;
     }
 

@@ -7,7 +7,7 @@ namespace AkkaRaft.EndToEnd.Compatibility;
 [Trait("Lane", "ci")]
 public sealed class RecordedMessagesTests(WireSamples samples) : IClassFixture<WireSamples>
 {
-    public static TheoryData<string> Versions => [.. Release.Versions];
+    public static TheoryData<string> Versions => [.. Release.WithMessages.Select(release => release.Name)];
 
     [Theory]
     [MemberData(nameof(Versions))]

@@ -4,25 +4,27 @@ using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Wire;
 
-namespace AkkaRaft.EndToEnd.KeyValue;
+namespace AkkaRaft.EndToEnd.Compatibility;
 
 /// <summary>
-/// This data directory and this backup are in format 3 of the store. The directory has no snapshot, and its journal has every kind of
-/// command. Never write them again after a release: if a test here fails, users' data has become unreadable or replays differently.
+/// Runs the program on a journal with every kind of the store's commands, and on its backup. If a test here fails, users' data has become
+/// unreadable or replays differently.
 /// </summary>
-[Trait("Lane", "nightly-commands")]
-public sealed class CurrentFormatTests
+[Trait("Lane", "ci")]
+public sealed class RecordedCommandsTests
 {
     private const int KindsOfCommands = 22;
 
-    private static readonly string Data = Path.Combine(AppContext.BaseDirectory, "KeyValue", "format-three-data.zip");
-    private static readonly string Backup = Path.Combine(AppContext.BaseDirectory, "KeyValue", "format-three.backup");
+    public static TheoryData<string> Directories => NamesOf(Release.WithDirectories);
 
-    [Fact]
-    public async Task A_node_replays_a_journal_with_every_kind_of_command()
+    public static TheoryData<string> Backups => NamesOf(Release.All);
+
+    [Theory]
+    [MemberData(nameof(Directories))]
+    public async Task A_node_replays_a_journal_with_every_kind_of_command(string version)
     {
         await using var cluster = TestCluster.Prepare(new TestClusterOptions { Nodes = 1 });
-        await ZipFile.ExtractToDirectoryAsync(Data, cluster.DataFolder(0));
+        await ZipFile.ExtractToDirectoryAsync(new Release(version).CommandsData, cluster.DataFolder(0));
         var journal = File.ReadAllText(Path.Combine(cluster.DataFolder(0), "raft.db"), Encoding.Latin1);
         var commands = StoreMessages.All.Where(row => row.Apply is not null);
         Assert.Equal(KindsOfCommands, commands.Count(row => journal.Contains(row.Manifest, StringComparison.Ordinal)));
@@ -36,11 +38,13 @@ public sealed class CurrentFormatTests
         await AssertRefusedAsync(KeyValueError.OutOfRange, root.GetAtAsync("app/colour", revision: 2));
     }
 
-    [Fact]
-    public async Task A_backup_is_restored()
+    [Theory]
+    [MemberData(nameof(Backups))]
+    public async Task A_backup_is_restored(string version)
     {
+        var backup = new Release(version).CommandsBackup;
         await using var cluster = TestCluster.Prepare(new TestClusterOptions { Nodes = 1 });
-        var restore = await CommandLineRun.RunAsync("restore", Backup, "--config", cluster.Nodes[0].ConfigFile);
+        var restore = await CommandLineRun.RunAsync("restore", backup, "--config", cluster.Nodes[0].ConfigFile);
         restore.AssertSucceeded();
 
         cluster.StartNode(0);
@@ -51,11 +55,12 @@ public sealed class CurrentFormatTests
     [Fact]
     public async Task A_backup_that_is_restored_twice_repeats_no_revision()
     {
+        var backup = new Release("3-d0cabea5").CommandsBackup;
         var last = 0L;
         for (var round = 0; round < 2; round++)
         {
             await using var cluster = TestCluster.Prepare(new TestClusterOptions { Nodes = 1 });
-            (await CommandLineRun.RunAsync("restore", Backup, "--config", cluster.Nodes[0].ConfigFile)).AssertSucceeded();
+            (await CommandLineRun.RunAsync("restore", backup, "--config", cluster.Nodes[0].ConfigFile)).AssertSucceeded();
             cluster.StartNode(0);
 
             var written = await cluster.Session.KeyValue.WithUser("app", "app-password").SetAsync("app/round", $"{round}");
@@ -64,6 +69,9 @@ public sealed class CurrentFormatTests
             last = written.Revision;
         }
     }
+
+    private static TheoryData<string> NamesOf(IEnumerable<Release> releases) =>
+        [.. releases.Where(release => File.Exists(release.CommandsData)).Select(release => release.Name)];
 
     private static async Task AssertContentAsync(KeyValueClient store)
     {
