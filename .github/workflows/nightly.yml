@@ -35,7 +35,7 @@ jobs:
       - run: apt-get update -q && apt-get install -y -q --no-install-recommends bzip2 ca-certificates curl git libicu-dev
       - uses: actions/checkout@v4
         with:
-          # MinVer needs the tags and the history.
+          # MinVer needs the tags and the history. The parts upgrade and migration build earlier commits.
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-dotnet@v4

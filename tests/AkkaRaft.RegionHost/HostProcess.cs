@@ -14,11 +14,13 @@ public sealed class HostProcess : IDisposable
     private long _lastId;
     private bool _hasEnded;
 
-    public HostProcess(HostSettings settings)
+    /// <param name="settings">How the host is started.</param>
+    /// <param name="program">The assembly of another build of this program, or null for this one.</param>
+    public HostProcess(HostSettings settings, string? program = null)
     {
         Settings = settings;
         var environment = new Dictionary<string, string?> { ["AKKARAFT_CRASH_AT"] = settings.CrashAt };
-        Process = new RunningProgram("", ["dotnet", ProgramPath(), JsonSerializer.Serialize(settings)], environment, OnOutput);
+        Process = new RunningProgram("", ["dotnet", program ?? ProgramPath(), JsonSerializer.Serialize(settings)], environment, OnOutput);
     }
 
     public HostSettings Settings { get; }
