@@ -24,12 +24,10 @@ builder.Services.AddRaftClient().AddAkka("seats", akka =>
     {
         akka.WithRaft<MutableSeats>(Configure);
     }
-#if TABLES
     else if (args[0] == "disk")
     {
         akka.WithRaft<TableSeats>(raft => Configure(raft.UseStateOnDisk()));
     }
-#endif
     else
     {
         akka.WithRaft<ImmutableSeats>(Configure);

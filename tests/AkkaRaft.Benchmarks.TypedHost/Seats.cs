@@ -41,7 +41,6 @@ internal sealed class MutableSeats() : StateMachine<Dictionary<int, Seat>, SeatC
     public override object? Query(Dictionary<int, Seat> state, SeatQuery query) => state.Count;
 }
 
-#if TABLES
 /// <summary>The seats in a table. The state counts them.</summary>
 internal sealed class TableSeats() : StateMachine<int, SeatCommand, SeatQuery>(0)
 {
@@ -58,4 +57,3 @@ internal sealed class TableSeats() : StateMachine<int, SeatCommand, SeatQuery>(0
 
     public override object? Query(int count, SeatQuery query) => count;
 }
-#endif

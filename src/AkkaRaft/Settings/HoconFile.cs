@@ -52,7 +52,7 @@ internal class HoconFile
     /// <summary>Where a key, or its nearest enclosing object, was last set.</summary>
     public string PlaceOf(string key)
     {
-        // A section may have been written only as a part of a longer key, such as akkaraft.tls in akkaraft.tls.crl.
+        // A section may have been written only as a part of a longer key, such as akka-raft.tls in akka-raft.tls.crl.
         var written = _places.GetValueOrDefault(key)
             ?? _places.FirstOrDefault(each => each.Key.StartsWith($"{key}.", StringComparison.Ordinal)).Value;
         return written?.Place ?? PlaceOfSection(key);

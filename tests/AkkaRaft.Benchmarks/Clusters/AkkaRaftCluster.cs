@@ -25,16 +25,13 @@ internal class AkkaRaftCluster : BenchmarkCluster
         var members = string.Concat(ports.Select((port, i) =>
             $"    {{ id = node{i + 1}, address = \"{ContactPoint.AddressAt(settings.HostOf(i), port, settings.Tls)}\" }}\n"));
         var common = Path.Combine(Path.GetDirectoryName(Path.GetFullPath(system.Program))!, "hocon", "cluster.conf");
-
-        // A baseline may be from before these keys moved.
-        var section = File.ReadAllText(common).Contains("${akkaraft.data-directory}") ? "akkaraft" : "akka-raft";
         foreach (var (i, port) in ports.Index())
         {
             var file = Path.Combine(Folder, $"node{i + 1}.conf");
             File.WriteAllText(file, $$"""
                 include "{{common}}"
 
-                {{section}}.data-directory = "{{Path.Combine(Folder, $"node{i + 1}")}}"
+                akka-raft.data-directory = "{{Path.Combine(Folder, $"node{i + 1}")}}"
                 akkaraft.http.port = {{httpPorts.ElementAtOrDefault(i)}}
                 akkaraft.etcd.port = {{_etcdPorts.ElementAtOrDefault(i)}}
                 akka.remote.dot-netty.tcp { hostname = "{{settings.HostOf(i)}}", port = {{port}} }
@@ -44,7 +41,7 @@ internal class AkkaRaftCluster : BenchmarkCluster
                   members = [
                 {{members}}  ]
                 }
-                {{TlsHocon(section, $"node{i + 1}")}}
+                {{TlsHocon($"node{i + 1}")}}
                 {{(settings.SnapshotEntries is { } entries ? $"akka-raft.snapshot-entries = {entries}" : "")}}
                 {{system.Hocon}}
                 {{settings.Hocon}}
@@ -107,9 +104,9 @@ internal class AkkaRaftCluster : BenchmarkCluster
         (System.Program, ["node", "--config", _files[node], Node.Hosting.NodeRunner.StopWithParent]);
 
     /// <summary>Returns the settings of <c>hocon/tls.conf</c> for a node, or nothing without TLS.</summary>
-    private string TlsHocon(string section, string node) => Certificates is not { } files ? "" : $$"""
-        {{section}}.tls { ca = "{{files.Ca}}", client-ca = "{{files.ClientCa}}" }
-        {{section}}.tls { certificate = "{{files.CertificateOf(node)}}", key = "{{files.KeyOf(node)}}" }
+    private string TlsHocon(string node) => Certificates is not { } files ? "" : $$"""
+        akka-raft.tls { ca = "{{files.Ca}}", client-ca = "{{files.ClientCa}}" }
+        akka-raft.tls { certificate = "{{files.CertificateOf(node)}}", key = "{{files.KeyOf(node)}}" }
         akkaraft.etcd { cert-file = "{{files.CertificateOf(node)}}", key-file = "{{files.KeyOf(node)}}" }
         akkaraft.etcd.trusted-ca-file = "{{files.ClientCa}}"
         akka.remote.dot-netty.tcp { enable-ssl = on, ssl.require-mutual-authentication = on }

@@ -23,26 +23,11 @@ internal static class TemplateProject
             Build.Run("dotnet", folder, ["new", "akkaraft", "-o", Name, .. hive]);
 
             var project = Path.Combine(folder, Name, Name);
-            AddTlsIfMissing(Path.Combine(project, "Program.cs"));
             Build.Run("dotnet", project, ["publish", "-o", output, .. restore]);
         }
         finally
         {
             Directory.Delete(folder, recursive: true);
-        }
-    }
-
-    /// <summary>The template of a baseline may have no settings for TLS.</summary>
-    private static void AddTlsIfMissing(string program)
-    {
-        const string logging = ".WithRaftLogging()";
-        const string tls = """
-            .WithRaftTls(builder.Configuration["Tls:Ca"]!, builder.Configuration["Tls:Certificate"]!, builder.Configuration["Tls:Key"])
-            """;
-        var code = File.ReadAllText(program);
-        if (!code.Contains("WithRaftTls"))
-        {
-            File.WriteAllText(program, code.Replace(logging, logging + tls));
         }
     }
 }
