@@ -17,6 +17,9 @@ internal sealed class ClusterProcess(int nodes, params string[] options) : IAsyn
 
     public int EtcdPort { get; init; } = Ports.Row(2 * nodes);
 
+    /// <summary>The assembly of the build that runs the cluster.</summary>
+    public string Program { get; init; } = CommandLineRun.Program;
+
     public Uri Dashboard { get; } = new($"http://127.0.0.1:{Ports.Free(1)[0]}");
 
     public string Folder => _folder.Path;
@@ -32,7 +35,7 @@ internal sealed class ClusterProcess(int nodes, params string[] options) : IAsyn
         Lines.Clear();
         string[] arguments =
         [
-            CommandLineRun.Program, "cluster", "--nodes", $"{nodes}", "--port", $"{Port}", "--etcd-port", $"{EtcdPort}",
+            Program, "cluster", "--nodes", $"{nodes}", "--port", $"{Port}", "--etcd-port", $"{EtcdPort}",
             "--dashboard-port", $"{Dashboard.Port}", "--data", ".", .. options, .. more,
         ];
         _process = new RunningProgram(Folder, ["dotnet", .. arguments], onOutput: line => Lines.Enqueue(line ?? ""));

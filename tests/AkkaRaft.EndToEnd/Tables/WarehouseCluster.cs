@@ -42,6 +42,9 @@ internal sealed class WarehouseCluster : IAsyncDisposable
 
     public Func<WarehouseOptions, WarehouseOptions> Adjust { get; set; } = options => options;
 
+    /// <summary>The assembly of another build of the host for the members that start from now on, or null for this one.</summary>
+    public string? Program { get; set; }
+
     public RaftClient Client => _local[0].Client;
 
     public long Steps => _steps.Count;
@@ -94,7 +97,8 @@ internal sealed class WarehouseCluster : IAsyncDisposable
             akka-raft { {{_hocon}} }
             """;
         var options = Adjust(new WarehouseOptions(IdOf(node), members, DirectoryOf(node), _tls.Folder) { Hocon = hocon, Tls = _tlsMode });
-        string[] host = ["dotnet", typeof(Warehouse).Assembly.Location, WarehouseHostCommand.Name, JsonSerializer.Serialize(options)];
+        var program = Program ?? typeof(Warehouse).Assembly.Location;
+        string[] host = ["dotnet", program, WarehouseHostCommand.Name, JsonSerializer.Serialize(options)];
         _hosts[node] = new RunningProgram(PathOf("content"), [.. prefix, .. host], Environment);
         return this[node];
     }
