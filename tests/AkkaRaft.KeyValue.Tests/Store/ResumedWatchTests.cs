@@ -26,6 +26,26 @@ public sealed class ResumedWatchTests
     }
 
     [Fact]
+    public void In_a_log_of_format_2_the_state_does_not_remember_its_own_compaction()
+    {
+        var format = 2;
+        _store.Machine.State.ClusterFormat = () => format;
+        _store.Set("gone", "x");
+        _store.Delete("gone");
+        Compact();
+
+        // No snapshot of that format has it, so a server that starts from one would have another digest.
+        Assert.Null(_store.Machine.State.Metadata.OwnCompaction);
+        Assert.NotEqual(0, _store.Watch("gone", 1).CompactedRevision);
+
+        format = 4;
+        var from = _store.Revision + 1;
+        Compact();
+        Assert.Empty(_store.Events("quiet/", from));
+        Assert.NotEqual(0, _store.Watch("gone", 1).CompactedRevision);
+    }
+
+    [Fact]
     public void A_watch_goes_on_after_a_compaction_by_age()
     {
         _store.With(new KeyValueLimits { HistoryAge = TimeSpan.FromSeconds(10) });

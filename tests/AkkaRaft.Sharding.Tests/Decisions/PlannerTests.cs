@@ -1,3 +1,4 @@
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Wire.Proto;
@@ -45,6 +46,34 @@ public sealed class PlannerTests
                 "the replicas are not spread evenly: 00000004 is unreachable",
             ],
             _waits);
+    }
+
+    [Fact]
+    public void The_format_rises_only_while_all_nodes_run_and_read_it()
+    {
+        var map = Formed(nodes: 4, groups: 4);
+        Array.ForEach([1, 2, 3], Upgrade);
+        Assert.Equal(ClusterFormat.Base, Settle(map).Format);
+
+        Upgrade(4);
+        Change(1, node => node with { IsUp = false });
+        Assert.Equal(ClusterFormat.Base, Settle(map).Format);
+
+        Change(1, node => node with { IsUp = true });
+        Assert.Equal(ClusterFormat.Latest, Settle(map).Format);
+
+        void Upgrade(int node) => Change(node, info => info with { LatestFormat = ClusterFormat.Latest });
+    }
+
+    [Theory]
+    [InlineData(ClusterFormat.Base, true)]
+    [InlineData(ClusterFormat.Latest, false)]
+    public void A_node_is_admitted_only_if_it_reads_the_format(int format, bool isAdmitted)
+    {
+        var map = Formed(nodes: 3, groups: 4) with { Format = format };
+        Up(4);
+
+        Assert.Equal(isAdmitted, Settle(map).Find(new NodeId(4)) is not null);
     }
 
     [Fact]

@@ -7,5 +7,8 @@ internal sealed record Build(long Number, int LatestVersion)
 {
     public static readonly Build First = new(1, 1);
 
+    /// <summary>The latest format that its version of AkkaRaft reads.</summary>
+    public int LatestFormat { get; init; } = Core.Membership.ClusterFormat.Base;
+
     public Build Next => this with { Number = Number + 1 };
 }

@@ -22,7 +22,10 @@ internal sealed class Link
 }
 
 /// <summary>A message in flight, with its sender's identity.</summary>
-internal sealed record Envelope(RaftMessage Message, long Incarnation, long Start, long History);
+internal sealed record Envelope(RaftMessage Message, long Incarnation, long Start, long History)
+{
+    public int LatestFormat { get; init; } = Core.Membership.ClusterFormat.Base;
+}
 
 /// <summary>
 /// Links between servers, and between clients and servers. In-order messages arrive in the order they were sent, as on one connection. A
@@ -63,7 +66,7 @@ internal sealed class SimulatedNetwork(World world, int servers, SimulationRando
 
     /// <summary>Wraps a message with its sender's current identity.</summary>
     public static Envelope EnvelopeOf(RaftMessage message, SimulatedServer sender) =>
-        new(message, sender.Disk.Incarnation, sender.LatestStart, sender.Core?.History ?? 0);
+        new(message, sender.Disk.Incarnation, sender.LatestStart, sender.Core?.History ?? 0) { LatestFormat = sender.Build.LatestFormat };
 
     /// <summary>Forwards a client's request to another server. As in Akka, delivery is at most once.</summary>
     public void Forward(Attempt attempt, int from, int to) =>

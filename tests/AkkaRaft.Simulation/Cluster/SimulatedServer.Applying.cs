@@ -50,6 +50,7 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
         BuildId = Build.Number,
         Mark = _mark,
         LatestVersion = Build.LatestVersion,
+        MaxFormat = Build.LatestFormat,
         ActivatesVersions = Index % 4 != 3,
         FailsCommands = _world.FailsCommands,
         UsesTime = _world.Acting is { IsQuiet: false },

@@ -35,6 +35,7 @@ internal sealed partial class SimulatedServer
             {
                 Incarnation = envelope.Incarnation,
                 History = envelope.History,
+                LatestFormat = envelope.LatestFormat,
             });
         }
     }

@@ -26,6 +26,9 @@ internal sealed class SimulatedNode(GroupWorld world, string address, NodeDisk d
 
     public int StateMachineVersion { get; set; } = 1;
 
+    /// <summary>The latest format that its version of AkkaRaft reads.</summary>
+    public int LatestFormat { get; set; } = AkkaRaft.Core.Membership.ClusterFormat.Base;
+
     /// <summary>Since when its disk is full, or null.</summary>
     public TimeSpan? FullSince { get; set; }
 

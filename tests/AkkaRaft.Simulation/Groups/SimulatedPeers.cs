@@ -1,5 +1,4 @@
 using AkkaRaft.Core.Links;
-using AkkaRaft.Core.Membership;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Wire;
@@ -18,7 +17,7 @@ internal sealed class SimulatedPeers(GroupWorld world, SimulatedNode owner) : Kn
 
     public override string OwnLocation => owner.Address;
 
-    public override int OwnFormat => ClusterFormat.Base;
+    public override int OwnFormat => owner.LatestFormat;
 
     public override IEnumerable<KnownNode> All => _peers.Values;
 
@@ -81,6 +80,7 @@ internal sealed class SimulatedPeers(GroupWorld world, SimulatedNode owner) : Kn
         }
 
         peer.Heartbeat = heartbeat;
+        peer.LatestFormat = from.LatestFormat;
         if (!StartCheck.OnAnswer(from.Id, new SeenStart(heartbeat.SeenStart, heartbeat.SeenWritten)))
         {
             return [];
@@ -142,10 +142,10 @@ internal sealed class SimulatedPeers(GroupWorld world, SimulatedNode owner) : Kn
         return peer;
     }
 
-    private Sender Stamp() => new(owner, Self, StartCheck.Start, owner.Disk.Written);
+    private Sender Stamp() => new(owner, Self, StartCheck.Start, owner.Disk.Written, OwnFormat);
 
     /// <summary>What every envelope says about its sender.</summary>
-    internal sealed record Sender(SimulatedNode Machine, NodeId Id, ulong Start, long Written);
+    internal sealed record Sender(SimulatedNode Machine, NodeId Id, ulong Start, long Written, int LatestFormat);
 
     private sealed class Peer(NodeId id, SimulatedNode machine, TimeSpan now) : KnownNode(id, now)
     {

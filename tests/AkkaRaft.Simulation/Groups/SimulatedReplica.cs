@@ -130,6 +130,11 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
         {
             Step(new DiskSpaceChanged(world.Now, isFull));
         }
+
+        if (local.MaxFormat > Server?.MaxFormat)
+        {
+            Step(new FormatAllowed(world.Now, local.MaxFormat));
+        }
     }
 
     public void OnTurn()
@@ -238,7 +243,9 @@ internal sealed class SimulatedReplica(GroupWorld world, SimulatedNode node, Loc
     private void Send(ProtocolView server, RaftMessage message)
     {
         var history = server.History;
-        Send(message.To, replica => replica.Step(new MessageReceived(world.Now, message) { History = history, Incarnation = Incarnation }));
+        var format = node.LatestFormat;
+        Send(message.To, replica => replica.Step(
+            new MessageReceived(world.Now, message) { History = history, Incarnation = Incarnation, LatestFormat = format }));
     }
 
     private void Send(ServerId member, Action<SimulatedReplica> arrive)

@@ -5,7 +5,7 @@ namespace AkkaRaft.Simulation;
 
 /// <summary>
 /// No server applies an entry that the cluster has skipped, and every server applies an entry with the version that was active at that
-/// entry. A leader activates only versions that all its members support.
+/// entry. A leader activates only versions that all its members support, and uses only a format that they all read.
 /// </summary>
 internal sealed class DecisionsHold : Invariant
 {
@@ -18,6 +18,12 @@ internal sealed class DecisionsHold : Invariant
                 var outdated = World.Servers.FirstOrDefault(
                     other => server.Log.Configuration.IsMember(other.Id) && other.Build.LatestVersion < version);
                 Require(outdated is null, server, $"it activates version {version} of the state machine, which {outdated?.Id} lacks");
+            }
+
+            if (server.Log[index].Payload is ConfigurationChange { Configuration: var members })
+            {
+                var older = World.Servers.FirstOrDefault(other => members.IsMember(other.Id) && other.Build.LatestFormat < members.Format);
+                Require(older is null, server, $"it uses format {members.Format}, which {older?.Id} cannot read");
             }
         }
     }

@@ -1,5 +1,6 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
 
 namespace AkkaRaft.Simulation;
 
@@ -10,7 +11,36 @@ internal static class DecisionScenarios
     [
         new("decisions-hold-in-replays", script => DecisionsHoldAfterElectionJoinAndRestore(script, snapshotEntries: 0)),
         new("decisions-hold-in-snapshots", script => DecisionsHoldAfterElectionJoinAndRestore(script, snapshotEntries: 2)),
+        new("rolling-upgrade", FormatRisesAfterTheLastUpgrade),
     ];
+
+    private static void FormatRisesAfterTheLastUpgrade(Script script)
+    {
+        var stage = script.Stage(3, new ProtocolOptions { SnapshotEntries = 20, SnapshotCatchUpEntries = 0 });
+        var old = stage.World.LatestBuild;
+        var upgraded = old.Next with { LatestFormat = ClusterFormat.Latest };
+        stage.StartWithLeader();
+        stage.StartClients(0, 1, 2);
+
+        Deploy(0, upgraded);
+        Deploy(1, upgraded);
+        Deploy(0, old);
+        Deploy(2, upgraded);
+        stage.Check(AllHave(ClusterFormat.Base), "the format stays while a member has gone back");
+
+        Deploy(0, upgraded);
+        stage.Await(() => AllHave(ClusterFormat.Latest), 5 * Duration.Second, "the format rises");
+        stage.End();
+
+        bool AllHave(int format) => stage.Servers.All(server => server.Core?.Configuration.Format == format);
+
+        void Deploy(int server, Build build)
+        {
+            stage.World.LatestBuild = build;
+            stage.Servers[server].Stop("it gets another build", restartAfter: 100 * Duration.Millisecond);
+            stage.RunFor(3 * Duration.Second);
+        }
+    }
 
     private static void DecisionsHoldAfterElectionJoinAndRestore(Script script, int snapshotEntries)
     {

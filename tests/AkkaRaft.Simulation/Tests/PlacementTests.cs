@@ -1,3 +1,4 @@
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Sharding.Placement;
 
 namespace AkkaRaft.Simulation;
@@ -95,6 +96,32 @@ public class PlacementTests
         world.Run(seconds: 10);
 
         Assert.All(world.Ledger.Map.Numbers, group => Assert.Equal(3, world.RunningReplicasOf(group).Count(each => each.Local.Works)));
+    }
+
+    [Fact]
+    public void No_group_raises_its_format_before_the_last_node_of_the_region_is_upgraded()
+    {
+        var world = new GroupWorld(seed: 1, nodes: 4);
+        world.Run(seconds: 5);
+        world.Nodes.SkipLast(1).ToList().ForEach(Upgrade);
+
+        Assert.Contains(world.Ledger.Map.Numbers, group => !world.NodesOf(group).Contains(world.Nodes[^1]));
+        Assert.Equal([ClusterFormat.Base], Formats());
+
+        Upgrade(world.Nodes[^1]);
+
+        Assert.Equal([ClusterFormat.Latest], Formats());
+
+        IEnumerable<int> Formats() =>
+            world.Ledger.Map.Numbers.SelectMany(world.RunningReplicasOf).Select(each => each.Server!.Configuration.Format).Distinct();
+
+        void Upgrade(SimulatedNode node)
+        {
+            node.Crash(closesConnections: true);
+            node.LatestFormat = ClusterFormat.Latest;
+            node.Start();
+            world.Run(seconds: 10);
+        }
     }
 
     [Fact]
