@@ -46,7 +46,8 @@ public sealed class OtherFormatTests
     }
 
     [Theory]
-    [MemberData(nameof(Formats))]
+    [InlineData(0)]
+    [InlineData(99)]
     public void A_backup_in_another_format_is_refused(uint format)
     {
         using var folder = new TemporaryFolder();

@@ -8,7 +8,7 @@ public sealed class FolderTests
     private static IEnumerable<IGrouping<string, string>> Folders => Repository.Sources("src").GroupBy(path => path[..path.LastIndexOf('/')]);
 
     // Extension methods such as UseSqlite are in the namespace of the type that they extend. RaftTestKit and [Seeds] have one name for
-    // both versions of xunit, so that tests need no change when they move. Server and Transport are one namespace each.
+    // both versions of xunit, so that tests need no change when they move. Server, Transport and Data are one namespace each.
     [Fact]
     public void A_namespace_matches_its_folder() => Findings.AssertNone(
         from folder in Folders
@@ -24,5 +24,5 @@ public sealed class FolderTests
             .Where(name => !Repository.Read("docs/internals/folders.md").Contains(name)));
 
     private static string NamespaceOf(string folder) =>
-        Regex.Replace(folder, "^(src/AkkaRaft/(Server|Transport))/.*", "$1")["src/".Length..].Replace('/', '.');
+        Regex.Replace(folder, "^(src/AkkaRaft/(Server|Transport|Data))/.*", "$1")["src/".Length..].Replace('/', '.');
 }

@@ -105,7 +105,7 @@ internal sealed class MembershipChanges(
         ? null
         : state.Configuration with { History = state.History.Id, IsRestored = true };
 
-    /// <summary>Returns the configuration with a later <see cref="ClusterFormat"/> if every member reads that, and otherwise null.</summary>
+    /// <summary>Returns the configuration with a later <see cref="ClusterFormat"/> if every member reads that, or null.</summary>
     /// <remarks>No member can be added between this check and its entry, because both are changes of the configuration.</remarks>
     public ClusterConfiguration? WithLaterFormat()
     {

@@ -5,7 +5,7 @@ namespace AkkaRaft.Core.Membership;
 /// entries. It is part of the <see cref="ClusterConfiguration"/>, so it changes at one point in the log, and only once every member reads
 /// the new one. Until then a member can go back to its former build. etcd calls this the cluster version.
 /// </summary>
-/// <remarks>To add something that an earlier build would refuse or misread, raise <see cref="Latest"/>, and use it only from there.</remarks>
+/// <remarks>Anything that an earlier build would refuse or misread needs a new <see cref="Latest"/>, and waits for it.</remarks>
 internal static class ClusterFormat
 {
     /// <summary>The oldest format that runs together with this build. A message or a record that names no format has this one.</summary>

@@ -12,9 +12,9 @@ internal static class JournalSource
     public static string Locate(string dataDirectory, string serverId)
     {
         var file = SqliteFile.PathIn(dataDirectory);
-        var log = FileJournalFiles.Of(dataDirectory);
+        var log = FormatTwoFolders.Find(FileJournalFiles.Of(dataDirectory), serverId);
         var folder = log.Location;
-        return (File.Exists(file), FormatTwoFolders.Find(log, serverId).Exists(serverId)) switch
+        return (File.Exists(file), log.Exists(serverId)) switch
         {
             (true, false) => file,
             (false, true) => folder,

@@ -75,10 +75,11 @@ internal sealed class Planner(RegionFacts facts, RaftRegionOptions options)
         return map;
     }
 
-    /// <summary>Gives the region the latest format that all its nodes read. A silent node may be on its way back to its former build.</summary>
+    /// <summary>Gives the region the latest format that all its nodes read.</summary>
     private PlacementMap RaiseFormat(PlacementMap map)
     {
-        var common = map.Nodes.Select(node => facts[node.Id]).Min(node => node is { IsUp: true, IsStopping: false } ? node.LatestFormat : 0);
+        // A node that is silent or stopping may be on its way back to its former build.
+        var common = map.Nodes.Min(node => facts[node.Id] is { IsUp: true, IsStopping: false } running ? running.LatestFormat : 0);
         return common > map.Format ? map with { Format = common } : map;
     }
 

@@ -19,7 +19,8 @@ internal sealed class OlderNodes(TimeSpan silence)
     /// <summary>Returns the latest format that the sender of an envelope reads.</summary>
     public int FormatOf(Wire.Proto.Envelope envelope) => envelope.LatestFormat > 0 ? envelope.LatestFormat : _unnamedFormat;
 
-    /// <summary>Notes the format of a replica's message. Such a build works only with its like, so all that name no format have it.</summary>
+    /// <summary>Notes a replica's message in a format below the base.</summary>
+    /// <remarks>No other build can have run in a region with that one, so all nodes that name no format have it.</remarks>
     public void OnReplicaMessage(int format) => _unnamedFormat = Math.Min(_unnamedFormat, format);
 
     public void OnHeartbeat(Address sender, int latestFormat, TimeSpan now)

@@ -10,6 +10,7 @@ namespace AkkaRaft.Data;
 internal sealed class JournalAccess(ActorSystem system, string serverId, string plugin) : IAsyncDisposable
 {
     private IActorRef _actor = ActorRefs.Nobody;
+    private Task _stopped = Task.CompletedTask;
 
     /// <summary>Whether a replay has failed because of the records, and not because of the storage or the settings.</summary>
     public static bool IsDamage(Exception replayFailure) => replayFailure switch
@@ -29,7 +30,8 @@ internal sealed class JournalAccess(ActorSystem system, string serverId, string 
     {
         var done = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         _actor = system.ActorOf(Props.Create<PluginClient>(serverId, plugin, read, done));
-        return done.Task;
+        _stopped = _actor.WatchAsync();
+        return UnlessStoppedAsync(done.Task);
     }
 
     /// <summary>Writes the records atomically. The replay and the previous write must have completed.</summary>
@@ -37,7 +39,7 @@ internal sealed class JournalAccess(ActorSystem system, string serverId, string 
     {
         var done = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         _actor.Tell(new WriteRecords(records, done));
-        return done.Task;
+        return UnlessStoppedAsync(done.Task);
     }
 
     /// <summary>Deletes the records up to a number. The replay and the previous write must have completed.</summary>
@@ -45,7 +47,7 @@ internal sealed class JournalAccess(ActorSystem system, string serverId, string 
     {
         var done = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         _actor.Tell(new DeleteRecords(upTo, done));
-        return done.Task;
+        return UnlessStoppedAsync(done.Task);
     }
 
     /// <summary>Waits until the actor has stopped, because a journal must not have two writers with one persistence id.</summary>
@@ -53,10 +55,18 @@ internal sealed class JournalAccess(ActorSystem system, string serverId, string 
     {
         if (!_actor.IsNobody())
         {
-            var stopped = _actor.WatchAsync();
             system.Stop(_actor);
-            await stopped.ConfigureAwait(false);
+            await _stopped.ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Ends the wait for an actor that has stopped, as it does if Akka cannot create the plugin.</summary>
+    private async Task<long> UnlessStoppedAsync(Task<long> done)
+    {
+        await Task.WhenAny(done, _stopped).ConfigureAwait(false);
+        return done.IsCompleted
+            ? await done.ConfigureAwait(false)
+            : throw new RaftJournalException($"the plugin {plugin} cannot be created, or the actor system is stopping. See the log");
     }
 
     private sealed record WriteRecords(object[] Records, TaskCompletionSource<long> Done);
@@ -99,13 +109,6 @@ internal sealed class JournalAccess(ActorSystem system, string serverId, string 
         }
 
         public override string PersistenceId { get; }
-
-        /// <summary>Ends the wait of the caller if the actor system stops.</summary>
-        protected override void PostStop()
-        {
-            _pending.TrySetCanceled();
-            base.PostStop();
-        }
 
         protected override void OnRecoveryFailure(Exception reason, object? message = null) => Fail(reason);
 

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Runtime.Serialization;
 using System.Security.Cryptography;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.FileSystem;
 using AkkaRaft.Messages;
@@ -41,11 +42,7 @@ internal sealed class SnapshotFileReader : ForwardStream
         _isFormatOne = FormatOne.IsVersionOfSnapshot(version);
         if (version != FormatVersion && !_isFormatOne)
         {
-            var why = $"The snapshot is in format {version}, and this version of AkkaRaft reads up to format {FormatVersion}."
-                + " Use the version that wrote it.";
-
-            // The inner exception tells an inspection that this is no damage.
-            throw new InvalidDataException(why, new SerializationException(why));
+            throw OtherFormat("The snapshot", version, FormatVersion);
         }
 
         ReadBlock();
@@ -55,6 +52,11 @@ internal sealed class SnapshotFileReader : ForwardStream
         }
 
         var header = _isFormatOne ? FormatOne.ReadHeader(this) : Wire.Proto.SnapshotHeader.Parser.ParseFrom(this);
+        if (header.Configuration is { Format: > ClusterFormat.Latest and var format })
+        {
+            throw OtherFormat("The snapshot's cluster", format, ClusterFormat.Latest);
+        }
+
         _section = SnapshotBlock.Context;
         var context = Kind == SnapshotBlock.Context ? ReadContext() : ContextCapture.Empty;
         Header = new SnapshotHeader(
@@ -137,6 +139,14 @@ internal sealed class SnapshotFileReader : ForwardStream
         _unread.Span[..length].CopyTo(buffer);
         _unread = _unread[length..];
         return length;
+    }
+
+    private static InvalidDataException OtherFormat(string what, int format, int latest)
+    {
+        var why = $"{what} is in format {format}, and this version of AkkaRaft reads up to format {latest}. Use the version that wrote it.";
+
+        // The inner exception tells an inspection that this is no damage.
+        return new InvalidDataException(why, new SerializationException(why));
     }
 
     private static LinkedFile FromProto(Wire.Proto.LinkedFile file) => PortableName.Matches(file.Name)

@@ -27,6 +27,7 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
         using var writer = new SnapshotFileWriter(target);
         var stored = new Wire.Proto.SnapshotHeader
         {
+            Version = FormatVersion,
             ClusterId = header.ClusterId,
             LastIncludedIndex = header.LastIncludedIndex.Value,
             LastIncludedTerm = header.LastIncludedTerm.Value,

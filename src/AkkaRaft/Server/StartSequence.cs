@@ -169,7 +169,7 @@ internal sealed class StartSequence(ActorSystem system, HealthProbes health)
         await migration.WaitAsync(QuickMigration).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!migration.IsCompleted)
         {
-            BeginWait("it is reading its journal, and migrating data of an earlier format");
+            BeginWait("it is reading its journal, to migrate any data of an earlier format");
         }
 
         await migration.ConfigureAwait(false);

@@ -59,13 +59,6 @@ internal static partial class ProtoReader
     [UserMapping(Default = false)]
     public static int ReadFormat(int format) => format == 0 ? ClusterFormat.Base : format;
 
-    /// <summary>Reads the format of data that this server is about to use.</summary>
-    [UserMapping(Ignore = true)]
-    public static int KnownFormat(int format) => format is >= 0 and <= ClusterFormat.Latest
-        ? ReadFormat(format)
-        : throw new SerializationException(
-            $"The cluster has format {format}, and this version of AkkaRaft reads up to format {ClusterFormat.Latest}. Use a newer version.");
-
     public static ServerId Server(string name) => new(name);
     public static Term Term(long value) => new(Number(value));
     public static LogIndex Index(long value) => new(Number(value));
@@ -143,7 +136,7 @@ internal static partial class ProtoReader
         History = Number(members.History),
         IsRestored = members.IsRestored,
         Founders = [.. members.Founders.Select(Server)],
-        Format = KnownFormat(members.Format),
+        Format = ReadFormat(members.Format),
     };
 
     public static EntriesAppended Read(Proto.EntriesAppended record) => new(Read(record.Entries, record.FirstIndex));

@@ -7,9 +7,10 @@ namespace AkkaRaft.EndToEnd.Compatibility;
 /// If a test here fails, put the files back. A recording that is made again always passes the other tests, while users' data no longer
 /// opens.
 /// </summary>
+[Trait("Lane", "ci")]
 public sealed class RecordedFilesTests
 {
-    /// <summary>What <c>LC_ALL=C sha256sum * | sha256sum</c> prints in each folder. Add a line for a new release, and change none.</summary>
+    /// <summary>What <c>LC_ALL=C sha256sum * | sha256sum</c> prints in each folder. Never change a line.</summary>
     private static readonly Dictionary<string, string> Checksums = new()
     {
         ["1-6dea6364"] = "7fe08258fe62d7e2b739771cda909e744397d4a33970e5cd3ec628c000e15673",

@@ -10,8 +10,8 @@ internal static class FormatOne
     public const int Number = 1;
 
     public const string Steps = "This version of AkkaRaft restores the backups of that format, but cannot open its data. Start the cluster"
-        + " with the version that wrote it, and take a backup. Then stop all nodes, move their data directories aside, and restore the backup"
-        + " with this version";
+        + " with the version that wrote it, and take a backup. Then stop all nodes, move their data directories aside, and restore the"
+        + " backup with this version";
 
     /// <summary>The most groups that a region could have. The limit keeps a damaged manifest from taking all memory.</summary>
     private const int MaxGroups = 4096;
@@ -30,11 +30,17 @@ internal static class FormatOne
     /// <summary>Whether a snapshot file has this format. It has the version 2 if it has timers or events, and otherwise 1.</summary>
     public static bool IsVersionOfSnapshot(int version) => version is 1 or 2;
 
+    /// <exception cref="InvalidDataException">A flipped bit has given a later file the version 1 or 2.</exception>
     public static Proto.SnapshotHeader ReadHeader(Stream section)
     {
         using var bytes = new MemoryStream();
         section.CopyTo(bytes);
         var header = Proto.SnapshotHeader.Parser.ParseFrom(bytes.ToArray());
+        if (header is not { Version: 0, Rows: 0, Configuration: null or { Founders.Count: 0 } })
+        {
+            throw new InvalidDataException("The version of the snapshot is damaged: its header belongs to a later one.");
+        }
+
         var stated = Proto.FormatOneHeader.Parser.ParseFrom(bytes.ToArray());
         header.StateMachineTime = stated.HasStateMachineTime ? stated.StateMachineTime : header.ReplicatedTime;
 

@@ -41,7 +41,7 @@ internal sealed class FormatTwoSnapshots
         }
     }
 
-    /// <summary>Gives a file of format 2 the checksum by which <see cref="FormatTwo.Read"/> refers to it. Any other stays as it is.</summary>
+    /// <summary>Gives a file of format 2 the checksum by which <see cref="FormatTwo.Read"/> refers to it.</summary>
     public static InspectedSnapshot AsRecorded(InspectedSnapshot file) =>
         file.Error is null && SnapshotFolder.IsNamedAfter(file.Path, file.Sha256)
             ? file with { Checksum = file.Sha256[..RecordedDigits] }

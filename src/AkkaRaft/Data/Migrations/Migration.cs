@@ -56,7 +56,7 @@ internal sealed class Migration(ActorSystem system, DataDirectory directory, Can
         }
     }
 
-    /// <summary>Migrates the directory of a single server. If its data is damaged, the journal and the snapshots stay as they are.</summary>
+    /// <summary>Migrates the directory of a single server. Damaged data stays as it is.</summary>
     /// <exception cref="DataDamagedException">The journal is damaged, or no snapshot is usable.</exception>
     /// <exception cref="RaftJournalException">The journal or a file cannot be read or written.</exception>
     public Task OfServerAsync(RaftSettings settings) => RunAsync(() => MigrateAsync(

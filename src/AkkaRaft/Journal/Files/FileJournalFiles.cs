@@ -6,7 +6,7 @@ namespace AkkaRaft.Journal.Files;
 /// <summary>The directory of a file journal, which has one folder of segments for each server.</summary>
 internal sealed class FileJournalFiles(string directory) : IJournalFiles
 {
-    public string Location => directory;
+    public string Location => OnlyLog ?? directory;
 
     /// <summary>The folder of a log that is read from another place than its own, or null.</summary>
     public string? OnlyLog { get; init; }
@@ -25,7 +25,7 @@ internal sealed class FileJournalFiles(string directory) : IJournalFiles
 
     public IEnumerable<string> PathsOf(string serverId) => [LogFolder.Of(directory, serverId)];
 
-    public JournalCopy Copy(string serverId, string temporary, bool isInUse) => FileJournalCopy.Make(OnlyLog ?? directory, serverId, temporary);
+    public JournalCopy Copy(string serverId, string temporary, bool isInUse) => FileJournalCopy.Make(Location, serverId, temporary);
 
     public Task ClosePluginAsync(ActorSystem system, string plugin, string serverId) => new CloseFiles(serverId).SendAsync(system, plugin);
 

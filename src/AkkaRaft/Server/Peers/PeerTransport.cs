@@ -129,8 +129,9 @@ internal sealed class PeerTransport(RaftSettings settings, ServerContext server,
     /// Only the messages that carry a part of the log need the cluster's format. So a member that has gone back to an older build gets no
     /// entries, but can still be asked which format it reads.
     /// </summary>
-    private int FormatNeededFor(RaftMessage message) =>
-        message is AppendEntries or InstallSnapshot or JoinReply ? ClusterFormat.NeededFor(server.Protocol.Configuration) : ClusterFormat.Base;
+    private int FormatNeededFor(RaftMessage message) => message is AppendEntries or InstallSnapshot or JoinReply
+        ? ClusterFormat.NeededFor(server.Protocol.Configuration)
+        : ClusterFormat.Base;
 
     private void NoteLeaderContact(Leadership sender, TimeSpan now)
     {

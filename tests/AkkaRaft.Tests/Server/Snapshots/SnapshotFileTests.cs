@@ -83,8 +83,7 @@ public sealed class SnapshotFileTests
     }
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(SnapshotLayout.FormatVersion - 1)]
+    [InlineData(0)]
     [InlineData(SnapshotLayout.FormatVersion + 1)]
     public void A_file_of_another_version_is_refused(byte version)
     {
@@ -92,6 +91,16 @@ public sealed class SnapshotFileTests
         file[SnapshotLayout.Magic.Length] = version;
 
         Assert.Contains($"is in format {version}", Assert.Throws<InvalidDataException>(() => ReadAll(file)).Message);
+    }
+
+    [Fact]
+    public void The_snapshot_of_a_cluster_with_a_later_format_is_refused()
+    {
+        var later = ClusterConfiguration.Empty with { Format = ClusterFormat.Latest + 1 };
+        using var file = new MemoryStream();
+        SnapshotFileWriter.Write(file, new SnapshotHeader("kv", new LogIndex(9), new Term(1), later), NoSessions(), _ => { });
+
+        Assert.Contains($"is in format {later.Format}", Assert.Throws<InvalidDataException>(() => ReadAll(file.ToArray())).Message);
     }
 
     [Fact]
