@@ -73,7 +73,8 @@ public class SourceTests
     [Fact]
     public void Only_TestHost_builds_a_host_in_a_test() => Findings.AssertNone(
         Repository.Sources("tests")
-            .Where(path => !Regex.IsMatch(path, @"^tests/(AkkaRaft\.Benchmarks|AkkaRaft\.(RegionHost|Soak)/|UserHost/)|HostCommand\.cs$"))
+            .Where(path => !Regex.IsMatch(path, @"^tests/(AkkaRaft\.Benchmarks|AkkaRaft\.(RegionHost|Soak|UpgradeClient)/|UserHost/)"))
+            .Where(path => !path.EndsWith("HostCommand.cs"))
             .Where(path => path != "tests/AkkaRaft.Testing/TestHost.cs")
             .SelectMany(path => SourceRules.Matching(path, Repository.Read(path), @"\bHost\.Create\w+Builder\(")));
 

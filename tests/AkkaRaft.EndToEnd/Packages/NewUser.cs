@@ -68,10 +68,8 @@ internal sealed class NewUser : IDisposable
         return new RunningProgram(folder, ["env", .. environment, "sh", "-ec", commands]) { KillsDescendants = true };
     }
 
-    public void Dispose() => _folder.Dispose();
-
     /// <summary>The user has this machine's sources, and reads the third-party packages from its cache.</summary>
-    private void WriteNuGetConfig()
+    public void WriteNuGetConfig()
     {
         var realNuGet = Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget");
         var cache = Environment.GetEnvironmentVariable("NUGET_PACKAGES") ?? Path.Combine(realNuGet, "packages");
@@ -83,4 +81,6 @@ internal sealed class NewUser : IDisposable
         config.Add(new XElement("fallbackPackageFolders", known));
         config.Save(Path.Combine(Directory.CreateDirectory(Path.Combine(Home, ".nuget", "NuGet")).FullName, "NuGet.Config"));
     }
+
+    public void Dispose() => _folder.Dispose();
 }

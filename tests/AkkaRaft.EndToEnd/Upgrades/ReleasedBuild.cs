@@ -16,8 +16,7 @@ internal sealed class ReleasedBuild
     private static readonly TimeSpan BuildTimeout = TimeSpan.FromMinutes(7);
 
     /// <summary>Inside the checkout, <c>dotnet format</c> and the tests that read all sources would find the old ones.</summary>
-    private static readonly string Cache =
-        Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache", "akkaraft", "commits");
+    private static readonly string Cache = Path.Combine(SystemPackages.Cache, "commits");
 
     private ReleasedBuild(string root) => Root = root;
 
@@ -34,8 +33,7 @@ internal sealed class ReleasedBuild
     {
         var hash = await ResolveAsync(commit);
         var build = new ReleasedBuild(Path.Combine(Directory.CreateDirectory(Cache).FullName, hash));
-        using var exclusive = await Eventually.GetAsync(
-            $"another test to finish its build of {commit}", () => Task.FromResult(TryLock($"{build.Root}.lock")), BuildTimeout);
+        using var exclusive = await build.LockAsync();
         if (!Directory.Exists(build.Root))
         {
             await ExportAsync(hash, build.Root);
@@ -47,6 +45,51 @@ internal sealed class ReleasedBuild
         }
 
         return build;
+    }
+
+    /// <summary>Writes a commit's files to a new folder, which gets its name once it is complete.</summary>
+    public static async Task ExportAsync(string commit, string folder)
+    {
+        var hash = await ResolveAsync(commit);
+        var partial = $"{folder}.part";
+        if (Directory.Exists(partial))
+        {
+            Directory.Delete(partial, recursive: true);
+        }
+
+        var archive = await CommandLineRun.RunOtherAsync("git", "-C", Checkout.Root, "archive", "--format=tar", hash);
+        Assert.True(archive.ExitCode == 0, $"Git cannot export {hash}: {archive.Error}");
+        using var files = new MemoryStream(archive.OutputBytes);
+        await TarFile.ExtractToDirectoryAsync(files, Directory.CreateDirectory(partial).FullName, overwriteFiles: false);
+        Directory.Move(partial, folder);
+    }
+
+    /// <summary>Builds a project of the checkout against this commit's libraries. Its folder must have no sources in subfolders.</summary>
+    public async Task AddFromCheckoutAsync(string project)
+    {
+        using var exclusive = await LockAsync();
+        var target = Path.Combine(Root, project);
+        var files = FilesIn(Path.Combine(Checkout.Root, project));
+        if (File.Exists(MarkOf(project)) && FilesIn(target).SequenceEqual(files))
+        {
+            return;
+        }
+
+        if (Directory.Exists(target))
+        {
+            Directory.Delete(target, recursive: true);
+        }
+
+        Directory.CreateDirectory(target);
+        foreach (var (name, text) in files)
+        {
+            await File.WriteAllTextAsync(Path.Combine(target, name), text);
+        }
+
+        await BuildAsync(project);
+
+        static SortedDictionary<string, string> FilesIn(string folder) =>
+            new(new DirectoryInfo(folder).GetFiles().ToDictionary(file => file.Name, file => File.ReadAllText(file.FullName)));
     }
 
     /// <summary>The assembly of a project that <see cref="GetAsync"/> has built. It has the name of the project's folder.</summary>
@@ -85,21 +128,8 @@ internal sealed class ReleasedBuild
         }
     }
 
-    /// <summary>The folder gets its name once it is complete.</summary>
-    private static async Task ExportAsync(string hash, string folder)
-    {
-        var partial = $"{folder}.part";
-        if (Directory.Exists(partial))
-        {
-            Directory.Delete(partial, recursive: true);
-        }
-
-        var archive = await CommandLineRun.RunOtherAsync("git", "-C", Checkout.Root, "archive", "--format=tar", hash);
-        Assert.True(archive.ExitCode == 0, $"Git cannot export {hash}: {archive.Error}");
-        using var files = new MemoryStream(archive.OutputBytes);
-        await TarFile.ExtractToDirectoryAsync(files, Directory.CreateDirectory(partial).FullName, overwriteFiles: false);
-        Directory.Move(partial, folder);
-    }
+    private Task<FileStream> LockAsync() =>
+        Eventually.GetAsync($"another test to finish its build in {Root}", () => Task.FromResult(TryLock($"{Root}.lock")), BuildTimeout);
 
     private async Task BuildAsync(string project)
     {
