@@ -36,7 +36,10 @@ internal abstract class MixedCluster(ReleasedBuild released, int size) : IAsyncD
     public string Logs => string.Join("\n\n", _processes.Select(node => $"node {node.Key}, {_builds[node.Key]}:\n{node.Value.LastLines}"));
 
     /// <summary>The command of <c>akkaraft</c> that the guide runs before it stops the next node.</summary>
-    public virtual string[] HealthCommand => ["endpoint", "health"];
+    public abstract string[] HealthCommand { get; }
+
+    /// <summary>The command of <c>akkaraft</c> that shows the nodes' warnings.</summary>
+    public abstract string[] StatusCommand { get; }
 
     protected ReleasedBuild Released => released;
 
@@ -88,6 +91,17 @@ internal abstract class MixedCluster(ReleasedBuild released, int size) : IAsyncD
 
     /// <summary>Waits until any one founder may stop.</summary>
     public virtual Task AwaitHealthAsync() => Task.WhenAll(Groups.Select(group => group.AwaitHealthAsync()));
+
+    public Build BuildOf(int node) => _builds[node];
+
+    /// <summary>Waits until an upgraded node warns that another one has an older format, or until it no longer does.</summary>
+    public abstract Task AwaitWarningAsync(int node, bool isExpected);
+
+    /// <summary>Asserts that the running <see cref="Newcomer"/> cannot join, and that an operator gets the reason.</summary>
+    public abstract Task AssertNewcomerIsRefusedAsync(string reason);
+
+    /// <summary>Asserts that the running <see cref="Newcomer"/> joins and catches up.</summary>
+    public abstract Task AssertNewcomerIsAdmittedAsync();
 
     public CountingClient StartClient(Build build, string prefix) =>
         new(AssemblyOf(CountingClient.Project, build), ClientKind, prefix, Founders.Select(ContactOf));

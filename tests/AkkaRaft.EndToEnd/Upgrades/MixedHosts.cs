@@ -3,11 +3,11 @@ using AkkaRaft.Settings;
 namespace AkkaRaft.EndToEnd.Upgrades;
 
 /// <summary>Three hosts of the sample bank. Its second state machine gets no commands, so an idle group is upgraded too.</summary>
-internal sealed class MixedHosts(ReleasedBuild released) : MixedCluster(released, size: 3)
+internal sealed class MixedHosts(ReleasedBuild released) : MixedServers(released)
 {
     public const string BankProject = "samples/Bank";
 
-    public override string[] HealthCommand => [.. base.HealthCommand, "--name", "bank"];
+    protected override string[] Selection => ["--name", "bank"];
 
     protected override string Project => BankProject;
 

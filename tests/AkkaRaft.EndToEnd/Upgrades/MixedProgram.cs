@@ -3,7 +3,7 @@ using AkkaRaft.Node.Connection;
 namespace AkkaRaft.EndToEnd.Upgrades;
 
 /// <summary>Three nodes of <c>akkaraft</c>. Both builds get the released <c>hocon</c> files, because users keep theirs.</summary>
-internal sealed class MixedProgram(ReleasedBuild released) : MixedCluster(released, size: 3)
+internal sealed class MixedProgram(ReleasedBuild released) : MixedServers(released)
 {
     protected override string Project => ReleasedBuild.ProgramProject;
 

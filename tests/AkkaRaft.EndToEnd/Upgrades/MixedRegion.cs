@@ -26,6 +26,8 @@ internal sealed class MixedRegion(ReleasedBuild released) : MixedCluster(release
 
     public override string[] HealthCommand => ["groups"];
 
+    public override string[] StatusCommand => HealthCommand;
+
     protected override string Project => HostProject;
 
     protected override string SystemName => RegionHosts.SystemName;
@@ -37,6 +39,29 @@ internal sealed class MixedRegion(ReleasedBuild released) : MixedCluster(release
     public override async Task AwaitHealthAsync()
     {
         await base.AwaitHealthAsync();
+        await AwaitSettledAsync();
+    }
+
+    public override Task AwaitWarningAsync(int node, bool isExpected) => AwaitStatusAsync(
+        node, isExpected ? "its own warning" : "the end of its warning", status => (Find(status, node)!.Problem is not null) == isExpected);
+
+    public override async Task AssertNewcomerIsRefusedAsync(string reason)
+    {
+        // The node that plans the placement must have heard the newcomer, and any founder can be that node.
+        foreach (var node in Founders)
+        {
+            var seen = await AwaitStatusAsync(node, $"'{reason}'", status => Find(status, node)!.Problem?.Contains(reason) == true);
+            Assert.Contains($":{PortOf(Newcomer)}", Find(seen, node)!.Problem);
+        }
+
+        Assert.Contains(reason, (await RunAsync(Build.Today, StatusCommand)).AssertSucceeded());
+        Assert.Null(Find(await AwaitSettledAsync(), Newcomer));
+    }
+
+    public override async Task AssertNewcomerIsAdmittedAsync()
+    {
+        await AwaitStatusAsync(
+            Founders[0], "replicas on the newcomer", status => Find(status, Newcomer) is { } added && status.ReplicasOn(added.Id) > 0);
         await AwaitSettledAsync();
     }
 
@@ -74,6 +99,8 @@ internal sealed class MixedRegion(ReleasedBuild released) : MixedCluster(release
         Assert.All(Founders, node => Assert.Contains(groups, replicas => !replicas.ContainsKey(node)));
         return groups;
     }
+
+    private RegionNode? Find(RegionStatus status, int node) => status.Nodes.SingleOrDefault(each => each.Address == AddressOf(node));
 
     /// <summary>Waits until each founder sees all others, and only healthy groups that stay where they are.</summary>
     private async Task<RegionStatus> AwaitSettledAsync()

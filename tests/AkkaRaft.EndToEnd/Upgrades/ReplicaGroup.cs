@@ -29,7 +29,7 @@ internal sealed class ReplicaGroup(ClusterConnection connection, IReadOnlyDictio
     /// <summary>Waits until each replica votes, has a leader, and reports no problem that an upgrade does not explain.</summary>
     public Task AwaitHealthAsync() => Task.WhenAll(Nodes.Select(node => AwaitAsync(node, "to be healthy", status =>
         status is { Membership: MembershipStatus.Voter, Leader: not null, MembersWithoutData: [], UnresponsiveMembers: [] }
-        && status.Problems.Count == 0)));
+        && status.Problems.All(problem => problem.Kind == ProblemKind.MixedFormats))));
 
     /// <summary>Makes all replicas compute a digest at one new entry, and asserts that the digests are equal.</summary>
     public async Task AssertAgreesAsync()
