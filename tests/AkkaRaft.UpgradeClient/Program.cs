@@ -20,7 +20,7 @@ internal static class Program
     private const string Hocon = "akka-raft.client.timeout = 60s";
 
     /// <summary>Leaves CPU time for nodes that are starting.</summary>
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(500);
 
     private static async Task Main(string[] args)
     {
