@@ -12,7 +12,9 @@ namespace AkkaRaft.EndToEnd.Migrations;
 /// </summary>
 [Collection(FormerBuilds.Collection)]
 [Trait("Lane", "nightly-migration")]
+#pragma warning disable CA1001 // xUnit calls DisposeAsync.
 public sealed class StoreDigestTests(ITestOutputHelper output) : IAsyncLifetime
+#pragma warning restore CA1001
 {
     /// <summary>A round of writes replaces five times as much.</summary>
     private const long HistoryBytes = 4096;
