@@ -8,30 +8,33 @@ namespace AkkaRaft.Sharding.Links;
 /// <param name="silence">How long a node may be silent before it is forgotten.</param>
 internal sealed class OlderNodes(TimeSpan silence)
 {
+    /// <summary>What the builds up to the base format send in place of the format that they read.</summary>
+    public const int Unnamed = 0;
+
     /// <summary>Limited because any process can claim to be a node.</summary>
     private const int MaxNodes = 64;
 
     private readonly Dictionary<Address, Heard> _nodes = [];
 
-    /// <summary>The format of the nodes that name none. Only the messages of their replicas show if it is below the base format.</summary>
-    private int _unnamedFormat = ClusterFormat.Base;
+    /// <summary>The format of the nodes that name none, once a message of their replicas has shown it.</summary>
+    private int? _unnamedFormat;
 
-    /// <summary>Returns the latest format that the sender of an envelope reads.</summary>
-    public int FormatOf(Wire.Proto.Envelope envelope) => envelope.LatestFormat > 0 ? envelope.LatestFormat : _unnamedFormat;
+    /// <summary>Returns the latest format that a node reads, given the one in its envelopes.</summary>
+    public int Resolve(int named) => named == Unnamed ? _unnamedFormat ?? ClusterFormat.Base : named;
 
-    /// <summary>Notes a replica's message in a format below the base.</summary>
-    /// <remarks>No other build can have run in a region with that one, so all nodes that name no format have it.</remarks>
-    public void OnReplicaMessage(int format) => _unnamedFormat = Math.Min(_unnamedFormat, format);
+    /// <summary>Notes the format of a message from a replica whose node names none.</summary>
+    /// <remarks>Two such formats cannot have run in one region, so all those nodes have the same.</remarks>
+    public void OnReplicaMessage(int format) => _unnamedFormat = Math.Min(_unnamedFormat ?? format, format);
 
-    public void OnHeartbeat(Address sender, int latestFormat, TimeSpan now)
+    public void OnHeartbeat(Address sender, int named, TimeSpan now)
     {
-        if (latestFormat >= ClusterFormat.Latest)
+        if (named >= ClusterFormat.Latest)
         {
             _nodes.Remove(sender);
         }
         else if (_nodes.Count < MaxNodes || _nodes.ContainsKey(sender))
         {
-            _nodes[sender] = new Heard(latestFormat, now);
+            _nodes[sender] = new Heard(named, now);
         }
     }
 
@@ -47,15 +50,16 @@ internal sealed class OlderNodes(TimeSpan silence)
     /// <param name="needed">The format that a node must read to take part.</param>
     public string? Describe(int needed)
     {
-        if (_nodes.Count == 0)
+        // The advice for format 2 is the opposite of that for the base format, so it must not be a guess.
+        var isUndecided = _unnamedFormat is null && needed <= ClusterFormat.Base;
+        var known = _nodes.Where(node => node.Value.Named != Unnamed || !isUndecided);
+        if (known.GroupBy(node => Resolve(node.Value.Named), node => node.Key).MinBy(nodes => nodes.Key) is not { } oldest)
         {
             return null;
         }
 
-        var oldest = _nodes.Values.Min(node => node.LatestFormat);
-        var names = _nodes.Where(node => node.Value.LatestFormat == oldest).Select(node => $"{node.Key.Host}:{node.Key.Port}");
-        return FormatText.OfOlder(names, oldest, needed);
+        return FormatText.OfOlder(oldest.Select(node => $"{node.Host}:{node.Port}"), oldest.Key, needed);
     }
 
-    private readonly record struct Heard(int LatestFormat, TimeSpan At);
+    private readonly record struct Heard(int Named, TimeSpan At);
 }

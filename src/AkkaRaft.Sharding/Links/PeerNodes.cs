@@ -177,7 +177,7 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
         }
 
         peer.Heartbeat = envelope.Heartbeat;
-        peer.LatestFormat = Older.FormatOf(envelope);
+        peer.LatestFormat = Older.Resolve(envelope.LatestFormat);
         if (peer.Watch.KeepsReporting(!peer.Heartbeat.HearsReceiver && !IsSilent, Now))
         {
             _associations.RenewUnanswered(peer.Address, setup.Settings.ReconnectAfter);
@@ -326,13 +326,13 @@ internal sealed class PeerNodes(IActorContext context, LinkSetup setup, Action<P
     /// </summary>
     private bool ReadsNeededFormat(Proto.Envelope envelope, IActorRef sender)
     {
-        var latest = Older.FormatOf(envelope);
+        var latest = Older.Resolve(envelope.LatestFormat);
         if (envelope.Heartbeat is null)
         {
             return latest >= NeededFormat;
         }
 
-        Older.OnHeartbeat(sender.Path.Address, latest, Now);
+        Older.OnHeartbeat(sender.Path.Address, envelope.LatestFormat, Now);
         if (latest >= NeededFormat)
         {
             return true;

@@ -275,11 +275,16 @@ internal sealed class NodeActor : LinkActor
 
     protected override void Deliver(NodeId from, int group, object message)
     {
+        if (message is PeerMessage { LatestFormat: OlderNodes.Unnamed } unnamed)
+        {
+            Peers.Older.OnReplicaMessage(unnamed.Version);
+        }
+
         var local = _core.Replicas.Of(group);
         switch (message)
         {
-            case PeerMessage { Version: < ClusterFormat.Base and var format }:
-                Peers.Older.OnReplicaMessage(format);
+            case PeerMessage { Version: < ClusterFormat.Base }:
+                // The node reports the sender once, for all its groups.
                 break;
             case PeerMessage { Message: TimeoutNow } when _core.IsStopping:
                 // The leader began this transfer before it knew of the stop. It gives up after an election timeout.

@@ -33,9 +33,9 @@ public sealed partial class MixedFormatsTests(ITestOutputHelper output)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task An_upgraded_node_of_a_region_reports_the_mixed_formats_and_gets_no_replicas(bool keepsItsDirectory)
+    public async Task An_upgraded_node_of_a_region_reports_the_mixed_formats_and_keeps_no_new_replicas(bool keepsItsDirectory)
     {
-        await using var region = new MigratingRegion(output);
+        await using var region = new MigratingRegion(output) { Options = new() { ["MoveTimeout"] = "00:00:10" } };
         await region.StartAsync(await FormerBuilds.OfFormatTwoAsync(), All);
         await region.WriteAsync();
         await region.AssertContentsAsync();
@@ -52,8 +52,10 @@ public sealed partial class MixedFormatsTests(ITestOutputHelper output)
         await region[Upgraded].UntilAsync("the advice in the log", () => Task.FromResult(region[Upgraded].Lines.Any(Advice().IsMatch)));
         await region.UntilAsync(Upgraded, "the advice in the status", HasAdvice);
         await region.WriteAsync();
-        var placement = await region.StatusAsync(0);
-        Assert.All(placement.Groups, group => Assert.Empty(group.Nodes.Concat(group.Arriving).Except(formerNodes)));
+
+        // An empty node learns the format from the first replica that is moved to it. It then falls silent, which ends those moves.
+        await region.UntilAsync(0, "a placement without new replicas", status =>
+            !status.Groups.SelectMany(group => group.Nodes.Concat(group.Arriving)).Except(formerNodes).Any());
         Assert.True(HasAdvice(await region.StatusAsync(Upgraded)), "The node has stopped reporting the mixed formats.");
 
         await UpgradeAllAsync(region);
