@@ -10,6 +10,9 @@ namespace AkkaRaft.EndToEnd.Migrations;
 /// <summary>A region of counters. The last of its three nodes takes the commands.</summary>
 internal sealed class MigratingRegion(ITestOutputHelper output) : MigratingCluster(output)
 {
+    /// <summary>A fourth node, which is not started with the others.</summary>
+    public const int Newcomer = 3;
+
     private const int Groups = 4;
     private const int Entities = 40;
     private const int Caller = 2;
@@ -22,7 +25,7 @@ internal sealed class MigratingRegion(ITestOutputHelper output) : MigratingClust
         akka-raft.client.timeout = 60s
         """;
 
-    private readonly int _firstPort = Ports.Row(All.Length);
+    private readonly int _firstPort = Ports.Row(Newcomer + 1);
     private readonly Dictionary<int, HostProcess> _hosts = [];
     private long _rounds;
 

@@ -33,13 +33,12 @@ public sealed partial class MixedFormatsTests(ITestOutputHelper output)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task An_upgraded_node_of_a_region_reports_the_mixed_formats_and_keeps_no_new_replicas(bool keepsItsDirectory)
+    public async Task An_upgraded_node_of_a_region_reports_the_mixed_formats_and_takes_no_part(bool keepsItsDirectory)
     {
-        await using var region = new MigratingRegion(output) { Options = new() { ["MoveTimeout"] = "00:00:10" } };
+        await using var region = new MigratingRegion(output);
         await region.StartAsync(await FormerBuilds.OfFormatTwoAsync(), All);
         await region.WriteAsync();
         await region.AssertContentsAsync();
-        var formerNodes = (await region.StatusAsync(0)).Nodes.Select(node => node.Id).ToList();
 
         await region.StopAsync(Upgraded);
         if (!keepsItsDirectory)
@@ -49,17 +48,39 @@ public sealed partial class MixedFormatsTests(ITestOutputHelper output)
 
         region.Start(build: null, Upgraded);
 
-        await region[Upgraded].UntilAsync("the advice in the log", () => Task.FromResult(region[Upgraded].Lines.Any(Advice().IsMatch)));
-        await region.UntilAsync(Upgraded, "the advice in the status", HasAdvice);
+        await AwaitAdviceAsync(region, Upgraded);
+        await region.UntilAsync(0, "only the former build to be reachable", status => status.Nodes.Count(node => node.IsReachable) == 2);
         await region.WriteAsync();
-
-        // An empty node learns the format from the first replica that is moved to it. It then falls silent, which ends those moves.
-        await region.UntilAsync(0, "a placement without new replicas", status =>
-            !status.Groups.SelectMany(group => group.Nodes.Concat(group.Arriving)).Except(formerNodes).Any());
         Assert.True(HasAdvice(await region.StatusAsync(Upgraded)), "The node has stopped reporting the mixed formats.");
 
         await UpgradeAllAsync(region);
         Assert.False(HasAdvice(await region.StatusAsync(Upgraded)), "The node still reports mixed formats.");
+    }
+
+    [Fact]
+    public async Task A_region_takes_back_the_replicas_that_it_gave_to_a_new_node()
+    {
+        await using var region = new MigratingRegion(output) { Options = new() { ["MoveTimeout"] = "00:00:10" } };
+        await region.StartAsync(await FormerBuilds.OfFormatTwoAsync(), All);
+        await region.WriteAsync();
+        await region.AssertContentsAsync();
+        var formerNodes = (await region.StatusAsync(0)).Nodes.Select(node => node.Id).ToHashSet();
+
+        // It learns the format from the first replica that is moved to it.
+        region.Start(build: null, MigratingRegion.Newcomer);
+
+        await AwaitAdviceAsync(region, MigratingRegion.Newcomer);
+        await region.UntilAsync(0, "all replicas to be on the former nodes", status =>
+            status.Groups.All(group => !group.IsMoving && formerNodes.SetEquals(group.Nodes)));
+        await region.WriteAsync();
+        await region.AssertContentsAsync();
+    }
+
+    private static async Task AwaitAdviceAsync(MigratingRegion region, int node)
+    {
+        await region[node].UntilAsync("the advice in the log", () => Task.FromResult(region[node].Lines.Any(Advice().IsMatch)));
+        await region.UntilAsync(node, "the advice in the status", HasAdvice);
+        Assert.DoesNotContain(region[node].Lines, line => line.Contains("can go back"));
     }
 
     private static async Task UpgradeAllAsync(MigratingCluster cluster)
