@@ -46,6 +46,9 @@ internal sealed class OlderNodes(TimeSpan silence)
         }
     }
 
+    /// <summary>Whether a node runs, but counts as unreachable because it does not read the needed format.</summary>
+    public bool AnyIsRefused(int needed) => _nodes.Values.Any(node => Resolve(node.Named) < needed);
+
     /// <summary>Describes the nodes with the oldest build, or returns null if there are none.</summary>
     /// <param name="needed">The format that a node must read to take part.</param>
     public string? Describe(int needed)

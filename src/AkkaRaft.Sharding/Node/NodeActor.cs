@@ -574,6 +574,7 @@ internal sealed class NodeActor : LinkActor
         {
             IsUnformed = IsUnformed,
             Dials = Peers.Dials,
+            RefusesOlderNodes = Peers.Older.AnyIsRefused(Peers.NeededFormat),
             Reachable = [Placed(_setup.Self, Peers.Cluster.Self), .. others],
         };
 

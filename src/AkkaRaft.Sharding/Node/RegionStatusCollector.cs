@@ -123,6 +123,12 @@ internal static class RegionStatusCollector
     /// <remarks>A recovery must name all unreachable nodes that have replicas, and not only those of one group.</remarks>
     private static string NoMajority(string name, NodeView view, PlacementMap map, Func<NodeId, bool> isReachable)
     {
+        if (view.RefusesOlderNodes)
+        {
+            // Those nodes have their data, so a recovery without them would lose commands for nothing.
+            return "it has no leader, because most of its nodes are unreachable or run an older version of AkkaRaft. Start or upgrade them";
+        }
+
         var holders = map.Numbers.SelectMany(group => map[group].All).Select(replica => replica.Node).Distinct();
         var lost = string.Join(',', holders.Where(node => !isReachable(node)).OrderBy(node => node.Value));
         var commands = OperatorCommands.At(view.Reachable.Take(1).Select(node => node.Address));
@@ -246,6 +252,9 @@ internal sealed record NodeView(
     public bool IsUnformed { get; init; }
 
     public DialResults? Dials { get; init; }
+
+    /// <inheritdoc cref="Links.OlderNodes.AnyIsRefused" />
+    public bool RefusesOlderNodes { get; init; }
 
     /// <summary>This node first, and then the linked nodes that are in the placement or could be added to it.</summary>
     public IReadOnlyList<PlacedNode> Reachable { get; init; } = [];

@@ -14,7 +14,7 @@ internal static class FormatText
         var fact = $"the version of AkkaRaft on {names} reads only up to format {latestFormat}";
         if (latestFormat < ClusterFormat.Base)
         {
-            return $"{fact}, and cannot run together with this one. Stop all nodes, upgrade them, and start them again";
+            return $"{fact}, and cannot run together with this one. Stop all nodes of that version, upgrade them, and start them again";
         }
 
         return latestFormat < needed

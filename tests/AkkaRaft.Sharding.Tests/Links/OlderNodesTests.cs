@@ -32,6 +32,17 @@ public sealed class OlderNodesTests
     public void A_node_that_is_refused_is_reported_without_a_message_of_a_replica() =>
         Assert.Contains("Upgrade first:4000", _older.Describe(ClusterFormat.Named));
 
+    [Theory]
+    [InlineData(2, ClusterFormat.Base, true)]
+    [InlineData(3, ClusterFormat.Base, false)]
+    [InlineData(3, ClusterFormat.Named, true)]
+    public void Only_a_node_below_the_needed_format_is_refused(int format, int needed, bool isRefused)
+    {
+        _older.OnReplicaMessage(format);
+
+        Assert.Equal(isRefused, _older.AnyIsRefused(needed));
+    }
+
     [Fact]
     public void An_upgraded_node_is_no_longer_reported()
     {
