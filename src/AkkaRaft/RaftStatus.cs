@@ -3,7 +3,6 @@ using Akka.Util;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Identity;
-using AkkaRaft.Core.Membership;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Wire;
 using Google.Protobuf;
@@ -155,11 +154,11 @@ public sealed record RaftStatus : ISurrogated
     /// <summary>The latest version of the state machine that this server's code supports.</summary>
     public int LatestVersion { get; init; } = 1;
 
-    /// <inheritdoc cref="ClusterConfiguration.Format" />
-    public int Format { get; init; } = ClusterFormat.Base;
+    /// <summary>The format of the cluster's entries, messages and files. Null if the server is down, or reads no format after 3.</summary>
+    public int? Format { get; init; }
 
-    /// <summary>The latest format that this server's version of AkkaRaft reads.</summary>
-    public int LatestFormat { get; init; } = ClusterFormat.Base;
+    /// <summary>The latest format that this server's version of AkkaRaft reads. Null if that is 3 or less, or the server is down.</summary>
+    public int? LatestFormat { get; init; }
 
     /// <summary>The number of the state machine's timers that have yet to fire.</summary>
     public long PendingTimers { get; init; }

@@ -21,6 +21,8 @@ internal static class ClusterFormat
     /// Returns the format that a build must read to store or follow a configuration. That of a migrated log is below <see cref="Base"/>,
     /// and a build that drops this fact would apply the log by the wrong rules.
     /// </summary>
-    public static int NeededFor(ClusterConfiguration configuration) =>
-        configuration.Format == Base ? Base : Math.Max(configuration.Format, Named);
+    public static int NeededFor(ClusterConfiguration configuration) => NeededFor(configuration.Format);
+
+    /// <inheritdoc cref="NeededFor(ClusterConfiguration)" />
+    public static int NeededFor(int format) => format == Base ? Base : Math.Max(format, Named);
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Settings;
@@ -165,8 +166,8 @@ internal static class StatusReport
             buildId = report.Status is { BuildId.Length: > 0 } running ? running.BuildId : null,
             stateMachineVersion = report.Status?.StateMachineVersion,
             latestVersion = report.Status?.LatestVersion,
-            format = report.Status is { DownReason: null } ? report.Status.Format : (int?)null,
-            latestFormat = report.Status is { DownReason: null } ? report.Status.LatestFormat : (int?)null,
+            format = report.Status?.Format,
+            latestFormat = report.Status?.LatestFormat,
             pendingTimers = report.Status?.PendingTimers,
             lastEvent = report.Status?.LastEventPosition,
             handlers = report.Status?.EventHandlers.Select(EventReport.ToJson),
@@ -180,6 +181,13 @@ internal static class StatusReport
 
     public static string InstallText(MemberStatus progress) => $"is receiving a snapshot at index {progress.Installing!.LastIncludedIndex}:"
         + $" {progress.InstalledBytes / Mebibyte:0.0} of {progress.Installing.SizeBytes / Mebibyte:0.0} MiB";
+
+    /// <summary>Says so if a node's build cannot follow the leader. The progress that either side reports would then mislead.</summary>
+    public static string? OutdatedText(RaftStatus? own, RaftStatus? leader) =>
+        own is { DownReason: null } && leader?.Format is { } format
+        && (own.LatestFormat ?? ClusterFormat.Base) < ClusterFormat.NeededFor(format)
+            ? "cannot take part until its version of AkkaRaft is upgraded"
+            : null;
 
     /// <summary>The committed entries that a node has not applied. Without its own answer, only the entries that it lacks count.</summary>
     public static long? LagOf(NodeReport report, RaftStatus? leader) => (leader, report.Status) switch
@@ -267,6 +275,12 @@ internal static class StatusReport
     private static string NotesOn(NodeReport report, IReadOnlyList<NodeReport> all)
     {
         var status = report.Status;
+        var leader = all.LatestLeader()?.Status;
+        if (OutdatedText(status, leader) is { } outdated)
+        {
+            return outdated;
+        }
+
         var refused = string.Join(", ", status?.OtherHistories.Select(found => $"{found.Member} ({found.History:x})") ?? []);
         var newerVersion = status?.LatestVersion > status?.StateMachineVersion ? $" (supports up to {status?.LatestVersion})" : "";
         string?[] notes =
@@ -283,7 +297,7 @@ internal static class StatusReport
                 ? $"{status.UnappliedEntries} entries ({status.UnappliedBytes / Mebibyte:0.0} MiB) waiting to be applied"
                 : null,
             status is { IsSnapshotUnreadable: true } ? "its snapshot is damaged and is being replaced" : null,
-            ProgressOf(report, all.LatestLeader()?.Status) is { Installing: not null } progress ? InstallText(progress) : null,
+            ProgressOf(report, leader) is { Installing: not null } progress ? InstallText(progress) : null,
         ];
         return string.Join("; ", notes.OfType<string>());
     }

@@ -22,9 +22,6 @@ internal static partial class ProtoReader
     private const string CorrelationId = nameof(Raft.Reply.CorrelationId);
 
     public static partial StatusAnswer Read(Proto.StatusAnswer answer);
-
-    [MapProperty(nameof(status.Format), nameof(RaftStatus.Format), Use = nameof(ReadFormat))]
-    [MapProperty(nameof(status.LatestFormat), nameof(RaftStatus.LatestFormat), Use = nameof(ReadFormat))]
     public static partial RaftStatus Read(Proto.Status status);
     public static partial StateMachineList Read(Proto.StateMachineList list);
     public static partial BackupTaken Read(Proto.BackupTaken taken);

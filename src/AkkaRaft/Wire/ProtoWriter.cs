@@ -19,8 +19,6 @@ internal static partial class ProtoWriter
     public static partial Proto.StatusAnswer Write(StatusAnswer answer);
 
     [MapperIgnoreTarget(nameof(Proto.Status.CorrelationId))]
-    [MapProperty(nameof(status.Format), nameof(Proto.Status.Format), Use = nameof(WriteFormat))]
-    [MapProperty(nameof(status.LatestFormat), nameof(Proto.Status.LatestFormat), Use = nameof(WriteFormat))]
     public static partial Proto.Status Write(RaftStatus status);
     public static partial Proto.StateMachineList Write(StateMachineList list);
     public static partial Proto.ReadEvents Write(ReadEvents query);

@@ -24,6 +24,7 @@ public sealed partial class MixedFormatsTests(ITestOutputHelper output)
 
         var status = await store.UntilAsync(Upgraded, "to report the mixed formats", each => each.Problems.Any(IsMixed));
         Assert.Matches(Advice(), status.Problems.Single(IsMixed).Description);
+        Assert.Null(Assert.Single(await store.StatusesAsync([0])).Format);
         await store.WriteAsync();
 
         await UpgradeAllAsync(store);
@@ -51,7 +52,9 @@ public sealed partial class MixedFormatsTests(ITestOutputHelper output)
         await AwaitAdviceAsync(region, Upgraded);
         await region.UntilAsync(0, "only the former build to be reachable", status => status.Nodes.Count(node => node.IsReachable) == 2);
         await region.WriteAsync();
-        Assert.True(HasAdvice(await region.StatusAsync(Upgraded)), "The node has stopped reporting the mixed formats.");
+        var alone = await region.StatusAsync(Upgraded);
+        Assert.True(HasAdvice(alone), "The node has stopped reporting the mixed formats.");
+        Assert.DoesNotContain(alone.Groups, group => group.Problem?.Contains("--recover-without") == true);
 
         await UpgradeAllAsync(region);
         Assert.False(HasAdvice(await region.StatusAsync(Upgraded)), "The node still reports mixed formats.");

@@ -110,6 +110,26 @@ public sealed class StatusReportTests
         string RowOf(string node) => Assert.Single(rows, row => row.StartsWith($"│ {node} ", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(4, null, true)]
+    [InlineData(2, null, true)]
+    [InlineData(3, null, false)]
+    [InlineData(4, 4, false)]
+    [InlineData(null, null, false)]
+    public void Only_a_node_that_cannot_read_the_format_is_told_to_upgrade(int? format, int? latestOfFollower, bool isOutdated)
+    {
+        var leader = Report("node1", RaftRole.Leader, term: 3);
+        leader = leader with { Status = leader.Status! with { Format = format } };
+        var follower = Report("node2", RaftRole.Follower, term: 3);
+        follower = follower with { Status = follower.Status! with { LatestFormat = latestOfFollower } };
+
+        var node = JsonElement.Parse(StatusReport.ToJson([leader, follower])).GetProperty("nodes")[1];
+
+        var expected = isOutdated ? "cannot take part until its version of AkkaRaft is upgraded" : null;
+        Assert.Equal(expected, node.GetProperty("note").GetString());
+        Assert.Equal(JsonValueKind.Null, node.GetProperty("format").ValueKind);
+    }
+
     [Fact]
     public void A_state_machine_without_timers_and_events_adds_no_lines() =>
         Assert.Empty(EventReport.LinesOf([Report("node1", RaftRole.Leader, term: 3), Silent("node2")]));

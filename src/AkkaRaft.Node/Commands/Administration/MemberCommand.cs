@@ -129,6 +129,7 @@ internal static class MemberCommand
     private static string StateOf(ServerId member, RaftStatus status, RaftStatus? own, long? lag) =>
         status.Progress.FirstOrDefault(each => each.Id == member) switch
         {
+            _ when StatusReport.OutdatedText(own, status) is { } outdated => outdated,
             _ when status.MembersWithoutData.Contains(member) => "has lost its data and is rejoining",
             _ when status.UnresponsiveMembers.Contains(member) => "does not answer",
             { Installing: not null } installing => StatusReport.InstallText(installing),

@@ -49,6 +49,7 @@ internal static class MemberChecks
         var address = Candidate(change)?.Address;
         var recorded = leader.Protocol.Configuration.Incarnations.GetValueOrDefault(id);
         var format = ClusterFormat.NeededFor(leader.Protocol.Configuration);
+        var latestFormat = status?.LatestFormat ?? ClusterFormat.Base;
         return status switch
         {
             _ when address is null => null,
@@ -62,8 +63,8 @@ internal static class MemberChecks
             _ when status.LatestVersion < version =>
                 $"the cluster uses version {version} of the state machine, but {id} supports only version"
                 + $" {status.LatestVersion}: deploy the newer code there first",
-            _ when status.LatestFormat < format =>
-                $"the cluster needs format {format}, but the version of AkkaRaft on {id} reads only up to format {status.LatestFormat}:"
+            _ when latestFormat < format =>
+                $"the cluster needs format {format}, but the version of AkkaRaft on {id} reads only up to format {latestFormat}:"
                 + " upgrade it first",
             _ when change is UpdateMember && (status.IsWaitingToJoin || (recorded != 0 && recorded != status.Incarnation)) =>
                 $"{id} does not have its original data directory: it has lost its data, or is another server",
