@@ -11,6 +11,8 @@ public sealed partial class LaneTests
     /// <summary>build/Lanes.targets looks for smoke tests only here.</summary>
     private const string SmokeProject = "tests/AkkaRaft.Node.Tests/";
 
+    private static readonly CSharpParseOptions DebugBuild = new(preprocessorSymbols: ["CRASH_POINTS"]);
+
     private static readonly string[] DefaultLaneProjects =
         [.. ProjectPattern().Matches(Repository.Read("build/Lanes.targets")).Select(match => match.Groups[1].Value)];
 
@@ -61,7 +63,7 @@ public sealed partial class LaneTests
     };
 
     private static IEnumerable<Test> TestsIn(string path, string text) =>
-        from type in CSharpSyntaxTree.ParseText(text).GetRoot().DescendantNodes().OfType<TypeDeclarationSyntax>()
+        from type in CSharpSyntaxTree.ParseText(text, DebugBuild).GetRoot().DescendantNodes().OfType<TypeDeclarationSyntax>()
         let tests = type.Members.OfType<MethodDeclarationSyntax>().Where(IsTest).ToList()
         where tests.Count > 0
         let isShared = type.ChildNodes().Except(tests).Any(NamesHarness)
