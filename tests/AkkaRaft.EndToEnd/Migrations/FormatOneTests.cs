@@ -6,6 +6,7 @@ using System.Text;
 using System.Text.Json;
 using AkkaRaft.EndToEnd.Commands;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.EndToEnd.Operators;
 using AkkaRaft.EndToEnd.Upgrades;
 using AkkaRaft.Hosting;
 using AkkaRaft.KeyValue;
@@ -38,6 +39,7 @@ public sealed class FormatOneTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    [RunsAdvice("FormatOne: backup", "FormatOne: restore")]
     public async Task A_backup_of_the_store_restores_its_keys_leases_and_users()
     {
         var former = await FormerBuilds.OfFormatOneAsync();

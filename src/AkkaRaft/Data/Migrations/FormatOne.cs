@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.FileSystem;
 using Proto = AkkaRaft.Wire.Proto;
 
@@ -18,11 +19,12 @@ internal static class FormatOne
 
     public static RaftJournalException Refusal(string file, DirectoryIdentity identity)
     {
+        var backup = OperatorCommands.Unaddressed.Quote("backup FILE");
         var how = identity switch
         {
             { IsRegion: true } => "RaftRegion.BackupAsync, and RaftRegionOptions.RestoreFrom on one node",
-            { StateFormat: 0 } => "'akkaraft backup FILE', and RaftServerOptions.RestoreFrom on one node",
-            _ => "'akkaraft backup FILE', and 'akkaraft restore FILE --config NODE.conf' for one node",
+            { StateFormat: 0 } => $"{backup}, and RaftServerOptions.RestoreFrom on one node",
+            _ => $"{backup}, and {OperatorCommands.Unaddressed.Quote("restore FILE --config NODE.conf")} for one node",
         };
         return new RaftJournalException($"{file} says that the data directory has format {Number}. {Steps}: {how}. Nothing was changed.");
     }
