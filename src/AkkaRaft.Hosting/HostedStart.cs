@@ -2,6 +2,7 @@ using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Dispatch;
 using AkkaRaft.Server;
 
 namespace AkkaRaft.Hosting;
@@ -23,7 +24,7 @@ internal sealed class HostedStart(ActorSystem system, StartSequence sequence, Fu
     {
         HostedTls.Check(system, isServer: true);
         _host.Stopping.Register(sequence.OnStopping);
-        var starting = steps();
+        var starting = RunStepsAsync(steps);
 
         // A journal or an actor that has stopped with its system never answers.
         await Task.WhenAny(starting, sequence.WhenWaiting, system.WhenTerminated).ConfigureAwait(false);
@@ -51,6 +52,20 @@ internal sealed class HostedStart(ActorSystem system, StartSequence sequence, Fu
     private static bool NeedsNoStackTrace(Exception cause) => cause
         is RaftConfigurationException or RaftJournalException or DataDamagedException or UnsupportedVersionException
         or SerializationException or IOException or UnauthorizedAccessException or OperationCanceledException;
+
+    /// <summary>Holds back a failure while the system terminates. Only then is the cause known, and the directory unlocked.</summary>
+    private async Task RunStepsAsync(Func<Task> steps)
+    {
+        try
+        {
+            await steps().ConfigureAwait(false);
+        }
+        catch when (system.IsTerminating())
+        {
+            await system.WhenTerminated.ConfigureAwait(false);
+            throw;
+        }
+    }
 
     private async Task WatchLateStartAsync(Task starting)
     {

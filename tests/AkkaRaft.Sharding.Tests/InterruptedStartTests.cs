@@ -19,21 +19,25 @@ public sealed class InterruptedStartTests
 {
     private const string Stopped = "The actor system has stopped during the start";
 
-    [Fact]
-    public async Task A_region_fails_its_start_if_the_system_terminates_during_the_replay()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_region_fails_its_start_if_the_system_terminates_during_the_replay(bool slowly)
     {
         await using var cluster = new RegionCluster();
-        cluster.Configure = (region, node) => region.UseJournal(new BrokenJournal(isDown: false), cluster.DirectoryOf(node));
+        cluster.Configure = (region, node) => region.UseJournal(new BrokenJournal(isDown: false, slowly), cluster.DirectoryOf(node));
 
         Assert.Contains(Stopped, await cluster.RefusalAsync(1).WaitAsync(Eventually.Timeout));
         AssertUnlocked(cluster.DirectoryOf(1));
     }
 
-    [Fact]
-    public async Task A_server_fails_its_start_if_the_system_terminates_during_the_replay()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_server_fails_its_start_if_the_system_terminates_during_the_replay(bool slowly)
     {
         using var folder = new TemporaryFolder();
-        await using var host = HostOf(new BrokenJournal(isDown: false), folder.Path, _ => new Wallet());
+        await using var host = HostOf(new BrokenJournal(isDown: false, slowly), folder.Path, _ => new Wallet());
 
         var failure = await Assert.ThrowsAsync<RaftStartException>(() => host.StartAsync().WaitAsync(Eventually.Timeout));
 
@@ -111,11 +115,9 @@ public sealed class InterruptedStartTests
     }
 
     /// <summary>A journal whose database is down, or whose plugin terminates the actor system.</summary>
-    private sealed class BrokenJournal(bool isDown) : RaftJournal("broken", PluginSettings, Config.Empty)
+    private sealed class BrokenJournal(bool isDown, bool slowly = false)
+        : RaftJournal("broken", SettingsOf(slowly ? typeof(SlowlyTerminatingPlugin) : typeof(TerminatingPlugin)), Config.Empty)
     {
-        private static Config PluginSettings => ConfigurationFactory.ParseString(
-            $$"""broken { class = "{{typeof(TerminatingPlugin).FullName}}, AkkaRaft.Sharding.Tests", replay-filter.mode = fail }""");
-
         public override void Prepare(ServerId server)
         {
             if (isDown)
@@ -123,6 +125,9 @@ public sealed class InterruptedStartTests
                 throw new RaftJournalException("The database is down.", new Outage());
             }
         }
+
+        private static Config SettingsOf(Type plugin) => ConfigurationFactory.ParseString(
+            $$"""broken { class = "{{plugin.FullName}}, AkkaRaft.Sharding.Tests", replay-filter.mode = fail }""");
     }
 
     private sealed class Outage : DbException
@@ -130,8 +135,14 @@ public sealed class InterruptedStartTests
         public override bool IsTransient => true;
     }
 
-    internal sealed class TerminatingPlugin : ReceiveActor
+    internal class TerminatingPlugin : ReceiveActor
     {
         public TerminatingPlugin() => Receive<ReplayMessages>(replay => _ = Context.System.Terminate());
+    }
+
+    /// <summary>Prolongs the time in which the system refuses new actors, but has not terminated yet.</summary>
+    internal sealed class SlowlyTerminatingPlugin : TerminatingPlugin
+    {
+        protected override void PostStop() => Thread.Sleep(TimeSpan.FromMilliseconds(500));
     }
 }

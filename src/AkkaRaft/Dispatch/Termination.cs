@@ -4,10 +4,14 @@ using Akka.Actor;
 
 namespace AkkaRaft.Dispatch;
 
-/// <summary>Runs AkkaRaft's cleanup when an actor system ends.</summary>
+/// <summary>Detects the end of an actor system, and runs AkkaRaft's cleanup then.</summary>
 internal static class Termination
 {
     private static readonly ConditionalWeakTable<ActorSystem, ConcurrentStack<Action>> Pending = [];
+
+    /// <summary>Whether a system refuses new actors. That begins before <see cref="ActorSystem.WhenTerminated"/> completes.</summary>
+    public static bool IsTerminating(this ActorSystem system) =>
+        ((ActorRefWithCell)((ExtendedActorSystem)system).Guardian).Underlying.ChildrenContainer.IsTerminating;
 
     /// <summary>
     /// Registers a cleanup for the end of an actor system. Use this instead of <see cref="ActorSystem.RegisterOnTermination"/>. Akka waits
